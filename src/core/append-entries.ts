@@ -8,6 +8,7 @@ import { adoptConfiguration, noteConfiguration } from './members.js'
 import { noteLogTime } from './log-time.js'
 import { appendRun, lastIndexOfTermAtMost, type LogTrail, matchesLeader, termAt, truncateFrom } from './log-trail.js'
 import type { AppendEntries, AppendEntriesResponse, Heartbeat } from './messages.js'
+import { noteKnownCommit, voteForLeader } from './old-disk.js'
 import { setCommitIndex } from './replication.js'
 import { becomeFollower, setLeader } from './roles.js'
 import { send } from './send.js'
@@ -32,6 +33,7 @@ export function handleAppendEntries(core: Core, message: AppendEntries, context:
     return
   }
   followLeader(core, from)
+  noteKnownCommit(core, from, message)
   if (state.installing !== null) {
     // A snapshot is about to replace the log, so nothing is compared with it or added to it.
     answer(core, from, message, { outcome: 'busy', index: prevLogIndex })
@@ -62,13 +64,15 @@ export function handleAppendEntries(core: Core, message: AppendEntries, context:
 export function handleHeartbeat(core: Core, from: NodeId, message: Heartbeat): void {
   const { state, options, rules } = core
   const { addedAt, round, prevLogIndex, prevLogTerm } = message
-  let index = -1
+  let index = 0
   const isOfThisTerm = message.term === state.currentTerm
   if (isOfThisTerm) {
     followLeader(core, from)
-    if (state.installing === null && matchesLeader(state.log, prevLogIndex, prevLogTerm)) {
-      index = Math.min(prevLogIndex, state.persistedIndex)
-      commitUpTo(core, rules.followerCommit(message.leaderCommit, prevLogIndex))
+    noteKnownCommit(core, from, message)
+    if (state.installing === null) {
+      const isFound = matchesLeader(state.log, prevLogIndex, prevLogTerm)
+      index = isFound ? Math.min(prevLogIndex, state.persistedIndex) : -1
+      if (isFound) commitUpTo(core, rules.followerCommit(message.leaderCommit, prevLogIndex))
     }
     if (message.echoBoot === options.boot && message.echoMs >= 0 && message.echoMs > state.clockJumpedAt) {
       observeFreshness(state, message.echoMs - message.quorumAgeMs, message.leaderCommit)
@@ -93,6 +97,7 @@ export function followLeader(core: Core, leader: NodeId): void {
   assert(state.leaderId === null || state.leaderId === leader, 'term % has one leader', state.currentTerm)
   if (state.role !== 'follower') becomeFollower(core, state.currentTerm, `heard the leader ${leader}`)
   setLeader(core, leader)
+  voteForLeader(core, leader)
   state.leaderContactAt = state.now
   resetElectionTimer(core)
 }

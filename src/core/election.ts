@@ -5,6 +5,7 @@ import { type Core, currentConfiguration, isPromotable } from './core.js'
 import { forbidsVote, isBound } from './lease.js'
 import { lastTerm } from './log-trail.js'
 import type { PreVote, PreVoteResponse, RequestVote, RequestVoteResponse, TimeoutNow } from './messages.js'
+import { holdsKnownCommit, mayLead } from './old-disk.js'
 import { nextRandom } from './prng.js'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.js'
 import { isTermDurable, send } from './send.js'
@@ -22,11 +23,14 @@ export function checkElectionTimers(core: Core): void {
   }
 }
 
-/** Asks for pre-votes, or begins the election at once where this node alone is a quorum. */
+/**
+ * Asks for pre-votes, or begins the election at once where this node alone is a quorum. A node that lacks committed
+ * entries asks too, which makes it drop its silent leader and reach the others, but it goes no further.
+ */
 function campaign(core: Core): void {
   const { state, rules } = core
   becomePreCandidate(core)
-  if (rules.hasWon(state.quorum, state.votes)) {
+  if (rules.hasWon(state.quorum, state.votes) && mayLead(core)) {
     requestVotes(core, false)
     return
   }
@@ -56,7 +60,7 @@ export function handleTimeoutNow(core: Core, from: NodeId, message: TimeoutNow):
   const { state } = core
   const isOfItsLeader = message.term === state.currentTerm && (state.leaderId === null || state.leaderId === from)
   const mayCampaign = isPromotable(core) && (state.role === 'follower' || state.role === 'preCandidate')
-  if (isOfItsLeader && mayCampaign && !declines(core)) requestVotes(core, true)
+  if (isOfItsLeader && mayCampaign && mayLead(core) && !declines(core)) requestVotes(core, true)
 }
 
 /**
@@ -65,10 +69,10 @@ export function handleTimeoutNow(core: Core, from: NodeId, message: TimeoutNow):
  * (H125).
  */
 export function handlePreVote(core: Core, from: NodeId, message: PreVote): void {
-  const { state, rules } = core
+  const { state } = core
   const { term, round } = message
   const mayVote = currentConfiguration(state) !== null && !isLed(core) && !isBound(core) && isTermDurable(state)
-  const voteGranted = mayVote && term > state.currentTerm && rules.isUpToDate(message, state.log)
+  const voteGranted = mayVote && term > state.currentTerm && isEligible(core, message)
   send(core, from, { type: 'preVoteResponse', term: voteGranted ? term : state.currentTerm, round, voteGranted })
 }
 
@@ -78,7 +82,7 @@ export function handlePreVoteResponse(core: Core, from: NodeId, message: PreVote
   const isOfThisRound = message.round === state.preVoteRound && message.term === state.currentTerm + 1
   if (state.role !== 'preCandidate' || !message.voteGranted || !isOfThisRound) return
   state.votes.add(from)
-  if (rules.hasWon(state.quorum, state.votes) && isPromotable(core)) requestVotes(core, false)
+  if (rules.hasWon(state.quorum, state.votes) && isPromotable(core) && mayLead(core)) requestVotes(core, false)
 }
 
 /** Grants one vote a term, to a candidate whose log is up to date. The answer leaves when the vote is durable. */
@@ -86,7 +90,7 @@ export function handleRequestVote(core: Core, from: NodeId, message: RequestVote
   const { state, output, rules } = core
   const isOfThisTerm = message.term === state.currentTerm
   const mayVote = currentConfiguration(state) !== null && isOfThisTerm && !forbidsVote(core, message)
-  const voteGranted = mayVote && rules.hasVoteFor(state.votedFor, from) && rules.isUpToDate(message, state.log)
+  const voteGranted = mayVote && rules.hasVoteFor(state.votedFor, from) && isEligible(core, message)
   if (voteGranted) {
     if (state.votedFor !== from) {
       state.votedFor = from
@@ -133,6 +137,11 @@ export function onLeaderConnectionReset(core: Core, peer: NodeId): void {
 export function mustIgnore(core: Core, message: RequestVote): boolean {
   if (message.term <= core.state.currentTerm) return false
   return forbidsVote(core, message) || (isLed(core) && !core.rules.overrulesStickiness(message.leadershipTransfer))
+}
+
+/** Whether the candidate's log holds all that this one holds (§5.4.1), and all that this node knows to be committed. */
+function isEligible(core: Core, candidate: PreVote | RequestVote): boolean {
+  return core.rules.isUpToDate(candidate, core.state.log) && holdsKnownCommit(core, candidate)
 }
 
 /** Leads, or heard its leader within the shortest election timeout: then this node helps nobody replace it (thesis §4.2.3). */

@@ -69,9 +69,9 @@ export function forgetForwards({ state }: Core): void {
   state.forwardOrigins.clear()
 }
 
-/** `departed` is no longer a member and waits for nothing: its answers are dropped, and late copies of its requests get none. */
-export function forgetAnswers({ state }: Pick<Core, 'state'>, departed: NodeId): void {
-  const origin = state.forwardOrigins.get(departed)
+/** `peer` is no longer a member, or went back in time: its answers are dropped, and late copies of its requests get none. */
+export function forgetAnswers({ state }: Pick<Core, 'state'>, peer: NodeId): void {
+  const origin = state.forwardOrigins.get(peer)
   if (origin === undefined) return
   origin.silentUpTo = origin.highestSeen
   origin.answers.clear()

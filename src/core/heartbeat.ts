@@ -37,7 +37,7 @@ export function sendHeartbeat(core: Core, peer: NodeId, progress: Progress): voi
   send(core, peer, {
     type: 'heartbeat',
     term: state.currentTerm,
-    addedAt: progress.addedAt,
+    addedAt: progress.session,
     prevLogIndex,
     prevLogTerm,
     leaderCommit: state.commitIndex,

@@ -39,6 +39,7 @@ export {
   type ProposeResult,
   type ReadOutcome,
   type ReceivedChunk,
+  type Repair,
   type RoleChange,
   type SendSnapshot,
   type SnapshotAnswer,
@@ -47,7 +48,7 @@ export {
   type TransferOutcome,
   type TransferRefusal,
 } from './output.js'
-export type { Progress } from './progress.js'
+export type { LostEntries, Progress } from './progress.js'
 export { hasQuorum, isVoter, type Quorum, quorumOf, quorumValue } from './quorum.js'
 export { RaftCore } from './raft-core.js'
 export { freshness } from './read-index.js'

@@ -5,6 +5,8 @@ import { type LogTrail, termAt } from './log-trail.js'
 import { quorumOf } from './quorum.js'
 import { type CoreOptions, type CoreState, NO_APPLY_STALL, NO_STALL, type RestoredState } from './state.js'
 
+const NO_KNOWN_COMMIT = { knownCommitIndex: 0, knownCommitFrom: null, knownCommitTerm: 0 } as const
+
 /** A follower with what the stores held. Nothing after the snapshot is known to be committed yet (§5.3). */
 export function initialState(options: CoreOptions, restored: RestoredState, now: number): CoreState {
   const { hardState } = restored
@@ -38,6 +40,7 @@ export function initialState(options: CoreOptions, restored: RestoredState, now:
     installing: null,
     commitIndex: lastIncludedIndex,
     lastApplied: lastIncludedIndex,
+    ...NO_KNOWN_COMMIT,
     role: 'follower',
     leaderId: null,
     leaderContactAt: Number.NEGATIVE_INFINITY,
@@ -97,6 +100,7 @@ function nothingLed(): Pick<
   | 'leaseWantedUntil'
   | 'hasEndedLease'
   | 'lastTransfer'
+  | 'lastRepair'
   | 'transfer'
   | 'change'
   | 'settledIndex'
@@ -110,6 +114,7 @@ function nothingLed(): Pick<
     leaseWantedUntil: Number.NEGATIVE_INFINITY,
     hasEndedLease: false,
     lastTransfer: 0,
+    lastRepair: 0,
     transfer: null,
     change: null,
     settledIndex: -1,

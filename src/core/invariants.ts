@@ -47,13 +47,15 @@ export interface StateSummary {
   readonly baseIndex: LogIndex
   readonly commitTerm: Term | null
   /** Of each replication session. */
-  readonly matches: ReadonlyMap<NodeId, Pick<Progress, 'addedAt' | 'matchIndex'>>
+  readonly matches: ReadonlyMap<NodeId, Pick<Progress, 'addedAt' | 'session' | 'matchIndex'>>
 }
 
 /** Keeps of a state what `checkStep` needs later. Take it before the core handles an event, which changes the state in place. */
 export function summarize(state: CoreView): StateSummary {
   const { currentTerm, votedFor, commitIndex, lastApplied, role, log } = state
-  const matches = new Map([...state.progress].map(([id, { addedAt, matchIndex }]) => [id, { addedAt, matchIndex }]))
+  const matches = new Map(
+    [...state.progress].map(([id, { addedAt, session, matchIndex }]) => [id, { addedAt, session, matchIndex }]),
+  )
   const commitTerm = termAt(log, commitIndex)
   const { lastIndex, baseIndex } = log
   return { currentTerm, votedFor, commitIndex, lastApplied, role, lastIndex, baseIndex, commitTerm, matches }
@@ -72,10 +74,10 @@ export function checkStep(before: StateSummary, state: CoreView): void {
   assert(state.lastApplied >= before.lastApplied, 'lastApplied never falls')
   if (sameTerm && before.role === 'leader' && state.role === 'leader') {
     assert(state.log.lastIndex >= before.lastIndex, 'a leader only appends (figure 3)')
-    for (const [id, { addedAt, matchIndex }] of before.matches) {
+    for (const [id, { session, matchIndex }] of before.matches) {
       const progress = state.progress.get(id)
-      // A peer that was removed and added again has a new session, which starts over.
-      if (progress?.addedAt !== addedAt) continue
+      // A peer that was removed and added again, or that lost entries, has a new session, which starts over.
+      if (progress?.session !== session) continue
       assert(progress.matchIndex >= matchIndex, 'matchIndex of % never falls', id)
     }
   }

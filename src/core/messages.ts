@@ -48,7 +48,10 @@ export interface TimeoutNow {
 export interface AppendEntries {
   readonly type: 'appendEntries'
   readonly term: Term
-  /** Index of the entry that added the receiver; with `term` it names the replication session. */
+  /**
+   * With `term` it names the replication session; the receiver only echoes it. The index of the entry that added the
+   * receiver, or a number above every index once the receiver has denied what it acknowledged.
+   */
   readonly addedAt: LogIndex
   readonly prevLogIndex: LogIndex
   readonly prevLogTerm: Term
@@ -105,7 +108,7 @@ export interface HeartbeatResponse {
   readonly term: Term
   readonly addedAt: LogIndex
   readonly round: number
-  /** min(prev verified, persisted); -1 when `prevLogIndex` was not found. Moves no index on the leader. */
+  /** min(prev verified, persisted); -1 when `prevLogIndex` was not found; 0 when it was not looked for. Raises no index. */
   readonly index: LogIndex
   /** The follower's own monotonic clock at sending, ms, finite, not negative, may have fractions. */
   readonly sentMs: number

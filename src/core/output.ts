@@ -11,6 +11,7 @@ import type {
   InstallSnapshotResponse,
   ProposeRefusal,
 } from './messages.js'
+import type { LostEntries } from './progress.js'
 import type { Configuration, HardState, LogEntry, LogIndex, NodeId, Role, SnapshotMeta, Term } from './types.js'
 
 /** Entries to write: contiguous; the stored suffix from the first one on is dropped in the same write. */
@@ -107,6 +108,11 @@ export interface ReplicaCount {
   readonly count: number
 }
 
+/** A peer of this leader was found to have lost entries, or has all of them again. */
+export interface Repair extends LostEntries {
+  readonly peer: NodeId
+}
+
 /** This node began to follow, to campaign or to lead. */
 export interface RoleChange {
   readonly role: Role
@@ -145,6 +151,8 @@ export class Output {
   installed: SnapshotMeta | undefined
   readonly changes: ChangeOutcome[] = []
   readonly replicas: ReplicaCount[] = []
+  /** Undefined for none, as nearly always. */
+  repairs: Repair[] | undefined
   /** The configuration that came into force, with the index of its entry; a truncation brings an earlier one back. */
   configuration: { readonly index: LogIndex; readonly configuration: Configuration } | undefined
   /** The cluster that this node founded now has its first members: the founding is over, and proposals are taken. */
@@ -219,6 +227,12 @@ export class Output {
     return false
   }
 
+  /** Later ones follow earlier ones. */
+  addRepair(repair: Repair): void {
+    this.repairs ??= []
+    this.repairs.push(repair)
+  }
+
   /** The highest commit index wins. */
   setCommitIndex(index: LogIndex): void {
     assert(this.commitIndex === undefined || index >= this.commitIndex, 'commitIndex never falls')
@@ -263,6 +277,7 @@ export class Output {
       this.installed === undefined &&
       this.changes.length === 0 &&
       this.replicas.length === 0 &&
+      this.repairs === undefined &&
       this.configuration === undefined &&
       !this.isFounded &&
       this.leader === undefined

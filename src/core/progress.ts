@@ -5,14 +5,37 @@
 import { assert } from './assert.js'
 import type { LogIndex } from './types.js'
 
+/** Entries that a peer had acknowledged and then lacked: its disk went back in time. Never changed, only replaced. */
+export interface LostEntries {
+  /** The loss begins here, or earlier if the old log ends with entries that were replaced since. */
+  readonly firstIndex: LogIndex
+  readonly lastIndex: LogIndex
+  /** The peer has acknowledged all of them again. */
+  readonly isRepaired: boolean
+}
+
+/** Asked about `askedIndex`, a peer said that its log meets the leader's at `heldIndex` at best. */
+export interface Refusal {
+  readonly askedIndex: LogIndex
+  readonly heldIndex: LogIndex
+}
+
 /** What a leader knows of the log of one peer, and what it has sent without an answer so far. */
 export interface Progress {
   state: 'probe' | 'replicate' | 'snapshot'
   nextIndex: LogIndex
   /** Only rises within a replication session (H24). */
   matchIndex: LogIndex
-  /** Index of the entry that added the peer: names the replication session together with the term. */
+  /** Index of the entry that added the peer. */
   readonly addedAt: LogIndex
+  /** Names the replication session together with the term. It is `addedAt` until the peer denies what it acknowledged. */
+  session: number
+  /** Where the leader's log ended when matchIndex last rose: any question about a later index was asked after that. */
+  lastIndexAtMatch: LogIndex
+  /** The matchIndex that the peer denied, until it turns out whether entries are lost; else 0. */
+  deniedIndex: LogIndex
+  /** The latest loss that this leader has seen; null for none. */
+  lostEntries: LostEntries | null
   /** Last index of each range in flight, rising. */
   readonly inflight: LogIndex[]
   /** When the peer last answered `busy`, ms: the window is one range after that, and doubles with each heartbeat interval. */
@@ -65,6 +88,10 @@ export function newProgress(lastIndex: LogIndex, addedAt: LogIndex): Progress {
     nextIndex: lastIndex + 1,
     matchIndex: 0,
     addedAt,
+    session: addedAt,
+    lastIndexAtMatch: 0,
+    deniedIndex: 0,
+    lostEntries: null,
     inflight: [],
     busyAt: Number.NEGATIVE_INFINITY,
     transfer: 0,

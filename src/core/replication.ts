@@ -2,11 +2,21 @@
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import { announceCommit, sendHeartbeat } from './heartbeat.js'
-import { appendRun, lastIndexOfTermAtMost, termAt } from './log-trail.js'
+import { appendRun, lastIndexOfTermAtMost, type LogTrail, termAt } from './log-trail.js'
 import type { AppendEntriesResponse, HeartbeatResponse } from './messages.js'
 import { notePromise } from './lease.js'
 import { passLogTime } from './log-time.js'
-import { acknowledge, becomeProbe, maySend, needSnapshot, type Progress, restartProbe, sentRange } from './progress.js'
+import { deniesMatch, forgetMatch, noteMatch, noteRefusal } from './old-disk.js'
+import {
+  acknowledge,
+  becomeProbe,
+  maySend,
+  needSnapshot,
+  type Progress,
+  type Refusal,
+  restartProbe,
+  sentRange,
+} from './progress.js'
 import { finishConfirmedReads, startRound } from './read-index.js'
 import { sendRange } from './send.js'
 import { continueSnapshot, forgetFailures } from './snapshot-transfer.js'
@@ -60,11 +70,20 @@ export function handleAppendEntriesResponse(core: Core, from: NodeId, message: A
     waitForHeartbeat(core, progress)
   } else if (message.outcome === 'success') {
     onAcknowledged(core, from, message.index)
-  } else if (backtrack(core, progress, message)) {
-    replicateTo(core, from, progress)
-    continueTransfer(core)
+  } else {
+    onMismatch(core, from, progress, message)
   }
   continueSnapshot(core, from, progress)
+}
+
+function onMismatch(core: Core, peer: NodeId, progress: Progress, message: AppendEntriesResponse): void {
+  // Index 0 answers a message of an earlier term, and says nothing about the log.
+  if (message.index === 0) return
+  const refusal = { askedIndex: message.index, heldIndex: lastPossibleMatch(core.state.log, message) }
+  noteRefusal(core, peer, progress, refusal)
+  if (!backtrack(core, progress, refusal)) return
+  replicateTo(core, peer, progress)
+  continueTransfer(core)
 }
 
 /** Leader only: by entries or a snapshot the peer holds everything up to `index` durably. */
@@ -78,6 +97,7 @@ export function onAcknowledged(core: Core, peer: NodeId, index: LogIndex): void 
   if (moved) {
     progress.storeId ??= state.stores.get(peer)
     progress.waitingSince = state.now
+    noteMatch(core, peer, progress)
     advanceCommit(core)
   }
   replicateTo(core, peer, progress)
@@ -85,8 +105,8 @@ export function onAcknowledged(core: Core, peer: NodeId, index: LogIndex): void 
 }
 
 /**
- * The answer to a heartbeat moves no index. It confirms the round. When nothing in flight was acknowledged for a
- * heartbeat interval, the peer is asked whether it arrived (H29).
+ * The answer to a heartbeat raises no index. It confirms the round. When nothing in flight was acknowledged for a
+ * heartbeat interval, the peer is asked whether it arrived (H29). A peer that denies what it acknowledged starts over.
  */
 export function handleHeartbeatResponse(core: Core, from: NodeId, message: HeartbeatResponse): void {
   const { state, options } = core
@@ -97,9 +117,11 @@ export function handleHeartbeatResponse(core: Core, from: NodeId, message: Heart
   progress.confirmedRound = Math.max(progress.confirmedRound, message.round)
   notePromise(core, progress, { sentMs: message.echoMs, leaseMs: message.leaseMs })
   rememberClock(progress, message)
+  const isDenied = deniesMatch(core, from, message)
+  if (isDenied) forgetMatch(core, progress)
   finishConfirmedReads(core)
   continueSnapshot(core, from, progress)
-  if (state.now - progress.waitingSince < options.heartbeatIntervalMs) return
+  if (!isDenied && state.now - progress.waitingSince < options.heartbeatIntervalMs) return
   progress.waitingSince = state.now
   if (progress.state === 'replicate' && progress.inflight.length === 0) return
   if (progress.state === 'probe') progress.probeSent = false
@@ -162,21 +184,24 @@ export function sessionWith(
   const { state } = core
   if (state.role !== 'leader' || message.term !== state.currentTerm) return null
   const progress = state.progress.get(from)
-  return progress === undefined || progress.addedAt !== message.addedAt ? null : progress
+  return progress === undefined || progress.session !== message.addedAt ? null : progress
 }
 
 /** Moves nextIndex back by a whole term at a time, never to what is known to match (H24, H28). False for a stale answer. */
-function backtrack(core: Core, progress: Progress, message: AppendEntriesResponse): boolean {
-  const { log } = core.state
-  const { index: prevLogIndex, hintIndex, hintTerm } = message
-  const isStale = progress.state === 'probe' && prevLogIndex !== progress.nextIndex - 1
-  if (isStale || progress.state === 'snapshot' || prevLogIndex <= progress.matchIndex) return false
-  const highest = Math.min(hintIndex, prevLogIndex)
+function backtrack(core: Core, progress: Progress, { askedIndex, heldIndex }: Refusal): boolean {
+  const isStale = progress.state === 'probe' && askedIndex !== progress.nextIndex - 1
+  if (isStale || progress.state === 'snapshot' || askedIndex <= progress.matchIndex) return false
+  becomeProbe(progress, heldIndex + 1)
+  needSnapshot(progress, core.state.log.baseIndex)
+  return true
+}
+
+/** The highest index at which the two logs can still meet, after a mismatch. */
+function lastPossibleMatch(log: LogTrail, { index, hintIndex, hintTerm }: AppendEntriesResponse): LogIndex {
+  const highest = Math.min(hintIndex, index)
   // Below the base nobody can tell from here where the logs meet. It doesn't matter: those entries are gone.
   const meets = highest < log.baseIndex ? highest : lastIndexOfTermAtMost(log, highest, hintTerm)
-  becomeProbe(progress, Math.min(meets + 1, prevLogIndex))
-  needSnapshot(progress, log.baseIndex)
-  return true
+  return Math.min(meets, index - 1)
 }
 
 /** The newest clock of the peer's newest boot: what the next heartbeat echoes. */
@@ -232,7 +257,7 @@ function sendAppend(core: Core, peer: NodeId, progress: Progress, last: LogIndex
   return sendRange(core, peer, {
     type: 'appendRange',
     term: state.currentTerm,
-    addedAt: progress.addedAt,
+    addedAt: progress.session,
     prevLogIndex,
     prevLogTerm,
     first,

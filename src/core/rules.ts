@@ -13,6 +13,15 @@ const WALL_CLOCK_TRIAL_MS = 300_000
 export interface Rules {
   /** §5.4.1: a candidate's log is up to date when its last term is larger, or equal and its log at least as long. */
   isUpToDate(candidate: { lastLogIndex: LogIndex; lastLogTerm: Term }, log: LogTrail): boolean
+  /** A candidate's log reaches the index and the term that the voter knows to be committed, or it lacks entries (H131). */
+  holdsKnownCommit(
+    candidate: { lastLogIndex: LogIndex; lastLogTerm: Term },
+    known: { index: LogIndex; term: Term },
+  ): boolean
+  /** Whom a node has voted for once it follows the leader of the term: an old disk may have forgotten its vote (H131). */
+  voteOfFollower(votedFor: NodeId | null, leader: NodeId): NodeId | null
+  /** Whether the answer to a heartbeat takes back what the peer had acknowledged (H131). */
+  isMatchDenied(answeredIndex: LogIndex, matchIndex: LogIndex): boolean
   /** §5.2: one vote a term, first come first served; a repeated request of the same candidate is granted again (H5). */
   hasVoteFor(votedFor: NodeId | null, candidate: NodeId): boolean
   /** §5.2: an election is won with the votes of a majority; other nodes are ignored (H4, H31). */
@@ -88,6 +97,14 @@ export const RULES: Rules = Object.freeze({
     const term = lastTerm(log)
     return candidate.lastLogTerm > term || (candidate.lastLogTerm === term && candidate.lastLogIndex >= log.lastIndex)
   },
+  holdsKnownCommit(
+    candidate: { lastLogIndex: LogIndex; lastLogTerm: Term },
+    known: { index: LogIndex; term: Term },
+  ): boolean {
+    return candidate.lastLogIndex >= known.index && candidate.lastLogTerm >= known.term
+  },
+  voteOfFollower: (votedFor: NodeId | null, leader: NodeId) => votedFor ?? leader,
+  isMatchDenied: (answeredIndex: LogIndex, matchIndex: LogIndex) => answeredIndex < 0 && matchIndex > 0,
   hasVoteFor(votedFor: NodeId | null, candidate: NodeId): boolean {
     return votedFor === null || votedFor === candidate
   },

@@ -9,7 +9,7 @@ import type { NodeId } from './types.js'
 
 /** Puts a message into the slot that its promise demands. */
 export function send(core: Core, to: NodeId, message: OutboundMessage): void {
-  const slot = isTermDurable(core.state) && !isPromise(message) ? 'messages' : 'messagesAfterPersist'
+  const slot = maySpeak(core.state) && !isPromise(message) ? 'messages' : 'messagesAfterPersist'
   core.output.push(slot, { to, message })
 }
 
@@ -22,6 +22,12 @@ export function sendRange(core: Core, to: NodeId, range: AppendRange): boolean {
 /** Whether a crash now would keep (currentTerm, votedFor). */
 export function isTermDurable({ currentTerm, votedFor, persistedHardState }: CoreState): boolean {
   return persistedHardState.currentTerm === currentTerm && persistedHardState.votedFor === votedFor
+}
+
+/** A vote for the known leader holds nothing back: it decides no election, and a slow disk must not look like a dead follower. */
+function maySpeak(state: CoreState): boolean {
+  if (isTermDurable(state)) return true
+  return state.persistedHardState.currentTerm === state.currentTerm && state.votedFor === state.leaderId
 }
 
 /** A candidate that claims an unpersisted log, crashes and returns shorter could win on an old grant: requests wait too. */

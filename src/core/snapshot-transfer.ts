@@ -23,7 +23,7 @@ export function continueSnapshot(core: Core, peer: NodeId, progress: Progress): 
   progress.transfer = state.lastTransfer
   progress.transferIndex = state.snapshotIndex
   const { currentTerm: term } = state
-  output.sendSnapshots.push({ to: peer, term, addedAt: progress.addedAt, transfer: progress.transfer })
+  output.sendSnapshots.push({ to: peer, term, addedAt: progress.session, transfer: progress.transfer })
 }
 
 /** Gives up transfers to silent peers. When one is heard again, another transfer begins, of the snapshot that is newest then. */

@@ -35,7 +35,7 @@ export function askForStateVersions(core: Core): void {
   if (ownVersion(core) <= stateVersionOf(currentConfiguration(state))) return
   for (const [peer, progress] of state.progress) {
     progress.stateVersion = 0
-    send(core, peer, { type: 'stateVersionRequest', term: state.currentTerm, addedAt: progress.addedAt })
+    send(core, peer, { type: 'stateVersionRequest', term: state.currentTerm, addedAt: progress.session })
   }
 }
 

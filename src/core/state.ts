@@ -231,6 +231,11 @@ export interface CoreState {
   installing: { readonly source: SnapshotSource; readonly meta: SnapshotMeta } | null
   commitIndex: LogIndex
   lastApplied: LogIndex
+  /** The highest commit index that a leader has told since this node started, and which leader. This log may lack it. */
+  knownCommitIndex: LogIndex
+  knownCommitFrom: NodeId | null
+  /** The latest term whose leader has told that it committed an entry of its own; 0 for none. */
+  knownCommitTerm: Term
   role: Role
   leaderId: NodeId | null
   /** When a leader of this term was last heard; -Infinity for never, and after its connection was reset. */
@@ -268,6 +273,8 @@ export interface CoreState {
   hasEndedLease: boolean
   /** Number of the last transfer of a snapshot that was begun in this boot. */
   lastTransfer: number
+  /** How often in this boot a peer denied what it had acknowledged. */
+  lastRepair: number
   /** Null but on a leader that hands over. */
   transfer: Transfer | null
   /** Null but on a leader that changes the membership. */

@@ -2,6 +2,7 @@
 import { isSlowToApply } from './apply-stall.js'
 import { type Core, isPromotable } from './core.js'
 import { isBound } from './lease.js'
+import { mayLead } from './old-disk.js'
 import { nextRandom } from './prng.js'
 import { heardAt } from './progress.js'
 import { isSoleVoter, quorumValue } from './quorum.js'
@@ -49,7 +50,7 @@ export function quorumConfirmedAt({ state, options }: Core): number {
 export function electionDueAt(core: Core): number {
   const { state, options } = core
   if (state.role === 'candidate' && !isTermDurable(state)) return Number.POSITIVE_INFINITY
-  const isAlone = state.role === 'follower' && isSoleVoter(state.quorum, options.id)
+  const isAlone = state.role === 'follower' && isSoleVoter(state.quorum, options.id) && mayLead(core)
   const politeMs = isSlowToApply(state) ? 2 * options.electionTimeoutMs : 0
   const dueAt = isAlone ? state.now : state.electionDeadline + politeMs
   return isBound(core) ? Math.max(dueAt, state.promisedUntil) : dueAt

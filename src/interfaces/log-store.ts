@@ -9,7 +9,7 @@ export interface StoreIdentity {
   readonly nonce: string
   /** Random, made once for each store: a wiped disk has another. */
   readonly storeId: string
-  /** Rises by one at each start, durably before anything is sent. */
+  /** Rises at each start, durably before anything is sent: by one, or to the age of the store in seconds if that is more. */
   readonly bootCount: number
   /** Longest lease ever promised, ms. */
   readonly leasePromiseMs: number

@@ -103,7 +103,7 @@ describe('§5.2', () => {
     node.becomeCandidate(['b'])
     node.receive('b', heartbeat({ term: 2 }))
     node.persist(1)
-    expect(node.state).toMatchObject({ role: 'follower', currentTerm: 2, votedFor: null })
+    expect(node.state).toMatchObject({ role: 'follower', currentTerm: 2, votedFor: 'b' })
   })
 
   it('a candidate that hears a leader of a smaller term goes on', () => {

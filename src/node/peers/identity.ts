@@ -249,8 +249,8 @@ export class Identity {
     }
     if (heard?.storeId === peer.storeId && peer.bootCount < heard.bootCount) {
       throw identityError(
-        `peer '${peer.nodeId}' has started ${peer.bootCount} times and was heard after ${heard.bootCount} starts: its disk was put ` +
-          'back to an earlier state, which has forgotten votes; wipe it, remove the member and add it again',
+        `peer '${peer.nodeId}' comes with boot count ${peer.bootCount} and was heard with ${heard.bootCount} before: a copy of its disk ` +
+          'runs elsewhere, or its machine was put back with its memory or with a clock that is behind; stop any copy, set the clock and restart it',
       )
     }
   }

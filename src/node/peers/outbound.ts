@@ -280,7 +280,7 @@ export class Outbound {
   /** Whether the node still leads the term of the lane, in the same replication session. */
   #isCurrent({ peer, term, addedAt }: Lane): boolean {
     const { state } = this.#context
-    return state.role === 'leader' && state.currentTerm === term && state.progress.get(peer)?.addedAt === addedAt
+    return state.role === 'leader' && state.currentTerm === term && state.progress.get(peer)?.session === addedAt
   }
 
   #forget(lane: Lane): void {

@@ -22,6 +22,17 @@ export function bootNumber({ storeId, bootCount }: StoreIdentity): number {
   return madeAt({ storeId }) + bootCount
 }
 
+/**
+ * The boot count of the next start: one more, and at least the age of the store in seconds. By counting alone a disk that was put back
+ * would use a number again, and its leader would answer its forwards as it answered those of the forgotten run (H131). Seconds fit
+ * into 32 bits, which may be all that a store keeps.
+ */
+export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCount'>, wallMs: number): number {
+  const madeAtMs = madeAt(identity)
+  const ageSeconds = madeAtMs === 0 ? 0 : Math.floor((wallMs - madeAtMs) / 1_000)
+  return Math.max(identity.bootCount + 1, ageSeconds)
+}
+
 /** When the store was made, ms since 1970; 0 where its id does not say. */
 export function madeAt({ storeId }: Pick<StoreIdentity, 'storeId'>): number {
   const made = /^[0-9a-f]{12}/.exec(storeId)
@@ -101,7 +112,7 @@ export function identityAtStart(
     return { ...begins, nodeId, bootstrapDigest: digest }
   }
   checkOwner(identity, options)
-  const bootCount = identity.bootCount + 1
+  const bootCount = nextBootCount(identity, options.clock.wallTime())
   const storedDigest = identity.bootstrapDigest ?? ''
   if (isStillFounding(identity, configuration, bootstrap)) {
     if (digest !== storedDigest) throw bootstrapError(options, storedDigest, digest)

@@ -103,7 +103,7 @@ export class SnapshotStreams {
   #isCurrent({ to, term, addedAt, transfer }: SendSnapshot): boolean {
     const { role, currentTerm, progress } = this.#context.state
     const held = progress.get(to)
-    return role === 'leader' && currentTerm === term && held?.addedAt === addedAt && held.transfer === transfer
+    return role === 'leader' && currentTerm === term && held?.session === addedAt && held.transfer === transfer
   }
 }
 

@@ -68,7 +68,7 @@ export const MEMBERSHIP_BUGS: BugTable = {
     ({ state }) => ({
       before: (event) => {
         const message = received(event, 'appendEntriesResponse')
-        const addedAt = event.type === 'receive' ? state.progress.get(event.from)?.addedAt : undefined
+        const addedAt = event.type === 'receive' ? state.progress.get(event.from)?.session : undefined
         return message === null || addedAt === undefined ? event : withMessage(event, { ...message, addedAt })
       },
     }),

@@ -1,10 +1,10 @@
-// Checks which answers change a leader's view of a peer. An answer from before the peer was removed and added again must change
-// nothing. As long as disks keep their content, such an answer is true by chance, so no other check would notice.
+// Checks which answers change a leader's view of a peer. An answer from before the peer was removed and added again, or lost entries,
+// must change nothing. As long as disks keep their content, such an answer is true by chance, so no other check would notice.
 import type { CoreEvent, CoreView, LogIndex, NodeId } from '../../core/index.js'
 import { withArticle } from '../../values.js'
 
 interface Known {
-  readonly addedAt: LogIndex
+  readonly session: number
   readonly matchIndex: LogIndex
   readonly contactAt: number | null
   readonly confirmedRound: number
@@ -23,21 +23,21 @@ export class SessionWatch {
     const problem =
       event?.type === 'receive' ? this.#problemOf(event.from, event.message, progress.get(event.from)) : null
     this.#known.clear()
-    for (const [id, { addedAt, matchIndex, contactAt, confirmedRound }] of progress)
-      this.#known.set(id, { addedAt, matchIndex, contactAt, confirmedRound })
+    for (const [id, { session, matchIndex, contactAt, confirmedRound }] of progress)
+      this.#known.set(id, { session, matchIndex, contactAt, confirmedRound })
     return problem
   }
 
   #problemOf(from: NodeId, message: { readonly type: string }, now: Known | undefined): string | null {
     const before = this.#known.get(from)
-    if (before === undefined || now?.addedAt !== before.addedAt) return null
-    if (!('addedAt' in message) || message.addedAt === before.addedAt) return null
+    if (before === undefined || now?.session !== before.session) return null
+    if (!('addedAt' in message) || message.addedAt === before.session) return null
     const isSame =
       now.matchIndex === before.matchIndex &&
       now.contactAt === before.contactAt &&
       now.confirmedRound === before.confirmedRound
     if (isSame) return null
-    const sessions = `session ${String(message.addedAt)}, and ${from} is in session ${before.addedAt}`
+    const sessions = `session ${String(message.addedAt)}, and ${from} is in session ${before.session}`
     return `${withArticle(message.type)} of ${sessions} counted`
   }
 }

@@ -136,7 +136,7 @@ describe('a leader', () => {
 describe('an election that is over', () => {
   it.each([
     { what: 'the leader of its term', message: heartbeat({ term: 1 }), votedFor: 'a' },
-    { what: 'a later term', message: heartbeat({ term: 2 }), votedFor: null },
+    { what: 'a later term', message: heartbeat({ term: 2 }), votedFor: 'b' },
   ])('by $what: the own vote that becomes durable now elects nobody', ({ message, votedFor }) => {
     const node = new SoloCore({ voters: ['a', 'b', 'c'] })
     node.persistence = 'later'

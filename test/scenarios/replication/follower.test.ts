@@ -196,7 +196,7 @@ describe('a heartbeat', () => {
       become(node)
       node.receive('b', heartbeat({ term: 3, prevLogIndex: 0, leaderCommit: 7, round: 5, sentMs: 9 }))
       expect(node.state.role).toBe(role)
-      expect(node.last('heartbeatResponse'), role).toMatchObject({ index: -1, round: 0, echoMs: 0 })
+      expect(node.last('heartbeatResponse'), role).toMatchObject({ index: 0, round: 0, echoMs: 0 })
     }
   })
 })

@@ -110,7 +110,7 @@ describe('a follower with several writes under way', () => {
 
 describe('a candidate with writes under way', () => {
   it('asks for votes when they are durable, and votes for nobody else meanwhile', () => {
-    const node = new SoloCore({ currentTerm: 1 })
+    const node = new SoloCore({ currentTerm: 1, votedFor: 'b' })
     node.persistence = 'later'
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1) }))
     node.sent = []

@@ -136,7 +136,7 @@ describe('while a snapshot is installed', () => {
   it('a heartbeat confirms its round, and commits nothing', () => {
     const node = installing()
     node.receive('b', heartbeat({ term: 3, prevLogIndex: 3, prevLogTerm: 1, leaderCommit: 3, round: 7 }))
-    expect(node.last('heartbeatResponse')).toMatchObject({ index: -1, round: 7 })
+    expect(node.last('heartbeatResponse')).toMatchObject({ index: 0, round: 7 })
     expect(node.state.commitIndex).toBe(0)
   })
 

@@ -118,6 +118,6 @@ describe('an event that takes back what must stand stops the test, which says wh
 })
 
 /** As if `b` had acknowledged nothing; in a session that began at `addedAt`, if one is given. */
-function lowered(progress: CoreState['progress'], addedAt?: number): CoreState['progress'] {
-  return new Map([...progress].map(([id, one]) => [id, { ...one, matchIndex: 0, addedAt: addedAt ?? one.addedAt }]))
+function lowered(progress: CoreState['progress'], session?: number): CoreState['progress'] {
+  return new Map([...progress].map(([id, one]) => [id, { ...one, matchIndex: 0, session: session ?? one.session }]))
 }

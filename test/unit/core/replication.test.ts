@@ -180,10 +180,10 @@ describe('heartbeats', () => {
     expect(beats.find((sent) => sent.to === 'c')?.message).toMatchObject({ prevLogIndex: 0, prevLogTerm: 0 })
   })
 
-  it('move no index, whatever they are answered', () => {
+  it('move no index, unless the answer denies what was acknowledged', () => {
     const leader = leaderOf({ terms: [1, 1] })
     leader.acknowledge('b', 3)
-    for (const index of [-1, 0, 3]) {
+    for (const index of [0, 3, 4]) {
       leader.receive('b', heartbeatResponse({ term: 2, index }))
       expect(progressOf(leader, 'b')).toMatchObject({ matchIndex: 3, nextIndex: 4 })
     }

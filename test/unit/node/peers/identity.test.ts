@@ -150,7 +150,9 @@ describe('accept, of foundings and stores', () => {
     const own = identityOf(founded)
     hears(own, { ...member, bootCount: 7 })
     expect(hears(own, { ...member, bootCount: 7 })).toBe('b')
-    expect(refusal(own, { ...member, bootCount: 6 })?.message).toMatch(/has started 6 times .* after 7 starts/)
+    expect(refusal(own, { ...member, bootCount: 6 })?.message).toMatch(
+      /boot count 6 and was heard with 7 .* restart it/,
+    )
     // What was refused was not heard.
     expect(own.heardOf('b')?.bootCount).toBe(7)
     expect(hears(own, { ...member, bootCount: 1, storeId: 'new' })).toBe('b')

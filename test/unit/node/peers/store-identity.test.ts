@@ -7,6 +7,8 @@ import {
   founderOf,
   identityAtStart,
   isStillFounding,
+  makeStoreId,
+  nextBootCount,
 } from '../../../../src/node/peers/store-identity.js'
 
 import { list, digestOf, options, voters, alone, waiting, founder, founded } from './store-identities.js'
@@ -15,6 +17,25 @@ describe('founderOf', () => {
   test('is the voter with the smallest id, whatever the order, and never a learner', () => {
     expect(founderOf(voters('c', 'b', 'd'))).toBe('b')
     expect(founderOf(alone('c', 'a', 'b'))).toBe('c')
+  })
+})
+
+describe('nextBootCount', () => {
+  const madeAtMs = Date.UTC(2026, 0, 1)
+  const storeId = makeStoreId(madeAtMs, 'f'.repeat(32))
+
+  test('never repeats the count of a start that the disk has forgotten (H131)', () => {
+    const copy = { storeId, bootCount: 1 }
+    expect(nextBootCount(copy, madeAtMs + 60_000)).toBe(60)
+    expect(nextBootCount(copy, madeAtMs + 61_000)).toBe(61)
+  })
+
+  test.each([
+    ['within a second', storeId, madeAtMs + 60_999],
+    ['when the clock went back', storeId, madeAtMs - 3_600_000],
+    ['where the store does not tell its age', 'of-a-user', madeAtMs],
+  ])('rises by one %s', (_, id, wallMs) => {
+    expect(nextBootCount({ storeId: id, bootCount: 60 }, wallMs)).toBe(61)
   })
 })
 

@@ -1,0 +1,274 @@
+// H131: one disk goes back in time. First whole clusters of cores, then each of the three rules on one core.
+import { describe, expect, it } from 'vitest'
+import { type Repair, RULES } from 'helios-raft/core'
+import { CoreCluster, diskOf, type Match } from '../../support/core-cluster.js'
+import { bytes } from '../../support/core-node.js'
+import {
+  append,
+  appendResponse,
+  entriesOf,
+  heartbeat,
+  heartbeatResponse,
+  preVote,
+  requestVote,
+  SoloCore,
+} from '../../support/solo-core.js'
+
+const noEntriesToC: Match = ({ to, message }) => to !== 'c' || message.type !== 'appendEntries'
+
+/** Entry 2 is committed on a and b, and c has only heard of it. Then b is down, with a disk from before. */
+function afterPutBack(rules = RULES): { cluster: CoreCluster; repairs: Repair[] } {
+  const cluster = new CoreCluster({ checkFreshness: false, rules })
+  const repairs: Repair[] = []
+  cluster.onOutput = (_, output) => repairs.push(...(output.repairs ?? []))
+  cluster.elect('a')
+  const older = structuredClone(cluster.node('b').durable)
+  cluster.node('a').propose('acknowledged')
+  cluster.settle(noEntriesToC)
+  cluster.advance(30)
+  cluster.settle(noEntriesToC)
+  cluster.drop()
+  cluster.crash('b')
+  cluster.node('b').durable = older
+  return { cluster, repairs }
+}
+
+describe('a cluster with one old disk', () => {
+  function cutOffLeader(cluster: CoreCluster): void {
+    cluster.partition(['a'], ['b', 'c'])
+    cluster.restart('b')
+    cluster.run(600)
+  }
+
+  it('elects nobody without an acknowledged write, and goes on when its holder is back', () => {
+    const { cluster } = afterPutBack()
+    cutOffLeader(cluster)
+    expect(cluster.up.map(({ state }) => state.currentTerm)).toEqual([1, 1, 1])
+    expect(cluster.node('c').state).toMatchObject({ knownCommitIndex: 2, knownCommitFrom: 'a', leaderId: null })
+    cluster.heal()
+    cluster.run(2_000)
+    expect(cluster.up.map(({ state }) => state.commitIndex)).toEqual([3, 3, 3])
+    cluster.checks.checkNothingLost()
+  })
+
+  it('loses that write without the rule', () => {
+    const { cluster } = afterPutBack({ ...RULES, holdsKnownCommit: () => true })
+    expect(() => cutOffLeader(cluster)).toThrow('leader completeness')
+  })
+
+  it('repairs it in place, and commits with it after one more node has died', () => {
+    const { cluster, repairs } = afterPutBack()
+    cluster.crash('c')
+    cluster.restart('b')
+    cluster.node('a').propose('afterwards')
+    cluster.run(60)
+    expect(cluster.node('a').state).toMatchObject({ role: 'leader', currentTerm: 1, commitIndex: 3 })
+    expect(repairs).toEqual([
+      { peer: 'b', firstIndex: 2, lastIndex: 2, isRepaired: false },
+      { peer: 'b', firstIndex: 2, lastIndex: 2, isRepaired: true },
+    ])
+    cluster.checks.checkNothingLost()
+  })
+})
+
+describe('a node that was told of a commit that it lacks', () => {
+  /** Holds two entries of term 1. The leader of term 2 has committed up to 5, with an entry of its own. */
+  function told(options: { terms?: number[]; voters?: string[]; learners?: string[] } = {}): SoloCore {
+    const node = new SoloCore({ terms: [1, 1], ...options })
+    node.receive('b', heartbeat({ term: 2, leaderCommit: 5, echoMs: 0 }))
+    return node
+  }
+
+  it.each([
+    { lastLogIndex: 4, lastLogTerm: 2, voteGranted: false },
+    { lastLogIndex: 9, lastLogTerm: 1, voteGranted: false },
+    { lastLogIndex: 5, lastLogTerm: 2, voteGranted: true },
+    { lastLogIndex: 6, lastLogTerm: 3, voteGranted: true },
+  ])('answers a log up to $lastLogIndex of term $lastLogTerm with $voteGranted', ({ voteGranted, ...log }) => {
+    const node = told()
+    node.timeOut()
+    node.receive('c', preVote({ term: 4, ...log }))
+    expect(node.last('preVoteResponse').voteGranted).toBe(voteGranted)
+    node.receive('c', requestVote({ term: 4, ...log }))
+    expect(node.last('requestVoteResponse').voteGranted).toBe(voteGranted)
+  })
+
+  it('takes no term from a leader that has committed nothing of its own, whose entries may yet be replaced', () => {
+    const node = new SoloCore({ terms: [1] })
+    node.receive('b', heartbeat({ term: 2, leaderCommit: 2, echoMs: -1 }))
+    node.timeOut()
+    node.receive('c', requestVote({ term: 3, lastLogIndex: 2, lastLogTerm: 1 }))
+    expect(node.last('requestVoteResponse').voteGranted).toBe(true)
+  })
+
+  it('hears it from entries that it refuses, keeps the highest, and ignores a deposed leader', () => {
+    const node = new SoloCore({ terms: [1] })
+    node.receive('b', append({ term: 2, prevLogIndex: 7, prevLogTerm: 2, leaderCommit: 6 }))
+    node.receive('b', heartbeat({ term: 2, leaderCommit: 4 }))
+    node.receive('c', heartbeat({ term: 1, leaderCommit: 9, echoMs: 0 }))
+    expect(node.state).toMatchObject({ knownCommitIndex: 6, knownCommitFrom: 'b', knownCommitTerm: 0 })
+  })
+
+  it.each([
+    { what: 'too short', terms: [1, 2] },
+    { what: 'long enough by entries of a deposed leader', terms: [1, 1, 1, 1, 1, 1] },
+  ])('begins no election with a log that is $what, whoever would vote for it or tells it to', ({ terms }) => {
+    const node = told({ terms })
+    node.receive('b', { type: 'timeoutNow', term: 2 })
+    node.becomeCandidate()
+    expect(node.state).toMatchObject({ role: 'preCandidate', currentTerm: 2 })
+  })
+
+  it('does not elect itself, nor hurry, where an outdated configuration makes it the only voter', () => {
+    const node = new SoloCore({ voters: ['a'], learners: ['b'], terms: [1] })
+    node.receive('b', heartbeat({ term: 2, leaderCommit: 5 }))
+    expect(node.deadline).toBeGreaterThan(node.clock)
+    node.timeOut()
+    expect(node.state).toMatchObject({ role: 'preCandidate', currentTerm: 2 })
+  })
+
+  it('campaigns as soon as it has caught up', () => {
+    const node = told()
+    node.receive('b', append({ term: 2, prevLogIndex: 2, prevLogTerm: 1, entries: entriesOf(3, 2, 2, 2) }))
+    node.becomeLeader()
+    expect(node.state.currentTerm).toBe(3)
+  })
+})
+
+describe('a leader whose peer denies what it acknowledged', () => {
+  /** Leads term 2 of five voters, with entries up to 4. Only b has acknowledged them. */
+  function leaderOfFive(): SoloCore {
+    const leader = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'], terms: [1, 1, 1] })
+    leader.becomeLeader()
+    leader.step({ type: 'peerStatus', now: leader.clock, peer: 'b', status: 'up', storeId: 'first' })
+    leader.acknowledge('b', 4)
+    leader.sent = []
+    return leader
+  }
+  const sessionOf = (leader: SoloCore): number => leader.state.progress.get('b')!.session
+  const deny = (leader: SoloCore, addedAt = sessionOf(leader)): void =>
+    leader.receive('b', heartbeatResponse({ term: 2, addedAt, index: -1 }))
+  const refuse = (leader: SoloCore, index: number, hintIndex: number): void => {
+    const verdict = { outcome: 'mismatch', index, hintIndex, hintTerm: 1 } as const
+    leader.receive('b', appendResponse({ term: 2, addedAt: sessionOf(leader), ...verdict }))
+  }
+
+  it('counts that no more, nor a late copy of it', () => {
+    const leader = leaderOfFive()
+    deny(leader)
+    leader.acknowledge('b', 4, { addedAt: 0 })
+    leader.acknowledge('c', 4)
+    expect(leader.state.commitIndex).toBe(0)
+    leader.acknowledge('b', 4, { addedAt: sessionOf(leader) })
+    expect(leader.state.commitIndex).toBe(4)
+  })
+
+  it('asks at once for the denied entry, and learns from the refusal what is lost', () => {
+    const leader = leaderOfFive()
+    deny(leader)
+    expect(leader.last('appendEntries')).toMatchObject({ addedAt: 2 ** 52 + 1, prevLogIndex: 4, entries: [] })
+    expect(leader.state.progress.get('b')?.lostEntries).toBeNull()
+    refuse(leader, 4, 1)
+    expect(leader.last('appendEntries')).toMatchObject({ prevLogIndex: 1 })
+    leader.acknowledge('b', 3, { addedAt: sessionOf(leader) })
+    expect(leader.state.progress.get('b')?.lostEntries).toEqual({ firstIndex: 2, lastIndex: 4, isRepaired: false })
+    leader.acknowledge('b', 4, { addedAt: sessionOf(leader) })
+    expect(leader.state.progress.get('b')?.lostEntries).toEqual({ firstIndex: 2, lastIndex: 4, isRepaired: true })
+  })
+
+  it('names no loss where a node of an earlier release only said so while it installed a snapshot', () => {
+    const leader = leaderOfFive()
+    deny(leader)
+    refuse(leader, 0, 0)
+    leader.acknowledge('b', 4, { addedAt: sessionOf(leader) })
+    expect(leader.state.progress.get('b')).toMatchObject({ matchIndex: 4, deniedIndex: 0, lostEntries: null })
+  })
+
+  it('starts over once for each loss, and never in a session that it had before', () => {
+    const leader = leaderOfFive()
+    deny(leader)
+    deny(leader)
+    leader.acknowledge('b', 4, { addedAt: sessionOf(leader) })
+    deny(leader, 0)
+    expect(leader.state.progress.get('b')).toMatchObject({ session: 2 ** 52 + 1, matchIndex: 4 })
+    deny(leader)
+    expect(leader.state.progress.get('b')).toMatchObject({ session: 2 ** 52 + 2, matchIndex: 0 })
+  })
+
+  describe('after the log was compacted past all that the peer had', () => {
+    function compacted(): SoloCore {
+      const leader = leaderOfFive()
+      leader.propose('5', '6')
+      for (const peer of ['c', 'd']) leader.acknowledge(peer, 6)
+      const upTo = { lastIncludedIndex: 6, compactableIndex: 6, expendableIndex: 6 }
+      leader.step({ type: 'snapshotTaken', now: leader.clock, ...upTo })
+      leader.step({ type: 'peerStatus', now: leader.clock, peer: 'b', status: 'up', storeId: 'first' })
+      leader.receive('b', heartbeatResponse({ term: 2 }))
+      expect(leader.state.progress.get('b')).toMatchObject({ state: 'snapshot', transfer: 1 })
+      return leader
+    }
+
+    it('learns of the loss from its question about the base, and sends the snapshot in the new session', () => {
+      const leader = compacted()
+      refuse(leader, 6, 1)
+      const lostEntries = { firstIndex: 2, lastIndex: 4, isRepaired: false }
+      expect(leader.state.progress.get('b')).toMatchObject({ session: 2 ** 52 + 1, transfer: 2, lostEntries })
+    })
+
+    it.each([
+      { what: 'that may be older than its acknowledgement', index: 4, hintIndex: 1 },
+      { what: 'of a peer that only lags', index: 6, hintIndex: 4 },
+    ])('takes no refusal $what for a loss', ({ index, hintIndex }) => {
+      const leader = compacted()
+      refuse(leader, index, hintIndex)
+      expect(leader.state.progress.get('b')).toMatchObject({ session: 0, transfer: 1, lostEntries: null })
+    })
+  })
+
+  it('leaves another store alone: that is a lost disk (H19)', () => {
+    const leader = leaderOfFive()
+    leader.step({ type: 'peerStatus', now: leader.clock, peer: 'b', status: 'up', storeId: 'second' })
+    deny(leader)
+    expect(leader.state.progress.get('b')).toMatchObject({ session: 0, matchIndex: 4 })
+  })
+
+  it('gives a machine that was restored with its memory no answer that was meant for a forgotten proposal', () => {
+    const leader = leaderOfFive()
+    const forward = (command: string): void => {
+      const request = { type: 'proposeRequest', term: 2, boot: 1, number: 1, entryType: 'command' } as const
+      leader.receive('b', { ...request, commands: [bytes(command)] })
+    }
+    forward('forgotten')
+    expect(leader.last('proposeResponse').firstIndex).toBe(5)
+    deny(leader)
+    refuse(leader, 4, 1)
+    forward('another')
+    expect(leader.take('proposeResponse')).toEqual([])
+  })
+})
+
+describe('a node that has heard the leader of a term', () => {
+  it('gives no other vote in it, also after a restart', () => {
+    const node = new SoloCore({ disk: diskOf([1]) })
+    node.receive('b', heartbeat({ term: 2 }))
+    node.crash()
+    node.start()
+    node.receive('c', requestVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1 }))
+    expect(node.last('requestVoteResponse').voteGranted).toBe(false)
+  })
+
+  it('keeps the vote that it gave to the loser', () => {
+    const node = new SoloCore({ currentTerm: 2, votedFor: 'c' })
+    node.receive('b', heartbeat({ term: 2 }))
+    expect(node.durable.hardState).toEqual({ currentTerm: 2, votedFor: 'c' })
+  })
+
+  it('answers heartbeats while only that vote is on its way to the disk', () => {
+    const node = new SoloCore({ currentTerm: 2 })
+    node.persistence = 'later'
+    node.receive('b', heartbeat({ term: 2 }))
+    expect(node.take('heartbeatResponse')).toHaveLength(1)
+    node.persist()
+    expect(node.durable.hardState).toEqual({ currentTerm: 2, votedFor: 'b' })
+  })
+})
