@@ -4,6 +4,7 @@ import { expect } from 'vitest'
 import type { ApplyContext, StateMachine, Transport } from 'helios-raft'
 import { bytesCodec } from '../../src/codec/bytes.js'
 import { Cluster } from '../../src/testing/cluster/cluster.js'
+import type { StoredAs } from '../../src/testing/disk/medium.js'
 import { healAll } from '../../src/testing/liveness/liveness.js'
 import { SimulationRandom } from '../../src/testing/base/prng.js'
 import type { TraceWriter } from '../../src/testing/trace/trace-writer.js'
@@ -33,7 +34,7 @@ export class Stage {
   #proposals = 0
   readonly #seed: bigint
 
-  constructor(voters: number, seed: bigint, traceWriter: TraceWriter | null = null) {
+  constructor(voters: number, seed: bigint, traceWriter: TraceWriter | null = null, storedAs: StoredAs = 'entries') {
     this.#seed = seed
     this.random = new SimulationRandom(seed)
     this.cluster = new Cluster({
@@ -42,6 +43,7 @@ export class Stage {
       codec: bytesCodec,
       random: this.random,
       traceWriter,
+      storedAs,
       wrappers: { transport: (transport, { id }) => this.#watched(transport, id) },
     })
   }

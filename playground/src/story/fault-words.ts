@@ -36,6 +36,10 @@ export function faultText(fault: Fields): FaultText | null {
       return harm(`The disk of ${node} damages an entry.`)
     case 'wipe':
       return harm(`The disk of ${node} is emptied.`)
+    case 'copyDisk':
+      return detail(`The disk of ${node} is copied.`)
+    case 'putBack':
+      return harm(`The disk of ${node} is put back to its copy.`)
     case 'link':
       return detail('The network gets other delays and losses.')
     default:

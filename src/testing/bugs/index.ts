@@ -8,6 +8,7 @@ import { LEASE_BUGS } from './leases.js'
 import { LOG_FILE_BUGS } from './log-files.js'
 import { LOG_TIME_BUGS } from './log-time.js'
 import { MEMBERSHIP_BUGS } from './membership.js'
+import { OLD_DISK_BUGS } from './old-disks.js'
 import { READ_BUGS } from './reads.js'
 import { REPLICATION_BUGS } from './replication.js'
 import { RETURN_BUGS } from './returns.js'
@@ -33,6 +34,7 @@ export const BUGS: BugTable = Object.freeze({
   ...SNAPSHOT_BUGS,
   ...MEMBERSHIP_BUGS,
   ...IDENTITY_BUGS,
+  ...OLD_DISK_BUGS,
   ...SESSION_BUGS,
   ...LEASE_BUGS,
   ...RETURN_BUGS,

@@ -8,7 +8,7 @@ export interface ProcessView {
   readonly id: NodeId
   /** Null when the process is down. */
   readonly current: { readonly witness: Pick<Witness, 'configuration'> } | null
-  readonly disk: Pick<VirtualDisk, 'entries' | 'identity' | 'wasWiped'>
+  readonly disk: Pick<VirtualDisk, 'entries' | 'identity' | 'wasWiped' | 'past'>
 }
 
 export interface ClusterView {

@@ -12,6 +12,7 @@ import { History } from '../judge/history.js'
 import { Invariants } from '../judge/invariants.js'
 import { DEFAULTS } from '../../node/options/options.js'
 import { MembershipChanges } from './membership-changes.js'
+import { OldDisks } from './old-disks.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { Injector } from './inject.js'
 import { checkLeases } from './lease-judge.js'
@@ -72,6 +73,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   readonly coverage: Coverage = new Coverage()
   /** The changes of the membership that were asked for. */
   readonly changes: MembershipChanges
+  readonly oldDisks: OldDisks = new OldDisks(this)
   readonly #injector: Injector<Command, Result, SM>
   #processes: readonly SimulatedProcess<Command, Result, SM>[]
   readonly #listed: readonly MemberSpec[]
@@ -289,6 +291,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
           this.trace.record(this.nowMs, from.id, 'send', { to, ...messageFields(message) })
           this.trace.writer?.send(this.nowMs, from.id, to, message)
         },
+        loses: (from, to, message) => this.oldDisks.loses(from, to, message),
         onReceive: (from, to, message) => {
           this.trace.record(this.nowMs, to.id, 'receive', { from: from.id, type: message.type, term: message.term })
         },

@@ -55,6 +55,8 @@ const FIELDS: Readonly<Record<FaultKind['type'], Readonly<Record<string, FieldCh
   fullDisk: { node: checkTarget },
   rotDisk: { node: checkTarget },
   wipe: { node: checkTarget },
+  copyDisk: { node: checkTarget },
+  putBack: { node: checkTarget },
   // The cluster knows the range.
   clockRate: { node: checkTarget, ratio: () => {} },
   wallClock: { node: checkTarget, aheadMs: checkDifference },

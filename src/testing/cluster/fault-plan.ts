@@ -26,6 +26,13 @@ export type FaultKind =
    * the node is removed and added again. Does nothing if the other nodes aren't enough to go on.
    */
   | { readonly type: 'wipe'; readonly node: NodeId | 'leader' }
+  /** Copies all that is durable on its disk, for `putBack`. The node notices nothing. */
+  | { readonly type: 'copyDisk'; readonly node: NodeId | 'leader' }
+  /**
+   * Kills the process and replaces its disk by the latest copy; `restart` brings the node back. The disk stays as it is without a
+   * copy, or if that would be more than the one old disk that a cluster bears.
+   */
+  | { readonly type: 'putBack'; readonly node: NodeId | 'leader' }
   /** Sets how many ms its monotonic clock counts in one ms of the simulation, from 0.9 to 1.1 (`maxClockDriftRatio` between two nodes). */
   | { readonly type: 'clockRate'; readonly node: NodeId; readonly ratio: number }
   /** Its wall clock jumps, and is ahead by that from now on, ms; behind if negative, right again with 0. */
@@ -112,6 +119,8 @@ const TYPES: Readonly<Record<FaultKind['type'], true>> = {
   fullDisk: true,
   rotDisk: true,
   wipe: true,
+  copyDisk: true,
+  putBack: true,
   clockRate: true,
   wallClock: true,
   clog: true,

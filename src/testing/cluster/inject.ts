@@ -7,6 +7,7 @@ import type { Coverage } from '../judge/coverage.js'
 import type { ChangeFault, FaultKind } from './fault-plan.js'
 import type { Invariants } from '../judge/invariants.js'
 import type { MembershipChanges } from './membership-changes.js'
+import type { OldDisks } from './old-disks.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { canGoOn } from './quorum-view.js'
 import type { SimulatedProcess } from './simulated-process.js'
@@ -20,6 +21,8 @@ interface FaultTarget<Command, Result, SM extends StateMachine<Command, Result>>
   readonly coverage: Coverage
   readonly invariants: Invariants
   readonly changes: MembershipChanges
+  readonly oldDisks: OldDisks
+  readonly nowMs: number
   readonly clockRates: { readonly slowest: number; readonly fastest: number }
   readonly leader: SimulatedProcess<Command, Result, SM> | null
   readonly processes: readonly SimulatedProcess<Command, Result, SM>[]
@@ -97,13 +100,18 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
       case 'clockRate':
         return this.#setClockRate(process, fault.ratio)
       case 'wallClock':
-        return process.clocks.setWall(fault.aheadMs)
+        return this.#setWallClock(process, fault.aheadMs)
       case 'fullDisk':
         return process.fillDisk()
       case 'rotDisk':
         return this.#harmDisk(process, () => process.rotDisk())
       case 'wipe':
         return this.#harmDisk(process, () => this.#wipe(process))
+      case 'copyDisk':
+        return process.disk.takeCopy()
+      case 'putBack':
+        process.crash()
+        return this.#cluster.oldDisks.putBack(process, process.clocks.earliestWallMs(this.#cluster.nowMs))
       case 'stranger':
         return this.#knockAt(process.id)
       case 'slowDisk':
@@ -143,6 +151,11 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
       throw new RaftError('RAFT_INVALID_OPTION', `the clockRate of ${process.id} is ${ratio}: use a ratio ${range}`)
     }
     process.clocks.setRate(ratio)
+  }
+
+  /** Does nothing to an old disk that has yet to start: it takes its boot count from that clock, so that would be a second failure. */
+  #setWallClock({ disk, clocks, isUp }: SimulatedProcess<Command, Result, SM>, aheadMs: number): void {
+    if (isUp || disk.past.forgotten === null) clocks.setWall(aheadMs)
   }
 
   #askToHandOver(process: SimulatedProcess<Command, Result, SM>, to: NodeId | undefined): void {

@@ -2,7 +2,10 @@
 import type { SimulationRandom } from '../base/prng.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { Timeline } from '../world/timeline.js'
-import { VirtualClock } from '../world/virtual-clock.js'
+import { SIMULATION_EPOCH_MS, VirtualClock } from '../world/virtual-clock.js'
+
+/** By how much the wall clock of a process may be wrong without any fault, ms. */
+const MAX_SKEW_MS = 500
 
 interface MachineClocksOptions {
   /** Local ms in one ms of the simulation. */
@@ -27,8 +30,13 @@ export class MachineClocks {
   /** The clock of a new process. Its monotonic one begins anywhere. */
   create(timeline: Timeline, gate: ProcessGate, random: SimulationRandom): VirtualClock {
     const startsAtMs = Math.floor(random.between(0, 1_000_000))
-    const skewMs = random.integer(-500, 500) + this.#wallAheadMs
+    const skewMs = random.integer(-MAX_SKEW_MS, MAX_SKEW_MS) + this.#wallAheadMs
     return new VirtualClock({ timeline, gate, startsAtMs, rate: this.#rate, skewMs })
+  }
+
+  /** The earliest time that the wall clock of a process shows if it starts at `nowMs` of the simulation. */
+  earliestWallMs(nowMs: number): number {
+    return SIMULATION_EPOCH_MS + Math.floor(nowMs) + this.#wallAheadMs - MAX_SKEW_MS
   }
 
   /** @param rate - within the drift that the nodes allow for */

@@ -28,7 +28,8 @@ export function isMember(cluster: ClusterView, id: NodeId): boolean {
 
 /**
  * Whether these nodes can go on alone, whichever of them leads. They must be a quorum of the newest committed configuration,
- * and of each later one that one of them holds.
+ * and of each later one that one of them holds. A disk that was put back counts again when it has caught up: until then the
+ * others may rightly refuse to elect anybody with its help.
  */
 export function canGoOn(cluster: ClusterView, nodes: readonly NodeId[]): boolean {
   const { newest } = cluster.invariants.configurations
@@ -38,7 +39,9 @@ export function canGoOn(cluster: ClusterView, nodes: readonly NodeId[]): boolean
     const held = nodes.includes(process.id) ? heldBy(process) : null
     return held === null || held.index <= newest.index ? [] : [held]
   })
-  return [newest, ...later].every(({ configuration }) => isQuorumOf(configuration, (id) => nodes.includes(id)))
+  const counts = (id: NodeId): boolean =>
+    nodes.includes(id) && (cluster.process(id)?.disk.past.forgotten ?? null) === null
+  return [newest, ...later].every(({ configuration }) => isQuorumOf(configuration, counts))
 }
 
 /** The configuration that the node has in force, or will have when it starts. */

@@ -5,11 +5,23 @@ import { termRunsOf } from '../../core/log-trail.js'
 import type { HardState, LogEntry, LogIndex, Term } from '../../core/types.js'
 import type { LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 
+/** Where a log ends, as a candidate tells it. */
+export interface LogEnd {
+  readonly lastLogIndex: LogIndex
+  readonly lastLogTerm: Term
+}
+
 /** Survives with the disk that it lies on. */
 export class DurableLog {
   /** The last entry that was forgotten; 0 and term 0 for none. */
-  #base: { readonly index: LogIndex; readonly term: Term } = { index: 0, term: 0 }
-  #entries: LogEntry[] = []
+  #base: { readonly index: LogIndex; readonly term: Term }
+  #entries: LogEntry[]
+
+  /** Empty, or as `origin` is now. */
+  constructor(origin?: DurableLog) {
+    this.#base = origin === undefined ? { index: 0, term: 0 } : origin.#base
+    this.#entries = origin === undefined ? [] : origin.#entries.slice()
+  }
 
   get baseIndex(): LogIndex {
     return this.#base.index
@@ -17,6 +29,16 @@ export class DurableLog {
 
   get lastIndex(): LogIndex {
     return this.#base.index + this.#entries.length
+  }
+
+  get end(): LogEnd {
+    return { lastLogIndex: this.lastIndex, lastLogTerm: (this.#entries.at(-1) ?? this.#base).term }
+  }
+
+  /** Whether this log is more up to date than one with that end (§5.4.1). */
+  isAheadOf({ lastLogIndex, lastLogTerm }: LogEnd): boolean {
+    const { end } = this
+    return end.lastLogTerm === lastLogTerm ? end.lastLogIndex > lastLogIndex : end.lastLogTerm > lastLogTerm
   }
 
   /** What is left of it. */

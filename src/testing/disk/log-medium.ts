@@ -21,12 +21,20 @@ export function mediumFor({
   readonly wrapFiles?: ((files: LogFiles) => LogFiles) | undefined
 }): LogMedium | null {
   if (storedAs === 'wal') return new WalMedium(random.fork('wal'), wrapFiles)
-  return storedAs === 'level' ? new LevelMedium() : null
+  return storedAs === 'level' ? new LevelMedium(new VirtualLevel()) : null
 }
 
 class LevelMedium implements LogMedium {
   readonly isRotten = false
-  readonly #level = new VirtualLevel()
+  readonly #level: VirtualLevel
+
+  constructor(level: VirtualLevel) {
+    this.#level = level
+  }
+
+  copy(): LogMedium {
+    return new LevelMedium(new VirtualLevel(this.#level))
+  }
 
   store({ later, write }: MediumReach): LogStore {
     const level = this.#level

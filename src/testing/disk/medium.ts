@@ -34,6 +34,8 @@ export interface LogMedium {
   rot(index: LogIndex): boolean
   readonly isRotten: boolean
   crash(random: SimulationRandom): void
+  /** As it is now, without the changes that are under way. */
+  copy(): LogMedium
 }
 
 /** How the disks of a run hold the log: as plain entries, or as a shipped store writes it. */

@@ -1,7 +1,7 @@
 // The disk of one simulated machine: what is durable on it, what a crash loses, how slow it is, and how it breaks: an fsync
 // that fails, no space, a write that never ends, damaged bits (H26, H78, H81, H86). A write is atomic, as the contract of
 // LogStore says: if a crash interrupts it, it is lost or kept as a whole.
-import type { HardState, LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
+import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { LogStore, LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { SnapshotStore } from '../../interfaces/snapshot-store.js'
@@ -9,8 +9,8 @@ import type { LogFiles } from '../../stores/wal/log-files.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { Timeline } from '../world/timeline.js'
-import { DurableLog } from './durable-log.js'
-import { type HeldStore, LostStore } from './held-store.js'
+import { type DiskCopy, DiskPast } from './disk-past.js'
+import { HeldStore } from './held-store.js'
 import type { DiskWatch } from './disk-watch.js'
 import { mediumFor } from './log-medium.js'
 import type { LogMedium, StoredAs } from './medium.js'
@@ -51,18 +51,14 @@ interface PendingWrite extends WriteWatch {
 }
 
 /** Survives the crashes of its node. */
-export class VirtualDisk implements HeldStore {
+export class VirtualDisk {
   speed: DiskSpeed = CALM_DISK
   readonly #options: VirtualDiskOptions
   /** The snapshots that lie beside the log. */
   readonly snapshots: VirtualSnapshots
-  #log = new DurableLog()
-  /** Every vote that was ever durable. A vote holds for its term, whatever is written later. */
-  #votes = new Map<Term, NodeId>()
-  /** What the disk held before it was wiped, one for each time. */
-  readonly #lost: LostStore[] = []
-  #hardState: HardState = { currentTerm: 0, votedFor: null }
-  #identity: StoreIdentity | null = null
+  /** What it held before it was wiped or put back. */
+  readonly past: DiskPast = new DiskPast(this)
+  #held = new HeldStore()
   #pending: PendingWrite | null = null
   /** Where a lazy compaction will go to; 0 for none. */
   #compactTo: LogIndex = 0
@@ -80,20 +76,20 @@ export class VirtualDisk implements HeldStore {
   }
 
   get hardState(): HardState {
-    return this.#hardState
+    return this.#held.hardState
   }
 
   get identity(): StoreIdentity | null {
-    return this.#identity
+    return this.#held.identity
   }
 
   get lastIndex(): LogIndex {
-    return this.#log.lastIndex
+    return this.#held.log.lastIndex
   }
 
   /** The last entry that was forgotten, behind a snapshot; 0 for none. */
   get baseIndex(): LogIndex {
-    return this.#log.baseIndex
+    return this.#held.log.baseIndex
   }
 
   get isWriting(): boolean {
@@ -102,46 +98,52 @@ export class VirtualDisk implements HeldStore {
 
   /** The durable entry at `index`; undefined for one that was forgotten. */
   entryAt(index: LogIndex): LogEntry | undefined {
-    return this.#log.at(index)
+    return this.#held.log.at(index)
   }
 
   get entries(): readonly LogEntry[] {
-    return this.#log.entries
+    return this.#held.log.entries
   }
 
-  /** Whom the node voted for in `term`, as far as that was ever durable. */
-  voteIn(term: Term): NodeId | undefined {
-    return this.#votes.get(term)
+  /** The present content. */
+  get held(): HeldStore {
+    return this.#held
   }
 
   /** Everything on it is gone, and nobody told the node (H19). */
   wipe(): void {
     this.#pending = null
-    this.snapshots.wipe()
+    this.snapshots.replaceBy(null)
     this.crash()
-    const { hardState } = this
-    this.#lost.push(new LostStore(this.#identity?.storeId ?? null, { hardState, log: this.#log, votes: this.#votes }))
-    this.#log = new DurableLog()
-    this.#votes = new Map()
-    this.#hardState = { currentTerm: 0, votedFor: null }
-    this.#identity = null
+    this.#replaceBy(new HeldStore(), mediumFor(this.#options))
+    this.past.wiped()
+  }
+
+  /** Copies all that is durable now, as a snapshot of a virtual machine's disk does. A damaged disk isn't copied. */
+  takeCopy(): void {
+    if (this.isRotten) return
+    this.past.copy = {
+      held: new HeldStore(this.#held),
+      medium: this.#medium?.copy() ?? null,
+      snapshot: this.snapshots.latest,
+    }
+  }
+
+  /** The disk of a node that is down is as it was when it was copied, and nobody tells the node (H131). */
+  putBack({ held, medium, snapshot }: DiskCopy): void {
+    this.snapshots.replaceBy(snapshot)
+    this.#replaceBy(new HeldStore(held), medium?.copy() ?? null)
+  }
+
+  #replaceBy(held: HeldStore, medium: LogMedium | null): void {
+    this.past.add(this.#held)
+    this.#held = held
+    this.#medium = medium
     this.#rottenFrom = null
-    this.#medium = mediumFor(this.#options)
   }
 
   get wasWiped(): boolean {
-    return this.#lost.length > 0
-  }
-
-  /** All stores that were ever on the disk, the present one first. */
-  get stores(): readonly HeldStore[] {
-    return [this, ...this.#lost]
-  }
-
-  /** The store with this id, even if it was lost: its promises counted. The present store if no id is known. */
-  storeOf(storeId: string | undefined): HeldStore | undefined {
-    if (storeId === undefined || !this.wasWiped || this.#identity?.storeId === storeId) return this
-    return this.#lost.find((lost) => lost.storeId === storeId)
+    return this.past.wasWiped
   }
 
   /** @internal Decides chance for everything on the disk. */
@@ -221,7 +223,7 @@ export class VirtualDisk implements HeldStore {
     if (this.isRotten) return false
     const { random } = this.#options
     if (this.snapshots.latestIndex > 0 && random.chance(0.5)) return this.snapshots.rot()
-    if (this.#log.entries.length === 0) return false
+    if (this.#held.log.entries.length === 0) return false
     const index = random.integer(this.baseIndex + 1, this.lastIndex)
     if (this.#medium === null || this.#medium.rot(index)) this.#rottenFrom = index
     return this.isRotten
@@ -300,13 +302,13 @@ export class VirtualDisk implements HeldStore {
   /** @internal Entries up to `index` are gone. */
   forget(index: LogIndex): void {
     if (this.#compactTo <= index) this.#compactTo = 0
-    this.#log.compact(index)
+    this.#held.log.compact(index)
     if (this.#rottenFrom !== null && this.#rottenFrom <= this.baseIndex) this.#rottenFrom = null
   }
 
   /** @internal What survived. */
   restored(): RestoredLog {
-    return { hardState: this.#hardState, identity: this.#identity, ...this.#log.restored() }
+    return { hardState: this.hardState, identity: this.identity, ...this.#held.log.restored() }
   }
 
   /** @internal Answers in the time that a read takes, through the gate. */
@@ -359,19 +361,14 @@ export class VirtualDisk implements HeldStore {
 
   #commit({ batch, onCommit }: PendingWrite): void {
     onCommit?.()
-    const { hardState, entries, identity } = batch
-    const misuse = this.#log.problemOf(batch, this.#hardState)
+    const { entries } = batch
+    const misuse = this.#held.log.problemOf(batch, this.hardState)
     if (misuse !== null) this.#options.watch?.onMisuse?.(misuse)
     if (batch.resetTo !== undefined) this.#options.watch?.onForget?.(batch.resetTo.index, true)
     const first = entries?.[0]
     const isReplaced = first !== undefined && this.#rottenFrom !== null && this.#rottenFrom >= first.index
     if (isReplaced || batch.resetTo !== undefined) this.#rottenFrom = null
-    this.#log.apply(batch)
-    if (hardState !== undefined) {
-      this.#hardState = hardState
-      if (hardState.votedFor !== null) this.#votes.set(hardState.currentTerm, hardState.votedFor)
-    }
-    if (identity !== undefined) this.#identity = identity
+    this.#held.apply(batch)
     this.#options.watch?.onDurable?.(batch)
   }
 }

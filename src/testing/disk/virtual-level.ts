@@ -18,11 +18,17 @@ interface LevelAccess {
 
 /** The records; they survive the crashes of the process. */
 export class VirtualLevel {
-  readonly #values = new Map<string, Uint8Array>()
+  readonly #values: Map<string, Uint8Array>
   /** Sorted. Entries of a log nearly always go to the end. */
-  readonly #keys: string[] = []
+  readonly #keys: string[]
   /** How to undo each batch that no sync has made durable yet. */
   #unsynced: (readonly LevelChange[])[] = []
+
+  /** Empty, or as `origin` is now. */
+  constructor(origin?: VirtualLevel) {
+    this.#values = new Map(origin === undefined ? [] : origin.#values)
+    this.#keys = origin === undefined ? [] : origin.#keys.slice()
+  }
 
   /** Applies a batch. With sync it also makes all earlier batches durable, because they share one log file. */
   apply(changes: readonly LevelChange[], isSynced: boolean): void {

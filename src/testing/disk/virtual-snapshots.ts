@@ -50,6 +50,11 @@ export class VirtualSnapshots {
     return this.#medium
   }
 
+  /** The newest durable snapshot; null for none. */
+  get latest(): StoredSnapshot | null {
+    return this.#latest
+  }
+
   /** Index of the newest durable snapshot; 0 for none. */
   get latestIndex(): LogIndex {
     return this.#latest?.meta.lastIncludedIndex ?? 0
@@ -115,11 +120,11 @@ export class VirtualSnapshots {
     void this.medium.close()
   }
 
-  /** Loses all snapshots. */
-  wipe(): void {
+  /** Loses all snapshots, and holds `snapshot` instead if there is one. */
+  replaceBy(snapshot: StoredSnapshot | null): void {
     this.#changes.clear()
-    this.#medium = new MemorySnapshotStore()
-    this.#latest = null
+    this.#medium = snapshot === null ? new MemorySnapshotStore() : new PutBackSnapshots(snapshot)
+    this.#latest = snapshot
     this.#rotten = null
     this.#isDamageFound = false
   }
@@ -145,6 +150,21 @@ export class VirtualSnapshots {
 
   #maybeLand({ act, mayLand }: Change): void {
     if (mayLand && this.#options.random.chance(0.5)) void handled(act())
+  }
+}
+
+/** A store that begins with a snapshot. */
+class PutBackSnapshots extends MemorySnapshotStore {
+  readonly #first: StoredSnapshot
+
+  constructor(first: StoredSnapshot) {
+    super()
+    this.#first = first
+  }
+
+  override async latest(): Promise<StoredSnapshot> {
+    const latest = (await super.latest()) ?? this.#first
+    return latest.meta.lastIncludedIndex < this.#first.meta.lastIncludedIndex ? this.#first : latest
   }
 }
 

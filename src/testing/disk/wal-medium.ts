@@ -32,7 +32,7 @@ interface Rot {
 export class WalMedium implements LogMedium {
   readonly #random: SimulationRandom
   readonly #wrapFiles: (files: LogFiles) => LogFiles
-  readonly #files = new VirtualFiles()
+  #files = new VirtualFiles()
   /** Changes of files under way, beside the write of a batch. */
   readonly #beside = new Set<FileChange>()
   #rot: Rot | null = null
@@ -40,6 +40,12 @@ export class WalMedium implements LogMedium {
   constructor(random: SimulationRandom, wrapFiles: (files: LogFiles) => LogFiles = (files) => files) {
     this.#random = random
     this.#wrapFiles = wrapFiles
+  }
+
+  copy(): LogMedium {
+    const copy = new WalMedium(this.#random, this.#wrapFiles)
+    copy.#files = new VirtualFiles(this.#files)
+    return copy
   }
 
   store(reach: MediumReach): LogStore {

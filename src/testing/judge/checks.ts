@@ -5,6 +5,8 @@ export type Check =
   // Figure 3 and the rules around it, after each event
   | 'election-safety'
   | 'one-vote-a-term'
+  /** A node voted in a term whose leader it had heard. */
+  | 'vote-after-leader'
   /** A leader of a term without the votes of a quorum of its configuration. */
   | 'elected-by-quorum'
   /** A node was elected while another held a lease (thesis §6.4.1). */
@@ -19,11 +21,13 @@ export type Check =
   | 'legal-configuration'
   /** A core counts by another configuration than the newest one in its log. */
   | 'configuration-in-force'
-  /** An answer from before a peer was removed and added again changed something. */
+  /** An answer from before a peer was removed and added again, or lost entries, changed something. */
   | 'other-session'
   /** A request to change the members acted a second time. */
   | 'change-acts-once'
   | 'counted-is-durable'
+  /** A leader took a whole disk, or an empty one, for one that was put back. */
+  | 'repaired-is-old'
   | 'log-time'
   /** Log time follows a wall clock that jumps, or waits for it. */
   | 'log-time-pace'

@@ -125,7 +125,7 @@ export class StepCoverage {
   }
 
   /** Steps of a batch share an Output, so only its newest part is looked at. */
-  #countAnswers({ reads, results, messagesAfterPersist }: Output, state: CoreView): void {
+  #countAnswers({ reads, results, repairs, messagesAfterPersist }: Output, state: CoreView): void {
     const read = reads.at(-1)
     if (read !== undefined) this.#coverage.count(`read.${read.type}`)
     if (read?.type === 'ready' && read.isByOwnLease === true) {
@@ -135,6 +135,8 @@ export class StepCoverage {
     const result = results.at(-1)
     if (result?.type === 'refused') this.#coverage.count(`result.refused.${result.refusal}`)
     else if (result !== undefined) this.#coverage.count(`result.${result.type}`)
+    const repair = repairs?.at(-1)
+    if (repair !== undefined) this.#coverage.count(repair.isRepaired ? 'oldDisk.repaired' : 'oldDisk.noticed')
     const answer = messagesAfterPersist.at(-1)?.message
     if (answer !== undefined && answer.type !== 'appendRange') this.#coverage.count(`afterPersist.${answer.type}`)
   }

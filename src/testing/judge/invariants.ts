@@ -89,31 +89,31 @@ export class Invariants {
 
   /** A leader was elected by voters of its configuration, who voted durably (§5.2, H4, H41). */
   isElected(id: NodeId, term: Term, configuration: Configuration): void {
-    const hasVoted = (voter: NodeId): boolean => this.#hasVoted(voter, this.#storeOf(configuration, voter), term, id)
+    const hasVoted = (voter: NodeId): boolean =>
+      this.#storesOf(configuration, voter).some((store) => this.#hasVoted(voter, store, term, id))
     if (isQuorumOf(configuration, hasVoted)) return
     const voters = [...this.#disks]
-      .filter(([voter, disk]) => this.#hasVoted(voter, disk, term, id))
+      .filter(([voter, disk]) => this.#hasVoted(voter, disk.held, term, id))
       .map(([voter]) => voter)
     const problem = `${id}: it leads term ${term} with the votes of ${voters.join(',')}, no quorum of ${describe(configuration)}`
     this.fail('elected-by-quorum', `${problem} (H4, H41)`)
   }
 
   /** Whether a voter gave its vote of that term to the candidate, and can't give it to another one any more. */
-  #hasVoted(voter: NodeId, store: HeldStore | undefined, term: Term, candidate: NodeId): boolean {
-    if (store === undefined) return false
+  #hasVoted(voter: NodeId, store: HeldStore, term: Term, candidate: NodeId): boolean {
     const durable = store.voteIn(term)
     // It voted and saw a later term before it wrote: one write held both, and no vote of the earlier term can follow it.
     const isPast = durable === undefined && store.hardState.currentTerm > term
     if (!isPast) return durable === candidate
-    const stores = this.#disks.get(voter)?.stores ?? []
+    const stores = this.#disks.get(voter)?.past.stores ?? []
     const ordinal = stores.indexOf(store) || stores.length
     return this.#votes.get(`${voter} ${ordinal} ${term}`) === candidate
   }
 
   /** A node sent its vote. It has one vote a term, also across crashes (H2, H111). */
   votes(id: NodeId, term: Term, candidate: NodeId): void {
-    // A node that was added again with another store counts as another voter. The present store is the first of the list.
-    const key = `${id} ${this.#disks.get(id)?.stores.length ?? 1} ${term}`
+    // A node that was added again with another store, or whose disk was put back, counts as another voter. The present store is the first of the list.
+    const key = `${id} ${this.#disks.get(id)?.past.stores.length ?? 1} ${term}`
     const other = this.#votes.get(key)
     if (other !== undefined && other !== candidate)
       this.fail('one-vote-a-term', `${id} voted for ${other} and for ${candidate} in term ${term} (H2)`)
@@ -136,10 +136,9 @@ export class Invariants {
     const isHeld =
       configuration === null
         ? holders.size > this.#disks.size / 2
-        : isQuorumOf(configuration, (voter) => {
-            const store = this.#storeOf(configuration, voter)
-            return store !== undefined && this.durableTerm(store, index) === term
-          })
+        : isQuorumOf(configuration, (voter) =>
+            this.#storesOf(configuration, voter).some((store) => this.durableTerm(store, index) === term),
+          )
     if (isHeld) return
     const due = configuration === null ? `${this.#disks.size}` : describe(configuration)
     this.fail(
@@ -149,18 +148,24 @@ export class Invariants {
   }
 
   /** Term of the durable entry at `index` there. An entry that the log forgot was committed, and is in a snapshot. */
-  durableTerm(store: HeldStore, index: LogIndex): Term | undefined {
+  durableTerm(store: Pick<HeldStore, 'baseIndex' | 'entryAt'>, index: LogIndex): Term | undefined {
     return (index <= store.baseIndex ? this.committed.at(index)?.entry : store.entryAt(index))?.term
   }
 
-  /** The store that the configuration names for that node. If it was lost since, the answers that it gave before still count (H19). */
-  #storeOf(configuration: Configuration, id: NodeId): HeldStore | undefined {
-    return this.#disks.get(id)?.storeOf(findMember(configuration, id)?.storeId)
+  /** The store that the configuration names for that node. What it answered before it was lost or put back still counts (H19, H131). */
+  #storesOf(configuration: Configuration, id: NodeId): readonly HeldStore[] {
+    return this.#disks.get(id)?.past.storesOf(findMember(configuration, id)?.storeId) ?? []
+  }
+
+  /** A leader stopped counting what the store `storeId` of a peer had acknowledged. Only an old disk gives it reason to (H131). */
+  startsOver(by: NodeId, peer: NodeId, storeId: string | undefined): void {
+    if ((this.#disks.get(peer)?.past.storesOf(storeId).length ?? 0) > 1) return
+    this.fail('repaired-is-old', `${by} repairs ${peer} in place, whose store was never put back (H19, H131)`)
   }
 
   /** A leader moved its matchIndex. A peer in a later term may have dropped the entry since, and tells the leader about the term. */
   counts({ by, currentTerm, peer, index, term }: Counted): void {
-    const stores = this.#disks.get(peer)?.stores ?? []
+    const stores = this.#disks.get(peer)?.past.stores ?? []
     if (stores.some(({ hardState }) => hardState.currentTerm > currentTerm)) return
     const durable = stores.map((store) => this.durableTerm(store, index))
     if (stores.length === 0 || durable.includes(term)) return

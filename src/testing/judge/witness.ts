@@ -22,6 +22,7 @@ import { JudgedLog } from './judged-log.js'
 import { LogTimeWatch } from './log-time-watch.js'
 import { ChangeWatch } from './change-watch.js'
 import { SessionWatch } from './session-watch.js'
+import { ToldWatch } from './told-watch.js'
 import { TransferWatch } from './transfer-watch.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import { withArticle } from '../../values.js'
@@ -29,6 +30,8 @@ import { withArticle } from '../../values.js'
 /** One incarnation of one node, under observation. */
 export class Witness {
   readonly id: NodeId
+  /** What leaders have told it. */
+  readonly told: ToldWatch = new ToldWatch()
   readonly #invariants: Invariants
   readonly #disk: VirtualDisk
   /** The node's log with payloads, as its Outputs describe it. */
@@ -120,6 +123,8 @@ export class Witness {
     this.#checkTransfer(this.#transfers.observe(state, event))
     const foreign = this.#sessions.observe(state, event)
     if (foreign !== null) this.#fail('other-session', foreign)
+    const needless = this.told.observe(state, event)
+    if (needless !== null) this.#fail('vote-after-leader', needless)
     const repeated = this.#changes.observe(state, event)
     if (repeated !== null) this.#fail('change-acts-once', repeated)
     const pace = this.#logTime.observe(state, event, output)
@@ -148,8 +153,9 @@ export class Witness {
   /** An entry that a leader counts as replicated must be durable on the peer, and be the one that the leader holds (H24, H25). */
   #checkMatches({ role, currentTerm, progress }: CoreView): void {
     if (role !== 'leader') return this.#matches.clear()
-    for (const [peer, { matchIndex }] of progress) {
+    for (const [peer, { matchIndex, session, addedAt, storeId }] of progress) {
       if (matchIndex === (this.#matches.get(peer) ?? 0)) continue
+      if (matchIndex === 0 && session !== addedAt) this.#invariants.startsOver(this.id, peer, storeId)
       this.#matches.set(peer, matchIndex)
       const term = this.#log.at(matchIndex)?.entry.term
       if (term !== undefined) this.#invariants.counts({ by: this.id, currentTerm, peer, index: matchIndex, term })
@@ -199,7 +205,7 @@ export class Witness {
 
   #checkVote(term: Term, candidate: NodeId, what: string): void {
     this.#invariants.votes(this.id, term, candidate)
-    const durable = this.#disk.voteIn(term)
+    const durable = this.#disk.held.voteIn(term)
     // Once a later term is durable, the node can't vote in this one any more, so this term needn't be durable by itself.
     if (durable === candidate || (durable === undefined && this.#disk.hardState.currentTerm > term)) return
     this.#fail(

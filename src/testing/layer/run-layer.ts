@@ -8,6 +8,7 @@ import type { ProcessWrappers } from '../cluster/process-wrappers.js'
 import { expectAgreement, stopAll } from '../liveness/conclusion.js'
 import { healAll } from '../liveness/liveness.js'
 import { Nemesis } from '../swarm/nemesis.js'
+import { OldDiskHarm } from '../swarm/old-disk-harm.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
 import { HeldJudge } from './held-judge.js'
 import { HolderHarm } from './holder-harm.js'
@@ -79,17 +80,20 @@ class LayerRun {
 
   async harm(): Promise<void> {
     const { cluster } = this
-    const { nemesis, durationMs, maxEvents } = this.#settings
+    const { shape, nemesis, durationMs, maxEvents } = this.#settings
     cluster.startAll()
     await cluster.untilFounded()
     const harm = new Nemesis(cluster, nemesis, this.#random.fork('nemesis'))
     const { held } = this.#world
     const { aliveMs } = this.#settings
     const toHolders = new HolderHarm({ cluster, held, aliveMs, random: this.#random.fork('holders') })
+    const oldDisks = new OldDiskHarm(cluster, shape.options.electionTimeoutMs, this.#random.fork('old disks'))
     harm.begin()
+    oldDisks.begin()
     if (this.#settings.hitsHolders) toHolders.begin()
     await cluster.run(cluster.nowMs + durationMs, () => cluster.eventCount >= maxEvents)
     harm.end()
+    oldDisks.end()
     toHolders.end()
     this.#isOver = true
   }

@@ -44,6 +44,8 @@ const FAULT_FIELDS: {
   fullDisk: { node: 'node' },
   rotDisk: { node: 'node' },
   wipe: { node: 'node' },
+  copyDisk: { node: 'node' },
+  putBack: { node: 'node' },
   clockRate: { node: 'node', ratio: 'number' },
   wallClock: { node: 'node', aheadMs: 'number' },
   stranger: { node: 'node' },

@@ -33,6 +33,7 @@ export function endOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[]
     case 'stop':
     case 'failWrite':
     case 'wipe':
+    case 'putBack':
       // By then nobody knows which node led, so some node is restarted. That does nothing to a node that runs.
       return [{ type: 'restart', node: fault.node === 'leader' ? otherNode : fault.node }]
     case 'hangDisk':
@@ -63,6 +64,7 @@ export function endOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[]
     case 'restart':
     case 'resume':
     case 'rotDisk':
+    case 'copyDisk':
     case 'stranger':
     case 'transfer':
     case 'snapshot':
@@ -86,6 +88,8 @@ function atNode(
     | 'fullDisk'
     | 'rotDisk'
     | 'wipe'
+    | 'copyDisk'
+    | 'putBack'
     | 'stranger'
     | 'transfer'
     | 'snapshot'
@@ -106,6 +110,8 @@ const MAKERS: Readonly<Record<FaultType, Maker>> = {
   fullDisk: atNode('fullDisk'),
   rotDisk: atNode('rotDisk'),
   wipe: atNode('wipe'),
+  copyDisk: atNode('copyDisk'),
+  putBack: atNode('putBack'),
   stranger: atNode('stranger'),
   transfer: atNode('transfer'),
   snapshot: atNode('snapshot'),

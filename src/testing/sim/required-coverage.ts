@@ -387,7 +387,10 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
   ],
 }
 
-/** Required buckets of a profile; none for a bias that is also in the mix. */
+/** Every profile has disks that are put back. */
+const OLD_DISK_BUCKETS = ['oldDisk.forgot.entries', 'oldDisk.noticed', 'oldDisk.repaired']
+
+/** Required buckets of a profile; a bias that is also in the mix has none of its own. */
 export function requiredBuckets(profile: Profile): readonly string[] {
-  return profile === 'default' ? REQUIRED_BUCKETS : (PROFILE_BUCKETS[profile] ?? [])
+  return [...(profile === 'default' ? REQUIRED_BUCKETS : (PROFILE_BUCKETS[profile] ?? [])), ...OLD_DISK_BUCKETS]
 }

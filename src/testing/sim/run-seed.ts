@@ -19,6 +19,7 @@ import type { LayerCluster } from '../layer/recovery.js'
 import { runLayer } from '../layer/run-layer.js'
 import type { Internals } from '../../node/rules/internals.js'
 import { Nemesis } from '../swarm/nemesis.js'
+import { OldDiskHarm } from '../swarm/old-disk-harm.js'
 import { type SimulationPlan, swarmSettingsOf } from '../plan/plan.js'
 import type { PlanRecorder } from '../plan/plan-recorder.js'
 import { PlannedFaults, PlannedWorkload } from '../plan/planned-run.js'
@@ -95,17 +96,20 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
     plan === undefined
       ? new Workload(cluster, caller, settings.workload, random.fork('workload'))
       : new PlannedWorkload(cluster, caller, plan)
-  const nemesis =
+  const { electionTimeoutMs } = settings.shape.options
+  const harm =
     plan === undefined
-      ? new Nemesis(cluster, settings.nemesis, random.fork('nemesis'))
-      : new PlannedFaults(cluster, plan)
+      ? [
+          new Nemesis(cluster, settings.nemesis, random.fork('nemesis')),
+          new OldDiskHarm(cluster, electionTimeoutMs, random.fork('old disks')),
+        ]
+      : [new PlannedFaults(cluster, plan)]
   const sessions =
     settings.sessions === undefined
       ? []
       : [new SessionClients(cluster, judge, settings.sessions, random.fork('sessions'))]
-  await runFaults(cluster, settings, random.fork('start'), [workload, nemesis, ...sessions])
+  await runFaults(cluster, settings, random.fork('start'), [workload, ...harm, ...sessions])
   recorder?.end()
-  const { electionTimeoutMs } = settings.shape.options
   const commands = new LivenessCommands()
   const nextCommand = (): Uint8Array => commands.next()
   const nextWrite = (): CallerAction<Uint8Array, ChainMachine> => {

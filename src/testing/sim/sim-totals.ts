@@ -16,6 +16,7 @@ export class SimTotals {
   #events = 0
   #simulatedMs = 0
   #faults = 0
+  #oldDisks = 0
   /** Seed → the buckets that no earlier seed hit. */
   readonly #firstHits = new Map<bigint, string[]>()
   readonly #hit = new Set<string>()
@@ -32,6 +33,7 @@ export class SimTotals {
     this.#events += events
     this.#simulatedMs += simulatedMs
     this.#faults += faults
+    this.#oldDisks += coverage['hit.oldDisk'] ?? 0
     if (violation !== null) this.violations += 1
     const news = Object.keys(coverage).filter((bucket) => !this.#hit.has(bucket))
     if (news.length === 0) return
@@ -48,7 +50,7 @@ export class SimTotals {
   get coverageLine(): string {
     const required = requiredBuckets(this.#profile)
     const hit = required.filter((bucket) => this.#hit.has(bucket)).length
-    return `coverage: ${this.#hit.size} buckets, ${hit} of ${required.length} required ones`
+    return `coverage: ${this.#hit.size} buckets, ${hit} of ${required.length} required ones; ${this.#oldDisks} disks were put back`
   }
 
   /** One hash over the hashes of all runs: the same for the same seeds, on every machine and version of Node. */

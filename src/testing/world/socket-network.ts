@@ -160,6 +160,7 @@ class SocketTransport extends VirtualTransport {
       },
       accept: (hello) => this.#judged(hello, () => local.accept(hello)),
       receive: (from, message) => {
+        if (watch.loses?.(from, local.id, message) === true) return
         const sender = network.listenerAt(from)
         if (sender !== null) watch.onReceive?.(sender, this, message)
         local.receive(from, message)

@@ -35,6 +35,8 @@ export interface VirtualNetworkOptions {
 
 export interface NetworkWatch {
   onSend?(from: VirtualTransport, to: NodeId, message: Message): void
+  /** Whether a message that is about to arrive is lost after all. */
+  loses?(from: NodeId, to: NodeId, message: Message): boolean
   onReceive?(from: VirtualTransport, to: VirtualTransport, message: Message): void
   onPeerStatus?(at: VirtualTransport, peer: NodeId, status: 'up' | 'closed' | 'reset'): void
   /** `by` heard the hello of `other`, and refused it with `error`, which is null if it accepted. */
@@ -249,6 +251,7 @@ export class VirtualNetwork {
     const isOnConnection = connection?.ends.includes(target) ?? false
     target.gate.enter('message', () => {
       if (target.local === null || !(isOnConnection || this.#connect(from, target))) return
+      if (watch?.loses?.(from.id, to, message) === true) return
       watch?.onReceive?.(from, target, message)
       target.local.receive(from.id, message)
     })

@@ -1,0 +1,50 @@
+// Seeded bugs of the rules that make up for a disk that went back in time.
+import type { BugTable } from './seeded-bug.js'
+import { received, tampered, withMessage } from './tampered-core.js'
+
+export const OLD_DISK_BUGS: BugTable = {
+  'leader-without-known-commit': {
+    description: 'a node is elected although it or its voter was told that more is committed than it holds',
+    hazard: 'H131',
+    profile: 'figure8',
+    internals: { rules: { holdsKnownCommit: () => true } },
+  },
+  'match-survives-lost-entries': {
+    description: 'a leader goes on counting what a member acknowledged before its disk was put back',
+    hazard: 'H24, H131',
+    internals: { rules: { isMatchDenied: () => false } },
+  },
+  'late-answer-counts-again': {
+    description: 'an acknowledgement from before a disk was put back counts when it arrives during the repair',
+    hazard: 'H24, H131',
+    profile: 'lateCopies',
+    internals: tampered(({ state }) => ({
+      before: (event) => {
+        const message = received(event, 'appendEntriesResponse')
+        const progress = event.type === 'receive' ? state.progress.get(event.from) : undefined
+        if (message === null || message.addedAt !== progress?.addedAt) return event
+        return withMessage(event, { ...message, addedAt: progress.session })
+      },
+    })),
+  },
+  'empty-store-repaired-in-place': {
+    description: 'a leader takes the empty store of a removed member for an old disk',
+    hazard: 'H19, H131',
+    profile: 'membership',
+    internals: tampered(({ state }) => ({
+      before: (event) => {
+        if (event.type !== 'receive' || event.message.type !== 'heartbeatResponse' || event.message.index >= 0)
+          return event
+        const progress = state.progress.get(event.from)
+        if (progress !== undefined) progress.storeId = state.stores.get(event.from)
+        return event
+      },
+    })),
+  },
+  'vote-beside-known-leader': {
+    description: 'a node votes in a term whose leader it has heard',
+    hazard: 'H131',
+    profile: 'elections',
+    internals: { rules: { voteOfFollower: (votedFor) => votedFor } },
+  },
+}

@@ -1,0 +1,121 @@
+// Puts disks back to an earlier moment, and keeps that a single failure (H131). No rule can make up for an old disk together with
+// certain other failures: see "A disk that goes back in time" in docs/explanation/durability.md. So some disks are not put back,
+// and the network loses the messages that would be the second failure. All that the rules of the core must refuse is delivered.
+import type { Message, PreVote, RequestVote } from '../../core/messages.js'
+import type { NodeId, Term } from '../../core/types.js'
+import { nextBootCount } from '../../node/peers/store-identity.js'
+import type { HeldStore } from '../disk/held-store.js'
+import type { VirtualDisk } from '../disk/virtual-disk.js'
+import { type CommittedLog, configurationIn } from '../judge/committed-log.js'
+import { describe } from '../judge/configuration-judge.js'
+import type { Coverage } from '../judge/coverage.js'
+import type { Witness } from '../judge/witness.js'
+import type { ClusterView } from './cluster-view.js'
+import { canGoOn } from './quorum-view.js'
+
+interface Machine {
+  readonly id: NodeId
+  readonly disk: VirtualDisk
+  readonly current: { readonly witness: Pick<Witness, 'configuration' | 'told'> } | null
+}
+
+interface Machines extends ClusterView {
+  readonly processes: readonly Machine[]
+  readonly soundIds: readonly NodeId[]
+  readonly coverage: Coverage
+  readonly invariants: ClusterView['invariants'] & { readonly committed: CommittedLog }
+  process(id: NodeId): Machine | null
+}
+
+/** What only the leader of a term sends. */
+const OF_LEADER: ReadonlySet<Message['type']> = new Set(['appendEntries', 'heartbeat', 'installSnapshot', 'timeoutNow'])
+
+export class OldDisks {
+  readonly #cluster: Machines
+  /** Of each node whose disk was put back: the latest term of which it may have forgotten its vote; 0 for none. */
+  readonly #forgottenTerms = new Map<NodeId, Term>()
+
+  constructor(cluster: Machines) {
+    this.#cluster = cluster
+  }
+
+  /**
+   * Replaces the disk of a node that is down by its copy, unless there is none or that would be a second failure.
+   * @param wallMs - the earliest time that its wall clock shows at its next start
+   */
+  putBack({ id, disk }: Machine, wallMs: number): void {
+    if (disk.past.copy === null) return
+    const [{ held: copy }, { held }] = [disk.past.copy, disk]
+    const hindrance = this.#hindranceOf(id, { copy, held, wallMs })
+    if (hindrance !== null) return this.#cluster.coverage.count(`oldDisk.spared.${hindrance}`)
+    const forgottenTerm = forgottenTermOf(copy, held)
+    this.#forgottenTerms.set(id, Math.max(forgottenTerm, this.#forgottenTerms.get(id) ?? 0))
+    disk.putBack(disk.past.copy)
+    const { coverage } = this.#cluster
+    coverage.count('hit.oldDisk')
+    if (held.log.isAheadOf(copy.log.end)) coverage.count('oldDisk.forgot.entries')
+    if (forgottenTerm > 0) coverage.count('oldDisk.forgot.vote')
+    if (copy.identity?.bootCount !== held.identity?.bootCount) coverage.count('oldDisk.forgot.boot')
+  }
+
+  /** Whether the network loses a message that is about to arrive. */
+  loses(from: NodeId, to: NodeId, message: Message): boolean {
+    if (this.#forgottenTerms.size === 0) return false
+    const isLost = this.#usesForgottenTerm(to, message) || this.#usesForgottenEntries(from, to, message)
+    if (isLost) this.#cluster.coverage.count('oldDisk.spared.message')
+    return isLost
+  }
+
+  #hindranceOf(
+    id: NodeId,
+    { copy, held, wallMs }: { copy: HeldStore; held: HeldStore; wallMs: number },
+  ): string | null {
+    const cluster = this.#cluster
+    if (cluster.processes.some(({ disk }) => disk.past.forgotten !== null)) return 'oneAtATime'
+    const term = forgottenTermOf(copy, held)
+    const hasTerm = (other: NodeId): boolean => (cluster.process(other)?.disk.hardState.currentTerm ?? 0) >= term
+    const others = cluster.soundIds.filter((other) => other !== id && hasTerm(other))
+    if (!cluster.soundIds.includes(id) || !canGoOn(cluster, others)) return 'needed'
+    if (copy.identity === null || held.identity === null || this.#votesAlone(id, copy, held)) return 'alone'
+    // A real restore takes longer than a lease, and than the seconds by which a boot count may be ahead of the clock.
+    const isBootNew = nextBootCount(copy.identity, wallMs) > held.identity.bootCount
+    return isBootNew && copy.identity.leasePromiseMs === held.identity.leasePromiseMs ? null : 'tooSoon'
+  }
+
+  /** Whether the node is the only voter at some point between its copy and now. It would elect itself without asking anybody. */
+  #votesAlone(id: NodeId, copy: HeldStore, held: HeldStore): boolean {
+    const { committed } = this.#cluster.invariants
+    const isInCopy = (index: number): boolean =>
+      index <= copy.baseIndex || copy.entryAt(index)?.term === committed.at(index)?.entry.term
+    const first = committed.configurations.findLast(({ index }) => isInCopy(index))?.index ?? 0
+    const logged = [...copy.log.entries, ...held.log.entries].flatMap((entry) => configurationIn(entry) ?? [])
+    const all = [...committed.configurations, ...logged]
+    return all.some(({ index, configuration }) => index >= first && describe(configuration) === id)
+  }
+
+  /** A deposed leader, or an election that is still open, reaches the node before it has heard the leader of that term. */
+  #usesForgottenTerm(to: NodeId, { type, term }: Message): boolean {
+    const [forgottenTerm, machine] = [this.#forgottenTerms.get(to) ?? 0, this.#cluster.process(to)]
+    if (term > forgottenTerm || machine === null) return false
+    if (type === 'requestVote') return machine.current?.witness.told.knowsLeaderOf(term) !== true
+    if (type === 'requestVoteResponse') return true
+    return OF_LEADER.has(type) && term < forgottenTerm && machine.disk.hardState.currentTerm < forgottenTerm
+  }
+
+  /** An election that the whole disk would have prevented, between two nodes of which neither was told what is missing. */
+  #usesForgottenEntries(from: NodeId, to: NodeId, message: Message): boolean {
+    if (message.type !== 'preVote' && message.type !== 'requestVote') return false
+    const pair = [this.#cluster.process(from), this.#cluster.process(to)]
+    const lacksForgotten = pair.some((machine) => machine?.disk.past.forgotten?.log.isAheadOf(message) === true)
+    return lacksForgotten && !pair.some((machine) => knowsBetter(machine, message))
+  }
+}
+
+/** The term of which the copy lacks the beginning or the vote; 0 if it lacks neither. */
+function forgottenTermOf({ hardState: then }: HeldStore, { hardState: now }: HeldStore): Term {
+  return then.currentTerm === now.currentTerm && then.votedFor === now.votedFor ? 0 : now.currentTerm
+}
+
+function knowsBetter(machine: Machine | null, candidate: PreVote | RequestVote): boolean {
+  return machine?.current?.witness.told.isAheadOf(candidate) === true
+}

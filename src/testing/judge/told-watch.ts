@@ -1,0 +1,35 @@
+// What leaders have told one incarnation of a node: who leads, and how much is committed. It is worked out from the messages, never
+// from the state of the core, because the rules for old disks depend on it (H131).
+import type { CoreEvent, CoreView, LogIndex, NodeId, Term } from '../../core/index.js'
+import type { LogEnd } from '../disk/durable-log.js'
+
+export class ToldWatch {
+  #commitIndex: LogIndex = 0
+  #commitTerm: Term = 0
+  #leaderTerm: Term = 0
+  #votedFor: NodeId | null = null
+
+  knowsLeaderOf(term: Term): boolean {
+    return this.#leaderTerm === term
+  }
+
+  /** Whether it was told that more is committed than a log with that end can hold. */
+  isAheadOf({ lastLogIndex, lastLogTerm }: LogEnd): boolean {
+    return this.#commitIndex > lastLogIndex || this.#commitTerm > lastLogTerm
+  }
+
+  /** Called after each step of the core. Returns what it did wrong, in words, or null. */
+  observe({ currentTerm, votedFor }: CoreView, event: CoreEvent | null): string | null {
+    const hasVoted = votedFor !== null && votedFor !== this.#votedFor
+    this.#votedFor = votedFor
+    if (event?.type !== 'receive' || event.message.term !== currentTerm) return null
+    const { from, message } = event
+    if (message.type === 'requestVote' && hasVoted && this.knowsLeaderOf(currentTerm))
+      return `it voted for ${from} in term ${currentTerm}, whose leader it had heard (H131)`
+    if (message.type !== 'heartbeat' && message.type !== 'appendEntries') return null
+    this.#leaderTerm = currentTerm
+    this.#commitIndex = Math.max(this.#commitIndex, message.leaderCommit)
+    if (message.type === 'heartbeat' && message.echoMs >= 0) this.#commitTerm = currentTerm
+    return null
+  }
+}

@@ -1,0 +1,77 @@
+// H131: the faults `copyDisk` and `putBack` on virtual time, with each kind of store, and the disks that the simulator spares.
+import { describe, expect, it } from 'vitest'
+import { SimulatedCluster } from '../../src/testing/index.js'
+import { Counter } from '../support/counter.js'
+import { Stage } from './stage.js'
+
+describe('a disk that is put back', () => {
+  it.each(['entries', 'level', 'wal'] as const)('holds what it held then, as %s, and is repaired', async (storedAs) => {
+    const stage = new Stage(3, 1n, null, storedAs)
+    const { cluster } = stage
+    cluster.startAll()
+    const leader = await stage.leader()
+    const [old, other] = cluster.processes.filter((process) => process !== leader)
+    await stage.run(500)
+    const { lastIndex } = old!.disk
+    cluster.inject({ type: 'copyDisk', node: old!.id })
+    await stage.commit(leader)
+    await stage.run(500)
+    cluster.inject({ type: 'putBack', node: old!.id })
+    expect([old!.disk.lastIndex, leader.disk.lastIndex]).toEqual([lastIndex, lastIndex + 1])
+    cluster.inject({ type: 'crash', node: other!.id })
+    cluster.inject({ type: 'restart', node: old!.id })
+    await stage.commit(leader)
+    expect(cluster.invariants.leaderChanges).toBe(1)
+    await stage.agree()
+  })
+
+  it('gets its own results for what it forwards, although it has forgotten a start and a snapshot', async () => {
+    const cluster = { voters: 3, options: { snapshot: { everyEntries: 2, trailingEntries: 0 } } }
+    await using simulated = new SimulatedCluster<number, number>({
+      stateMachine: () => new Counter(),
+      cluster,
+      seed: 1,
+    })
+    const addOn = async (node: string): Promise<number> => {
+      await simulated.advance(2_000)
+      return (await simulated.settle(simulated.nodes.get(node)!.propose(1))).result
+    }
+    await simulated.advance(10_000)
+    expect(simulated.leader?.id).toBe('n1')
+    await simulated.inject({ type: 'copyDisk', node: 'n2' })
+    await simulated.inject({ type: 'crash', node: 'n2' })
+    await simulated.inject({ type: 'restart', node: 'n2' })
+    expect([await addOn('n2'), await addOn('n2')]).toEqual([1, 2])
+    await simulated.inject({ type: 'putBack', node: 'n2' })
+    await simulated.inject({ type: 'restart', node: 'n2' })
+    expect(await addOn('n2')).toBe(3)
+  })
+})
+
+describe('the simulator spares a disk', () => {
+  /** Copies all disks, commits a command, and puts these back. Returns how many of them lack the command then. */
+  async function putBack(voters: number, nodes: readonly string[], { isFounding = false } = {}): Promise<number> {
+    const stage = new Stage(voters, 1n)
+    const { cluster } = stage
+    cluster.startAll()
+    await cluster.run(1_000, () => isFounding && cluster.invariants.committed.lastIndex > 0)
+    for (const node of cluster.ids) cluster.inject({ type: 'copyDisk', node })
+    await stage.commit(await stage.leader())
+    await stage.run(500)
+    for (const node of nodes) cluster.inject({ type: 'putBack', node })
+    return cluster.processes.filter(({ disk }) => disk.lastIndex < cluster.invariants.committed.lastIndex).length
+  }
+
+  it('while another old one has not caught up', async () => {
+    expect(await putBack(5, ['n2', 'n3'])).toBe(1)
+  })
+
+  it('where the others are not enough', async () => {
+    expect(await putBack(2, ['n2'])).toBe(0)
+  })
+
+  it('whose copy makes its node the only voter', async () => {
+    expect(await putBack(3, ['n1'], { isFounding: true })).toBe(0)
+    expect(await putBack(3, ['n2'], { isFounding: true })).toBe(1)
+  })
+})
