@@ -88,7 +88,7 @@ describe.each(['wal', 'level'] as const)('a log in the store %s', (store) => {
         expect.stringMatching(/^entries: 1\.\.6 of terms 3\.\.3, \d+ bytes of payload$/),
         'configurations: 1, the last one at 1: node-1, node-2 (learner)',
         'hard state: term 4, a vote for node-2 in it',
-        'identity: node-1 of cluster c, store s, start 2',
+        'identity: node-1 of cluster c, store s, boot 2',
         'snapshot: none',
         'The log is whole.',
       ])

@@ -80,7 +80,7 @@ function ownerOf({ hardState, identity }: RestoredLog): readonly string[] {
   const state = `hard state: term ${hardState.currentTerm}, ${vote} in it`
   if (identity === null) return [state, 'identity: none; no node ever started here']
   const { nodeId = 'a node', clusterId, storeId, bootCount } = identity
-  return [state, `identity: ${nodeId} of cluster ${clusterId}, store ${storeId}, start ${bootCount}`]
+  return [state, `identity: ${nodeId} of cluster ${clusterId}, store ${storeId}, boot ${bootCount}`]
 }
 
 async function verifySnapshot({ storage, log }: OpenLog): Promise<Findings> {
