@@ -89,6 +89,10 @@ export class RaftMetrics {
       entries.skipTo(lastIncludedIndex)
       commits.skipTo(lastIncludedIndex)
     })
+    node.on('configuration', ({ members, votersOutgoing }) => {
+      const peers = [...members, ...votersOutgoing].flatMap(({ id }) => (id === node.id ? [] : id))
+      this.told.setPeers(labels, peers)
+    })
     node.once('configuration', () => {
       // Told at the start, before anybody is heard, if the log isn't empty.
       const { leader, lastIndex } = node.status()

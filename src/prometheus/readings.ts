@@ -1,5 +1,6 @@
 // The gauges of helios-raft/prometheus: each reads one number off a status. docs/reference/metrics.md lists them.
-import type { PeerStatus, RaftStatus } from '../node/driver/status.js'
+import type { PeerStatus } from '../node/driver/peer-status.js'
+import type { RaftStatus } from '../node/driver/status.js'
 
 export interface Reading<Args extends readonly unknown[]> {
   readonly name: string
@@ -114,6 +115,12 @@ export const PEER_READINGS: readonly Reading<[PeerStatus, RaftStatus]>[] = [
     name: 'raft_peer_behind_seconds',
     help: 'For how long, at least, the peer has lacked a committed entry; 0 while it keeps up',
     read: ({ behindMs = null }) => (behindMs === null ? null : behindMs / 1_000),
+  },
+  {
+    name: 'raft_peer_lost_entries',
+    help: 'Entries that the peer had acknowledged, has forgotten, and does not have again yet',
+    read: ({ lostEntries: lost, matchIndex }) =>
+      lost ? Math.max(0, lost.lastIndex - Math.max(matchIndex, lost.firstIndex - 1)) : 0,
   },
   {
     name: 'raft_peer_refused',

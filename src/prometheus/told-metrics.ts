@@ -30,6 +30,11 @@ const COUNTERS: readonly Kind[] = [
     label: 'consistency',
     values: ['linearizable', 'lease', 'local'],
   },
+  {
+    name: 'raft_peer_rollbacks_total',
+    help: 'Times that this node, as the leader, found that the peer had forgotten entries which it had acknowledged',
+    label: 'peer',
+  },
 ]
 
 const HISTOGRAMS: readonly Kind[] = [
@@ -80,6 +85,15 @@ export class ToldMetrics {
     }
     for (const { metric, kind } of this.#histograms.values()) {
       for (const each of eachOf(labels, kind, kind.values)) metric.zero(each)
+    }
+  }
+
+  /** The node with these labels has these peers now, and no others. */
+  setPeers(labels: Labels, peers: readonly string[]): void {
+    for (const { metric, kind, values } of this.#counters.values()) {
+      if (kind.label !== 'peer') continue
+      for (const peer of values) if (!peers.includes(peer)) metric.remove({ ...labels, peer })
+      for (const peer of peers) this.count(kind.name, 0, { ...labels, peer })
     }
   }
 

@@ -2,7 +2,8 @@
 // looks at what viewers have asked for. It never listens to `fatal`: an error that nobody else takes must go to stderr.
 import type { Configuration, LogIndex, Member, NodeId } from '../core/types.js'
 import type { Clock } from '../interfaces/clock.js'
-import type { PeerStatus, RaftStatus } from '../node/driver/status.js'
+import type { PeerStatus } from '../node/driver/peer-status.js'
+import type { RaftStatus } from '../node/driver/status.js'
 import type { RaftNodeEvents } from '../node/driver/node-events.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { changesBetween } from './member-changes.js'

@@ -1,6 +1,8 @@
 // What a member does now, in one word and a shape: by what it says itself, and what its leader says of it. Pure.
 import type { Member, NodeId } from '../core/types.js'
-import type { PeerStatus, RaftStatus } from '../node/driver/status.js'
+import { isUnderRepair } from '../node/diagnosis/old-disks.js'
+import type { PeerStatus } from '../node/driver/peer-status.js'
+import type { RaftStatus } from '../node/driver/status.js'
 
 /** Whoever lacks entries for so long is behind; less happens to everybody, ms. */
 const BEHIND_MS = 2_000
@@ -47,6 +49,7 @@ export function standingOf(facts: StandingFacts): Standing {
 
 function byLeader({ own, suffrage }: StandingFacts, peer: PeerStatus): Standing {
   if (peer.silent === true) return own === null ? standing('down', 'Down') : standing('cutOff', 'Cut off')
+  if (isUnderRepair(peer)) return standing('behind', 'Being repaired', true)
   if (peer.state === 'snapshot') return standing('behind', 'Gets a snapshot', true)
   if ((peer.behindMs ?? 0) >= BEHIND_MS) return standing('behind', 'Behind', true)
   return suffrage === 'learner' ? standing('learner', 'Learner', true) : standing('follower', 'Follower', true)
@@ -55,6 +58,7 @@ function byLeader({ own, suffrage }: StandingFacts, peer: PeerStatus): Standing 
 /** No leader says anything of it. */
 function byItself({ own, suffrage, isAsked }: StandingFacts): Standing {
   if (own === null) return standing('unknown', isAsked ? 'No answer' : 'Not asked')
+  if (own.standstill) return standing('candidate', 'Waits for a leader')
   if (own.role === 'candidate' || own.role === 'preCandidate') return standing('candidate', 'Wants to lead')
   if (own.role === 'leader') return standing('cutOff', 'Leads nobody')
   if (!own.quorumOk) return standing('candidate', 'Waits for a leader')

@@ -43,6 +43,7 @@ const isPeer = having({
   lagBytes: maybe(isNumber),
   refusal: maybe(isText),
   roundTripMs: maybe(isNumber),
+  lostEntries: maybe(having({ firstIndex: isNumber, lastIndex: isNumber, isRepaired: isFlag })),
 })
 
 /** Older releases leave out what `maybe` stands at. */
@@ -65,6 +66,7 @@ const isWhole = having({
   ),
   ...Object.fromEntries(['clusterId', 'foundingId', 'address'].map((name) => [name, maybe(isText)])),
   connected: maybe(listOf(isText, MOST_CONNECTED)),
+  standstill: maybe(having({ commitIndex: isNumber, toldBy: isText })),
   failure: maybe(isFields),
 })
 

@@ -1,8 +1,10 @@
 // What only several nodes together can tell: who is down, who is looked for in the wrong place, who can't be heard, who lags.
 import type { Member, NodeId } from '../../core/types.js'
-import type { PeerStatus, RaftStatus } from '../driver/status.js'
+import type { PeerStatus } from '../driver/peer-status.js'
+import type { RaftStatus } from '../driver/status.js'
 import { type Evidence, isRunning } from './evidence.js'
 import { duration, type Finding, finding, isElsewhere, named, wrongAddress } from './finding.js'
+import { isUnderRepair, standstillAmong } from './old-disks.js'
 
 /** An older release does not say whether a peer is silent: without a word for so long it is, ms. */
 const SILENT_MS = 5_000
@@ -96,7 +98,7 @@ function silence({ id: leader }: RaftStatus, { peer, member, own }: SilentPeer):
 
 function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): Finding | null {
   const { id, behindMs = 0, matchIndex, state } = peer
-  if (behindMs < BEHIND_MS) return null
+  if (behindMs < BEHIND_MS || isUnderRepair(peer)) return null
   const lacks = `it has lacked entries for ${duration(behindMs)}, now ${leader.commitIndex - matchIndex}`
   const kind = suffrage === 'learner' ? `The learner '${id}' does not catch up` : `'${id}' is far behind`
   return finding('behind', 'warning', {
@@ -127,6 +129,8 @@ export function leaderless({ leader, nodes, members, configuration }: Evidence):
       }),
     ]
   }
+  const standstill = standstillAmong(running)
+  if (standstill?.isCertain === true) return [standstill.found]
   const reach = ({ id, connected = [] }: RaftStatus): number =>
     voters.filter((each) => each === id || connected.includes(each)).length
   if (up.length > 1 && running.every((status) => reach(status) < needed)) {
@@ -138,6 +142,7 @@ export function leaderless({ leader, nodes, members, configuration }: Evidence):
       }),
     ]
   }
+  if (standstill !== null) return [standstill.found]
   const [asked] = running
   return [
     finding('noLeader', 'error', {

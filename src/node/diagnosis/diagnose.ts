@@ -3,6 +3,7 @@ import type { RaftStatus } from '../driver/status.js'
 import { distantVoters, evenVoters, leaderless, troublesOfPeers } from './company.js'
 import { evidenceOf } from './evidence.js'
 import type { Finding } from './finding.js'
+import { lostEntriesAmong } from './old-disks.js'
 import { clocksAmong, failedAmong, slowDisksAmong, strangersAmong, waitingAmong } from './own-troubles.js'
 
 const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice']
@@ -29,7 +30,7 @@ export function diagnose(statuses: readonly RaftStatus[]): readonly Finding[] {
   const all = [
     ...found,
     ...waitingAmong(evidence, isExplained),
-    ...[clocksAmong, evenVoters, distantVoters].flatMap((look) => look(evidence)),
+    ...[lostEntriesAmong, clocksAmong, evenVoters, distantVoters].flatMap((look) => look(evidence)),
   ]
   return all.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
 }

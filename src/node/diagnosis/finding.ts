@@ -20,6 +20,8 @@ export interface Finding {
     | 'distant'
     | 'partition'
     | 'noLeader'
+    | 'standstill'
+    | 'lostEntries'
     | 'diverged'
     | 'waiting'
   /** `error`: the cluster, or a node, can't do its work. `warning`: it can, and bears less than it should. `advice`: nothing is wrong now. */

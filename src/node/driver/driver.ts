@@ -190,7 +190,7 @@ export class Driver {
     return runningStatus(this.#core.state, {
       ...{ options: this.#options, settings: this.#options.settings },
       ...{ now: this.#options.clock.now(), wallTimeMs: this.#options.clock.wallTime() },
-      ...{ isReady: this.#calls.isReady, agreement: this.#calls.agreement },
+      ...{ isReady: this.#calls.isReady, agreement: this.#calls.agreement, standstill: this.#notices.standstill },
       ...this.#log.facts,
       pendingProposals: this.#proposals.pendingCount,
       uncommittedBytes: this.#log.budget.usedBytes(this.isLeader),
@@ -220,7 +220,7 @@ export class Driver {
     // First, before any code of the application runs: a call that ends from here on may be in a log (H36).
     this.#proposals.onOutput(output)
     if (output.transfers.length > 0 || output.changes.length > 0) this.#calls.onChanges(output)
-    this.#narrator.onOutput(output, state)
+    this.#notices.onOutput(output)
     if (output.append !== undefined) this.#log.append(output.append.entries)
     if (output.leasePromiseMs !== undefined) this.#peers.promise(output.leasePromiseMs)
     this.#peers.send(output.messages)

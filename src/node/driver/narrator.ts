@@ -1,6 +1,6 @@
 // The log lines of a running node, in the words of the documentation, with the facts as fields.
 // Decides nothing.
-import type { Output, RoleChange } from '../../core/output.js'
+import type { Output, Repair, RoleChange } from '../../core/output.js'
 import type { Envelope } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
 import { hasQuorum } from '../../core/quorum.js'
@@ -11,6 +11,7 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../agreement/divergence.js'
 import type { LogThrottle } from '../platform/logger.js'
 import type { FixedOptions } from '../options/options.js'
+import { type Standstill, standstillText } from './standstill.js'
 import { nobodyTakesOver } from './status.js'
 import type { SettingValues } from '../options/settings.js'
 import { WorkLines } from './work-lines.js'
@@ -54,7 +55,8 @@ export class Narrator {
     if (logTimeJumpMs !== undefined) {
       this.#logger.warn({ node: id, jumpMs: logTimeJumpMs }, 'Log time jumped to the wall clock')
     }
-    if (hardState !== undefined && hardState.votedFor !== null && hardState.votedFor !== id) {
+    // A follower also stores its leader as its vote, without having been asked.
+    if (hardState !== undefined && output.messagesAfterPersist.some(grantsVote)) {
       this.#logger.info({ node: id, term: hardState.currentTerm, candidate: hardState.votedFor }, 'Vote granted')
     }
     const first = append?.entries[0]
@@ -111,6 +113,23 @@ export class Narrator {
       this.#work.onPeerLost(peer)
       if (this.#throttle.allows(`unreachable ${peer}`)) this.#logger.warn({ node, peer, status }, 'Peer unreachable')
     }
+  }
+
+  onRepair({ peer, firstIndex, lastIndex, isRepaired }: Repair): void {
+    if (!this.#throttle.allows(`${isRepaired ? 'repaired' : 'lost entries'} ${peer}`)) return
+    const fields = { node: this.#options.id, peer, firstIndex, lastIndex }
+    const entries = firstIndex === lastIndex ? `entry ${firstIndex}` : `entries ${firstIndex} to ${lastIndex}`
+    const why = 'its disk was put back to an earlier state or loses writes'
+    if (isRepaired) this.#logger.info(fields, `'${peer}' is repaired: it has ${entries} again`)
+    else
+      this.#logger.warn(
+        fields,
+        `'${peer}' has forgotten ${entries}, which it had acknowledged: ${why}. It is being repaired`,
+      )
+  }
+
+  onStandstill(standstill: Standstill): void {
+    this.#logger.warn({ node: this.#options.id, ...standstill }, standstillText(standstill))
   }
 
   /** A vote that is granted has a line of its own. */
@@ -236,4 +255,8 @@ export class Narrator {
     if (!this.#throttle.allows(`term ${peer}`)) return
     this.#logger.warn({ node: this.#options.id, peer, term }, 'Message with an implausible term dropped')
   }
+}
+
+function grantsVote({ message }: Envelope): boolean {
+  return message.type === 'requestVoteResponse' && message.voteGranted
 }

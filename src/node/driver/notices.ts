@@ -8,10 +8,11 @@ import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../agreement/divergence.js'
 import { ElectionMeter } from './election-meter.js'
-import type { Spans } from '../options/spans.js'
 import type { Narrator } from './narrator.js'
 import type { RaftNodeEvents } from './node-events.js'
 import { RoleSpans } from './role-spans.js'
+import type { RunningOptions } from './running-options.js'
+import { type Standstill, StandstillWatch } from './standstill.js'
 import { memberOf } from './status.js'
 
 type Held = { readonly index: LogIndex; readonly configuration: Configuration }
@@ -22,7 +23,7 @@ export interface NoticesContext {
   readonly narrator: Narrator
   /** The state of the core, as it is at each moment. */
   readonly state: CoreView
-  readonly options: ConstructorParameters<typeof ElectionMeter>[0] & { readonly spans: Spans | null }
+  readonly options: Pick<RunningOptions, 'id' | 'meter' | 'spans' | 'settings'>
 }
 
 export class Notices {
@@ -30,17 +31,25 @@ export class Notices {
   readonly #configurations: ConfigurationNews
   readonly #roleSpans: RoleSpans | null
   readonly #elections: ElectionMeter
+  readonly #standstill: StandstillWatch
   #waiting: (() => void)[] = []
 
   constructor(context: NoticesContext) {
     this.#context = context
     this.#elections = new ElectionMeter(context.options)
+    this.#standstill = new StandstillWatch(context.options, (standstill) => context.narrator.onStandstill(standstill))
     this.#configurations = new ConfigurationNews(context.state.log.configurations.at(-1) ?? null)
     this.#roleSpans = context.options.spans === null ? null : new RoleSpans(context.options.spans)
   }
 
+  get standstill(): Standstill | null {
+    return this.#standstill.current
+  }
+
   /** At the end of a turn: tells everything that has waited. What is added meanwhile waits for the next turn. */
   tell(): void {
+    // First, because a listener may ask for the status.
+    this.#standstill.look(this.#context.state)
     const notices = this.#waiting
     if (notices.length > 0) {
       this.#waiting = []
@@ -52,6 +61,16 @@ export class Notices {
   clear(): void {
     this.#roleSpans?.close()
     this.#waiting = []
+  }
+
+  onOutput(output: Output): void {
+    const { narrator, state, options } = this.#context
+    narrator.onOutput(output, state)
+    if (output.repairs === undefined) return
+    for (const repair of output.repairs) {
+      narrator.onRepair(repair)
+      if (!repair.isRepaired) options.meter?.count('raft_peer_rollbacks_total', 1, { peer: repair.peer })
+    }
   }
 
   onApplied(index: LogIndex): void {

@@ -1,54 +1,19 @@
 // What a node says about itself: its state at one moment and, when it can't serve, what it waits for in words.
 import { findMember } from '../../core/configuration.js'
 import { leaseEnd } from '../../core/lease.js'
-import { heardAt } from '../../core/progress.js'
 import { hasQuorum } from '../../core/quorum.js'
 import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogIndex, Member, NodeId, Role, Term } from '../../core/types.js'
 import type { RaftError, RaftErrorCode } from '../../errors.js'
-import type { LogFacts } from '../log/node-log.js'
 import { addAgain } from '../peers/founding.js'
 import type { Divergence } from '../agreement/divergence.js'
 import type { FixedOptions } from '../options/options.js'
-import type { PeerFacts } from '../peers/peers.js'
-import type { SettingValues } from '../options/settings.js'
 import { RULES } from '../../core/rules.js'
 import { successorOf } from '../../core/storage-stall.js'
 import { systemCodeOf } from '../rules/failures.js'
 import { oneLine } from '../../values.js'
-
-/** One peer as its leader sees it. */
-export interface PeerStatus {
-  /** Id of the peer. */
-  readonly id: NodeId
-  /** `snapshot`: it needs entries that the leader's log does not hold any more. */
-  readonly state: 'probe' | 'replicate' | 'snapshot'
-  /** The next entry that the leader sends it. */
-  readonly nextIndex: LogIndex
-  /** The peer has everything up to here on disk. */
-  readonly matchIndex: LogIndex
-  /** AppendEntries that are not answered yet. */
-  readonly inflight: number
-  /** Time since the peer was last heard in this term, ms; null for never. */
-  readonly lastContactMs: number | null
-  /**
-   * The newest version of the state machine that the peer takes part in, asked while the leader's program knows a newer one than
-   * the one in force; null if it hasn't said so.
-   */
-  readonly stateVersion: number | null
-  /** Whether it was not heard for two election timeouts, counted from when this node began to lead. */
-  readonly silent?: boolean | undefined
-  /** For how long it has lacked an entry that is committed, at least, ms; 0 while it keeps up. */
-  readonly behindMs?: number | undefined
-  /** Why this node refuses to talk to it; null if it doesn't. */
-  readonly refusal?: string | null | undefined
-  /** Whether a node of its id comes with an empty store: the one that the member was added with is lost. Remove it, then add it anew. */
-  readonly lostStore?: boolean | undefined
-  /** The shortest time in which it answered a heartbeat within the last seconds, ms; null when it answered none. */
-  readonly roundTripMs?: number | null | undefined
-  /** About how much it isn't known to have, bytes: payload of entries, and the snapshot where the log no longer reaches back. */
-  readonly lagBytes?: number | undefined
-}
+import { type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
+import { type Standstill, standstillText } from './standstill.js'
 
 /** A node at one moment. Indexes are those of the log; times are ms. */
 export interface RaftStatus {
@@ -115,6 +80,8 @@ export interface RaftStatus {
   readonly commitMs?: number | null | undefined
   /** Nodes that it has a connection to. */
   readonly connected?: readonly NodeId[] | undefined
+  /** Set on a voter that has had no leader for three election timeouts, and lacks entries that it knows to be committed; else null. */
+  readonly standstill?: Standstill | null | undefined
   /** What ended a node whose `role` is `failed`. */
   readonly failure?: StatusFailure | undefined
 }
@@ -127,25 +94,19 @@ export interface StatusFailure {
   readonly systemCode: string | null
 }
 
-/** Without a word for so many election timeouts a peer counts as silent. */
-const SILENT_TIMEOUTS = 2
-/** A peer that is refused tries again within that time, ms. */
-const REFUSED_FOR_MS = 30_000
-
 const NO_CONFIGURATION: Configuration = Object.freeze({ members: Object.freeze([]), votersOutgoing: Object.freeze([]) })
 
 /** What beside the core's state goes into a status. */
-interface StatusFacts extends PeerFacts, LogFacts {
+interface StatusFacts extends PeerStatusFacts {
   readonly options: Pick<FixedOptions, 'id' | 'ownAddress'>
-  readonly settings: Pick<SettingValues, 'electionTimeoutMs'>
-  readonly now: number
   readonly wallTimeMs: number
   readonly isReady: boolean
   /** Whether the members have the same state. */
   readonly agreement: { readonly divergence: Divergence | null; readonly outvotedAt: LogIndex }
   readonly pendingProposals: number
   readonly uncommittedBytes: number
-  readonly snapshotBytes: number
+  /** Left out where nobody has watched how long there is no leader. */
+  readonly standstill?: Standstill | null
 }
 
 /** The status of a node that runs. */
@@ -186,6 +147,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     slowestWriteMs: facts.slowestWriteMs,
     commitMs: facts.commitMs,
     connected: [...facts.connected],
+    standstill: facts.standstill ?? null,
   }
 }
 
@@ -243,41 +205,6 @@ export function memberOf(state: CoreView, id: NodeId): Member {
   return findMember(configuration, id) ?? { id, address: '', suffrage: 'voter' }
 }
 
-function peersOf(state: CoreView, facts: StatusFacts): readonly PeerStatus[] {
-  const { now, settings, committedForMs, refusalOf, roundTripMs } = facts
-  const configuration = state.log.configurations.at(-1)?.configuration ?? null
-  return [...state.progress].map(([id, progress]) => ({
-    id,
-    state: progress.state,
-    nextIndex: progress.nextIndex,
-    matchIndex: progress.matchIndex,
-    inflight: progress.inflight.length,
-    lastContactMs: progress.contactAt === null ? null : Math.max(0, now - progress.contactAt),
-    stateVersion: progress.stateVersion === 0 ? null : progress.stateVersion,
-    silent: now - heardAt(state, progress) >= SILENT_TIMEOUTS * settings.electionTimeoutMs,
-    // What was committed before it was added is not older for it than that, and a new leader doesn't know yet what it holds.
-    behindMs: Math.min(
-      committedForMs(Math.max(progress.matchIndex + 1, progress.addedAt)),
-      Math.max(0, now - state.quorumCheckSince),
-    ),
-    refusal: refusalOf(id, REFUSED_FOR_MS)?.error.message ?? null,
-    lostStore: hasLostStore(findMember(configuration, id), refusalOf(id, REFUSED_FOR_MS)),
-    roundTripMs: roundTripMs(id),
-    lagBytes: lagBytesOf(progress.matchIndex, state, facts),
-  }))
-}
-
-/** Whoever is refused with an empty store under the id of a member that had another one is that member, without its disk. */
-function hasLostStore(member: Member | null, refusal: ReturnType<PeerFacts['refusalOf']>): boolean {
-  return member?.storeId !== undefined && refusal !== null && refusal.isEmpty && refusal.storeId !== member.storeId
-}
-
-/** What the leader still has to send, as far as it knows. */
-function lagBytesOf(matchIndex: LogIndex, { log }: CoreView, facts: StatusFacts): number {
-  const snapshot = matchIndex < log.baseIndex ? facts.snapshotBytes : 0
-  return snapshot + facts.payloadFrom(Math.max(matchIndex, log.baseIndex) + 1)
-}
-
 function isQuorumOk(state: CoreView, { options, settings, now }: StatusFacts): boolean {
   const isRecent = (at: number | null) => at !== null && now - at < settings.electionTimeoutMs
   if (state.role !== 'leader') return state.leaderId !== null && isRecent(state.leaderContactAt)
@@ -316,7 +243,8 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
 }
 
 function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): string {
-  const { options } = facts
+  const { options, standstill } = facts
+  if (standstill) return `No leader is known. ${standstillText(standstill)}.${explainUnreached(state, facts)}${hint}`
   const isVoter = state.quorum.incoming.includes(options.id)
   if (!isVoter) return `No leader is known, and this node is not a voter: it waits for ${votersText(state)}.${hint}`
   if (state.role === 'follower')
@@ -326,7 +254,7 @@ function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): s
   const removed =
     deaf.length === 0
       ? ''
-      : ` ${others} can be reached and did not agree: this node may have been removed from the cluster, ask ${deaf.length === 1 ? 'it' : 'them'} for the members.`
+      : ` ${others} can be reached and did not agree: this node may have been removed from the cluster, ask ${deaf.length === 1 ? 'it' : 'them'} for the members. If it is still a member, it may lack committed entries.`
   const away = explainUnreached(state, facts)
   const votes = `${state.votes.size} of ${state.quorum.incoming.length} voters agreed so far`
   return state.role === 'preCandidate'

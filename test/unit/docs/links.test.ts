@@ -71,7 +71,7 @@ describe('the reference', () => {
     ['options.md', 'src/transports/memory/links.ts', 'MemoryNetworkOptions'],
     ['events-and-status.md', 'src/node/driver/node-events.ts', 'RaftNodeEvents'],
     ['events-and-status.md', 'src/node/driver/status.ts', 'RaftStatus'],
-    ['events-and-status.md', 'src/node/driver/status.ts', 'PeerStatus'],
+    ['events-and-status.md', 'src/node/driver/peer-status.ts', 'PeerStatus'],
     ['metrics.md', 'src/prometheus/index.ts', 'PrometheusOptions'],
     ['spans.md', 'src/opentelemetry/index.ts', 'OpenTelemetryOptions'],
     ['simulate.md', 'src/testing/simulate/report.ts', 'SimulationOptions'],

@@ -95,6 +95,7 @@ describe('a candidate that voters can hear and do not agree with', () => {
     expect(asking!.status().explanation).toContain(
       `'${deaf!.id}' can be reached and did not agree: this node may have been removed from the cluster, ask it for the members`,
     )
+    expect(asking!.status().explanation).toContain('If it is still a member, it may lack committed entries.')
     network.local(asking!.id).peerStatus(deaf!.id, 'closed')
     expect(asking!.status().explanation).not.toMatch(/removed/)
   })

@@ -8,6 +8,7 @@ export function atlasWords(text: string): string {
   return text
     .replace(/\b(?:the|a) bootstrap lists?\b/gi, '--raft-peers')
     .replace('addMember and removeMember', 'atlasctl members add and remove')
+    .replace('with recoverCluster', 'with atlasctl recover')
 }
 
 /** What people search for goes on with these fields, so the name of the node, which all lines of a process have in common, comes behind them. */

@@ -1,0 +1,201 @@
+// What the log, the status, the findings, the metrics and the page tell when one disk of three goes back in time.
+import { diagnose, type Logger, type RaftStatus } from 'helios-raft'
+import { prometheusInstrumentation } from 'helios-raft/prometheus'
+import { Registry } from 'prom-client'
+import { afterEach, describe, expect, test } from 'vitest'
+import { atlasWords } from '../../../../examples/atlas-kv/src/log/raft-words.js'
+import { samplesIn } from '../../../support/samples.js'
+import { look } from '../../status-page/reader.js'
+import { bytes, errorOf, type Sent, type TestCluster } from '../harness.js'
+import { begin, endAll, found, nodesOf } from './stage.js'
+
+afterEach(endAll)
+
+/** 'a' leads, and entry 1 is the first of its term. */
+async function watched() {
+  const lines: { node: unknown; line: string }[] = []
+  const note = (level: string) => (fields: { node?: unknown }, message: string) =>
+    void lines.push({ node: fields.node, line: `${level} ${message}` })
+  const logger: Logger = { debug: () => {}, info: note('info'), warn: note('warn'), error: note('error') }
+  const register = new Registry()
+  const cluster = await begin({ options: { logger, instrumentation: [prometheusInstrumentation({ register })] } })
+  return {
+    cluster,
+    said: (id: string, pattern: RegExp) =>
+      lines.filter(({ node, line }) => node === id && pattern.test(line)).map(({ line }) => line),
+    metric: async (name: string, peer: string) =>
+      samplesIn(await register.metrics()).get(`raft_peer_${name}{node="a",peer="${peer}"}`),
+  }
+}
+
+async function write(cluster: TestCluster, count: number): Promise<void> {
+  await cluster.settled(cluster.node('a').proposeMany(Array.from({ length: count }, () => bytes(1))))
+  await cluster.clock.run(100)
+}
+
+/** Copies the disk of 'b'. The function that it returns restarts 'b' on that copy. */
+function copyDisk(cluster: TestCluster): () => Promise<void> {
+  const { entries, hardState, identity } = cluster.store('b')
+  const copy = structuredClone({ entries, hardState, identity })
+  return async () => {
+    await cluster.node('b').stop({ transferMs: 0 })
+    Object.assign(cluster.store('b'), copy)
+    await cluster.make('b').start()
+  }
+}
+
+const bringsEntriesTo =
+  (id: string) =>
+  ({ to, message }: Sent): boolean =>
+    to === id && message.type === 'appendEntries' && message.entries.length > 0
+
+const lossOf = (cluster: TestCluster, peer: string) =>
+  cluster
+    .node('a')
+    .status()
+    .peers.find(({ id }) => id === peer)?.lostEntries
+
+describe('a member whose disk was put back', () => {
+  const LOSS =
+    "'b' has forgotten entries 4 to 8, which it had acknowledged: its disk was put back to an earlier state or loses writes"
+
+  /** The leader has noticed the loss, and what it sends to repair it doesn't arrive. */
+  async function underRepair() {
+    const stage = await watched()
+    const { cluster } = stage
+    await write(cluster, 2)
+    const putBack = copyDisk(cluster)
+    await write(cluster, 5)
+    // Longer than a member may lack entries before it counts as too slow.
+    await cluster.clock.run(31_000)
+    await putBack()
+    const isEntryFour = ({ message }: Sent) => message.type === 'appendEntries' && message.prevLogIndex <= 3
+    cluster.network.isLost = (sent) => bringsEntriesTo('b')(sent) && isEntryFour(sent)
+    await cluster.clock.run(500)
+    return stage
+  }
+
+  test('is named with what it forgot while it is repaired, and is not taken for a slow one', async () => {
+    const { cluster, said, metric } = await underRepair()
+    expect(said('a', /forgotten|repaired/)).toEqual([`warn ${LOSS}. It is being repaired`])
+    expect(lossOf(cluster, 'b')).toEqual({ firstIndex: 4, lastIndex: 8, isRepaired: false })
+    expect(lossOf(cluster, 'c')).toBeNull()
+    expect(found(cluster.node('a'))).toMatchObject([
+      { kind: 'lostEntries', severity: 'warning', cause: `${LOSS}.`, members: ['b'] },
+    ])
+    expect([await metric('lost_entries', 'b'), await metric('rollbacks_total', 'b')]).toEqual([5, 1])
+    expect([await metric('lost_entries', 'c'), await metric('rollbacks_total', 'c')]).toEqual([0, 0])
+    expect((await look(cluster.node('a'))).words).toMatch(/ b b:1 State Being repaired voter /)
+  })
+
+  test('is still named after the repair, in a cluster that counts as healthy', async () => {
+    const { cluster, said, metric } = await underRepair()
+    cluster.network.heal()
+    await cluster.clock.run(500)
+    expect(said('a', /forgotten|repaired/).slice(1)).toEqual(["info 'b' is repaired: it has entries 4 to 8 again"])
+    expect(lossOf(cluster, 'b')).toEqual({ firstIndex: 4, lastIndex: 8, isRepaired: true })
+    expect(found(...nodesOf(cluster))).toMatchObject([{ kind: 'lostEntries', severity: 'advice', members: ['b'] }])
+    expect([await metric('lost_entries', 'b'), await metric('rollbacks_total', 'b')]).toEqual([0, 1])
+    const { words } = await look(cluster.node('a'))
+    expect(words).toContain('The cluster is healthy')
+    expect(words).toContain("Advice: 'b' had forgotten entries 4 to 8 and is repaired")
+  })
+
+  test('has no counter any more once it is removed', async () => {
+    const { cluster, metric } = await underRepair()
+    await cluster.settled(cluster.node('a').removeMember('b'))
+    expect([await metric('rollbacks_total', 'b'), await metric('rollbacks_total', 'c')]).toEqual([undefined, 0])
+  })
+})
+
+describe('a voter that lacks committed entries', () => {
+  const WAITS = /Entries up to 6 were committed, and this node lacks some of them/
+
+  /** 'c' hears that entries 2 to 6 are committed, and gets none of them. */
+  async function lagging() {
+    const stage = await watched()
+    const putBack = copyDisk(stage.cluster)
+    stage.cluster.network.isLost = bringsEntriesTo('c')
+    await write(stage.cluster, 5)
+    return { ...stage, putBack }
+  }
+
+  /** Only 'a' has them, and is down. */
+  async function standingStill() {
+    const stage = await lagging()
+    await stage.cluster.node('a').stop({ transferMs: 0 })
+    await stage.putBack()
+    stage.cluster.network.heal()
+    await stage.cluster.clock.run(3_000)
+    return stage
+  }
+
+  test('says once in its log, in its status and in errors what it waits for, until a holder is back', async () => {
+    const { cluster, said } = await standingStill()
+    const c = cluster.node('c')
+    expect(said('c', WAITS)).toEqual([expect.stringMatching(/^warn .* Start or reconnect 'a', .* Don't restart this/)])
+    expect(c.status()).toMatchObject({ standstill: { commitIndex: 6, toldBy: 'a' } })
+    expect(c.status().explanation).toMatch(WAITS)
+    expect(atlasWords(c.status().explanation!)).toContain('accept the loss with atlasctl recover.')
+    expect(cluster.node('b').status().standstill).toBeNull()
+    const error = await cluster.settled(errorOf(c.propose(bytes(1), { timeoutMs: 10 })))
+    expect(error.message).toMatch(WAITS)
+
+    await cluster.make('a').start()
+    await cluster.runUntil(() => nodesOf(cluster).every((node) => node.status().ready))
+    expect(c.status()).toMatchObject({ standstill: null, explanation: null })
+  })
+
+  test('is the one finding about a cluster that stands still, whether or not its nodes are connected', async () => {
+    const { cluster } = await standingStill()
+    const [b, c] = [cluster.node('b').status(), cluster.node('c').status()]
+    const connected = [
+      { ...b, connected: ['c'] },
+      { ...c, connected: ['b'] },
+    ]
+    for (const statuses of [[b, c], connected]) {
+      expect(diagnose(statuses)).toMatchObject([
+        {
+          kind: 'standstill',
+          severity: 'error',
+          cause:
+            "There is no leader: entries up to 6 were committed, 'b' and 'c' lack some of them, and nobody is elected without them.",
+          mend: expect.stringMatching(/^Start or reconnect 'a', .* Don't restart 'c' meanwhile/),
+        },
+      ])
+    }
+    expect(atlasWords(diagnose(connected)[0]!.mend)).toContain('accept the loss with atlasctl recover.')
+    const { words } = await look(cluster.node('b'), { others: (): RaftStatus[] => [c] })
+    expect(words).toMatch(/ c c:1 State Waits for a leader voter /)
+  })
+
+  test('says nothing during an ordinary election', async () => {
+    const { cluster, said } = await lagging()
+    await cluster.node('a').stop({ transferMs: 0 })
+    await cluster.runUntil(() => cluster.node('c').status().leader?.id === 'b')
+    expect(said('c', /No leader is known/)).not.toEqual([])
+    expect(said('c', WAITS)).toEqual([])
+  })
+
+  test('is found to be cut off when a node that runs has the entries', async () => {
+    const { cluster, said } = await lagging()
+    cluster.network.isolate('c')
+    await cluster.clock.run(2_000)
+    expect(said('c', WAITS)).toHaveLength(1)
+    expect(found(...nodesOf(cluster)).map(({ kind }) => kind)).toEqual(['partition'])
+    cluster.network.isolate('a', 'b', 'c')
+    await cluster.clock.run(2_000)
+    expect(found(...nodesOf(cluster)).map(({ kind }) => kind)).toEqual(['partition'])
+    expect(cluster.node('b').status().standstill).toBeNull()
+  })
+})
+
+test('the log tells of a vote only where one was asked for, not where a node stores its leader as its vote', async () => {
+  const { cluster, said } = await watched()
+  cluster.network.isLost = ({ to, message }) => to === 'c' && message.type === 'requestVote'
+  const before = ['a', 'c'].map((id) => said(id, /Vote granted/).length)
+  await cluster.settled(cluster.node('a').transferLeadership('b'))
+  await cluster.clock.run(100)
+  expect(cluster.node('c').status()).toMatchObject({ currentTerm: 2, votedFor: 'b' })
+  expect(['a', 'c'].map((id) => said(id, /Vote granted/).length)).toEqual([before[0]! + 1, before[1]])
+})
