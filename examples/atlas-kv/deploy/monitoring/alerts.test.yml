@@ -19,7 +19,7 @@ tests:
           - exp_labels: { job: atlas, severity: critical }
             exp_annotations:
               summary: "atlas has no leader: nothing can be written, and only local reads are answered."
-              mend: "Start members until a majority of the voters runs, and look whether they reach each other."
+              mend: "Start members until a majority of the voters runs, and look whether they reach each other. Ask 'atlasctl doctor' before you restart one that runs."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 5m
         alertname: RaftNoLeader
@@ -118,6 +118,38 @@ tests:
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 8m
         alertname: RaftMemberBehind
+        exp_alerts: []
+  # RaftMemberLostEntries: one repair is over between two scrapes, another takes more than an hour.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_peer_rollbacks_total{job="atlas",node="node-1",peer="node-2"}', values: "0 1x90" }
+      - { series: 'raft_peer_lost_entries{job="atlas",node="node-1",peer="node-2"}', values: "0x90" }
+      - { series: 'raft_peer_rollbacks_total{job="atlas",node="node-1",peer="node-3"}', values: "0x4 1x85" }
+      - { series: 'raft_peer_lost_entries{job="atlas",node="node-1",peer="node-3"}', values: "0x4 500x70 0x15" }
+      - { series: 'raft_peer_lag_entries{job="atlas",node="node-1",peer="node-3"}', values: "0x4 900x70 0x15" }
+      - { series: 'raft_peer_behind_seconds{job="atlas",node="node-1",peer="node-3"}', values: "0x4 60x70 0x15" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RaftMemberLostEntries
+        exp_alerts:
+          - exp_labels: { job: atlas, node: "node-1", peer: "node-2", severity: warning }
+            exp_annotations:
+              summary: "node-2 of atlas has forgotten entries that it had acknowledged: its disk was put back to an earlier state or loses writes."
+              mend: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
+              page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
+      - eval_time: 70m
+        alertname: RaftMemberLostEntries
+        exp_alerts:
+          - exp_labels: { job: atlas, node: "node-1", peer: "node-3", severity: warning }
+            exp_annotations:
+              summary: "node-3 of atlas has forgotten entries that it had acknowledged: its disk was put back to an earlier state or loses writes."
+              mend: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
+              page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
+      - eval_time: 70m
+        alertname: RaftMemberBehind
+        exp_alerts: []
+      - eval_time: 85m
+        alertname: RaftMemberLostEntries
         exp_alerts: []
   # RaftSlowDisk: writes take 0.7 s for a while; one slow write alone is no trouble.
   - interval: 1m

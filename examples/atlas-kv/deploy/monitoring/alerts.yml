@@ -9,7 +9,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} has no leader: nothing can be written, and only local reads are answered."
-          mend: "Start members until a majority of the voters runs, and look whether they reach each other."
+          mend: "Start members until a majority of the voters runs, and look whether they reach each other. Ask 'atlasctl doctor' before you restart one that runs."
           page: docs/how-to/find-what-is-wrong.md#by-symptom
 
       - alert: RaftTwoLeaders
@@ -49,14 +49,23 @@ groups:
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftMemberBehind
-        # Under load there are always some entries on their way, and they are no trouble.
-        expr: raft_peer_lag_entries > 100 and raft_peer_behind_seconds > 5
+        # Under load there are always some entries on their way, and they are no trouble. A member under repair has the next alert.
+        expr: raft_peer_lag_entries > 100 and raft_peer_behind_seconds > 5 unless raft_peer_lost_entries > 0
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.peer }} of {{ $labels.job }} is {{ $value }} entries behind {{ $labels.node }}, which leads: it is down, or its disk, processor or network is too slow."
           mend: "Start it if it is down. If it runs, give it a disk as fast as those of the others."
           page: docs/how-to/find-what-is-wrong.md#by-cause
+
+      - alert: RaftMemberLostEntries
+        # Most repairs are over between two scrapes, and only the counter shows them.
+        expr: increase(raft_peer_rollbacks_total[1h]) > 0 or raft_peer_lost_entries > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.peer }} of {{ $labels.job }} has forgotten entries that it had acknowledged: its disk was put back to an earlier state or loses writes."
+          mend: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
+          page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
 
       - alert: RaftSlowDisk
         expr: raft_slowest_write_seconds >= 0.5
