@@ -36,13 +36,9 @@ export function onPropose(core: Core, { id, entryType, commands }: Omit<ProposeE
 /** Another node forwards commands to this one. */
 export function handleProposeRequest(core: Core, from: NodeId, message: ProposeRequest, budgetBytes: number): void {
   const { state } = core
-  // A copy of it may have been accepted before a restart or in an earlier leadership: to refuse this one could be a
-  // lie.
-  if (message.term <= state.forgottenTerm) return
-  if (message.term !== state.ledTerm) {
-    send(core, from, answerTo(core, message, { refusal: 'notLeader' }))
-    return
-  }
+  // A copy of it may have been accepted before a restart, in an earlier leadership, or in one that an old disk has
+  // forgotten (H131): to refuse this one could be a lie.
+  if (message.term <= state.forgottenTerm || message.term !== state.ledTerm) return
   const origin = originOf(core, from, message.boot)
   if (origin === null) return
   const held = origin.answers.get(message.number)

@@ -161,7 +161,7 @@ export interface InstallSnapshotResponse {
 /** Commands that a node forwards to the leader of `term`. */
 export interface ProposeRequest {
   readonly type: 'proposeRequest'
-  /** Of the leader that it is meant for; a leader of another term refuses it. */
+  /** Of the leader that it is meant for; a node that doesn't remember leading that term is silent. */
   readonly term: Term
   /** Boot counter of the origin: answers to an earlier boot are ignored. */
   readonly boot: number

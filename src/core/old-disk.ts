@@ -9,7 +9,7 @@ import { lastTerm } from './log-trail.js'
 import type { AppendEntries, Heartbeat, HeartbeatResponse, RequestVote } from './messages.js'
 import { becomeProbe, type LostEntries, needSnapshot, type Progress, type Refusal } from './progress.js'
 import type { CoreView } from './state.js'
-import type { NodeId } from './types.js'
+import type { NodeId, Term } from './types.js'
 
 /** Sessions that follow a loss are numbered from here. No log reaches this index, so no `addedAt` is such a number. */
 const FIRST_REPAIR_SESSION = 2 ** 52
@@ -20,9 +20,15 @@ export function noteKnownCommit({ state }: Core, leader: NodeId, message: Append
     state.knownCommitIndex = message.leaderCommit
     state.knownCommitFrom = leader
   }
-  // A leader echoes clocks only once an entry of its own term is committed. The index alone would let a log win that
-  // is long enough because of entries that a deposed leader left in it.
-  if (message.type === 'heartbeat' && message.echoMs >= 0) state.knownCommitTerm = message.term
+  // The index alone would let a log win that is long enough because of entries that a deposed leader left in it.
+  state.knownCommitTerm = Math.max(state.knownCommitTerm, committedTerm(message))
+}
+
+/** The latest term of which the message shows that an entry is committed; 0 for none. */
+function committedTerm(message: AppendEntries | Heartbeat): Term {
+  // A leader echoes clocks only once an entry of its own term is committed.
+  if (message.type === 'heartbeat' && message.echoMs >= 0) return message.term
+  return message.prevLogIndex <= message.leaderCommit ? message.prevLogTerm : 0
 }
 
 /** Rule 1: whether a log that ends there may hold all that this node knows to be committed. */

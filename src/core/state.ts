@@ -234,7 +234,7 @@ export interface CoreState {
   /** The highest commit index that a leader has told since this node started, and which leader. This log may lack it. */
   knownCommitIndex: LogIndex
   knownCommitFrom: NodeId | null
-  /** The latest term whose leader has told that it committed an entry of its own; 0 for none. */
+  /** The latest term of which a leader has shown that an entry is committed; 0 for none. */
   knownCommitTerm: Term
   role: Role
   leaderId: NodeId | null

@@ -55,19 +55,16 @@ export const FORWARD_BUGS: BugTable = {
     description: 'who led before its restart refuses the copy of a forward that it had appended',
     hazard: 'H36, H115',
     profile: 'shortLives',
-    internals: tampered(({ state }) => {
-      let forgottenTerm = 0
-      return {
-        before: (event) => {
-          forgottenTerm = state.forgottenTerm
-          if (isForward(event)) state.forgottenTerm = 0
-          return event
-        },
-        after: () => {
-          state.forgottenTerm = Math.max(state.forgottenTerm, forgottenTerm)
-        },
-      }
-    }),
+    internals: tampered(({ state }) => ({
+      after: (output, event) => {
+        const request = received(event, 'proposeRequest')
+        if (event.type !== 'receive' || request === null || request.term === state.ledTerm) return
+        const { boot, number } = request
+        const refused = { refusal: 'notLeader', firstIndex: 0, entryTerm: 0 } as const
+        const message = { type: 'proposeResponse', term: state.currentTerm, boot, number, ...refused } as const
+        output.push('messagesAfterPersist', { to: event.from, message })
+      },
+    })),
   },
   'forward-refusal-forgotten': {
     description: 'a leader that refused a forward takes the copy of it',

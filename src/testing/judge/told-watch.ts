@@ -29,6 +29,7 @@ export class ToldWatch {
     if (message.type !== 'heartbeat' && message.type !== 'appendEntries') return null
     this.#leaderTerm = currentTerm
     this.#commitIndex = Math.max(this.#commitIndex, message.leaderCommit)
+    if (message.prevLogIndex <= message.leaderCommit) this.#commitTerm = Math.max(this.#commitTerm, message.prevLogTerm)
     if (message.type === 'heartbeat' && message.echoMs >= 0) this.#commitTerm = currentTerm
     return null
   }

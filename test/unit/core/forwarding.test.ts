@@ -79,16 +79,15 @@ describe('a forwarded proposal', () => {
     expect(commandsOf(leader)).toEqual(['forward 1', 'forward 2'])
   })
 
-  it('for a leader of another term is refused', () => {
-    const leader = new SoloCore({ currentTerm: 4 })
+  it('H131: for a term that this node does not remember leading gets no answer: an old disk may have taken it', () => {
+    const leader = new SoloCore()
+    const older = structuredClone(leader.durable)
     leader.becomeLeader()
-    leader.sent = []
-    leader.receive('b', proposeRequest({ term: 6, number: 1 }))
-    expect(leader.last('proposeResponse')).toMatchObject({ refusal: 'notLeader', firstIndex: 0 })
-    const follower = new SoloCore({ currentTerm: 0 })
-    follower.receive('c', heartbeat({ term: 3 }))
-    follower.receive('b', proposeRequest({ term: 3, number: 1 }))
-    expect(follower.last('proposeResponse')).toMatchObject({ refusal: 'notLeader' })
+    expect(ask(leader, { number: 1 })).toMatchObject([{ refusal: null }])
+    leader.crash()
+    leader.durable = older
+    leader.start()
+    expect(ask(leader, { number: 1 })).toEqual([])
   })
 
   it('H115: that may have been taken before a restart or in an earlier leadership gets no answer', () => {

@@ -109,6 +109,14 @@ describe('a node that was told of a commit that it lacks', () => {
     expect(node.state).toMatchObject({ knownCommitIndex: 6, knownCommitFrom: 'b', knownCommitTerm: 0 })
   })
 
+  it('learns the term from a committed entry that it is asked about', () => {
+    const node = new SoloCore({ terms: [1, 1] })
+    node.receive('b', append({ term: 3, prevLogIndex: 5, prevLogTerm: 2, leaderCommit: 5 }))
+    node.timeOut()
+    node.receive('c', requestVote({ term: 4, lastLogIndex: 9, lastLogTerm: 1 }))
+    expect(node.last('requestVoteResponse').voteGranted).toBe(false)
+  })
+
   it.each([
     { what: 'too short', terms: [1, 2] },
     { what: 'long enough by entries of a deposed leader', terms: [1, 1, 1, 1, 1, 1] },
