@@ -11,13 +11,15 @@ export const HEARTBEAT_INTERVAL_MS = 30
 const TIME_STEP_MS: number = ELECTION_TIMEOUT_MS / 2
 
 /** The times of a state that are not forgotten. */
-interface KeptTimes {
+export interface KeptTimes {
   /** Whether a leader was heard. */
   readonly contact: boolean
   /** Promises to a leader, and the leader's view of them. Clients read by lease all the time. */
   readonly leases: boolean
   /** Which start of a peer was heard of last: an answer from before it may be of another program. */
   readonly boots: boolean
+  /** Whether a peer has answered a heartbeat: only then do its heartbeats say that an entry of their term is committed. */
+  readonly echoes: boolean
 }
 
 /** Makes all times equal on which only timers and freshness depend. */
@@ -51,9 +53,10 @@ export function forgetTime(state: CoreState, keeps: KeptTimes): void {
     progress.transferPauseMs = 0
     progress.busyAt = Number.NEGATIVE_INFINITY
     progress.contactAt = null
-    progress.confirmedAt = Number.NEGATIVE_INFINITY
+    const hasAnswered = keeps.echoes && progress.peerSentMs >= 0
+    progress.confirmedAt = hasAnswered ? NOW : Number.NEGATIVE_INFINITY
     if (progress.promisedUntil <= now) progress.promisedUntil = Number.NEGATIVE_INFINITY
-    progress.peerSentMs = -1
+    progress.peerSentMs = hasAnswered ? NOW : -1
     if (!keeps.boots) progress.peerBoot = 0
   }
 }

@@ -19,6 +19,7 @@ export type LocalAction =
   | 'wipe'
   | 'readByLease'
   | 'timePasses'
+  | 'putBack'
 
 /** By number. */
 const LOCAL_ACTIONS: readonly LocalAction[] = [
@@ -39,15 +40,16 @@ const LOCAL_ACTIONS: readonly LocalAction[] = [
   'wipe',
   'readByLease',
   'timePasses',
+  'putBack',
 ]
 
-/** Most values of a parameter: ids of reads from 1 on, positions of nodes, positions of changes. */
+/** Most values of a parameter: ids of reads from 1 on, positions of nodes, positions of changes and of earlier disks. */
 export const PARAMETERS = 16
 
 /** Codes of deliveries begin here; those of local actions lie below. */
 export const FIRST_DELIVERY: number = LOCAL_ACTIONS.length * PARAMETERS
 
-/** @param parameter - the id of a read, the node that leadership is handed to, or which change; 0 for the others */
+/** @param parameter - the id of a read, the node that leadership is handed to, which change, or which earlier disk; 0 for the others */
 export function localCode(action: LocalAction, parameter = 0): number {
   return LOCAL_ACTIONS.indexOf(action) * PARAMETERS + parameter
 }
@@ -85,6 +87,7 @@ const IN_WORDS: Readonly<Record<LocalAction, string>> = {
   wipe: ' crashes, and its disk is lost with it',
   readByLease: ' is asked to read, and has a lease',
   timePasses: "'s clock, and every other one, goes on by half an election timeout",
+  putBack: ' crashes, and restarts with an earlier state of its disk',
 }
 
 /** In words, beginning with the node's name. */

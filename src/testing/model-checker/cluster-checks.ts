@@ -2,12 +2,19 @@
 import { hasQuorum } from '../../core/quorum.js'
 import type { Term } from '../../core/types.js'
 import { quorumSets } from './configurations.js'
-import type { CommittedEntry, History } from './history.js'
+import { type CommittedEntry, type History, NO_HISTORY } from './history.js'
 import type { Broken, Invariant } from './invariants.js'
 import { nodeId } from './model.js'
+import {
+  checkDenied,
+  checkLedOnce,
+  type Holder,
+  type SecondFailure,
+  secondFailureOfElection,
+} from './old-disk-checks.js'
 import type { Packet } from './packet.js'
 import { LEASED_READ } from './node-run.js'
-import type { NodeFacts, Tables, Transition } from './tables.js'
+import { hasOldDisk, type NodeFacts, type Tables, type Transition } from './tables.js'
 import { versionMismatch } from './version-checks.js'
 
 /** What a step did besides changing one node. */
@@ -35,20 +42,22 @@ class Violation extends Error {
 export class ClusterChecks {
   readonly #tables: Tables
   readonly #ignores: readonly Invariant[]
+  readonly #admits: SecondFailure | undefined
   /** For each pair of logs, the index up to which they must agree but don't; 0 if they do. */
   readonly #mismatches = new Map<string, number>()
 
-  constructor(tables: Tables, ignores: readonly Invariant[] = []) {
+  constructor(tables: Tables, ignores: readonly Invariant[] = [], admits?: SecondFailure) {
     this.#tables = tables
     this.#ignores = ignores
+    this.#admits = admits
   }
 
   /**
-   * The history after a step that led to `nodes`, by number.
+   * The history after a step that led to `nodes`, by number. Null if the run is left out: an old disk met a second failure.
    * @param nodes - number of the state of each node, after the step
    * @param packets - what was in the network before it
    */
-  after(nodes: readonly number[], history: number, step: StepDone, packets: readonly number[]): number | Broken {
+  after(nodes: readonly number[], history: number, step: StepDone, packets: readonly number[]): number | Broken | null {
     const { transition } = step
     if (transition.broken !== null) return transition.broken
     const facts = nodes.map((node) => this.#tables.nodes[node] as NodeFacts)
@@ -60,17 +69,21 @@ export class ClusterChecks {
     }
   }
 
-  #checked(facts: readonly NodeFacts[], number: number, step: StepDone, packets: readonly number[]): number {
+  #checked(facts: readonly NodeFacts[], number: number, step: StepDone, packets: readonly number[]): number | null {
     const before = this.#tables.histories[number] as History
     const stepped = facts[step.node] as NodeFacts
     const leaders = leadersAfter(before, stepped, step.node)
+    // A forgotten acknowledgement may arrive when a later leader has committed another entry. Then that election is what counts.
+    const mayCommitLate = step.transition.commits.length > 0 && facts.some(hasOldDisk)
+    if (mayCommitLate && !this.#checkLeaders(facts, committedAfter(NO_HISTORY, stepped, step))) return null
     const committed = committedAfter(before, stepped, step)
     const asked = askedAfter(before, step)
     if (stepped.isCandidate) this.#checkPreVotes(stepped, step.node, packets)
     for (const other of facts) if (other.log !== stepped.log) this.#checkMatching(other, stepped)
     if (this.#tables.hasVersions) for (const other of facts) checkVersions(other, stepped)
-    for (const leader of facts) checkCompleteness(leader, committed)
-    this.#checkQuorum(facts, committed)
+    if (!this.#checkLeaders(facts, committed)) return null
+    if (facts.some(hasOldDisk)) checkWithOldDisk(facts)
+    else this.#checkQuorum(facts, committed)
     const crashes = before.crashes + (step.isCrash ? 1 : 0)
     const changes = before.changes + (step.isChange ? 1 : 0)
     const isSame =
@@ -82,7 +95,35 @@ export class ClusterChecks {
     return isSame ? number : this.#tables.history({ crashes, changes, leaders, committed, asked })
   }
 
-  /** In every state, the quorum that committed an entry must hold it in its durable logs. */
+  /** Checks all who lead, and all whom a witness has seen leading. False if the run is left out. */
+  #checkLeaders(facts: readonly NodeFacts[], committed: readonly CommittedEntry[]): boolean {
+    let areComplete = true
+    for (const node of facts) {
+      const { state } = node
+      if (node.isLeader && !this.#checkCompleteness(node, facts, committed)) areComplete = false
+      for (const { term, terms } of state.witness.led) {
+        if (!this.#checkCompleteness({ state, term, terms }, facts, committed)) areComplete = false
+      }
+    }
+    return areComplete
+  }
+
+  /** The leader of a term holds everything that was committed in an earlier one. False if a second failure took that from it. */
+  #checkCompleteness(leader: Holder, facts: readonly NodeFacts[], committed: readonly CommittedEntry[]): boolean {
+    const { term, terms, state } = leader
+    let isComplete = true
+    committed.forEach((entry, at) => {
+      if (entry.inTerm >= term || terms[at] === entry.term) return
+      isComplete = false
+      const failure = secondFailureOfElection(facts, { leader, index: at + 1, entry })
+      if (failure !== null && failure !== this.#admits) return
+      const detail = `${nodeId(state.node)} leads term ${term} without entry ${at + 1} of term ${entry.term}, committed in term ${entry.inTerm}`
+      throw new Violation('leader completeness', detail)
+    })
+    return isComplete
+  }
+
+  /** As long as no disk went back, the quorum that committed an entry must hold it in its durable logs. */
   #checkQuorum(facts: readonly NodeFacts[], committed: readonly CommittedEntry[]): void {
     const invariant = 'committed is durable on a quorum'
     if (this.#ignores.includes(invariant)) return
@@ -165,14 +206,11 @@ function committedAfter({ committed }: History, facts: NodeFacts, step: StepDone
   return all
 }
 
-/** The leader of a term holds everything that was committed in an earlier one. */
-function checkCompleteness({ isLeader, term, terms, state }: NodeFacts, committed: readonly CommittedEntry[]): void {
-  if (!isLeader) return
-  committed.forEach((entry, at) => {
-    if (entry.inTerm >= term || terms[at] === entry.term) return
-    const detail = `${nodeId(state.node)} leads term ${term} without entry ${at + 1} of term ${entry.term}, committed in term ${entry.inTerm}`
-    throw new Violation('leader completeness', detail)
-  })
+function checkWithOldDisk(facts: readonly NodeFacts[]): void {
+  for (const node of facts) {
+    const broken = checkLedOnce(node) ?? checkDenied(facts, node)
+    if (broken !== null) throw new Violation(broken.invariant, broken.detail)
+  }
 }
 
 function askedAfter({ asked, committed }: History, { read, transition }: StepDone): History['asked'] {

@@ -72,7 +72,7 @@ export function quorumSets({ incoming, outgoing }: Quorum): { readonly incoming:
  * candidates stay the same. The identity comes first.
  */
 export function symmetriesOf(model: Model): readonly Permutation[] {
-  const { voters, changes, candidates, snapshotters, start } = model
+  const { voters, changes, candidates, snapshotters, oldDisks, start } = model
   const founder = start.type === 'unfounded' ? [0] : []
   const setOf = (nodes: readonly number[], permutation: Permutation): string =>
     nodes
@@ -82,7 +82,8 @@ export function symmetriesOf(model: Model): readonly Permutation[] {
   const rulesUnder = (permutation: Permutation): string => {
     const learners = permutation.slice(voters)
     const wanted = changes.map((each) => setOf(each, permutation)).sort()
-    return `${[...learners].sort().join()}/${wanted.join(' ')}/${setOf(candidates ?? [], permutation)}/${setOf(snapshotters, permutation)}/${setOf(founder, permutation)}`
+    const roles = [candidates ?? [], snapshotters, oldDisks, founder].map((nodes) => setOf(nodes, permutation))
+    return `${[...learners].sort().join()}/${wanted.join(' ')}/${roles.join('/')}`
   }
   const all = permutationsOf(nodeCount(model))
   const [identity = []] = all

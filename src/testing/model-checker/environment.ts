@@ -1,6 +1,6 @@
 // What may happen to a node, and its state afterwards: a step of its core, or a crash and the recovery from its disk. Only this file
 // and node-run.ts run the core.
-import { InvariantViolation } from '../../core/assert.js'
+import { assert, InvariantViolation } from '../../core/assert.js'
 import { encodeConfiguration } from '../../core/configuration-codec.js'
 import { RaftCore } from '../../core/raft-core.js'
 import { leaseEnd } from '../../core/lease.js'
@@ -9,17 +9,19 @@ import { RULES, type Rules } from '../../core/rules.js'
 import type { CoreState, RestoredState } from '../../core/state.js'
 import type { Configuration, LogEntry, Term } from '../../core/types.js'
 import * as time from './abstract-time.js'
-import { type Action, type LocalAction, localCode } from './action.js'
+import { type Action, type LocalAction, localCode, PARAMETERS } from './action.js'
 import { configurationOf, type HeldConfiguration, initialConfiguration } from './configurations.js'
 import type { RemovedGuard } from './removed-guards.js'
 import * as disks from './disk.js'
 import { type Broken, checkDisk } from './invariants.js'
 import { type Model, nodeNumber, type StartDisk } from './model.js'
-import { coreOptions, isJudged, NodeRun, type Stepped } from './node-run.js'
+import { coreOptions, isJudged, keptTimes, NodeRun, type Stepped } from './node-run.js'
 import type { NodeState } from './node-state.js'
+import { secondFailureOfStep } from './old-disk-checks.js'
 import { deadFromTerm, type Packet } from './packet.js'
 import { recovered } from './snapshots.js'
 import { NOTHING_TOLD } from './versions.js'
+import { NOTHING_WITNESSED, witnessPutBack, witnessRestart, witnessStep } from './witness.js'
 
 const NO_GUARD: Partial<RemovedGuard> = {}
 
@@ -46,11 +48,12 @@ export class Environment {
       boot: 1,
       disk: disk === undefined ? disks.EMPTY_DISK : startDisk(disk),
       now: time.NOW,
+      witness: NOTHING_WITNESSED,
     })
   }
 
   /** Codes of the local actions that are possible in this state. Crashes and the like only as long as the run has some left. */
-  localActions({ node, core, disk }: NodeState): readonly number[] {
+  localActions({ node, core, disk, witness }: NodeState): readonly number[] {
     const { maxTerm, maxEntries, crashes, reads, heartbeats, preVote, candidates, programs } = this.model
     const actions: LocalAction[] = []
     if (core.role === 'leader') {
@@ -75,7 +78,9 @@ export class Environment {
     }
     if (reads > 0 && core.leaderId !== null) actions.push('read')
     if (this.model.leases > 0 && core.now < leaseEnd(core)) actions.push('readByLease')
-    return [...actions.map((action) => localCode(action)), ...this.#asked(core)]
+    assert(witness.earlierDisks.length <= PARAMETERS, 'each earlier disk has a code')
+    const putBacks = witness.earlierDisks.map((_, at) => localCode('putBack', at))
+    return [...actions.map((action) => localCode(action)), ...this.#asked(core), ...putBacks]
   }
 
   /** Whether all other stores are empty, as at the beginning. A node that lost its disk meets others that aren't. */
@@ -98,10 +103,11 @@ export class Environment {
 
   /**
    * The durable term of the receiver from which on a packet is taken out of the network. If a removed guard changes what arrives, no
-   * packet is taken out, because the core might not ignore it then.
+   * packet is taken out, because the core might not ignore it then. Nor is one for a node whose durable term may fall.
    */
   deadFromTerm(packet: Packet): Term {
-    return this.#guard.changeEvent === undefined ? deadFromTerm(packet) : Number.POSITIVE_INFINITY
+    const isKept = this.#guard.changeEvent !== undefined || this.model.oldDisks.includes(packet.to)
+    return isKept ? Number.POSITIVE_INFINITY : deadFromTerm(packet)
   }
 
   /** Whether a late delivery can differ from an immediate one. */
@@ -113,6 +119,7 @@ export class Environment {
 
   step(state: NodeState, action: Action): Stepped {
     if (action.type === 'local' && action.action === 'wipe') return this.#wipe(state)
+    if (action.type === 'local' && action.action === 'putBack') return this.#putBack(state, action.parameter)
     if (action.type === 'local' && (action.action === 'crash' || action.action === 'crashAfterWrite')) {
       return this.#crash(state, action.action === 'crashAfterWrite')
     }
@@ -127,15 +134,29 @@ export class Environment {
       // A node that stops itself does no harm, so nothing follows if its assertion isn't reported.
       return { state, sent: [], reads: [], commits: [], broken: isJudged(this.#guard, broken) ? broken : null }
     }
-    return run.result()
+    return this.model.oldDisks.length === 0 ? run.result() : this.#witnessed(state, action, run.result())
   }
 
-  #crash({ node, boot, disk, core: { now } }: NodeState, survives: boolean): Stepped {
+  /** Records the step. One that is a second failure on top of an old disk doesn't happen. */
+  #witnessed(before: NodeState, action: Action, stepped: Stepped): Stepped {
+    const { state: after, sent, broken } = stepped
+    const received = action.type === 'deliver' ? action.packet : null
+    const mayGoBack = this.model.oldDisks.includes(before.node)
+    const state = { ...after, witness: witnessStep(before.witness, { before, after, received, sent, mayGoBack }) }
+    const failure = broken === null ? secondFailureOfStep(state, sent) : null
+    return failure === null || failure === this.#guard.admits ? { ...stepped, state } : unmoved(before)
+  }
+
+  #crash({ node, boot, disk, witness, core: { now } }: NodeState, survives: boolean): Stepped {
     const recover = this.#guard.recovered ?? recovered
     const after = recover(disks.afterCrash(disk, survives))
-    const isOther = this.model.reads > 0 || this.model.programs.length > 0
-    const nextBoot = isOther ? boot + 1 : boot
-    const state = this.#restart({ node, boot: nextBoot, disk: after, now })
+    const state = this.#restart({
+      node,
+      boot: this.#bootAfter(boot),
+      disk: after,
+      now,
+      witness: witnessRestart(witness),
+    })
     const broken = checkDisk(disk, after)
     return {
       state,
@@ -146,15 +167,26 @@ export class Environment {
     }
   }
 
-  #wipe({ node, boot, core: { now } }: NodeState): Stepped {
-    return unmoved(this.#restart({ node, boot, disk: disks.WIPED_DISK, now }))
+  #wipe({ node, boot, witness, core: { now } }: NodeState): Stepped {
+    return unmoved(this.#restart({ node, boot, disk: disks.WIPED_DISK, now, witness: witnessRestart(witness) }))
   }
 
-  #restart({ node, boot, disk, now }: Pick<NodeState, 'node' | 'boot' | 'disk'> & { readonly now: number }): NodeState {
+  /** @param moment - position among the earlier disks */
+  #putBack({ node, boot, disk, witness, core: { now } }: NodeState, moment: number): Stepped {
+    const earlier = recovered(witness.earlierDisks[moment] as disks.Disk)
+    const life = { node, boot: this.#bootAfter(boot), now }
+    return unmoved(this.#restart({ ...life, disk: earlier, witness: witnessPutBack(witness, disk) }))
+  }
+
+  #bootAfter(boot: number): number {
+    return this.model.reads > 0 || this.model.programs.length > 0 ? boot + 1 : boot
+  }
+
+  #restart({ node, boot, disk, witness, now }: Omit<NodeState, 'core' | 'told'> & { readonly now: number }): NodeState {
     const options = coreOptions(this.model, node, boot)
     const core = new RaftCore(options, this.#restored(disk), now, this.#rules)
-    time.forgetTime(core.state, { contact: false, leases: this.model.leases > 0, boots: false })
-    return { node, boot, core: core.state, disk, told: NOTHING_TOLD }
+    time.forgetTime(core.state, { ...keptTimes(this.model), contact: false })
+    return { node, boot, core: core.state, disk, told: NOTHING_TOLD, witness }
   }
 
   #restored(disk: disks.Disk): RestoredState {

@@ -1,5 +1,6 @@
 // The cluster in which all runs of a model begin: given disks, or a leader that all nodes follow. The real cores take the steps to
 // that state, as in every other run.
+import { assert } from '../../core/assert.js'
 import { type LocalAction, localCode } from './action.js'
 import type { Cluster } from './canonical.js'
 import type { ClusterChecks } from './cluster-checks.js'
@@ -50,6 +51,7 @@ class Walk {
       { node, transition, isCrash: false, isChange: false, read: 0 },
       packets,
     )
+    assert(history !== null, 'no disk goes back before the start')
     if (typeof history !== 'number')
       throw new Error(`the start of the model breaks ${history.invariant}: ${history.detail}`)
     this.cluster = { nodes, history, packets }

@@ -17,6 +17,7 @@ export type Invariant =
   | 'leader completeness'
   | 'state machine safety'
   | 'committed is durable on a quorum'
+  | 'what was denied counts no more'
   | 'votes are never changed'
   | 'durable before sent'
   | 'what the core takes for durable is durable'

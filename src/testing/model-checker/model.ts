@@ -53,6 +53,11 @@ export interface Model {
   readonly programs: readonly number[]
   /** A crash may also wipe the disk. The node then starts without a configuration and doesn't vote. */
   readonly wipes: boolean
+  /**
+   * The nodes of which one, once in a run, may restart with any earlier state of its disk. Needs `instant` disks: what a voter knew
+   * is recorded when its vote leaves.
+   */
+  readonly oldDisks: readonly number[]
   /** Linearizable reads in one run, on any node. */
   readonly reads: number
   /**
@@ -84,6 +89,11 @@ export interface Model {
   readonly heartbeats: 'any' | 'beforeLastTerm' | 'lost'
   /** Whether a leader that waited long enough for an answer asks again. */
   readonly resends: boolean
+  /**
+   * A heartbeat or an answer that changes no node is sent before anything else happens. No state of the nodes is missed, because the
+   * packet may still arrive late or never. There are far fewer sets of packets, but a counterexample has steps that it doesn't need.
+   */
+  readonly sendsEagerly: boolean
   /** Most entries in one AppendEntries. */
   readonly appendEntries: number
   /** Ranges in flight to one peer. */

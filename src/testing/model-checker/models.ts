@@ -11,6 +11,7 @@ export const COMMON: Omit<Model, 'name' | 'description'> = {
   crashes: 0,
   programs: [],
   wipes: false,
+  oldDisks: [],
   reads: 0,
   leases: 0,
   changes: [],
@@ -23,6 +24,7 @@ export const COMMON: Omit<Model, 'name' | 'description'> = {
   heartbeats: 'lost',
   start: { type: 'disks', disks: [] },
   resends: true,
+  sendsEagerly: false,
   appendEntries: 1,
   inflightMessages: 1,
   maxStates: 30_000_000,
@@ -81,6 +83,22 @@ const DIVERGED: readonly StartDisk[] = [
   { hardState: { currentTerm: 2, votedFor: 'c' }, terms: [2, 2] },
 ]
 
+/** c led term 1, and reached nobody with its entry. */
+const DEPOSED: readonly StartDisk[] = [
+  { hardState: { currentTerm: 1, votedFor: 'c' }, terms: [] },
+  { hardState: { currentTerm: 1, votedFor: 'c' }, terms: [] },
+  { hardState: { currentTerm: 1, votedFor: 'c' }, terms: [1] },
+]
+
+/** No node replaces the leader of the last term, so only its election is looked at. */
+const PUT_BACK = {
+  ...COMMON,
+  heartbeats: 'beforeLastTerm',
+  lastTermReplicates: false,
+  resends: false,
+  sendsEagerly: true,
+} as const
+
 /** Searched on each push. The slowest come first. */
 export const MODELS: readonly Model[] = [
   {
@@ -106,6 +124,23 @@ export const MODELS: readonly Model[] = [
     start: LED,
     preVote: 'real',
     heartbeats: 'any',
+  },
+  {
+    ...PUT_BACK,
+    name: 'old-disk',
+    description: "a follower's disk forgets its vote or its acknowledgement, and a deposed leader campaigns",
+    start: { type: 'elected', disks: DEPOSED, leader: 0, voters: [0, 1] },
+    maxTerm: 3,
+    candidates: [2],
+    oldDisks: [1],
+  },
+  {
+    ...PUT_BACK,
+    name: 'old-disk-leader',
+    description: "the leader's own disk forgets its entry or its whole term, and it or a follower campaigns",
+    start: { type: 'elected', disks: [], leader: 0, voters: [0, 1] },
+    candidates: [0, 1],
+    oldDisks: [0],
   },
   {
     ...COMMON,

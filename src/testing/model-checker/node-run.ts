@@ -126,6 +126,7 @@ export class NodeRun {
       }
       case 'crash':
       case 'wipe':
+      case 'putBack':
       case 'crashAfterWrite':
         throw new TypeError('a crash is not a step of the core')
     }
@@ -220,7 +221,7 @@ export class NodeRun {
   }
 
   #packetOf(envelope: Envelope): Packet {
-    return packetOf(this.#before.node, envelope, this.#state, this.#model.programs.length > 0)
+    return packetOf(this.#before.node, envelope, this.#state, keptTimes(this.#model))
   }
 
   #packet(to: string, message: InstallSnapshot): Packet {
@@ -291,11 +292,24 @@ export function coreOptions(model: Model, node: number, boot: number): CoreOptio
   return { id: nodeId(node), ...timings, seed: 1, boot, maxClockDriftRatio: 0, ...ranges, stateVersion }
 }
 
+/** The times that the model depends on. */
+export function keptTimes({ preVote, leases, programs, oldDisks }: Model): time.KeptTimes {
+  return { contact: preVote === 'real', leases: leases > 0, boots: programs.length > 0, echoes: oldDisks.length > 0 }
+}
+
 /** Restarts numbers that only distinguish a thing from an earlier one, and forgets times. See the README. */
-function forgetWhatPasses(state: CoreState, { preVote, reads, leases, programs }: Model): void {
-  time.forgetTime(state, { contact: preVote === 'real', leases: leases > 0, boots: programs.length > 0 })
+function forgetWhatPasses(state: CoreState, model: Model): void {
+  time.forgetTime(state, keptTimes(model))
   state.preVoteRound = 0
-  if (reads > 0) return
+  // It only names a leader in reports.
+  state.knownCommitFrom = null
+  if (model.oldDisks.length === 0) {
+    // A known commit only ever forbids a vote or a campaign, and a restart forgets it. Without an old disk, safety must not rest on
+    // it. Forgetting it allows more elections, and keeps it from hiding a fault in the rules of the paper.
+    state.knownCommitIndex = 0
+    state.knownCommitTerm = 0
+  }
+  if (model.reads > 0) return
   // No node waits for a commit, so it doesn't matter which peers know of it.
   for (const progress of state.progress.values()) progress.toldCommit = 0
 }

@@ -11,6 +11,7 @@ import { messageText } from './packet.js'
 import { snapshotText, termsHeld } from './snapshots.js'
 import type { Permutation } from './symmetry.js'
 import { type ToldVersions, versionsText } from './versions.js'
+import { type Witness, witnessText } from './witness.js'
 
 export interface NodeState {
   /** Position of the node. */
@@ -21,6 +22,8 @@ export interface NodeState {
   readonly disk: Disk
   /** What others said of their programs. */
   readonly told: ToldVersions
+  /** Stays empty in models without old disks. */
+  readonly witness: Witness
 }
 
 /** A copy that shares nothing changeable with the original. */
@@ -49,11 +52,13 @@ function cloneProgress(progress: ReadonlyMap<NodeId, Progress>): Map<NodeId, Pro
 }
 
 /** A text that is equal for equal states. With a permutation it is the text of the renamed state. */
-export function nodeText({ node, boot, core, disk, told }: NodeState, permutation: Permutation): string {
+export function nodeText({ node, boot, core, disk, told, witness }: NodeState, permutation: Permutation): string {
   const name = (id: NodeId | null): string => (id === null ? '-' : String(permutation[nodeNumber(id)]))
   const names = (ids: Iterable<NodeId>): string => [...ids].map(name).sort().join('')
   const { currentTerm, votedFor, commitIndex, lastApplied, role, leaderId, persistedIndex, epoch } = core
   const hardState = (held: HardState): string => `${held.currentTerm}${name(held.votedFor)}`
+  const diskText = (held: Disk): string =>
+    `${held.isWiped ? 'wiped ' : ''}${hardState(held.hardState)} ${held.terms.join(',')} ${configurationsText(held.configurations, name)}`
   const parts = [
     `${permutation[node]}.${boot}`,
     `${role} ${currentTerm}${name(votedFor)} ${name(leaderId)} ${core.leaderContactAt > 0 ? 'led' : ''}`,
@@ -61,6 +66,7 @@ export function nodeText({ node, boot, core, disk, told }: NodeState, permutatio
     `${hardState(core.persistedHardState)} ${persistedIndex} ${epoch}`,
     `${names(core.votes)}|${names(core.grants)}`,
     `${core.termFirstIndex} ${core.ledTerm} ${core.forgottenTerm}`,
+    `${core.knownCommitIndex}:${core.knownCommitTerm} ${core.lastRepair}`,
     [...core.progress]
       .map(([id, held]) => `${name(id)}${progressText(held)}`)
       .sort()
@@ -69,7 +75,8 @@ export function nodeText({ node, boot, core, disk, told }: NodeState, permutatio
     core.reads
       .map(({ id, origin, boot: of, round, readIndex }) => `${id}${name(origin)}${of}.${round}.${readIndex}`)
       .join(),
-    `${disk.isWiped ? 'wiped ' : ''}${hardState(disk.hardState)} ${disk.terms.join(',')} ${configurationsText(disk.configurations, name)}`,
+    diskText(disk),
+    witnessText(witness, name, diskText),
     leadingText(core, name),
     leasesText(core, disk, name),
     snapshotsText(core, disk, name),
@@ -83,7 +90,14 @@ export function nodeText({ node, boot, core, disk, told }: NodeState, permutatio
 function progressText({ state, nextIndex, matchIndex, inflight, probeSent, ...rest }: Progress): string {
   const { confirmedRound, awaitsCommit, toldCommit, addedAt, transfer, transferIndex } = rest
   const sent = `${state} ${nextIndex} ${matchIndex} ${inflight.join(',')} ${probeSent}`
-  return `${sent} ${confirmedRound} ${awaitsCommit} ${toldCommit} ${addedAt} ${transfer}.${transferIndex}`
+  return `${sent} ${confirmedRound} ${awaitsCommit} ${toldCommit} ${addedAt} ${transfer}.${transferIndex} ${repairText(rest)}`
+}
+
+/** With whole disks nothing is ever denied and echoes are forgotten, so this tells no states apart there. */
+function repairText(progress: Pick<Progress, 'session' | 'deniedIndex' | 'lostEntries' | 'peerSentMs'>): string {
+  const { session, deniedIndex, lostEntries: lost, peerSentMs } = progress
+  const loss = lost === null ? '' : `${lost.firstIndex}-${lost.lastIndex} ${lost.isRepaired}`
+  return `${session} ${deniedIndex} ${loss} ${peerSentMs}`
 }
 
 /** Empty without any snapshot. */

@@ -5,7 +5,7 @@ import type { CoreState } from '../../core/state.js'
 import { decodeConfiguration, encodeConfiguration } from '../../core/configuration-codec.js'
 import { termAt } from '../../core/log-trail.js'
 import type { LogEntry, LogIndex, Term } from '../../core/types.js'
-import { NOW } from './abstract-time.js'
+import { type KeptTimes, NOW } from './abstract-time.js'
 import { configurationText, type NameOf } from './configurations.js'
 import { nodeNumber } from './model.js'
 import { receivedSnapshot, snapshotText } from './snapshots.js'
@@ -28,9 +28,14 @@ function entryOf(index: LogIndex, { log }: CoreState): LogEntry {
 }
 
 /** The packet that leaves a node. A range is filled from the present log, with the newest commitIndex, as Outbound does. */
-export function packetOf(from: number, { to, message }: Envelope, state: CoreState, keepsBoots = false): Packet {
+export function packetOf(
+  from: number,
+  { to, message }: Envelope,
+  state: CoreState,
+  keeps: Partial<KeptTimes> = {},
+): Packet {
   const filled = message.type === 'appendRange' ? fill(message, state) : message
-  return { from, to: nodeNumber(to), message: forgetTimes(filled, keepsBoots) }
+  return { from, to: nodeNumber(to), message: forgetTimes(filled, keeps) }
 }
 
 function fill(range: AppendRange, state: CoreState): Message {
@@ -41,19 +46,20 @@ function fill(range: AppendRange, state: CoreState): Message {
   return { type: 'appendEntries', term, addedAt, prevLogIndex, prevLogTerm, leaderCommit, entries }
 }
 
-/** The message without what only distinguishes attempts or moments. @param keepsBoots - of those who answer heartbeats */
-export function forgetTimes(message: Message, keepsBoots = false): Message {
+/** The message without what only distinguishes attempts or moments. */
+export function forgetTimes(message: Message, keeps: Partial<KeptTimes> = {}): Message {
   switch (message.type) {
     case 'preVote':
     case 'preVoteResponse':
       return { ...message, round: 0 }
     case 'heartbeat': {
       const sentMs = message.leaseMs > 0 ? message.sentMs : NOW
-      return { ...message, sentMs, echoMs: -1, echoBoot: 0, quorumAgeMs: 0 }
+      const echoMs = keeps.echoes === true && message.echoMs >= 0 ? NOW : -1
+      return { ...message, sentMs, echoMs, echoBoot: 0, quorumAgeMs: 0 }
     }
     case 'heartbeatResponse': {
       const echoMs = message.leaseMs > 0 ? message.echoMs : 0
-      return { ...message, sentMs: NOW, echoMs, boot: keepsBoots ? message.boot : 0 }
+      return { ...message, sentMs: NOW, echoMs, boot: keeps.boots === true ? message.boot : 0 }
     }
     default:
       return message
@@ -94,7 +100,8 @@ export function messageText(message: Message, name: NameOf = OWN_NAME): string {
     case 'heartbeat': {
       const { term, prevLogIndex, prevLogTerm, leaderCommit, round, leaseMs, sentMs } = message
       const lease = leaseMs === 0 ? '' : `, asks for ${leaseMs} ms at ${sentMs}`
-      return `heartbeat after ${prevLogIndex}:${prevLogTerm}, commit ${leaderCommit}, round ${round}, term ${term}${session(message)}${lease}`
+      const commit = message.echoMs < 0 ? leaderCommit : `${leaderCommit} of this term`
+      return `heartbeat after ${prevLogIndex}:${prevLogTerm}, commit ${commit}, round ${round}, term ${term}${session(message)}${lease}`
     }
     case 'heartbeatResponse': {
       const lease = message.leaseMs === 0 ? '' : `, promises ${message.leaseMs} ms from ${message.echoMs}`
@@ -132,7 +139,7 @@ function transferText({ transfer, term, addedAt }: { transfer: number; term: Ter
   return `transfer ${transfer}, term ${term}${session({ addedAt })}`
 }
 
-/** The index at which the peer was added, by which a stale message is known; empty for the first members. */
+/** The number by which a stale message is known; empty for a first member that has denied nothing. */
 function session({ addedAt }: { readonly addedAt: LogIndex }): string {
   return addedAt === 0 ? '' : `, session ${addedAt}`
 }

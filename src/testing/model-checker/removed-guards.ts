@@ -10,6 +10,7 @@ import { BUGS } from '../bugs/index.js'
 import type { HeldConfiguration } from './configurations.js'
 import type { AnswersWait, Disk } from './disk.js'
 import type { Invariant } from './invariants.js'
+import type { SecondFailure } from './old-disk-checks.js'
 import { recovered } from './snapshots.js'
 
 export interface RemovedGuard {
@@ -23,6 +24,8 @@ export interface RemovedGuard {
   readonly breaks: Invariant | null
   /** Checks that would notice earlier. They are left out so that the harm itself shows. */
   readonly ignores?: readonly Invariant[]
+  /** Runs with this failure on top of an old disk are searched too. */
+  readonly admits?: SecondFailure
   readonly rules?: Partial<Rules>
   readonly answersWait?: AnswersWait
   /** A node with an empty disk uses the list in its options as its configuration. */
@@ -230,6 +233,44 @@ export const REMOVED_GUARDS: Readonly<Record<string, RemovedGuard>> = Object.fre
     model: 'lost-disk',
     breaks: 'leader completeness',
     listIsConfiguration: true,
+  },
+  'known-commit-ignored': {
+    description: 'a node helps to elect a log that lacks what it was told is committed',
+    hazard: 'H131',
+    model: 'old-disk-leader',
+    breaks: 'leader completeness',
+    rules: { holdsKnownCommit: () => true },
+  },
+  'known-commit-by-index': {
+    description: 'a log that is long enough is taken for holding what is known to be committed',
+    hazard: 'H131',
+    model: 'old-disk',
+    breaks: 'leader completeness',
+    rules: { holdsKnownCommit: ({ lastLogIndex }, { index }) => lastLogIndex >= index },
+  },
+  'denial-ignored': {
+    description: 'a leader goes on counting an acknowledgement that its peer has denied',
+    hazard: 'H131',
+    model: 'old-disk',
+    breaks: 'what was denied counts no more',
+    rules: { isMatchDenied: () => false },
+  },
+  'denial-keeps-session': {
+    description: 'a session keeps its number after a denial, so a late copy of the forgotten acknowledgement counts',
+    hazard: 'H131',
+    model: 'old-disk',
+    breaks: 'what was denied counts no more',
+    ignores: ['a step changes what it may'],
+    tampers: ({ progress }) => {
+      for (const held of progress.values()) held.session = held.addedAt
+    },
+  },
+  'follower-keeps-its-vote': {
+    description: 'a node that forgot its vote gives it again, although it has heard the leader of the term',
+    hazard: 'H131',
+    model: 'old-disk',
+    breaks: 'election safety',
+    rules: { voteOfFollower: (votedFor) => votedFor },
   },
   'quorum-raises-version': {
     description: 'the next version of the state machine comes when a majority can apply it',

@@ -13,7 +13,7 @@ import { firstCluster } from './first-cluster.js'
 import type { Invariant } from './invariants.js'
 import { type Model, nodeCount } from './model.js'
 import { type ScriptStep, scriptText } from './script.js'
-import { type NodeFacts, Tables, type Transition } from './tables.js'
+import { hasOldDisk, type NodeFacts, Tables, type Transition } from './tables.js'
 
 /** What `modelCheck` found. */
 export interface SearchResult {
@@ -36,6 +36,8 @@ interface SearchOptions {
 const CRASHES: ReadonlySet<number> = new Set([localCode('crash'), localCode('crashAfterWrite'), localCode('wipe')])
 const READ = localCode('read')
 const CHANGE = localCode('change')
+const HEARTBEAT_DUE = localCode('heartbeatDue')
+const PUT_BACK = localCode('putBack')
 const TIME_PASSES = localCode('timePasses')
 /** Limit for the numbers of nodes' states, so that they fit into a number together with a code. */
 const NODE_SLOTS = 8
@@ -66,6 +68,10 @@ function isChange(code: number): boolean {
   return code >= CHANGE && code < CHANGE + PARAMETERS
 }
 
+function isPutBack(code: number): boolean {
+  return code >= PUT_BACK && code < PUT_BACK + PARAMETERS
+}
+
 export class Search {
   readonly tables: Tables
   readonly #model: Model
@@ -93,7 +99,7 @@ export class Search {
     const environment = new Environment(model, guard)
     this.tables = new Tables(environment)
     this.#canonical = new Canonical(this.tables)
-    this.#checks = new ClusterChecks(this.tables, ignoredBy(model, guard))
+    this.#checks = new ClusterChecks(this.tables, ignoredBy(model, guard), guard?.admits)
     this.#first = firstCluster(this.tables, environment, this.#checks)
   }
 
@@ -133,12 +139,16 @@ export class Search {
   #expand(cluster: Cluster, number: number): void {
     this.#markHeld(cluster.packets)
     this.#canonical.begin(cluster.packets)
+    const sending = this.#model.sendsEagerly ? this.#stepThatOnlySends(cluster) : undefined
+    if (sending !== undefined) return this.#follow(cluster, number, sending)
     const { crashes, changes, asked } = this.tables.histories[cluster.history] as History
     cluster.nodes.forEach((state, node) => {
       for (const action of (this.tables.nodes[state] as NodeFacts).actions) {
         if (CRASHES.has(action) && crashes >= this.#model.crashes) continue
         if (action === READ && asked.length >= this.#model.reads) continue
         if (isChange(action) && changes >= this.#model.maxChanges) continue
+        if (isPutBack(action) && cluster.nodes.some((each) => hasOldDisk(this.tables.nodes[each] as NodeFacts)))
+          continue
         this.#follow(cluster, number, { node, code: action === READ ? READ + asked.length + 1 : action })
       }
     })
@@ -150,6 +160,24 @@ export class Search {
         this.#follow(cluster, number, { node, code: this.tables.deliveryCode(packet, true) })
       }
     }
+  }
+
+  /** A step that adds packets and changes nothing else. All that could happen without it can still happen after it. */
+  #stepThatOnlySends({ nodes, packets }: Cluster): Omit<Taken, 'transition'> | undefined {
+    const { tables } = this
+    const onlySends = (node: number, code: number): boolean => {
+      const { to, sent } = tables.transition(nodes[node] as number, code)
+      return to === nodes[node] && sent.some((packet) => this.#isNew(packet, nodes))
+    }
+    for (const [node, state] of nodes.entries()) {
+      const isDue = (tables.nodes[state] as NodeFacts).actions.includes(HEARTBEAT_DUE)
+      if (isDue && onlySends(node, HEARTBEAT_DUE)) return { node, code: HEARTBEAT_DUE }
+    }
+    for (const packet of packets) {
+      const [node, code] = [tables.receivers[packet] as number, tables.deliveryCode(packet, false)]
+      if (tables.isUnique[packet] !== true && onlySends(node, code)) return { node, code }
+    }
+    return undefined
   }
 
   #markHeld(packets: readonly number[]): void {
@@ -174,6 +202,7 @@ export class Search {
     nodes[node] = transition.to
     const done = { node, transition, isCrash, isChange: isChange(code), read }
     const history = this.#checks.after(nodes, cluster.history, done, cluster.packets)
+    if (history === null) return
     const step = code * NODE_SLOTS + node
     if (typeof history === 'number') {
       const { packets, extendsBase } = this.#packetsAfter(cluster, nodes, { node, code, transition })
@@ -200,18 +229,25 @@ export class Search {
     const delivered = tables.packetOf(code)
     const termBefore = (tables.nodes[cluster.nodes[node] as number] as NodeFacts).durableTerm
     const durableTerm = (tables.nodes[transition.to] as NodeFacts).durableTerm
-    const isAlive = (packet: number): boolean => {
-      const receiver = tables.receivers[packet] as number
-      const term = (tables.nodes[nodes[receiver] as number] as NodeFacts).durableTerm
-      return (tables.deadFrom[packet] as number) > term
-    }
+    const isAlive = (packet: number): boolean => this.#isAlive(packet, nodes)
     const before = cluster.packets
     const base = tables.isUnique[delivered] === true ? before.filter((packet) => packet !== delivered) : before
     const kept = durableTerm === termBefore || base.every(isAlive) ? base : base.filter(isAlive)
-    const isNew = (packet: number, at: number): boolean =>
-      this.#heldAt[packet] !== this.#expansion && transition.sent.indexOf(packet) === at && isAlive(packet)
-    const added = transition.sent.filter(isNew)
+    const added = transition.sent.filter(
+      (packet, at) => this.#isNew(packet, nodes) && transition.sent.indexOf(packet) === at,
+    )
     return { packets: added.length === 0 ? kept : kept.concat(added), extendsBase: kept === before }
+  }
+
+  /** Whether sending the packet adds it to the cluster that is being expanded. */
+  #isNew(packet: number, nodes: readonly number[]): boolean {
+    return this.#heldAt[packet] !== this.#expansion && this.#isAlive(packet, nodes)
+  }
+
+  #isAlive(packet: number, nodes: readonly number[]): boolean {
+    const { tables } = this
+    const receiver = tables.nodes[nodes[tables.receivers[packet] as number] as number] as NodeFacts
+    return (tables.deadFrom[packet] as number) > receiver.durableTerm
   }
 
   /** Keeps the cluster if it is new, whatever its nodes are called. */

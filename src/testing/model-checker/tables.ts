@@ -31,6 +31,11 @@ export interface NodeFacts {
   readonly actions: readonly number[]
 }
 
+/** Whether the node's disk was put back. */
+export function hasOldDisk({ state }: NodeFacts): boolean {
+  return state.witness.termBefore !== null
+}
+
 /** The result of one action on one node. */
 export interface Transition {
   /** Number of the node's state afterwards. */

@@ -1,5 +1,7 @@
 // When two clusters are the same: renamed nodes, other times, copies of a state.
 import { describe, expect, it } from 'vitest'
+import type { Progress } from '../../../../src/core/progress.js'
+import type { CoreState } from '../../../../src/core/state.js'
 import { forgetTime } from '../../../../src/testing/model-checker/abstract-time.js'
 import { symmetriesOf } from '../../../../src/testing/model-checker/configurations.js'
 import type { Model } from '../../../../src/testing/model-checker/model.js'
@@ -111,8 +113,28 @@ describe('the text of a node', () => {
     later.core.electionDeadline += 17
     later.core.quorumCheckSince -= 3
     later.core.prng = 99
-    forgetTime(later.core, { contact: true, leases: false, boots: false })
+    forgetTime(later.core, { contact: true, leases: false, boots: false, echoes: false })
     expect(nodeText(later, [0, 1, 2])).toBe(nodeText(state, [0, 1, 2]))
+  })
+
+  it.each<Partial<CoreState>>([{ knownCommitIndex: 1 }, { knownCommitTerm: 1 }, { lastRepair: 1 }])(
+    'depends on %o',
+    (change) => {
+      const [state] = elected(0, 1)
+      expect(nodeText({ ...state, core: { ...state.core, ...change } }, [0, 1, 2])).not.toBe(nodeText(state, [0, 1, 2]))
+    },
+  )
+
+  it.each<Partial<Progress>>([
+    { session: 7 },
+    { deniedIndex: 1 },
+    { lostEntries: { firstIndex: 1, lastIndex: 1, isRepaired: false } },
+    { peerSentMs: 0 },
+  ])('depends on %o of a peer', (change) => {
+    const [state] = elected(0, 1)
+    const core = cloneCore(state.core)
+    Object.assign(core.progress.get('b')!, change)
+    expect(nodeText({ ...state, core }, [0, 1, 2])).not.toBe(nodeText(state, [0, 1, 2]))
   })
 
   it('of renamed nodes is that of the node at the other place', () => {
@@ -132,6 +154,10 @@ describe('the symmetries of a model', () => {
     expect(symmetries({ changes: [[0]] })).toEqual(['012', '021'])
     expect(symmetries({ changes: [[0], [1]] })).toEqual(['012', '102'])
     expect(symmetries({ candidates: [1] })).toEqual(['012', '210'])
+  })
+
+  it('keep whose disk may go back', () => {
+    expect(symmetries({ oldDisks: [1] })).toEqual(['012', '210'])
   })
 
   it('tell configurations apart by their members, whatever they are called', () => {

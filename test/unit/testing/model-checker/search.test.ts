@@ -12,7 +12,7 @@ import { SMALL } from './support.js'
 const COUNTED: readonly [name: string, model: Model, states: number, depth: number][] = [
   ['one term', SMALL, 55, 8],
   ['one term on slow disks', { ...SMALL, disks: 'slow' }, 714, 15],
-  ['a crash', { ...SMALL, disks: 'slow', crashes: 1 }, 3_454, 17],
+  ['a crash', { ...SMALL, disks: 'slow', crashes: 1 }, 3_421, 17],
   ['pre-votes that travel', { ...SMALL, preVote: 'real' }, 2_711, 16],
   ['heartbeats', { ...SMALL, heartbeats: 'any' }, 1_303, 16],
   ['a leader to begin with', { ...SMALL, start: { type: 'led' }, maxTerm: 2 }, 184, 9],
@@ -37,6 +37,7 @@ const COUNTED: readonly [name: string, model: Model, states: number, depth: numb
     2_414,
     20,
   ],
+  ['one old disk of two', { ...SMALL, candidates: [0], oldDisks: [1, 2] }, 356, 11],
   ['a transfer', { ...SMALL, start: { type: 'led' }, maxTerm: 2, transfers: true, lastTermReplicates: false }, 239, 8],
 ]
 

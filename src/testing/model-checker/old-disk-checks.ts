@@ -1,0 +1,86 @@
+// What is asked of a cluster in which one disk went back in time (H131), and which runs are left out because a second failure came on
+// top of that. Both are decided by the checker's own records (witness.ts).
+import { hasQuorum } from '../../core/quorum.js'
+import type { LogIndex } from '../../core/types.js'
+import type { CommittedEntry } from './history.js'
+import type { Broken } from './invariants.js'
+import { nodeId } from './model.js'
+import type { NodeState } from './node-state.js'
+import type { Packet } from './packet.js'
+import type { Leadership, Vote } from './witness.js'
+
+/** What the core's rules can't make up for. The README describes each. */
+export type SecondFailure = 'nobody was told' | 'only the index was told' | 'vote given again' | 'later term forgotten'
+
+/** A node with a term and a log: those of now, or those with which it was elected. */
+export interface Holder extends Leadership {
+  readonly state: NodeState
+}
+
+/** A committed entry that a leader lacks. */
+interface Missing {
+  readonly leader: Holder
+  readonly index: LogIndex
+  readonly entry: CommittedEntry
+}
+
+/** The second failure that a step of the old disk's node is; null for none. @param after - the node after that step */
+export function secondFailureOfStep(after: NodeState, sent: readonly Packet[]): SecondFailure | null {
+  const { node, core, witness } = after
+  const { termBefore, votes, heardTerm } = witness
+  if (termBefore === null) return null
+  const forgotten = votes.filter(({ isOfOldDisk }) => !isOfOldDisk)
+  // Voting for the same candidate again is harmless, unless that is the node itself, whose log is another one now.
+  const isGivenAgain = ({ term, candidate, isOfOldDisk }: Vote): boolean =>
+    isOfOldDisk && forgotten.some((vote) => vote.term === term && (vote.candidate !== candidate || candidate === node))
+  if (votes.some((vote) => isGivenAgain(vote) && vote.term > heardTerm)) return 'vote given again'
+  const acknowledges = sent.some(
+    ({ message }) => message.type === 'appendEntriesResponse' && message.outcome === 'success',
+  )
+  const countsForCommit = acknowledges || core.role === 'leader'
+  return countsForCommit && core.currentTerm < termBefore ? 'later term forgotten' : null
+}
+
+/** The second failure by which a leader was elected without a committed entry; null if the rules should have prevented that. */
+export function secondFailureOfElection(nodes: readonly Holder[], missing: Missing): SecondFailure | null {
+  const { leader, index, entry } = missing
+  if (isElectedByOldDisk(nodes, leader, ({ told }) => told.index < index)) return 'nobody was told'
+  // An entry of a deposed leader in that place looks like the committed one to a voter that knows only the index.
+  const hasOtherEntry = (leader.terms[index - 1] ?? Number.POSITIVE_INFINITY) < leader.term
+  const lacksTerm = ({ told }: Vote): boolean => told.index < index || told.term < entry.inTerm
+  return hasOtherEntry && isElectedByOldDisk(nodes, leader, lacksTerm) ? 'only the index was told' : null
+}
+
+/** Once a peer has denied an acknowledgement, its leader counts only entries that the peer holds. */
+export function checkDenied(nodes: readonly Holder[], { state, terms }: Holder): Broken | null {
+  const { node, core, witness } = state
+  const peer = witness.denier === null ? undefined : nodes[witness.denier]?.state
+  // The leader of a later term may replace what the peer has acknowledged.
+  if (peer === undefined || peer.core.currentTerm > core.currentTerm) return null
+  const { matchIndex = 0 } = core.progress.get(nodeId(peer.node)) ?? {}
+  if (matchIndex === 0 || peer.disk.terms[matchIndex - 1] === terms[matchIndex - 1]) return null
+  const detail = `${nodeId(node)} counts entry ${matchIndex} for ${nodeId(peer.node)}, which lacks it and has said so`
+  return { invariant: 'what was denied counts no more', detail }
+}
+
+/** The entries of a second leadership would pass for those of the first, which have the same indexes and term. */
+export function checkLedOnce({ state: { node, witness } }: Holder): Broken | null {
+  const again = witness.led.find(({ term }, at) => witness.led.findIndex((first) => first.term === term) < at)
+  if (again === undefined) return null
+  return { invariant: 'election safety', detail: `${nodeId(node)} led term ${again.term} twice` }
+}
+
+/** Whether the leader's votes of that kind are a quorum, and one of them is of the old disk. */
+function isElectedByOldDisk(nodes: readonly Holder[], leader: Holder, counts: (vote: Vote) => boolean): boolean {
+  const { node, core } = leader.state
+  const voters = new Set<string>()
+  let hasOldDisk = false
+  for (const { state } of nodes) {
+    for (const vote of state.witness.votes) {
+      if (vote.term !== leader.term || vote.candidate !== node || !counts(vote)) continue
+      voters.add(nodeId(state.node))
+      hasOldDisk ||= vote.isOfOldDisk
+    }
+  }
+  return hasOldDisk && hasQuorum(core.quorum, voters)
+}

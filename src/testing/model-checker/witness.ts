@@ -1,0 +1,136 @@
+// What the checker itself records about a node where a disk may go back in time: the earlier states of its disk, its votes, and what
+// it was told. All of it is read off the disk and the packets, never off what the core keeps for its own rules, so a core without
+// one of those rules is judged like one that has it. A record is never changed once made.
+import type { CoreState } from '../../core/state.js'
+import type { LogIndex, Term } from '../../core/types.js'
+import type { NameOf } from './configurations.js'
+import { afterCrash, type Disk } from './disk.js'
+import { nodeId } from './model.js'
+import type { Packet } from './packet.js'
+import { termsHeld } from './snapshots.js'
+
+/** What leaders told a node of their commits since its last start. */
+export interface ToldCommit {
+  readonly index: LogIndex
+  /** The latest term whose leader said that an entry of that term is committed; 0 for none. */
+  readonly term: Term
+}
+
+/** A vote that left the node. Its own vote leaves with its requests. */
+export interface Vote {
+  readonly term: Term
+  /** Position of the candidate. */
+  readonly candidate: number
+  readonly told: ToldCommit
+  /** Whether it was given after the disk was put back. */
+  readonly isOfOldDisk: boolean
+}
+
+/** A term that a node leads or led. */
+export interface Leadership {
+  readonly term: Term
+  /** Terms of its entries, from index 1 on. */
+  readonly terms: readonly Term[]
+}
+
+export interface Witness {
+  /** What the disk may be put back to, oldest first. Empty if it can't, or was put back already. */
+  readonly earlierDisks: readonly Disk[]
+  /** The term on the disk just before it was put back; null if it never was. */
+  readonly termBefore: Term | null
+  /** The latest term whose leader the node heard after its disk was put back; 0 for none. */
+  readonly heardTerm: Term
+  readonly told: ToldCommit
+  readonly votes: readonly Vote[]
+  /**
+   * Each term with the log at its election. An earlier leader may commit by a forgotten acknowledgement after this one has stepped
+   * down.
+   */
+  readonly led: readonly Leadership[]
+  /** Position of the peer that told this leader that it lacks what it had acknowledged; null for none. */
+  readonly denier: number | null
+}
+
+/** One step of a node, as seen from outside. */
+interface Observed {
+  readonly before: { readonly core: CoreState; readonly disk: Disk }
+  readonly after: { readonly core: CoreState; readonly disk: Disk }
+  readonly received: Packet | null
+  readonly sent: readonly Packet[]
+  readonly mayGoBack: boolean
+}
+
+const NOT_TOLD: ToldCommit = { index: 0, term: 0 }
+
+export const NOTHING_WITNESSED: Witness = {
+  earlierDisks: [],
+  termBefore: null,
+  heardTerm: 0,
+  told: NOT_TOLD,
+  votes: [],
+  led: [],
+  denier: null,
+}
+
+/** The record after a step of the core. */
+export function witnessStep(witness: Witness, { before, after, received, sent, mayGoBack }: Observed): Witness {
+  const heard = received === null ? witness : hear(witness, received, before.core)
+  const isEarlier = mayGoBack && witness.termBefore === null && isWritten(before.disk, after.disk)
+  const { role, currentTerm: term } = after.core
+  const isElected = role === 'leader' && before.core.role !== 'leader'
+  return {
+    ...heard,
+    earlierDisks: isEarlier ? [...witness.earlierDisks, afterCrash(before.disk, false)] : witness.earlierDisks,
+    votes: sent.reduce((votes, packet) => withVote(votes, packet, heard), witness.votes),
+    led: isElected ? [...witness.led, { term, terms: termsHeld(after.core, after.disk) }] : witness.led,
+    denier: role === 'leader' ? heard.denier : null,
+  }
+}
+
+/** The record after a restart, which forgets what the node was told. */
+export function witnessRestart(witness: Witness): Witness {
+  return { ...witness, told: NOT_TOLD, denier: null }
+}
+
+/** The record after `disk` was replaced by an earlier state of it. */
+export function witnessPutBack(witness: Witness, disk: Disk): Witness {
+  return { ...witnessRestart(witness), earlierDisks: [], termBefore: disk.hardState.currentTerm }
+}
+
+/** Equal for equal records. */
+export function witnessText(witness: Witness, name: NameOf, diskText: (disk: Disk) => string): string {
+  const { earlierDisks, termBefore, heardTerm, told, denier } = witness
+  const votes = witness.votes.map((vote) => {
+    return `${vote.term}${name(nodeId(vote.candidate))} ${vote.told.index}:${vote.told.term} ${vote.isOfOldDisk}`
+  })
+  const led = witness.led.map(({ term, terms }) => `${term}:${terms.join(' ')}`)
+  const heard = `${heardTerm} ${told.index}:${told.term} ${denier === null ? '-' : name(nodeId(denier))}`
+  return `${earlierDisks.map(diskText).join(';')}|${termBefore} ${heard}|${votes.join()}|${led.join()}`
+}
+
+function hear(witness: Witness, { from, message }: Packet, { currentTerm }: CoreState): Witness {
+  if (message.term < currentTerm) return witness
+  if (message.type === 'heartbeatResponse' && message.index < 0) return { ...witness, denier: from }
+  if (message.type !== 'heartbeat' && message.type !== 'appendEntries') return witness
+  // A leader echoes a clock only once an entry of its own term is committed.
+  const namesTerm = message.type === 'heartbeat' && message.echoMs >= 0
+  const index = Math.max(witness.told.index, message.leaderCommit)
+  const told = { index, term: namesTerm ? message.term : witness.told.term }
+  return { ...witness, told, heardTerm: witness.termBefore === null ? 0 : message.term }
+}
+
+/** Only the first copy of a vote is recorded, because it alone can elect the candidate. */
+function withVote(votes: readonly Vote[], { from, to, message }: Packet, witness: Witness): readonly Vote[] {
+  const isGrant = message.type === 'requestVoteResponse' && message.voteGranted
+  if (!isGrant && message.type !== 'requestVote') return votes
+  const { term } = message
+  const candidate = isGrant ? to : from
+  const isOfOldDisk = witness.termBefore !== null
+  const isCopy = (vote: Vote): boolean =>
+    vote.term === term && vote.candidate === candidate && vote.isOfOldDisk === isOfOldDisk
+  return votes.some(isCopy) ? votes : [...votes, { term, candidate, told: witness.told, isOfOldDisk }]
+}
+
+function isWritten(before: Disk, after: Disk): boolean {
+  return before.hardState !== after.hardState || before.terms !== after.terms || before.snapshot !== after.snapshot
+}
