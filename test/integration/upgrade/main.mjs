@@ -1,11 +1,12 @@
 // `npm run upgrade-test -- [--from REVISION] [--seconds S]`: a cluster of an earlier release, built from git, becomes today's node by
-// node under load, goes back, and comes forth again. Exit code 0 only if no acknowledged write was lost or doubled.
+// node under load, goes back, and is upgraded again in the other order. Before that, today's leader repairs an old disk of that release.
+// Exit code 0 only if no acknowledged write was lost, doubled or given a wrong result.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildRelease, FIRST_RELEASE, ROOT } from './release.mjs'
-import { run } from './run.mjs'
+import { repairEarlier, upgrade } from './run.mjs'
 
 const USAGE = `usage: npm run upgrade-test [-- --from REVISION] [--seconds S]
   --from REVISION  the commit of the earlier release (default ${FIRST_RELEASE})
@@ -38,14 +39,19 @@ console.log(`building ${values.from} ...`)
 const { commit, folder } = buildRelease(values.from)
 const directory = await mkdtemp(join(tmpdir(), 'helios-upgrade-'))
 const nameOf = (release) => (release === ROOT ? 'today' : commit.slice(0, 7))
-const onChange = ({ node, release, writes, longestGapMs }) =>
-  console.log(`${node} runs ${nameOf(release)}: writes=${writes} longestGapMs=${Math.round(longestGapMs)}`)
+const onChange = ({ node, wasLeader, release, writes, longestGapMs }) => {
+  const who = `${wasLeader ? 'leader' : 'follower'} ${node}`
+  console.log(`${who} runs ${nameOf(release)}: writes=${writes} longestGapMs=${Math.round(longestGapMs)}`)
+}
+const textOf = ({ writes, lost, doubled, wrongResults }) =>
+  `writes=${writes} lost=${lost} doubled=${doubled} wrongResults=${wrongResults}`
 try {
-  const releases = [folder, ROOT, folder, ROOT]
-  const { writes, lost, doubled, longestGapMs } = await run({ directory, releases, secondsEach, onChange })
-  const figures = `writes=${writes} lost=${lost} doubled=${doubled} longestGapMs=${Math.round(longestGapMs)}`
-  console.log(`from=${commit.slice(0, 7)} to=today ${figures}`)
-  process.exitCode = writes > 0 && lost === 0 && doubled === 0 ? 0 : 1
+  const repair = await repairEarlier({ directory: join(directory, 'repair'), earlier: folder })
+  console.log(`today's leader repaired an old disk of ${nameOf(folder)}: ${textOf(repair)}`)
+  const rolling = await upgrade({ directory: join(directory, 'upgrade'), earlier: folder, secondsEach, onChange })
+  console.log(`from=${nameOf(folder)} to=today ${textOf(rolling)} longestGapMs=${Math.round(rolling.longestGapMs)}`)
+  const isRight = ({ lost, doubled, wrongResults }) => lost + doubled + wrongResults === 0
+  process.exitCode = isRight(repair) && isRight(rolling) ? 0 : 1
 } finally {
   await rm(directory, { recursive: true, force: true })
 }

@@ -8,7 +8,6 @@ import { answerCalls } from '../answer-calls.mjs'
 const release = createRequire(join(process.argv[2], 'package.json'))
 const load = (name) => import(pathToFileURL(release.resolve(name)))
 const { RaftNode } = await load('helios-raft')
-const { walStorage } = await load('helios-raft/wal')
 const { TcpTransport } = await load('helios-raft/tcp')
 
 /** Counts the writes of each client; its result is the count. */
@@ -33,18 +32,29 @@ const stateMachine = {
 const sessions = new Map()
 let transport
 let node
+let startCount
 
 const handlers = {
   async listen({ listen }) {
     transport = new TcpTransport({ listen })
     return await transport.listen()
   },
-  async start({ id, directory, bootstrap }) {
+  async start({ id, directory, store = 'wal', ...options }) {
+    const storage = (await load(`helios-raft/${store}`))[`${store}Storage`]({ directory })
     // Small, so that answers of sessions travel in snapshots from release to release.
     const snapshot = { everyEntries: 500, trailingEntries: 50 }
-    node = new RaftNode({ id, bootstrap, stateMachine, transport, snapshot, ...walStorage({ directory }) })
+    node = new RaftNode({ id, stateMachine, transport, snapshot, ...storage, ...options })
     await node.start()
+    // The first forward of this run: a leader that took it for that of an earlier run would repeat its answer (H131).
+    startCount = node.propose('start', { timeoutMs: 10_000 }).then(
+      ({ result }) => result,
+      () => null,
+    )
     await node.ready({ timeoutMs: 60_000 })
+  },
+  /** How many starts the cluster had counted with this one; null if that proposal failed, as it may in an election. */
+  async startCount() {
+    return await startCount
   },
   async open({ id, openedAt, timeoutMs }) {
     const session = await node.openSession(openedAt === 0 ? { id, timeoutMs } : { id, openedAt, timeoutMs })
@@ -59,6 +69,9 @@ const handlers = {
   },
   async status() {
     return { role: node.status().role }
+  },
+  async transfer({ to }) {
+    await node.transferLeadership(to)
   },
   async read({ id, timeoutMs }) {
     const { value } = await node.read(() => counts.get(id) ?? 0, { timeoutMs })

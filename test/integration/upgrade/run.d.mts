@@ -6,12 +6,16 @@ export interface UpgradeRun {
   readonly lost: number
   /** Counted more often than acknowledged. */
   readonly doubled: number
+  /** Writes whose result was not their own. */
+  readonly wrongResults: number
   /** Longest time between two acknowledged writes. */
   readonly longestGapMs: number
 }
 
-export function run(options: {
+export function upgrade(options: {
   readonly directory: string
-  readonly releases: readonly string[]
+  readonly earlier: string
   readonly secondsEach: number
 }): Promise<UpgradeRun>
+
+export function repairEarlier(options: { readonly directory: string; readonly earlier: string }): Promise<UpgradeRun>

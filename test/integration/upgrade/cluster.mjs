@@ -1,0 +1,188 @@
+// Three processes, each of any release, and clients that write through all of them. Each client repeats its number, on any node, until
+// it is told that it was counted: so what is counted in the end is what was acknowledged.
+import { setTimeout as pause } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { NodeProcess } from '../node-process.mjs'
+
+const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
+const IDS = ['a', 'b', 'c']
+const CLIENTS = 8
+const ATTEMPT_MS = 500
+/** Only a cluster that stands still takes so long, also on a slow machine. */
+const PATIENCE_MS = 60_000
+
+class Client {
+  acknowledged = 0
+  #opened = new WeakMap()
+  #openedAt = 0
+
+  constructor(id, cluster) {
+    Object.assign(this, { id, cluster })
+  }
+
+  /** Until `isOver`, and then until its last number is known to be counted. */
+  async work(isOver) {
+    while (!isOver()) {
+      const sequence = this.acknowledged + 1
+      while (!(await this.#attempt(sequence))) if (this.cluster.hasEnded) return
+      this.acknowledged = sequence
+      this.cluster.noteWrite()
+    }
+  }
+
+  async #attempt(sequence) {
+    const up = this.cluster.processes.filter(({ isUp }) => isUp)
+    const process = up[Math.floor(Math.random() * up.length)]
+    if (process === undefined) return await pause(5, false)
+    const { id } = this
+    const life = process.life
+    try {
+      if (this.#opened.get(life) !== true) {
+        this.#openedAt = await process.ask('open', { id, openedAt: this.#openedAt, timeoutMs: ATTEMPT_MS })
+        this.#opened.set(life, true)
+      }
+      const count = await process.ask('write', { id, sequence, timeoutMs: ATTEMPT_MS })
+      if (count !== sequence) this.cluster.wrongResults += 1
+      return true
+    } catch (error) {
+      if (error.code === 'RAFT_SESSION_EXPIRED') throw error
+      return await pause(5, false)
+    }
+  }
+}
+
+export class Cluster {
+  /** Acknowledged. */
+  writes = 0
+  /** Of one client's acknowledged writes, the most that some node didn't count. */
+  lost = 0
+  /** The most that some node counted beyond what one client had sent. */
+  doubled = 0
+  /** Writes whose result was not their own. */
+  wrongResults = 0
+  longestGapMs = 0
+  hasEnded = false
+  #clients = Array.from({ length: CLIENTS }, (_, at) => new Client(`client-${at}`, this))
+  #settings
+  #work
+  #isOver = false
+  #lastWriteAt = null
+  #startCount = 0
+
+  /** @param settings - for `start` of node.mjs */
+  constructor({ directory, release, settings = {} }) {
+    this.processes = IDS.map((id) => new NodeProcess({ id, directory, program: PROGRAM, args: [release] }))
+    this.#settings = settings
+  }
+
+  /** Founds the cluster and lets the clients write. */
+  async found() {
+    await Promise.all(this.processes.map((each) => this.#listen(each)))
+    this.#settings = { ...this.#settings, bootstrap: this.processes.map(({ id, address }) => ({ id, address })) }
+    await Promise.all(this.processes.map((each) => this.#run(each)))
+    this.#work = Promise.all(this.#clients.map((client) => client.work(() => this.#isOver)))
+    // The next wait reports it.
+    this.#work.catch(() => {})
+  }
+
+  /** Starts a process that has ended, on what its directory holds. Resolves when its node is ready. */
+  async start(process) {
+    await this.#listen(process)
+    await this.#run(process)
+  }
+
+  /** Stops it as an operator does, and starts it again on its disk with the other release. */
+  async change(process, release) {
+    await process.stop()
+    process.args = [release]
+    await this.start(process)
+  }
+
+  noteWrite() {
+    const now = performance.now()
+    this.longestGapMs = Math.max(this.longestGapMs, now - (this.#lastWriteAt ?? now))
+    this.#lastWriteAt = now
+    this.writes += 1
+  }
+
+  /** Rejects as soon as a client fails. */
+  async pause(ms) {
+    await Promise.race([this.#work, pause(ms)])
+  }
+
+  /** Resolves when a write that began after this call is acknowledged: each client has only one under way. */
+  async newWrite() {
+    const goal = this.writes + CLIENTS + 1
+    await this.#until('no write succeeds', () => this.writes >= goal)
+  }
+
+  async leader() {
+    return await this.#until('nobody leads', async () => {
+      for (const process of this.processes) if ((await process.ask('status')).role === 'leader') return process
+    })
+  }
+
+  async makeLeader(process) {
+    await this.#until(`${process.id} doesn't become the leader`, async () => {
+      const leader = await this.leader()
+      // An election may get in the way. Then the next leader is asked.
+      if (leader !== process) await leader.ask('transfer', { to: process.id }).catch(() => {})
+      return leader === process
+    })
+  }
+
+  /** Waits until each node has caught up, and compares its counts with what the clients know. */
+  async compare() {
+    for (const process of this.processes) {
+      for (const client of this.#clients) {
+        const least = client.acknowledged
+        const count = await process.ask('read', { id: client.id, timeoutMs: PATIENCE_MS })
+        const most = client.acknowledged + (this.#isOver ? 0 : 1)
+        this.lost = Math.max(this.lost, least - count)
+        this.doubled = Math.max(this.doubled, count - most)
+      }
+    }
+  }
+
+  /** Lets the clients finish, and compares a last time. */
+  async finish() {
+    await this.newWrite()
+    this.#isOver = true
+    await this.#work
+    await this.compare()
+  }
+
+  /** For good, in whatever state it is. */
+  end() {
+    this.hasEnded = true
+    for (const process of this.processes) process.end()
+  }
+
+  async #listen(process) {
+    if (this.hasEnded) throw new Error('the cluster has ended')
+    process.life = {}
+    await process.listen()
+  }
+
+  async #run(process) {
+    const before = this.#startCount
+    await process.run(this.#settings)
+    process.readyAt = Date.now()
+    const count = await process.ask('startCount')
+    if (count === null) return
+    if (count <= before) this.wrongResults += 1
+    this.#startCount = Math.max(this.#startCount, count)
+  }
+
+  async #until(complaint, find) {
+    for (
+      const limit = performance.now() + PATIENCE_MS;
+      performance.now() < limit && !this.hasEnded;
+      await this.pause(5)
+    ) {
+      const found = await find()
+      if (found) return found
+    }
+    throw new Error(`${complaint} for ${PATIENCE_MS / 1_000} s`)
+  }
+}
