@@ -1,5 +1,6 @@
 // `npm run crash`, shortly: processes that write to a log store and are killed for real, and bits that turn in the files of a
-// closed one, and other damage (H1, H79, H80, H81, H84). The programs run on the built package.
+// closed one, and other damage (H1, H79, H80, H81, H84); and disks of a cluster that go back in time (H131). The programs run on the
+// built package.
 import { spawn } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { text } from 'node:stream/consumers'
@@ -33,6 +34,22 @@ test.each(['level', 'wal'])(
     )
     expect(code).toBe(0)
   },
+)
+
+// Together the seeds put back a follower and a leader, with and without restarts, and kill a follower and a leader as well.
+test.each([
+  ['level', '13'],
+  ['wal', '3'],
+])(
+  'a node whose disk of store %s is put back catches up, and no write is lost',
+  async (store, seed) => {
+    const { code, stdout, stderr } = await crash('--store', store, '--put-backs', '2', '--seed', seed)
+    expect(stdout, stderr).toMatch(
+      new RegExp(`^store=${store} putBacks=2 repaired=2 acknowledged=[1-9]\\d* lost=0 invented=0\n$`),
+    )
+    expect(code).toBe(0)
+  },
+  240_000,
 )
 
 /** The tables differ in numbers only, as those of files and bytes, which may change with any release. */

@@ -1,6 +1,7 @@
 // `npm run crash`: kills a process that writes to a log store, turns bits in its files, or damages them in other ways, and
-// judges what the store says afterwards. Progress and violations on stderr; on stdout one line of key=value, and before it
-// a table for `--damage`. Exit code 0 if nothing was lost or invented, 1 otherwise, 2 on a wrong command line.
+// judges what the store says afterwards; or puts disks of a cluster back in time. Progress and violations on stderr; on stdout
+// one line of key=value, and before it a table for `--damage`. Exit code 0 if nothing was lost or invented and every node came
+// back, 1 otherwise, 2 on a wrong command line.
 import { tmpdir } from 'node:os'
 import { UsageError } from '../base/command-line.js'
 import { CRASH_USAGE, parseCrashArguments } from './crash-arguments.js'
@@ -8,6 +9,7 @@ import { runDamage } from './damage-run.js'
 import { damageTable } from './damage-table.js'
 import { runFlips } from './flip-run.js'
 import { runKills } from './kill-run.js'
+import { runPutBacks } from './put-back-run.js'
 
 async function main(argv: readonly string[]): Promise<number> {
   const { stores, task, count, seed, directory = tmpdir(), wantsHelp } = parseCrashArguments(argv)
@@ -18,7 +20,7 @@ async function main(argv: readonly string[]): Promise<number> {
   let isWrong = false
   for (const store of stores) {
     const options = { store, seed, directory, onProgress: (line: string): void => console.error(line) }
-    const run = { kills: kill, flips: flip, damage }[task]
+    const run = { kills: kill, flips: flip, 'put-backs': putBack, damage }[task]
     const { text, wrongs } = await run(options, count)
     console.log(text)
     if (wrongs > 0) isWrong = true
@@ -28,7 +30,7 @@ async function main(argv: readonly string[]): Promise<number> {
 
 type Options = Omit<Parameters<typeof runKills>[0], 'kills'>
 
-/** What a run prints, and how many things were lost or invented. */
+/** What a run prints, and how many things went wrong. */
 interface Outcome {
   readonly text: string
   readonly wrongs: number
@@ -44,6 +46,12 @@ async function flip(options: Options, flips: number): Promise<Outcome> {
   const { reported, unused, lost, invented } = await runFlips({ ...options, flips })
   const found = `reported=${reported} unused=${unused} lost=${lost} invented=${invented}`
   return { text: `store=${options.store} flips=${flips} ${found}`, wrongs: lost + invented }
+}
+
+async function putBack(options: Options, rounds: number): Promise<Outcome> {
+  const { putBacks, repaired, acknowledged, lost, invented, hasFailed } = await runPutBacks({ ...options, rounds })
+  const found = `repaired=${repaired} acknowledged=${acknowledged} lost=${lost} invented=${invented}`
+  return { text: `store=${options.store} putBacks=${putBacks} ${found}`, wrongs: lost + invented + Number(hasFailed) }
 }
 
 async function damage(options: Options): Promise<Outcome> {
