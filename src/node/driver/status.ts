@@ -239,7 +239,7 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   if (facts.isReady) return explainDivergence(facts)
   return state.role === 'leader' && state.commitIndex < state.termFirstIndex
     ? `This leader waits for a quorum of ${votersText(state)} to commit the first entry of term ${state.currentTerm}.${hint}`
-    : `This node catches up: it has applied ${facts.appliedIndex} of ${state.commitIndex} entries that it knows to be committed.`
+    : `This node catches up: it has applied ${facts.appliedIndex} of ${Math.max(state.commitIndex, state.knownCommitIndex)} entries that it knows to be committed.`
 }
 
 function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): string {
