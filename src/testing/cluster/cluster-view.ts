@@ -1,6 +1,7 @@
 // What code that only looks may ask a simulated cluster: which nodes there are, what each holds, which one leads.
 import type { NodeId } from '../../core/types.js'
 import type { ConfigurationJudge } from '../judge/configuration-judge.js'
+import type { DiskPast } from '../disk/disk-past.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import type { Witness } from '../judge/witness.js'
 
@@ -8,7 +9,7 @@ export interface ProcessView {
   readonly id: NodeId
   /** Null when the process is down. */
   readonly current: { readonly witness: Pick<Witness, 'configuration'> } | null
-  readonly disk: Pick<VirtualDisk, 'entries' | 'identity' | 'wasWiped' | 'past'>
+  readonly disk: Pick<VirtualDisk, 'entries' | 'identity' | 'wasWiped'> & { readonly past: Pick<DiskPast, 'forgotten'> }
 }
 
 export interface ClusterView {

@@ -155,7 +155,7 @@ describe('a leader whose peer denies what it acknowledged', () => {
   }
   const sessionOf = (leader: SoloCore): number => leader.state.progress.get('b')!.session
   const deny = (leader: SoloCore, addedAt = sessionOf(leader)): void =>
-    leader.receive('b', heartbeatResponse({ term: 2, addedAt, index: -1 }))
+    void leader.receive('b', heartbeatResponse({ term: 2, addedAt, index: -1 }))
   const refuse = (leader: SoloCore, index: number, hintIndex: number): void => {
     const verdict = { outcome: 'mismatch', index, hintIndex, hintTerm: 1 } as const
     leader.receive('b', appendResponse({ term: 2, addedAt: sessionOf(leader), ...verdict }))

@@ -9,7 +9,12 @@ import { heldAt } from '../configurations.js'
 interface Process {
   readonly id: string
   current: { readonly witness: { readonly configuration: HeldConfiguration | null } } | null
-  readonly disk: { readonly entries: LogEntry[]; readonly wasWiped: boolean; readonly identity: null }
+  readonly disk: {
+    readonly entries: LogEntry[]
+    readonly wasWiped: boolean
+    readonly identity: null
+    readonly past: { forgotten: null }
+  }
 }
 
 /** A cluster as far as it is looked at: who holds what, what is committed, who leads. */
@@ -22,7 +27,11 @@ class Stage {
 
   constructor(newest: HeldConfiguration | null, ...ids: string[]) {
     this.newest = newest
-    this.processes = ids.map((id) => ({ id, current: null, disk: { entries: [], wasWiped: false, identity: null } }))
+    this.processes = ids.map((id) => ({
+      id,
+      current: null,
+      disk: { entries: [], wasWiped: false, identity: null, past: { forgotten: null } },
+    }))
   }
 
   holds(id: string, held: HeldConfiguration): this {

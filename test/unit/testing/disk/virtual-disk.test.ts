@@ -190,6 +190,6 @@ describe('VirtualDisk', () => {
     const lab = new Lab()
     await lab.settle(lab.store.write({ hardState: { currentTerm: 1, votedFor: 'a' } }))
     await lab.settle(lab.store.write({ hardState: { currentTerm: 2, votedFor: null } }))
-    expect([lab.disk.voteIn(1), lab.disk.voteIn(2)]).toEqual(['a', undefined])
+    expect([lab.disk.held.voteIn(1), lab.disk.held.voteIn(2)]).toEqual(['a', undefined])
   })
 })

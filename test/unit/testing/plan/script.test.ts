@@ -40,6 +40,8 @@ const FIELDS: Readonly<Record<FaultKind['type'], object>> = {
   fullDisk: { node },
   rotDisk: { node },
   wipe: { node },
+  copyDisk: { node },
+  putBack: { node },
   clockRate: { node, ratio: fc.double({ min: 0.9, max: 1.1, noNaN: true }) },
   wallClock: { node, aheadMs: fc.integer() },
   stranger: { node },
