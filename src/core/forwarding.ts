@@ -3,17 +3,12 @@
 // again.
 import type { Core } from './core.js'
 import type { ProposeEvent } from './event.js'
+import { FORWARD_WINDOW, originOf, remember } from './forward-origins.js'
 import type { ProposeRefusal, ProposeRequest, ProposeResponse } from './messages.js'
 import { broadcastAppends, appendToOwnLog } from './replication.js'
 import { send } from './send.js'
 import type { CoreState, ForwardOrigin } from './state.js'
 import type { LogIndex, NodeId, ProposedType } from './types.js'
-
-/** Requests of one origin that a leader remembers, and so the most that may be unanswered. Part of the protocol. */
-export const FORWARD_WINDOW = 4_096
-
-/** Most origins that a leader remembers in one term; any others get no answer. Far more than a cluster has members. */
-export const MAX_FORWARD_ORIGINS = 4_096
 
 /** Commands of this node's own clients: a leader appends them, any other node forwards them once to the leader. */
 export function onPropose(core: Core, { id, entryType, commands }: Omit<ProposeEvent, 'type'>): void {
@@ -56,21 +51,6 @@ export function handleProposeRequest(core: Core, from: NodeId, message: ProposeR
   )
   remember(origin, answer)
   send(core, from, answer)
-}
-
-/** A new leader begins with an empty memory: what it accepted in an earlier leadership is no longer known. */
-export function forgetForwards({ state }: Core): void {
-  state.forgottenTerm = Math.max(state.forgottenTerm, state.ledTerm)
-  state.ledTerm = state.currentTerm
-  state.forwardOrigins.clear()
-}
-
-/** `peer` is no longer a member, or went back in time: its answers are dropped, and late copies of its requests get none. */
-export function forgetAnswers({ state }: Pick<Core, 'state'>, peer: NodeId): void {
-  const origin = state.forwardOrigins.get(peer)
-  if (origin === undefined) return
-  origin.silentUpTo = origin.highestSeen
-  origin.answers.clear()
 }
 
 /** The outcome of a forward. An answer to an earlier boot is ignored. */
@@ -118,26 +98,6 @@ function refusalOf(
     bytes += length
   }
   return bytes > budgetBytes ? 'overloaded' : null
-}
-
-/** Null for an earlier boot of that node, whose answers nobody waits for any more, and when there are too many origins. */
-function originOf({ state }: Core, from: NodeId, boot: number): ForwardOrigin | null {
-  const held = state.forwardOrigins.get(from)
-  if (held !== undefined && boot < held.boot) return null
-  if (held?.boot === boot) return held
-  if (held === undefined && state.forwardOrigins.size >= MAX_FORWARD_ORIGINS) return null
-  const origin: ForwardOrigin = { boot, highestAccepted: 0, highestSeen: 0, silentUpTo: 0, answers: new Map() }
-  state.forwardOrigins.set(from, origin)
-  return origin
-}
-
-function remember(origin: ForwardOrigin, answer: ProposeResponse): void {
-  const highestSeen = Math.max(origin.highestSeen, answer.number)
-  for (let number = origin.highestSeen - FORWARD_WINDOW + 1; number <= highestSeen - FORWARD_WINDOW; number++) {
-    if (!origin.answers.delete(number) && origin.answers.size === 0) break
-  }
-  origin.highestSeen = highestSeen
-  origin.answers.set(answer.number, answer)
 }
 
 function answerTo(

@@ -25,7 +25,7 @@ export type {
 } from './event.js'
 export { MAX_ENTRIES_KEPT_FOR_PEERS } from './compaction.js'
 export { decodeConfiguration, encodeConfiguration } from './configuration-codec.js'
-export { FORWARD_WINDOW } from './forwarding.js'
+export { FORWARD_WINDOW } from './forward-origins.js'
 export { hasJumped } from './clocks.js'
 export { CATCH_UP_ROUNDS } from './membership.js'
 export { type MembershipChange, wantedMembers } from './membership-change.js'

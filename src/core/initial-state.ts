@@ -4,8 +4,7 @@ import { decodeConfiguration } from './configuration-codec.js'
 import { type LogTrail, termAt } from './log-trail.js'
 import { quorumOf } from './quorum.js'
 import { type CoreOptions, type CoreState, NO_APPLY_STALL, NO_STALL, type RestoredState } from './state.js'
-
-const NO_KNOWN_COMMIT = { knownCommitIndex: 0, knownCommitFrom: null, knownCommitTerm: 0 } as const
+import type { LogIndex } from './types.js'
 
 /** A follower with what the stores held. Nothing after the snapshot is known to be committed yet (§5.3). */
 export function initialState(options: CoreOptions, restored: RestoredState, now: number): CoreState {
@@ -38,9 +37,7 @@ export function initialState(options: CoreOptions, restored: RestoredState, now:
     compactableIndex: log.baseIndex,
     expendableIndex: 0,
     installing: null,
-    commitIndex: lastIncludedIndex,
-    lastApplied: lastIncludedIndex,
-    ...NO_KNOWN_COMMIT,
+    ...committedUpTo(lastIncludedIndex),
     role: 'follower',
     leaderId: null,
     leaderContactAt: Number.NEGATIVE_INFINITY,
@@ -68,6 +65,13 @@ export function initialState(options: CoreOptions, restored: RestoredState, now:
     quorumCheckSince: now,
     prng: options.seed >>> 0,
   }
+}
+
+/** The snapshot is committed and applied. No leader has told of more yet. */
+function committedUpTo(
+  index: LogIndex,
+): Pick<CoreState, 'commitIndex' | 'lastApplied' | 'knownCommitIndex' | 'knownCommitFrom' | 'knownCommitTerm'> {
+  return { commitIndex: index, lastApplied: index, knownCommitIndex: 0, knownCommitFrom: null, knownCommitTerm: 0 }
 }
 
 /** The longest promise may have been made just before the restart (H69). */

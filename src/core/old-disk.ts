@@ -4,7 +4,7 @@
 // 2. An acknowledgement that was forgotten counts no more.
 // 3. A node that knows the leader of a term gives no other vote in it.
 import type { Core } from './core.js'
-import { forgetAnswers } from './forwarding.js'
+import { forgetAnswers } from './forward-origins.js'
 import { lastTerm } from './log-trail.js'
 import type { AppendEntries, Heartbeat, HeartbeatResponse, RequestVote } from './messages.js'
 import { becomeProbe, type LostEntries, needSnapshot, type Progress, type Refusal } from './progress.js'

@@ -3,7 +3,7 @@
 import { assert } from './assert.js'
 import { findMember, peersOf } from './configuration.js'
 import { type Core, currentConfiguration, isPromotable } from './core.js'
-import { forgetForwards } from './forwarding.js'
+import { forgetForwards } from './forward-origins.js'
 import { broadcastDueHeartbeat } from './heartbeat.js'
 import { restartWallClockTrial } from './log-time.js'
 import { endChange } from './membership.js'

@@ -2,7 +2,7 @@
 // outcome is known from the leader's answer and then from this node's own apply, or not at all. A leader that lost its
 // leadership may still answer, so it gets a moment for that.
 import type { CoreView } from '../../core/state.js'
-import { FORWARD_WINDOW } from '../../core/forwarding.js'
+import { FORWARD_WINDOW } from '../../core/forward-origins.js'
 import type { ProposeRefusal } from '../../core/messages.js'
 import type { LogIndex, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { FORWARD_WINDOW, type ProposeRequest } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
-import { forgetAnswers } from '../../../src/core/forwarding.js'
+import { forgetAnswers } from '../../../src/core/forward-origins.js'
 import { text } from '../../support/core-node.js'
 import { heartbeat, proposeRequest, SoloCore } from '../../support/solo-core.js'
 

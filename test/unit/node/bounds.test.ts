@@ -1,7 +1,7 @@
 // Bounds of what waits inside a node: at each of them something stated happens, and it is not that memory grows.
 import { type LogEntry, RaftError } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { MAX_FORWARD_ORIGINS } from '../../../src/core/forwarding.js'
+import { MAX_FORWARD_ORIGINS } from '../../../src/core/forward-origins.js'
 import type { AppendRange, Envelope } from '../../../src/core/messages.js'
 import type { CoreState } from '../../../src/core/state.js'
 import { EntryCache } from '../../../src/node/log/entry-cache.js'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { FORWARD_WINDOW } from '../../../../src/core/forwarding.js'
+import { FORWARD_WINDOW } from '../../../../src/core/forward-origins.js'
 import { initialState } from '../../../../src/core/initial-state.js'
 import { APPLIED_RESULTS, AppliedResults } from '../../../../src/node/proposals/applied-results.js'
 import { PATIENCE_INTERVALS } from '../../../../src/node/proposals/held-back.js'
