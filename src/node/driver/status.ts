@@ -254,7 +254,7 @@ function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): s
   const removed =
     deaf.length === 0
       ? ''
-      : ` ${others} can be reached and did not agree: this node may have been removed from the cluster, ask ${deaf.length === 1 ? 'it' : 'them'} for the members. If it is still a member, it may lack committed entries.`
+      : ` ${others} can be reached and did not agree: this node may have been removed from the cluster, ask ${deaf.length === 1 ? 'it' : 'them'} for the members. If it is still a member, it may lack committed entries. Diagnose the cluster before you restart any node.`
   const away = explainUnreached(state, facts)
   const votes = `${state.votes.size} of ${state.quorum.incoming.length} voters agreed so far`
   return state.role === 'preCandidate'

@@ -44,6 +44,8 @@ export function endOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[]
         { type: 'restart', node },
       ]
     }
+    case 'copyDisk':
+      return [{ ...fault, type: 'putBack' }, ...endOf({ ...fault, type: 'putBack' }, otherNode)]
     case 'partition':
     case 'cut':
       return [{ type: 'heal' }]
@@ -64,7 +66,6 @@ export function endOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[]
     case 'restart':
     case 'resume':
     case 'rotDisk':
-    case 'copyDisk':
     case 'stranger':
     case 'transfer':
     case 'snapshot':

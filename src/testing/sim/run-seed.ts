@@ -71,6 +71,12 @@ export interface SeedResult {
 
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
 
+/** Acts during the part of a run that has faults. */
+interface Actor {
+  begin(): void
+  end(): void
+}
+
 const queryState = (machine: ChainMachine): ChainState => machine.state
 
 /** Share of runs whose cluster must also work with disks that are all slower than an election timeout. */
@@ -96,20 +102,14 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
     plan === undefined
       ? new Workload(cluster, caller, settings.workload, random.fork('workload'))
       : new PlannedWorkload(cluster, caller, plan)
-  const { electionTimeoutMs } = settings.shape.options
-  const harm =
-    plan === undefined
-      ? [
-          new Nemesis(cluster, settings.nemesis, random.fork('nemesis')),
-          new OldDiskHarm(cluster, electionTimeoutMs, random.fork('old disks')),
-        ]
-      : [new PlannedFaults(cluster, plan)]
+  const harm = plan === undefined ? drawHarm(cluster, settings, random) : [new PlannedFaults(cluster, plan)]
   const sessions =
     settings.sessions === undefined
       ? []
       : [new SessionClients(cluster, judge, settings.sessions, random.fork('sessions'))]
   await runFaults(cluster, settings, random.fork('start'), [workload, ...harm, ...sessions])
   recorder?.end()
+  const { electionTimeoutMs } = settings.shape.options
   const commands = new LivenessCommands()
   const nextCommand = (): Uint8Array => commands.next()
   const nextWrite = (): CallerAction<Uint8Array, ChainMachine> => {
@@ -146,6 +146,17 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   judge.check()
   if (cluster.invariants.violation === null) cluster.history.checkOutcomes()
   return resultOf(seed, cluster)
+}
+
+function drawHarm(
+  cluster: ChainCluster,
+  { nemesis, shape }: SwarmSettings,
+  random: SimulationRandom,
+): readonly Actor[] {
+  return [
+    new Nemesis(cluster, nemesis, random.fork('nemesis')),
+    new OldDiskHarm(cluster, shape.options.electionTimeoutMs, random.fork('old disks')),
+  ]
 }
 
 /** The profile `cluster`: processes with locks, roles, jobs and maps. */
@@ -259,7 +270,7 @@ async function runFaults(
   cluster: ChainCluster,
   settings: SwarmSettings,
   random: SimulationRandom,
-  actors: readonly { begin(): void; end(): void }[],
+  actors: readonly Actor[],
 ): Promise<void> {
   const staggerMs = random.chance(0.5) ? settings.shape.options.electionTimeoutMs * 2 : 0
   for (const process of cluster.processes) cluster.timeline.after(random.between(0, staggerMs), () => process.start())

@@ -17,6 +17,7 @@ async function trouble(happens: (lab: { leader: string | null; changes: number }
     ids: ['n1', 'n2', 'n3'],
     soundIds: ['n1', 'n2', 'n3'],
     processes: [],
+    process: () => null,
     nowMs: 0,
     get leader() {
       return lab.leader === null ? null : { id: lab.leader }
