@@ -11,7 +11,15 @@ describe('the profile of the cluster layer', () => {
     expect(await runSeed(1n, { profile: 'cluster' })).toMatchObject({ traceHash })
   })
 
+  it.each([226n, 1301n])(
+    'lets a job come early in seed %s, where a node starts and leads with a clock that is ahead',
+    async (seed) => {
+      expect(await runSeed(seed, { profile: 'cluster' })).toMatchObject({ violation: null })
+    },
+  )
+
   it.each([
+    ['job-free-too-early', 'once-in-time'],
     ['silence-too-short', 'one-holder'],
     ['held-without-drift', 'one-holder'],
     ['waiter-that-left-is-granted', 'granted-in-order'],

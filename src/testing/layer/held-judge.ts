@@ -65,9 +65,27 @@ export class HeldJudge {
     const before = this.#jobs.get(given.what)
     this.#jobs.set(given.what, { askedAt, by: given.by })
     const { nowMs } = this.#timeline
-    if (before === undefined || nowMs - before.askedAt >= forMs / FASTEST_LOG_TIME - WALL_SKEW_MS) return
+    if (before === undefined) return
+    const passedMs = nowMs - before.askedAt + this.#leapsSince(before.askedAt)
+    if (passedMs >= forMs / FASTEST_LOG_TIME - WALL_SKEW_MS) return
     const times = `${before.by} had asked for it at ${before.askedAt}, for ${forMs} ms`
     this.#invariants.fail('once-in-time', `${given.by} begins ${given.what} at ${nowMs}, and ${times}`)
+  }
+
+  /**
+   * By how much log time has leapt ahead, ms. A leader that has had no entry since its start believes its wall clock,
+   * however wrong that is. The check `log-time-pace` sees to it that no other leader does.
+   */
+  #leapsSince(atMs: number): number {
+    const { committed } = this.#invariants
+    let leapsMs = 0
+    for (let index = committed.lastIndexAt(atMs); index < committed.lastIndex; index++) {
+      const [last, next] = [committed.at(index), committed.at(index + 1)]
+      if (last === undefined || next === undefined) continue
+      const leapMs = next.entry.timestamp - last.entry.timestamp - (next.committedAtMs - last.committedAtMs)
+      if (leapMs > WALL_SKEW_MS) leapsMs += leapMs
+    }
+    return leapsMs
   }
 
   #isNewer({ what, by, token }: Given): boolean {
