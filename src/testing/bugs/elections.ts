@@ -182,6 +182,7 @@ export const ELECTION_BUGS: BugTable = {
     profile: 'shortLives',
     internals: tampered(({ state, options }) => {
       if (state.votedFor === options.id) {
+        state.role = 'candidate'
         state.forgottenTerm = state.currentTerm - 1
         state.grants.add(options.id)
       }

@@ -39,6 +39,8 @@ export class Invariants {
   readonly #timeline: Timeline
   readonly #disks: ReadonlyMap<NodeId, VirtualDisk>
   readonly #leaders = new Map<Term, NodeId>()
+  /** Node and term of every leadership. */
+  readonly #led = new Set<string>()
   /** Node and term → candidate, for every vote that was ever sent. */
   readonly #votes = new Map<string, NodeId>()
   readonly #results = new Map<LogIndex, AppliedResult>()
@@ -83,6 +85,9 @@ export class Invariants {
     if (other !== undefined && other !== id)
       this.fail('election-safety', `${other} and ${id} both lead term ${term} (election safety)`)
     if (other === undefined) this.#leaderChanges += 1
+    const key = this.#keyOf(id, term)
+    if (this.#led.has(key)) this.fail('election-safety', `${id} leads term ${term} for the second time (H118)`)
+    this.#led.add(key)
     this.#leaders.set(term, id)
     this.#latestTerm = Math.max(this.#latestTerm, term)
   }
@@ -112,12 +117,16 @@ export class Invariants {
 
   /** A node sent its vote. It has one vote a term, also across crashes (H2, H111). */
   votes(id: NodeId, term: Term, candidate: NodeId): void {
-    // A node that was added again with another store, or whose disk was put back, counts as another voter. The present store is the first of the list.
-    const key = `${id} ${this.#disks.get(id)?.past.stores.length ?? 1} ${term}`
+    const key = this.#keyOf(id, term)
     const other = this.#votes.get(key)
     if (other !== undefined && other !== candidate)
       this.fail('one-vote-a-term', `${id} voted for ${other} and for ${candidate} in term ${term} (H2)`)
     this.#votes.set(key, candidate)
+  }
+
+  /** A node that was added again with another store, or whose disk was put back, counts as another one. */
+  #keyOf(id: NodeId, term: Term): string {
+    return `${id} ${this.#disks.get(id)?.past.stores.length ?? 1} ${term}`
   }
 
   /**

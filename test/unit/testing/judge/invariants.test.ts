@@ -36,9 +36,15 @@ describe('CommittedLog', () => {
 })
 
 describe('Invariants', () => {
-  it('allows one leader a term, and the same one twice', () => {
+  it('lets nobody lead a term twice (H118)', () => {
     const { invariants } = new Lab('a', 'b', 'c')
     invariants.leads('a', 1)
+    invariants.leads('a', 1)
+    expect(invariants.violation).toMatch(/a leads term 1 for the second time/)
+  })
+
+  it('allows one leader a term, also after a later term has had one', () => {
+    const { invariants } = new Lab('a', 'b', 'c')
     invariants.leads('b', 2)
     invariants.leads('a', 1)
     expect(invariants.violation).toBeNull()
