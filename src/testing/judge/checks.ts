@@ -21,10 +21,12 @@ export type Check =
   | 'legal-configuration'
   /** A core counts by another configuration than the newest one in its log. */
   | 'configuration-in-force'
-  /** An answer from before a peer was removed and added again, or lost entries, changed something. */
+  /** An answer of an earlier term, or from before a peer was added again or lost entries, changed something. */
   | 'other-session'
   /** A request to change the members acted a second time. */
   | 'change-acts-once'
+  /** A node refused a forwarded proposal that it had accepted. */
+  | 'forward-stays-accepted'
   | 'counted-is-durable'
   /** A leader took a whole disk, or an empty one, for one that was put back. */
   | 'repaired-is-old'

@@ -18,6 +18,7 @@ import type { Check } from './checks.js'
 import { configurationIn, type HeldConfiguration, type JudgedEntry } from './committed-log.js'
 import type { Invariants } from './invariants.js'
 import { CompactionWatch } from './compaction-watch.js'
+import { ForwardWatch } from './forward-watch.js'
 import { JudgedLog } from './judged-log.js'
 import { LogTimeWatch } from './log-time-watch.js'
 import { ChangeWatch } from './change-watch.js'
@@ -40,6 +41,7 @@ export class Witness {
   readonly #compactions: CompactionWatch
   readonly #sessions = new SessionWatch()
   readonly #changes = new ChangeWatch()
+  readonly #forwards = new ForwardWatch()
   readonly #logTime = new LogTimeWatch()
   /** As of the last step. */
   #configuration: HeldConfiguration | null = null
@@ -169,6 +171,8 @@ export class Witness {
     }
     if (message.type === 'appendEntries') this.#checkLeadership(message.term)
     this.#checkTransfer(this.#transfers.onSend(to, message))
+    const takenBack = this.#forwards.onSend(to, message)
+    if (takenBack !== null) this.#fail('forward-stays-accepted', takenBack)
     const { hardState } = this.#disk
     const asksAhead = message.type === 'preVote' || (message.type === 'preVoteResponse' && message.voteGranted)
     if (!asksAhead && message.term > hardState.currentTerm) {

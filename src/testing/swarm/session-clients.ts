@@ -147,13 +147,16 @@ export class SessionClients {
     }
   }
 
-  /** At least as many disks hold the entry as the node says. */
+  /** At least as many disks hold the entry as the node says, or held it until they were put back. */
   async #countReplicas(node: RaftNode<Uint8Array, ChainState>, index: number, timeoutMs: number): Promise<void> {
     const { processes, coverage } = this.#cluster
     const wanted = this.#random.integer(1, processes.length)
     const count = await node.replicas(index, wanted, { timeoutMs })
     coverage.count(count >= wanted ? 'session.replicas' : 'session.fewReplicas')
-    this.#judge.counted({ index, count, holders: processes.filter(({ disk }) => disk.lastIndex >= index).length })
+    const holders = processes.filter(({ disk }) =>
+      disk.past.storesOf(undefined).some(({ log }) => log.lastIndex >= index),
+    )
+    this.#judge.counted({ index, count, holders: holders.length })
   }
 
   async #open(client: Client, node: RaftNode<Uint8Array, ChainState>, timeoutMs: number): Promise<ChainSession> {
