@@ -12,7 +12,8 @@ export const IDENTITY_BUGS: BugTable = {
     description: 'a node that was added again campaigns by a configuration that means the store it lost',
     hazard: 'H19',
     profile: 'storage',
-    internals: { rules: { isOwnStore: () => true } },
+    // What its leader told it of commits would stop it too, until a restart at the wrong moment, which hardly any run has.
+    internals: { rules: { isOwnStore: () => true, holdsKnownCommit: () => true } },
   },
   'founded-twice': {
     description: 'a founder founds the cluster although the stores of others belong to one already',
