@@ -10,6 +10,10 @@ import { runSeed } from '../../src/testing/sim/run-seed.js'
 const SEEDS = [4n, 9n, 16n, 17n, 21n, 31n, 40n] as const
 
 describe('nodes whose disks are what goes wrong', () => {
+  it('never find a write whole that one crash tore and the next would have completed', async () => {
+    expect(await runSeed(2390n, { profile: 'storage' })).toMatchObject({ violation: null })
+  })
+
   it('lose nothing that was acknowledged, and serve again', async () => {
     const counts: Record<string, number> = {}
     for (const seed of SEEDS) {

@@ -2,6 +2,7 @@
 // sectors. Other changes of files happen, or don't, independently of it (H80, H81, H86, H123).
 import type { LogStore } from '../../interfaces/log-store.js'
 import { isRaftError } from '../../errors.js'
+import { equalBytes } from '../../stores/snapshot-rules.js'
 import { isSeal } from '../../stores/wal/journal.js'
 import type { LogFiles } from '../../stores/wal/log-files.js'
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from '../../stores/wal/segment-header.js'
@@ -35,6 +36,7 @@ export class WalMedium implements LogMedium {
   #files = new VirtualFiles()
   /** Changes of files under way, beside the write of a batch. */
   readonly #beside = new Set<FileChange>()
+  #torn: readonly FileWrite[] = []
   #rot: Rot | null = null
 
   constructor(random: SimulationRandom, wrapFiles: (files: LogFiles) => LogFiles = (files) => files) {
@@ -45,6 +47,7 @@ export class WalMedium implements LogMedium {
   copy(): LogMedium {
     const copy = new WalMedium(this.#random, this.#wrapFiles)
     copy.#files = new VirtualFiles(this.#files)
+    copy.#torn = this.#torn
     return copy
   }
 
@@ -122,7 +125,10 @@ export class WalMedium implements LogMedium {
     })
   }
 
-  /** Writes any of the sectors, but never all. */
+  /**
+   * Writes any of the sectors, but never all. Nor the very ones that an earlier torn write lacks: that would be harmless, because
+   * nothing was acknowledged since, but the disk has told the judges that the write is lost.
+   */
   #tear(change: FileWrite): void {
     const old = this.#files.under(change)
     const sectorAt = (position: number): number => Math.floor(position / SECTOR_BYTES)
@@ -132,7 +138,14 @@ export class WalMedium implements LogMedium {
     if (changed.size === 0) return
     const missing = this.#random.pick([...changed])
     const written = new Set(sectorsOf(change).filter((sector) => sector !== missing && this.#random.chance(0.5)))
-    this.#files.tear(change, (position) => written.has(sectorAt(position)))
+    const isNew = (position: number): boolean => written.has(sectorAt(position))
+    const trial = new VirtualFiles(this.#files)
+    trial.tear(change, isNew)
+    const isWhole = (torn: FileWrite): boolean =>
+      torn.file === change.file && torn.position === change.position && equalBytes(trial.under(torn), torn.bytes)
+    if (this.#torn.some(isWhole)) return
+    this.#files.tear(change, isNew)
+    this.#torn = [...this.#torn, change]
   }
 }
 
