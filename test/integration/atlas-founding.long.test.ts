@@ -102,7 +102,10 @@ describe('H122: who may speak', () => {
     const { http } = cluster.node('node-1')
     // Not removed yet, it is told that it is a member, and says why nothing comes of that; then it joins by itself.
     const wiped = cluster.startJoining('node-4', http)
-    await wiped.says(/'node-4' is a member, but .* another store .*RAFT REMOVE node-4/)
+    // If the leader has refused its hello by then, the leader says why.
+    const byItself = /'node-4' is a member, but .* another store .*RAFT REMOVE node-4/
+    const byLeader = /'node-4' is already a member with store .*: remove 'node-4'/
+    await wiped.says(new RegExp(`${byItself.source}|${byLeader.source}`))
     expect(wiped.stdout).not.toContain('Joined the cluster')
     await admin(http, 'DELETE', '/nodes/node-4')
     await wiped.says('Joined the cluster')
