@@ -10,7 +10,7 @@ import type { Packet } from './packet.js'
 import { termsHeld } from './snapshots.js'
 
 /** What leaders told a node of their commits since its last start. */
-export interface ToldCommit {
+interface ToldCommit {
   readonly index: LogIndex
   /** The latest term whose leader said that an entry of that term is committed; 0 for none. */
   readonly term: Term
