@@ -1,20 +1,34 @@
 import { availableParallelism } from 'node:os'
+import { dirname, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { configDefaults, defineConfig } from 'vitest/config'
+import { configDefaults, defineConfig, type Plugin } from 'vitest/config'
 
 const source = (path: string) => fileURLToPath(new URL(`./src/${path}`, import.meta.url))
 
 const { exclude } = configDefaults
-const ALL = 'test/**/*.test.ts'
+/** The tests of the library, and those of Atlas KV. */
+const TEST = '{,examples/atlas-kv/}test'
+const ALL = `${TEST}/**/*.test.ts`
 /** Hunts through many seeds, stories of whole clusters of processes, an installation. */
-const LONG = 'test/**/*.long.test.ts'
+const LONG = `${TEST}/**/*.long.test.ts`
 /** Sockets, disks and processes. */
-const REAL = 'test/integration/**/*.test.ts'
+const REAL = `${TEST}/integration/**/*.test.ts`
 /** They mock a module, which works only where it isn't loaded yet. */
 const MOCKING = 'test/unit/stores/{file-system,spare-descriptor}.test.ts'
 /** `npx vitest run -t TestRaft` is for readers of the tutorial. The four names are here; to look for them everywhere takes minutes. */
 const TUTORIAL = 'test/learn-raft/*.test.ts'
 const isForTutorial = process.argv.some((word) => /^(?:-t=?|--testNamePattern=)?TestRaft/.test(word))
+
+/** The fuzzer and the chaos run are compiled, and import what is compiled. In a test they get its sources. */
+const sourcesForCompiled: Plugin = {
+  name: 'sources-for-compiled',
+  enforce: 'pre',
+  resolveId(specifier, importer) {
+    const [, project, file] = /^(\.\.\/.*)dist\/(.+)\.js$/.exec(specifier) ?? []
+    if (project === undefined || importer === undefined || importer.includes('node_modules')) return null
+    return resolve(dirname(importer), project, 'src', `${file}.ts`).replaceAll(sep, '/')
+  },
+}
 
 // Everything but the package tests runs on the sources, so that a mutant of src is what runs.
 export default defineConfig({
@@ -38,14 +52,9 @@ export default defineConfig({
           { extends: true, test: { name: 'long', include: [LONG] } },
         ],
   },
+  plugins: [sourcesForCompiled],
   resolve: {
     alias: [
-      // The fuzzer is compiled, and imports what is compiled.
-      { find: /^(?:\.\.\/)+dist\/(.+)\.js$/, replacement: source('$1.ts') },
-      {
-        find: /^(?:\.\.\/)+examples\/atlas-kv\/dist\/(.+)\.js$/,
-        replacement: fileURLToPath(new URL('./examples/atlas-kv/src/$1.ts', import.meta.url)),
-      },
       { find: /^helios-raft$/, replacement: source('index.ts') },
       { find: /^helios-raft\/core$/, replacement: source('core/index.ts') },
       { find: /^helios-raft\/level$/, replacement: source('stores/level/index.ts') },

@@ -10,13 +10,16 @@ import { blocksNotRun, blocksOf } from './docs-check/blocks.mjs'
 const root = fileURLToPath(new URL('..', import.meta.url))
 const TESTS = [
   'test/unit/docs/',
-  'test/unit/atlas/raft-atlas.test.ts',
   'test/integration/docs',
   'test/integration/learn-raft.test.ts',
   'test/integration/api-examples.long.test.ts',
   'test/integration/cluster-guides.long.test.ts',
   'test/integration/new-version.test.ts',
   'test/integration/shortest-program.test.ts',
+  'examples/atlas-kv/test/unit/raft-atlas.test.ts',
+  'examples/atlas-kv/test/unit/settings-page.test.ts',
+  'examples/atlas-kv/test/unit/library-pages.test.ts',
+  'examples/atlas-kv/test/integration/security-guide.long.test.ts',
 ]
 
 /** Resolves with its exit code and what it printed. */

@@ -8,7 +8,8 @@ import { constants } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { canBeJoined } from './clone-programs.mjs'
+// eslint-disable-next-line no-restricted-imports -- this builds the examples, too
+import { canBeJoined } from '../examples/atlas-kv/scripts/clone-programs.mjs'
 import { COMPILER } from './compiler.mjs'
 import { isInstalled, noteInstalled } from './installed.mjs'
 
@@ -160,7 +161,7 @@ await takeLock()
 await install()
 await runOrEnd('node', [COMPILER, '-b', ...projects])
 const buildsAtlas = projects.some((project) => ['.', 'examples/atlas-kv'].includes(project))
-if (buildsAtlas && canBeJoined()) await runOrEnd('node', [join(root, 'scripts/join-clone.mjs')])
+if (buildsAtlas && canBeJoined()) await runOrEnd('node', [join(root, 'examples/atlas-kv/scripts/join-clone.mjs')])
 releaseLock()
 
 if (command !== undefined) {

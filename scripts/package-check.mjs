@@ -9,8 +9,7 @@ import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { problemsOfSize } from './package-size.mjs'
 import { JOINED } from './join-library.mjs'
-import { LINK } from './packed-docs.mjs'
-import { packLibrary, unpack } from './packed-library.mjs'
+import { LINK, packLibrary, unpack } from './packed-library.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const DEPENDENCIES_MAX = 4

@@ -8,6 +8,9 @@ import { joinLibrary } from './join-library.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 
+/** Links of Markdown that begin with no scheme and lead to another page. */
+export const LINK = /(!?)\[([^\]]*)\]\(([^)\s:#]+)(#[^)\s]*)?\)/g
+
 function run(command, args, cwd) {
   const options = { cwd, encoding: 'utf8', shell: process.platform === 'win32', maxBuffer: 2 ** 26 }
   const { status, stdout, stderr, error } = spawnSync(command, args, options)

@@ -26,7 +26,7 @@ function run(program, args, cwd) {
 /** An empty folder with the packages, the programs that try them, and certificates of two authorities. */
 async function plant(folder) {
   const { tarball } = await packLibrary(folder)
-  const atlas = run(process.execPath, [join(root, 'scripts/pack-atlas.mjs'), folder], root).trim()
+  const atlas = run(process.execPath, [join(root, 'examples/atlas-kv/scripts/pack.mjs'), folder], root).trim()
   writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n')
   const peers = Object.keys(peerDependencies).map((name) => `${name}@${devDependencies[name]}`)
   const options = ['--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error']

@@ -5,15 +5,17 @@ import { fileURLToPath } from 'node:url'
 
 /** Run by tests that need more than a page does: other machines, clients of Redis. */
 const ELSEWHERE = [
-  ['docs/how-to/run-on-kubernetes.md', '// app.mjs', 'test/integration/deploy/kubernetes-cluster.long.test.ts'],
-  ['examples/atlas-kv/README.md', 'new Cluster([', 'test/integration/atlas-clients.long.test.ts'],
+  ['docs/how-to/run-on-kubernetes.md', '// app.mjs', 'test/integration/kubernetes.long.test.ts'],
+  ['examples/atlas-kv/README.md', 'new Cluster([', 'examples/atlas-kv/test/integration/clients.long.test.ts'],
 ]
 
 /** Every block of JavaScript of the pages for users: `{ page, line, code }`. */
 export function blocksOf(root) {
-  const pages = readdirSync(join(root, 'docs'), { recursive: true })
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => join('docs', name))
+  const pages = ['docs', 'examples/atlas-kv/docs'].flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true })
+      .filter((name) => name.endsWith('.md'))
+      .map((name) => join(folder, name)),
+  )
   return ['README.md', 'UPGRADING.md', 'examples/atlas-kv/README.md', ...pages].flatMap((page) => {
     const text = readFileSync(join(root, page), 'utf8')
     return [...text.matchAll(/^ *```js\n([^]*?)^ *```/gm)].map(({ index, 1: code }) => {

@@ -8,8 +8,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it } from 'vitest'
-import { freePorts } from './atlas-process.js'
-import { cleanUp, follow, removeLater } from './docs-samples.js'
+import { cleanUp, follow, freePorts, removeLater } from './docs-samples.js'
 
 interface Event {
   readonly id: string

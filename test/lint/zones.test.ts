@@ -161,6 +161,12 @@ const ELSEWHERE: readonly Case[] = [
     by: 'helios/public-only',
   },
   {
+    what: 'a test of the library that imports Atlas KV',
+    file: 'test/unit/bad.test.ts',
+    text: "import { SETTINGS } from '../../examples/atlas-kv/src/config/settings.js'",
+    by: 'no-restricted-imports',
+  },
+  {
     what: 'a default export',
     file: 'src/node/bad.ts',
     text: 'const x = 1\nexport default x',

@@ -25,7 +25,7 @@ export async function run(name) {
 
 /** In a package the files of `dist` lead to the joined ones. */
 async function joinedInClone(name) {
-  const { joinedProgram } = await import(new URL('scripts/clone-programs.mjs', root))
+  const { joinedProgram } = await import(new URL('../scripts/clone-programs.mjs', import.meta.url))
   return joinedProgram(name)
 }
 

@@ -10,16 +10,16 @@ import type { FoundFault, FuzzResult } from './harness/fuzz-target.js'
 const MOST_PRINTED_BYTES = 512
 
 async function main(argv: readonly string[]): Promise<number> {
-  const { targets, firstSeed: given, inputs, forMs, wantsHelp } = parseFuzzArguments(argv)
+  const { targets, lists, firstSeed: given, inputs, forMs, wantsHelp } = await parseFuzzArguments(argv)
   if (wantsHelp) {
-    console.log(FUZZ_USAGE)
+    console.log(`${FUZZ_USAGE}\ntargets: ${targets.join(', ')}`)
     return 0
   }
   const firstSeed = given ?? BigInt(randomBytes(4).readUInt32BE()) << 20n
   const results: FuzzResult[] = []
   for (const [at, target] of targets.entries()) {
     const leftMs = forMs - performance.now()
-    const result = await fuzzOnThread(target, { firstSeed, inputs, forMs: leftMs / (targets.length - at) })
+    const result = await fuzzOnThread(target, lists, { firstSeed, inputs, forMs: leftMs / (targets.length - at) })
     results.push(result)
     console.log(lineOf(result))
     for (const fault of result.faults) console.log(textOf(fault))

@@ -8,10 +8,14 @@ const HANG_MS = 30_000
 const MOST_HEAP_MB = 1024
 
 /** Never rejects: a thread that dies is a fault of the input that it had. */
-export async function fuzzOnThread(target: string, { firstSeed, inputs, forMs }: FuzzRun): Promise<FuzzResult> {
+export async function fuzzOnThread(
+  target: string,
+  lists: readonly string[],
+  { firstSeed, inputs, forMs }: FuzzRun,
+): Promise<FuzzResult> {
   const current = new BigUint64Array(new SharedArrayBuffer(8))
   current[0] = firstSeed
-  const workerData: WorkerSettings = { target, firstSeed, inputs, forMs, current }
+  const workerData: WorkerSettings = { target, lists, firstSeed, inputs, forMs, current }
   const worker = new Worker(new URL('./fuzz-worker.js', import.meta.url), {
     workerData,
     resourceLimits: { maxOldGenerationSizeMb: MOST_HEAP_MB },

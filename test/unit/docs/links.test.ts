@@ -27,7 +27,7 @@ describe('links of the documentation', () => {
 
   it('every page below docs is linked from another one', () => {
     const targets = new Set(pages.flatMap((page) => linksOf(page).map((link) => pathOf(page, link))))
-    expect(pages.filter((page) => page.startsWith('docs/') && !targets.has(join(root, page)))).toEqual([])
+    expect(pages.filter((page) => page.includes('docs/') && !targets.has(join(root, page)))).toEqual([])
   })
 
   it('docs/README.md leads to every page below docs, or to the README of its folder', () => {

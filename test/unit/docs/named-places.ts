@@ -37,9 +37,12 @@ function hasTitle(source: string, title: string, isExact: boolean): boolean {
   return isExact ? ["'", '"', '`'].some((quote) => source.includes(`${quote}${title}${quote}`)) : source.includes(title)
 }
 
-/** The page leaves `src/` and `test/` out. */
+/** The page leaves `src/`, `test/` and `examples/` out. */
 function placeOf(path: string): string | null {
-  return ['src', 'test'].map((folder) => join(folder, path)).find((place) => existsSync(join(root, place))) ?? null
+  return (
+    ['src', 'test', 'examples'].map((folder) => join(folder, path)).find((place) => existsSync(join(root, place))) ??
+    null
+  )
 }
 
 /** A file without its comments; nothing for a folder. */

@@ -1,10 +1,5 @@
 // The pages of the documentation, and what is in them by line.
-import { readdirSync } from 'node:fs'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { read } from './named-places.js'
-
-const root = fileURLToPath(new URL('../../..', import.meta.url))
+import { filesIn, read } from './named-places.js'
 
 export const pages: readonly string[] = [
   ...[
@@ -21,9 +16,7 @@ export const pages: readonly string[] = [
     'src/testing/model-checker/README.md',
   ],
   ...['atlas-kv', 'leader-election', 'lock'].map((name) => `examples/${name}/README.md`),
-  ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => join('docs', name)),
+  ...['docs', 'examples/atlas-kv/docs'].flatMap((folder) => filesIn(folder, /\.md$/)),
 ]
 
 /** Where a part of the page begins, as editors and terminals open it. */

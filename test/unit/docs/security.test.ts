@@ -14,7 +14,7 @@ describe('the promises of security', () => {
   })
 
   it('have each a test', () => {
-    expect(rows.length).toBeGreaterThan(30)
+    expect(rows.length).toBeGreaterThan(25)
     expect(rows.filter(([, , proof = '']) => !/^`[^`]+` "[^"]+"/.test(proof)).map(([, promise]) => promise)).toEqual([])
   })
 

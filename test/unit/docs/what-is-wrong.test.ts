@@ -1,7 +1,6 @@
 // The page for the day when something is wrong: what it sends readers to look at exists, and each finding is reached from a symptom.
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { nodeMetrics } from '../../../examples/atlas-kv/src/metrics/registry.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
 const page = read('docs/how-to/find-what-is-wrong.md')
@@ -40,12 +39,7 @@ it('knows every finding, how to see it and what to do, and names no other', () =
   ])
 })
 
-it('sends nobody to a metric or a log line that does not exist', async () => {
-  const { register } = nodeMetrics('a')
-  const known = `${await register.metrics()}${read('docs/reference/metrics.md')}${read('docs/reference/atlas-metrics.md')}`
-  const metrics = [...page.matchAll(/`((?:raft|atlas|nodejs|process)_\w+?)(?:_count)?`/g)].map(([, name]) => name ?? '')
-  expect(metrics.length).toBeGreaterThan(15)
-  expect(metrics.filter((name) => !known.includes(name))).toEqual([])
+it('sends nobody to a log line that does not exist', () => {
   const lines = [...page.matchAll(/`([A-Z][a-z-]+(?: [a-z]+)+)`/g)].map(([, line]) => line ?? '')
   expect(lines.length).toBeGreaterThan(10)
   const log = read('docs/reference/events-and-status.md')

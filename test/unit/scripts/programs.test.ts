@@ -13,7 +13,14 @@ it('each compiled file that a script starts has its source', () => {
   const text = ['package.json', ...SCRIPTS.map((name) => `scripts/${name}`)].map(textOf).join('\n')
   const paths = new Set(Array.from(text.matchAll(/(?<=[\s'"/])dist\/([\w/-]+)\.js/g), ([, path]) => path))
   expect(paths.size).toBeGreaterThan(8)
-  const programs = ['benchmarks', 'examples/property-test', 'test/chaos', 'test/clients', 'test/fuzz']
+  const programs = [
+    'benchmarks',
+    'examples/property-test',
+    'examples/atlas-kv/test/chaos',
+    'examples/atlas-kv/test/clients',
+    'examples/atlas-kv/test/fuzz',
+    'test/fuzz',
+  ]
   const places = ['src/', ...programs.map((program) => `${program}/src/`)]
   const isMissing = (path: string | undefined): boolean =>
     !places.some((place) => existsSync(new URL(`${place}${path}.ts`, ROOT)))

@@ -16,8 +16,10 @@ function filesOf(project: string): readonly string[] {
 
 test('each test file belongs to one set: those that take long by their name', () => {
   const isTest = (path: string): boolean => path.endsWith('.test.ts') && !path.includes('node_modules')
-  const files = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' }).filter(isTest)
-  const paths = files.map((path) => `test/${path.replaceAll('\\', '/')}`).sort()
+  const filesIn = (folder: string) =>
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((path) => `${folder}/${path}`)
+  const files = ['test', 'examples'].flatMap(filesIn).filter(isTest)
+  const paths = files.map((path) => path.replaceAll('\\', '/')).sort()
   const isLong = (path: string): boolean => path.endsWith('.long.test.ts')
   expect([...filesOf('long')].sort()).toEqual(paths.filter(isLong))
   expect([...filesOf('!long')].sort()).toEqual(paths.filter((path) => !isLong(path)))

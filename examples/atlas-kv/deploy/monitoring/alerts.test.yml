@@ -164,7 +164,7 @@ tests:
             exp_annotations:
               summary: "Writing the log of node-1 of atlas takes up to 0.7 s: each write of a client waits for the disks of a majority."
               mend: "Stop the node and move its log to a local SSD that nothing else uses."
-              page: docs/how-to/run-in-production.md#disks
+              page: examples/atlas-kv/docs/run-in-production.md#disks
       - eval_time: 8m
         alertname: RaftSlowDisk
         exp_alerts: []
@@ -181,7 +181,7 @@ tests:
             exp_annotations:
               summary: "atlas has an even number of voters, which survives no more losses than one voter less."
               mend: "Add a voter, or make one a learner by 'atlasctl members demote'."
-              page: docs/how-to/run-in-production.md#how-many-nodes
+              page: examples/atlas-kv/docs/run-in-production.md#how-many-nodes
       - eval_time: 20m
         alertname: RaftEvenVoters
         exp_alerts: []
@@ -255,7 +255,7 @@ tests:
             exp_annotations:
               summary: "The data of atlas fill 95% of the memory that node-1 has for them: at 100 % writes are refused."
               mend: "Delete keys, let them expire, or give every node more memory or a higher --maxmemory."
-              page: docs/reference/atlas-limits.md#when-the-memory-is-full
+              page: examples/atlas-kv/docs/limits.md#when-the-memory-is-full
       - eval_time: 12m
         alertname: AtlasMemoryFull
         exp_alerts: []

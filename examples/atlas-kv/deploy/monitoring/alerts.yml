@@ -74,7 +74,7 @@ groups:
         annotations:
           summary: 'Writing the log of {{ $labels.node }} of {{ $labels.job }} takes up to {{ printf "%.1f" $value }} s: each write of a client waits for the disks of a majority.'
           mend: "Stop the node and move its log to a local SSD that nothing else uses."
-          page: docs/how-to/run-in-production.md#disks
+          page: examples/atlas-kv/docs/run-in-production.md#disks
 
       - alert: RaftEvenVoters
         expr: (max by (job) (raft_voters) > 0) % 2 == 0
@@ -83,7 +83,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has an even number of voters, which survives no more losses than one voter less."
           mend: "Add a voter, or make one a learner by 'atlasctl members demote'."
-          page: docs/how-to/run-in-production.md#how-many-nodes
+          page: examples/atlas-kv/docs/run-in-production.md#how-many-nodes
 
       - alert: RaftDiverged
         expr: raft_diverged == 1
@@ -121,4 +121,4 @@ groups:
         annotations:
           summary: "The data of {{ $labels.job }} fill {{ humanizePercentage $value }} of the memory that {{ $labels.node }} has for them: at 100 % writes are refused."
           mend: "Delete keys, let them expire, or give every node more memory or a higher --maxmemory."
-          page: docs/reference/atlas-limits.md#when-the-memory-is-full
+          page: examples/atlas-kv/docs/limits.md#when-the-memory-is-full

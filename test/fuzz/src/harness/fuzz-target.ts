@@ -1,6 +1,5 @@
 // Runs one target through many inputs. Each input has a seed of its own, so that any of them can be made again alone.
 import { MAX_SEED, SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { corpusOf } from './corpus.js'
 import { mutated, type Prepared, prepare } from './mutate.js'
 import { shrunk } from './shrink.js'
 import type { FuzzTarget } from './target.js'
@@ -38,7 +37,7 @@ export interface FuzzResult {
 }
 
 export async function fuzzTarget(target: FuzzTarget, run: FuzzRun): Promise<FuzzResult> {
-  const prepared = await prepare(target, corpusOf(target.name))
+  const prepared = await prepare(target, target.corpus ?? [])
   const endsAt = performance.now() + run.forMs
   const faults = new Map<string, FoundFault>()
   const unwatch = watchRejections()

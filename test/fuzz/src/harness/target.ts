@@ -8,6 +8,8 @@ export interface FuzzTarget {
   readonly name: string
   /** Valid inputs, at least one. Mutations begin with them. */
   readonly samples: () => readonly Uint8Array[] | Promise<readonly Uint8Array[]>
+  /** Inputs that once showed a fault. */
+  readonly corpus?: readonly Uint8Array[]
   /** Pieces that the format knows, which are put in anywhere. */
   readonly words?: readonly (string | Uint8Array)[]
   /** Makes checksums right again, so that a mutation gets behind them. It may change the input. */

@@ -3,7 +3,6 @@ import { diagnose, type Logger, type RaftStatus } from 'helios-raft'
 import { prometheusInstrumentation } from 'helios-raft/prometheus'
 import { Registry } from 'prom-client'
 import { afterEach, describe, expect, test } from 'vitest'
-import { atlasWords } from '../../../../examples/atlas-kv/src/log/raft-words.js'
 import { samplesIn } from '../../../support/samples.js'
 import { look } from '../../status-page/reader.js'
 import { bytes, errorOf, type Sent, type TestCluster } from '../harness.js'
@@ -137,7 +136,7 @@ describe('a voter that lacks committed entries', () => {
     expect(said('c', WAITS)).toEqual([expect.stringMatching(/^warn .* Start or reconnect 'a', .* Don't restart this/)])
     expect(c.status()).toMatchObject({ standstill: { commitIndex: 6, toldBy: 'a' } })
     expect(c.status().explanation).toMatch(WAITS)
-    expect(atlasWords(c.status().explanation!)).toContain('accept the loss with atlasctl recover.')
+    expect(c.status().explanation).toContain('accept the loss with recoverCluster.')
     expect(cluster.node('b').status().standstill).toBeNull()
     const error = await cluster.settled(errorOf(c.propose(bytes(1), { timeoutMs: 10 })))
     expect(error.message).toMatch(WAITS)
@@ -165,7 +164,7 @@ describe('a voter that lacks committed entries', () => {
         },
       ])
     }
-    expect(atlasWords(diagnose(connected)[0]!.mend)).toContain('accept the loss with atlasctl recover.')
+    expect(diagnose(connected)[0]!.mend).toContain('accept the loss with recoverCluster.')
     const { words } = await look(cluster.node('b'), { others: (): RaftStatus[] => [c] })
     expect(words).toMatch(/ c c:1 State Waits for a leader voter /)
   })

@@ -1,0 +1,43 @@
+// How long the event loop is busy while many keys of Atlas KV expire at one moment: `node examples/atlas-kv/benchmarks/expiry.mjs [KEYS]` on a built
+// package, a million keys by default. Every node of a cluster does the same at that entry of the log, so one state machine is enough. It
+// prints the longest turn from the entry until the memory of all keys is free: by the clock, and in processor time of this process, which
+// other programs don't lengthen, but the threads of the garbage collector do.
+import { KvStateMachine } from '../dist/state-machine/kv-state-machine.js'
+
+const count = Number(process.argv[2] ?? 1_000_000)
+const [began, due] = [1_000_000, 2_000_000]
+const machine = new KvStateMachine()
+const nextTurn = () => new Promise((resolve) => setImmediate(resolve))
+
+for (let index = 1; index <= count; index++) {
+  const value = Buffer.from(`value ${index}`)
+  const expiry = { atMs: due }
+  const command = { type: 'set', key: `session:${index}`, value, condition: 'always', expiry, returnPrevious: false }
+  machine.apply(command, { index, term: 1, timestamp: began, version: 2 })
+  if (index % 10_000 === 0) await nextTurn()
+}
+
+/** Keys whose memory isn't free yet. */
+const held = () =>
+  machine.state
+    .database(0)
+    .capture()
+    .reduce((sum, part) => sum + part.size, 0)
+const milliseconds = ({ user, system }) => (user + system) / 1_000
+console.log(`${machine.state.size} keys are there`)
+await nextTurn()
+
+let [turns, clock, processor] = [0, 0, 0]
+let [at, cpu] = [performance.now(), process.cpuUsage()]
+machine.apply({ type: 'tick' }, { index: count + 1, term: 1, timestamp: due, version: 2 })
+const left = machine.state.size
+// The sweep frees a thousand keys in each turn.
+for (const last = count / 1_000 + 10; turns < last; turns++) {
+  await nextTurn()
+  clock = Math.max(clock, performance.now() - at)
+  processor = Math.max(processor, milliseconds(process.cpuUsage(cpu)))
+  at = performance.now()
+  cpu = process.cpuUsage()
+}
+console.log(`after the entry: ${left} keys; after ${turns} turns: ${held()} in memory`)
+console.log(`longest turn: ${clock.toFixed(1)} ms by the clock, ${processor.toFixed(1)} ms of processor time`)

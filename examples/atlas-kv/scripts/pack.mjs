@@ -1,0 +1,74 @@
+// `npm run pack:atlas [-- DIRECTORY]`: packs Atlas KV into one file that `npm install -g` takes anywhere, without this clone and
+// without a registry. Everything that it needs is in the file, the library too, in the versions of the lockfile. Needs a built dist.
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, relative, resolve, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { FOLDER } from './clone-programs.mjs'
+import { packDocs } from './packed-docs.mjs'
+import { pack } from '../../../scripts/packed-library.mjs'
+import { joinPrograms, PROGRAMS } from './packed-programs.mjs'
+
+const root = fileURLToPath(new URL('../../..', import.meta.url))
+const source = join(root, 'examples/atlas-kv')
+const LIBRARY = 'helios-raft'
+/** What only a debugger or the next build reads. Programs that have Atlas inside want the types. */
+const NOT_RUN = /\.(map|tsbuildinfo|joined)$/
+
+const manifestIn = (directory) => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
+
+/** Where Node would find a package, seen from a directory of this clone; null if it isn't installed. */
+function installed(name, from) {
+  for (let at = from; ; at = dirname(at)) {
+    const candidate = join(at, 'node_modules', name)
+    if (existsSync(join(candidate, 'package.json'))) return candidate
+    if (at === dirname(at)) return null
+  }
+}
+
+/** A package of this clone: what a user of it runs. */
+function copyOwn(from, to, folders) {
+  const filter = (path) => !NOT_RUN.test(path)
+  for (const name of ['package.json', 'LICENSE', 'README.md', ...folders]) {
+    const path = join(from, name)
+    if (existsSync(path)) cpSync(path, join(to, name), { recursive: true, filter })
+  }
+}
+
+/** Copies what a package depends on, and what that depends on, to the same places below `stage`. */
+function copyDependencies(from, stage, done = new Set()) {
+  const { dependencies = {}, optionalDependencies = {} } = manifestIn(from)
+  for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
+    const found = name === LIBRARY ? root : installed(name, from)
+    if (found === null && name in optionalDependencies) continue
+    if (found === null) throw new Error(`${name} is not installed: run npm ci`)
+    if (done.has(found)) continue
+    done.add(found)
+    if (found === root) copyOwn(root, join(stage, 'node_modules', LIBRARY), ['dist'])
+    else
+      cpSync(found, join(stage, relative(root, found)), { recursive: true, filter: (path) => !isNested(found, path) })
+    copyDependencies(found, stage, done)
+  }
+}
+
+/** What a package has in a node_modules of its own is copied when something depends on it. */
+const isNested = (found, path) => relative(found, path).split(sep)[0] === 'node_modules'
+
+const target = resolve(process.argv[2] ?? source)
+const stage = mkdtempSync(join(tmpdir(), 'atlas-kv-pack-'))
+try {
+  const { devDependencies: _, private: __, scripts: ___, ...manifest } = manifestIn(source)
+  copyOwn(source, stage, manifest.files)
+  await joinPrograms({ from: join(source, 'dist'), to: join(stage, 'dist') })
+  for (const name of PROGRAMS) writeFileSync(join(stage, 'dist', `${name}.js`), `import './${FOLDER}/${name}.js'\n`)
+  packDocs({ root, source, stage })
+  copyDependencies(source, stage)
+  const dependencies = { ...manifest.dependencies, [LIBRARY]: manifestIn(root).version }
+  const files = [...manifest.files, 'docs']
+  const packed = { ...manifest, files, dependencies, bundleDependencies: Object.keys(dependencies) }
+  writeFileSync(join(stage, 'package.json'), `${JSON.stringify(packed, null, 2)}\n`)
+  mkdirSync(target, { recursive: true })
+  console.log(pack(stage, target).tarball)
+} finally {
+  rmSync(stage, { recursive: true, force: true })
+}

@@ -1,0 +1,38 @@
+// The pages that go with a packed program: the links of a page still lead to the pages and files that are in the package, and the others
+// are plain text there, because nothing stands behind them.
+import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join, relative, sep } from 'node:path'
+import { LINK } from '../../../scripts/packed-library.mjs'
+
+/**
+ * Copies the `docs` of the package and those of the library into one folder beside its README, and corrects the links of all.
+ * @param places - `root`: of the clone; `source`: of the package in it; `stage`: where it is put together, its own files already
+ */
+export function packDocs({ root, source, stage }) {
+  for (const from of [root, source]) cpSync(join(from, 'docs'), join(stage, 'docs'), { recursive: true })
+  /** Where something of the clone lies in the package; null for what isn't in it. */
+  const placeOf = (path) => {
+    const from = [source, root].find((directory) => isWithin(directory, path))
+    if (from === undefined || (from === root && !isWithin(join(root, 'docs'), path))) return null
+    const place = join(stage, relative(from, path))
+    return existsSync(place) ? place : null
+  }
+  const mend = (page, original) => {
+    const text = readFileSync(page, 'utf8').replace(LINK, (_, image, label, target, place = '') => {
+      const found = placeOf(join(dirname(original), target))
+      if (found === null) return label
+      return `${image}[${label}](${relative(dirname(page), found).replaceAll(sep, '/') || '.'}${place})`
+    })
+    writeFileSync(page, text)
+  }
+  mend(join(stage, 'README.md'), join(source, 'README.md'))
+  for (const from of [root, source]) {
+    const pages = readdirSync(join(from, 'docs'), { recursive: true }).filter((name) => name.endsWith('.md'))
+    for (const name of pages) mend(join(stage, 'docs', name), join(from, 'docs', name))
+  }
+}
+
+function isWithin(directory, path) {
+  const way = relative(directory, path)
+  return way !== '..' && !way.startsWith(`..${sep}`)
+}

@@ -1,0 +1,77 @@
+// `npm run chaos`: real nodes of Atlas KV under faults and load, and whether their clients were told the truth. Tells what it does while
+// it runs, and ends with lines of key=value on stdout. Exit code 0 when everything held, 1 if not, 2 for a wrong command line.
+import { randomBytes } from 'node:crypto'
+import { constants } from 'node:os'
+import { UsageError } from '../../../../../dist/testing/base/command-line.js'
+import { CHAOS_USAGE, parseChaosArguments } from './chaos-arguments.js'
+import { type ChaosResult, runChaos } from './chaos-run.js'
+import { openStage } from './cluster/stage.js'
+import { isIsolated, runIsolated, whyNotIsolated } from './network/isolation.js'
+
+async function main(argv: readonly string[]): Promise<number> {
+  const { minutes, seed: given, kinds, breakage, keeps, wantsProxies, wantsHelp } = parseChaosArguments(argv)
+  if (wantsHelp) {
+    console.log(CHAOS_USAGE)
+    return 0
+  }
+  if (!isIsolated() && !wantsProxies) {
+    const obstacle = whyNotIsolated()
+    if (obstacle === null) return await runIsolated()
+    console.log(
+      `no networks and disks of its own here: proxies cut the links, and full disks are simulated (${obstacle})`,
+    )
+  }
+  const seed = given ?? BigInt(randomBytes(4).readUInt32BE())
+  const stage = await openStage({ hasPasswords: seed % 2n === 1n, isIsolated: isIsolated() })
+  endOnSignal(() => stage.close(keeps))
+  console.log(`seed=${seed} minutes=${minutes} passwords=${stage.logins.length > 0 ? 'yes' : 'no'}`)
+  let holds = false
+  try {
+    const result = await runChaos({ seed, forMs: minutes * 60_000, kinds, breakage, stage, onLine: console.log })
+    holds = isFaultless(result)
+    console.log(reportOf(result))
+  } finally {
+    await stage.close(keeps || !holds)
+    if (keeps || !holds) console.log(`seed=${seed}; histories, logs and data are in ${stage.directory}`)
+  }
+  return holds ? 0 : 1
+}
+
+/** Ctrl+C, or the end of the process that started this one, which also passes signals on. */
+function endOnSignal(close: () => Promise<void>): void {
+  let isEnding = false
+  const end = (signal: 'SIGINT' | 'SIGTERM' | 'SIGHUP'): void => {
+    if (isEnding) return
+    isEnding = true
+    console.log(`ended by ${signal}: not judged to the end`)
+    void close().finally(() => process.exit(128 + constants.signals[signal]))
+  }
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => end(signal))
+  process.on('message', end)
+  process.on('disconnect', () => end('SIGHUP'))
+  // To listen is no reason to go on.
+  process.channel?.unref()
+}
+
+function isFaultless({ illegal, undecided, lost, problems }: ChaosResult): boolean {
+  return illegal + undecided + lost + problems.length === 0
+}
+
+function reportOf({ load, faults, illegal, undecided, lost, problems }: ChaosResult): string {
+  const { ok, rejected, unknown, acknowledgedWrites, availability, longestGapMs } = load
+  const verdict = illegal > 0 ? `no,${illegal}` : undecided > 0 ? `undecided,${undecided}` : 'ok'
+  const kinds = [...faults].map(([kind, count]) => `${kind}=${count}`)
+  return [
+    `faults ${kinds.join(' ')}`,
+    `operations=${ok + rejected + unknown} answered=${ok} rejected=${rejected} unknown=${unknown} longestGapMs=${Math.round(longestGapMs)}`,
+    `availability=${(100 * availability).toFixed(1)}% linearizable=${verdict} writes=${acknowledgedWrites} lost=${lost} problems=${problems.length}`,
+  ].join('\n')
+}
+
+try {
+  process.exitCode = await main(process.argv.slice(2))
+} catch (error) {
+  if (!(error instanceof UsageError)) throw error
+  console.error(`${error.message}\n${CHAOS_USAGE}`)
+  process.exitCode = 2
+}

@@ -1,0 +1,199 @@
+// A whole run: the cluster, its clients, rounds of faults, and the verdict on all that the clients were told.
+import { appendFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { SimulationRandom } from '../../../../../dist/testing/base/prng.js'
+import { ChaosCluster } from './cluster/chaos-cluster.js'
+import type { Member } from './cluster/member.js'
+import type { Stage } from './cluster/stage.js'
+import { inflict } from './faults/inflict.js'
+import { type FaultKind, type PlannedFault, planRound } from './faults/plan.js'
+import { dataOf, differences, finalDataOf } from './judge/final-data.js'
+import type { Verdict } from './judge/judge.js'
+import { judgeOnThread } from './judge/judge-thread.js'
+import { Load } from './load/load.js'
+import { RespCaller } from './load/resp-caller.js'
+import type { Round } from './load/round.js'
+import { type LoadSummary, Tally } from './load/tally.js'
+
+/** Faults on purpose, to see that a run finds them. */
+export const BREAKAGES = ['local-reads', 'repeated-writes', 'forgetful-disks'] as const
+export type Breakage = (typeof BREAKAGES)[number]
+
+export interface ChaosOptions {
+  readonly seed: bigint
+  readonly forMs: number
+  readonly kinds: readonly FaultKind[]
+  /** Null: everything is as it should be. */
+  readonly breakage: Breakage | null
+  readonly stage: Stage
+  /** Hears what happens, line by line. */
+  readonly onLine: (line: string) => void
+}
+
+export interface ChaosResult {
+  readonly load: LoadSummary
+  readonly faults: ReadonlyMap<FaultKind, number>
+  readonly illegal: number
+  readonly undecided: number
+  /** Keys that don't hold in the end what was acknowledged. */
+  readonly lost: number
+  /** What else must not happen, and the smallest window of each illegal history. */
+  readonly problems: readonly string[]
+}
+
+/** For all nodes to serve again, once no fault is in force. */
+const RECOVERY_MS = 60_000
+/** Of disks that promise too early. */
+const FORGETS_MS = 500
+const MOST_PROBLEMS = 20
+
+export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
+  return await new ChaosRun(options).result()
+}
+
+class ChaosRun {
+  readonly #options: ChaosOptions
+  readonly #cluster: ChaosCluster
+  readonly #random: SimulationRandom
+  readonly #faults = new Map<FaultKind, number>()
+  readonly #problems: string[] = []
+  readonly #rounds: Round[] = []
+  readonly #verdicts: Promise<void>[] = []
+  readonly #totals = { illegal: 0, undecided: 0, lost: 0 }
+
+  constructor(options: ChaosOptions) {
+    const { seed, stage, breakage } = options
+    this.#options = options
+    this.#random = new SimulationRandom(seed)
+    const flags = [...stage.flags, ...(breakage === 'local-reads' ? ['--read-consistency=local'] : [])]
+    this.#cluster = new ChaosCluster({
+      ...stage,
+      flags,
+      login: stage.logins[0] ?? null,
+      forgetsMs: breakage === 'forgetful-disks' ? FORGETS_MS : 0,
+      onProblem: (text) => this.#problem(text),
+    })
+    stage.onClose(() => this.#cluster.close())
+  }
+
+  async result(): Promise<ChaosResult> {
+    const { stage, breakage, forMs } = this.#options
+    for (const member of this.#cluster.members) this.#cluster.start(member)
+    await this.#recover()
+    await Promise.all(this.#cluster.members.map((member) => this.#canTransact(member)))
+    if (this.#problems.length > 0) throw new Error('the cluster does not start: read the logs of the nodes')
+    const load = new Load({
+      members: this.#cluster.members,
+      logins: stage.logins,
+      random: this.#random.fork('load'),
+      directory: stage.histories,
+      repeatsUnknown: breakage === 'repeated-writes',
+    })
+    const endMs = performance.now() + forMs
+    for (let number = 1; performance.now() < endMs && this.#problems.length === 0; number++) {
+      await this.#round(number, load, endMs)
+    }
+    const summary = load.tally.summary()
+    this.#close(await load.end())
+    await Promise.all(this.#verdicts)
+    if (this.#totals.illegal === 0 && !this.#cluster.hasLostNode) {
+      await this.#compareData().catch((error: unknown) => this.#problem(String(error)))
+    }
+    for (const text of load.tally.surprises) this.#problem(text)
+    return { load: summary, faults: this.#faults, ...this.#totals, problems: this.#problems }
+  }
+
+  /** A young cluster refuses transactions until each member has said that it knows them. */
+  async #canTransact(member: Member): Promise<void> {
+    const endMs = performance.now() + RECOVERY_MS
+    while (performance.now() < endMs && !this.#cluster.hasLostNode) {
+      const caller = await RespCaller.connect(member, this.#options.stage.logins[0] ?? null, new Tally())
+      const answer = await caller?.ask('MULTI')
+      caller?.close()
+      if (answer?.outcome === 'ok') return
+    }
+    if (!this.#cluster.hasLostNode)
+      this.#problem(`${member.id} takes no transactions ${RECOVERY_MS / 1_000} s after the start`)
+  }
+
+  /** Each kind of fault once, then a quiet moment at which the history can be cut. */
+  async #round(number: number, load: Load, endMs: number): Promise<void> {
+    const { kinds } = this.#options
+    const random = this.#random.fork(`round ${number}`)
+    const underWay: Promise<void>[] = []
+    for (const fault of planRound(random, kinds)) {
+      await sleepUntil(Math.min(performance.now() + fault.afterMs, endMs))
+      if (performance.now() >= endMs) break
+      underWay.push(this.#inflict(fault, endMs))
+    }
+    await Promise.all(underWay)
+    await this.#recover()
+    if (performance.now() < endMs) this.#close(await load.nextRound())
+    const { operations, acknowledgedWrites } = load.tally
+    this.#line(`round ${number} is over: ${operations} operations, ${acknowledgedWrites} acknowledged writes so far`)
+  }
+
+  async #inflict(fault: PlannedFault, endMs: number): Promise<void> {
+    const onBegin = (text: string): void => {
+      this.#faults.set(fault.kind, (this.#faults.get(fault.kind) ?? 0) + 1)
+      this.#line(text)
+    }
+    const cluster = this.#cluster
+    const victim = await inflict(fault, { cluster, endMs, onBegin, onProblem: (text) => this.#problem(text) })
+    if (victim !== null) this.#line(`  over: ${fault.kind} ${victim.id}`)
+  }
+
+  async #recover(): Promise<void> {
+    if ((await this.#cluster.isReadyWithin(RECOVERY_MS)) || this.#cluster.hasLostNode) return
+    this.#problem(`not every node serves again ${RECOVERY_MS / 1_000} s after the last fault`)
+  }
+
+  /** Judges a round while the next one runs. */
+  #close(round: Round): void {
+    this.#rounds.push(round)
+    this.#verdicts.push(judgeOnThread(round.history.path).then((verdict) => this.#note(verdict)))
+  }
+
+  #note({ illegal, undecided, lost, failures }: Verdict): void {
+    this.#totals.illegal += illegal
+    this.#totals.undecided += undecided
+    this.#totals.lost += lost
+    for (const text of failures) this.#problem(text)
+  }
+
+  /** All nodes hold the same, and it follows from each history. */
+  async #compareData(): Promise<void> {
+    await this.#recover()
+    const { members } = this.#cluster
+    const all = await Promise.all(
+      members.map(async (member) => ({ member, data: await dataOf(this.#cluster, member) })),
+    )
+    const [first, ...others] = all
+    for (const { member, data } of others) {
+      const found = first === undefined ? [] : differences(first.data, data)
+      if (found.length > 0)
+        this.#problem(`${first?.member.id} and ${member.id} differ: ${found.slice(0, 3).join('; ')}`)
+    }
+    const atMs = performance.now()
+    for (const { keys, history } of this.#rounds) {
+      const finals = all.map(({ member, data }) => finalDataOf(member.id, data, { prefix: keys.prefix, atMs }))
+      this.#note(await judgeOnThread(history.path, finals))
+    }
+  }
+
+  #problem(text: string): void {
+    this.#line(`FAULT: ${text}`)
+    if (this.#problems.length < MOST_PROBLEMS) this.#problems.push(text)
+  }
+
+  /** With the time of day, as the logs of the nodes have it. */
+  #line(text: string): void {
+    const line = `${new Date().toLocaleTimeString('en-GB')} ${text}`
+    appendFileSync(join(this.#options.stage.directory, 'run.log'), `${line}\n`)
+    this.#options.onLine(line)
+  }
+}
+
+async function sleepUntil(ms: number): Promise<void> {
+  await new Promise((resolve) => setTimeout(resolve, ms - performance.now()))
+}

@@ -1,0 +1,105 @@
+// The commands of RESP that the clients send, each with what it means to the judge.
+import type { KvInput } from '../../../../../../dist/testing/index.js'
+import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
+import type { Reply } from '../../../../dist/resp/resp-client.js'
+import type { ChaosInput, ChaosOutput } from '../judge/operations.js'
+import { chosen } from './client.js'
+import type { KeyGroup, RoundKeys } from './keys.js'
+
+export interface Command {
+  readonly args: readonly string[]
+  readonly input: ChaosInput
+  /** @defaultValue the reply is the output */
+  readonly output?: (reply: Reply) => ChaosOutput
+}
+
+/** Writes a value each time that is unlike all others. */
+type NewValue = () => string
+
+/** A command on one key. */
+export function singleCommand(random: SimulationRandom, keys: RoundKeys, newValue: NewValue): Command {
+  const key = random.pick(keys.registers)
+  const count = random.pick(keys.counters)
+  const by = random.integer(1, 3)
+  const value = newValue()
+  return chosen<Command>(random, [
+    [6, { args: ['GET', key], input: { op: 'get', key } }],
+    [4, { args: ['SET', key, value], input: { op: 'set', key, value } }],
+    [1, { args: ['DEL', key], input: { op: 'del', key } }],
+    [
+      2,
+      {
+        args: ['SET', key, value, 'NX'],
+        input: { op: 'cas', key, from: null, to: value },
+        output: (reply) => reply === 'OK',
+      },
+    ],
+    [1, { args: ['GET', count], input: { op: 'get', key: count } }],
+    [3, { args: ['INCRBY', count, String(by)], input: { op: 'add', key: count, by } }],
+  ])
+}
+
+/** A command on the keys of a group, which does several things at once. */
+export function groupCommand(random: SimulationRandom, group: KeyGroup, newValue: NewValue): Command {
+  const [a, b] = group.values
+  const [value, other] = [newValue(), newValue()]
+  const on = (...steps: readonly KvInput[]): ChaosInput => inputOf(group, steps)
+  return chosen<Command>(random, [
+    [4, { args: ['MGET', a, b, group.counter], input: on(get(a), get(b), get(group.counter)), output: list }],
+    [
+      2,
+      {
+        args: ['MSET', a, value, b, other],
+        input: on(set(a, value), set(b, other)),
+        output: (ok) => [ok as string, ok as string],
+      },
+    ],
+    [1, { args: ['SET', b, value, 'GET'], input: on(get(b), set(b, value)), output: (old) => [old as string, 'OK'] }],
+    [1, { args: ['GETDEL', a], input: on(get(a), del(a)), output: (old) => [old as string, old !== null] }],
+  ])
+}
+
+/** What is queued between MULTI and EXEC: new values, one more, and a look at what is there then. */
+export function transactionSteps(group: KeyGroup, newValue: NewValue): readonly KvInput[] {
+  const [a, b] = group.values
+  return [set(a, newValue()), { op: 'add', key: group.counter, by: 1 }, get(b), set(b, newValue())]
+}
+
+export function argsOf(step: KvInput): readonly string[] {
+  switch (step.op) {
+    case 'get':
+      return ['GET', step.key]
+    case 'del':
+      return ['DEL', step.key]
+    case 'set':
+      return ['SET', step.key, step.value]
+    case 'add':
+      return ['INCRBY', step.key, String(step.by)]
+    case 'cas':
+      throw new TypeError('RESP has no command that compares values')
+  }
+}
+
+export function inputOf(
+  { name }: KeyGroup,
+  steps: readonly KvInput[],
+  expects: Readonly<Record<string, string | null>> = {},
+): ChaosInput {
+  return { op: 'transaction', group: name, expects, steps }
+}
+
+export function list(reply: Reply): ChaosOutput {
+  return reply as ChaosOutput
+}
+
+function get(key: string): KvInput {
+  return { op: 'get', key }
+}
+
+function set(key: string, value: string): KvInput {
+  return { op: 'set', key, value }
+}
+
+function del(key: string): KvInput {
+  return { op: 'del', key }
+}

@@ -1,0 +1,110 @@
+// A client over RESP: single commands, several in a pipeline, and transactions with and without WATCH.
+import type { Reply } from '../../../../dist/resp/resp-client.js'
+import type { Answer, ChaosInput } from '../judge/operations.js'
+import { chosen, type Client, type ClientOptions, Identity } from './client.js'
+import { argsOf, type Command, groupCommand, inputOf, list, singleCommand, transactionSteps } from './commands.js'
+import { RespCaller } from './resp-caller.js'
+import type { Round } from './round.js'
+
+type Action = () => Promise<unknown>
+
+interface RespOptions extends ClientOptions {
+  /** Reads by lease, which promises the same as long as clocks run. */
+  readonly readsByLease: boolean
+  /** A fault on purpose: it sends a write again when nobody can say what became of it. */
+  readonly repeatsUnknown: boolean
+}
+
+export class RespActor implements Client {
+  readonly #options: RespOptions
+  readonly #self: Identity
+  #caller: RespCaller | null = null
+
+  constructor(options: RespOptions) {
+    this.#options = options
+    this.#self = new Identity(options)
+  }
+
+  async act(round: Round): Promise<void> {
+    if (this.#caller === null || this.#caller.isBroken) this.#caller = await this.#connected()
+    const caller = this.#caller
+    if (caller === null) return this.#self.moveOn()
+    const single: Action = () => this.#send(round, caller, singleCommand(this.#self.random, round.keys, this.#newValue))
+    await chosen<Action>(this.#self.random, [
+      [12, single],
+      [1, () => Promise.all([single(), single(), single()])],
+      [3, () => this.#onGroup(round, caller)],
+      [2, () => this.#transaction(round, caller)],
+      [2, () => this.#compareAndSet(round, caller)],
+    ])()
+  }
+
+  close(): void {
+    this.#caller?.close()
+  }
+
+  readonly #newValue = (): string => this.#self.newValue()
+
+  async #connected(): Promise<RespCaller | null> {
+    const { login, tally, readsByLease } = this.#options
+    const caller = await RespCaller.connect(this.#self.member, login, tally)
+    if (readsByLease) await caller?.ask('RAFT', 'CONSISTENCY', 'lease')
+    return caller
+  }
+
+  async #send(round: Round, caller: RespCaller, { args, input, output = list }: Command): Promise<void> {
+    await round.call(this.#self.caller, input, async () => {
+      const answer = await caller.ask(...args)
+      if (answer.outcome !== 'unknown' || !this.#options.repeatsUnknown) return mapped(answer, output)
+      this.#self.moveOn()
+      const again = await this.#connected()
+      const second = (await again?.ask(...args)) ?? answer
+      again?.close()
+      return mapped(second, output)
+    })
+  }
+
+  async #onGroup(round: Round, caller: RespCaller): Promise<void> {
+    const { random } = this.#self
+    await this.#send(round, caller, groupCommand(random, random.pick(round.keys.groups), this.#newValue))
+  }
+
+  async #transaction(round: Round, caller: RespCaller): Promise<void> {
+    const group = this.#self.random.pick(round.keys.groups)
+    await this.#execute(round, caller, inputOf(group, transactionSteps(group, this.#newValue)))
+  }
+
+  /** Looks at the group, and changes it only if it is still the same. */
+  async #compareAndSet(round: Round, caller: RespCaller): Promise<void> {
+    const group = this.#self.random.pick(round.keys.groups)
+    const keys = [...group.values, group.counter]
+    // One that failed is in force all the same: the next EXEC would change nothing.
+    if ((await caller.ask('WATCH', ...keys)).outcome !== 'ok') return void (await caller.ask('UNWATCH'))
+    const look = inputOf(
+      group,
+      keys.map((key) => ({ op: 'get', key })),
+    )
+    const seen = await round.call(this.#self.caller, look, async () => mapped(await caller.ask('MGET', ...keys), list))
+    if (seen.outcome !== 'ok') return void (await caller.ask('UNWATCH'))
+    const values = seen.output as readonly (string | null)[]
+    const expects = Object.fromEntries(keys.map((key, at) => [key, values[at] ?? null]))
+    await this.#execute(round, caller, inputOf(group, transactionSteps(group, this.#newValue), expects))
+  }
+
+  /** MULTI, the steps and EXEC, in one piece. */
+  async #execute(round: Round, caller: RespCaller, input: ChaosInput): Promise<void> {
+    if (input.op !== 'transaction') return
+    const isWatched = Object.keys(input.expects).length > 0
+    await round.call(this.#self.caller, input, async (): Promise<Answer> => {
+      const queued = [['MULTI'], ...input.steps.map(argsOf)].map((args) => caller.ask(...args))
+      const [executed] = await Promise.all([caller.ask('EXEC'), ...queued])
+      // WATCH looks at writes, not at values: a key that was written may hold what it held before.
+      if (isWatched && executed.outcome === 'ok' && executed.output === null) return { outcome: 'rejected' }
+      return mapped(executed, list)
+    })
+  }
+}
+
+function mapped(answer: Answer<Reply>, output: NonNullable<Command['output']>): Answer {
+  return answer.outcome === 'ok' ? { outcome: 'ok', output: output(answer.output) } : answer
+}

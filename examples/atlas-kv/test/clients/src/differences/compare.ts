@@ -1,0 +1,104 @@
+// Sends the same commands to Atlas KV and to a real redis-server, and compares the bytes of their replies. Remaining times may differ by
+// the time in between. What is known to differ is told with its reason.
+import { oneLine } from '../../../../dist/log/one-line.js'
+
+/** Resolves with the bytes of the reply over RESP2, as latin-1. */
+export type Ask = (args: readonly Buffer[]) => string | Promise<string>
+
+export interface Compared {
+  /** Null when the command was left out, because the two may go on differently after it. */
+  readonly replies: { readonly atlas: string; readonly redis: string } | null
+  /** Why they may differ; null where they may not. */
+  readonly reason: string | null
+}
+
+const TIMES = /^p?(ttl|expiretime)$/i
+/** More than passes between the two, ms. */
+const SLACK_MS = 30_000
+
+const MISSING_WATCHED = 'WATCH of a missing key is left out: a key that comes and goes again before EXEC is not noticed'
+const VISIBLE_CONTROLS = 'an error shows control characters of what it quotes, and never sends them to a terminal'
+const NOT_IN_TRANSACTION = 'what asks the cluster is refused between MULTI and EXEC, and EXEC runs nothing'
+const REFUSED_IN_TRANSACTION = '-ERR Command not allowed inside a transaction\r\n'
+
+/** One connection to each server. */
+export class Comparison {
+  readonly #atlas: Ask
+  readonly #redis: Ask
+  #isOpen = false
+  /** A transaction that answers with times. */
+  #hasTimes = false
+
+  constructor(atlas: Ask, redis: Ask) {
+    this.#atlas = atlas
+    this.#redis = redis
+  }
+
+  /** Both are empty then, and their connections are as new. */
+  async begin(): Promise<void> {
+    for (const word of ['RESET', 'FLUSHALL']) {
+      await this.#atlas([Buffer.from(word)])
+      await this.#redis([Buffer.from(word)])
+    }
+    this.#isOpen = false
+  }
+
+  async send(command: readonly string[]): Promise<Compared> {
+    const name = command[0]?.toLowerCase() ?? ''
+    if (name === 'watch' && !this.#isOpen && (await this.#watchesNothing(command)))
+      return { replies: null, reason: MISSING_WATCHED }
+    const args = command.map((word) => Buffer.from(word, 'latin1'))
+    const redis = await this.#redis(args)
+    const atlas = await this.#atlas(args)
+    const isTimed = TIMES.test(name) || (name === 'exec' && this.#hasTimes)
+    this.#follow(name, redis)
+    if (atlas === redis || (isTimed && areClose(atlas, redis))) {
+      return { replies: { atlas, redis: atlas }, reason: null }
+    }
+    if (this.#isOpen && atlas === REFUSED_IN_TRANSACTION) {
+      await this.#discard()
+      return { replies: { atlas, redis }, reason: NOT_IN_TRANSACTION }
+    }
+    const isEscaped = redis.startsWith('-') && `${oneLine(redis.slice(0, -2))}\r\n` === atlas
+    return { replies: { atlas, redis }, reason: isEscaped ? VISIBLE_CONTROLS : null }
+  }
+
+  /** Whether one of the keys is missing. */
+  async #watchesNothing(command: readonly string[]): Promise<boolean> {
+    for (const key of command.slice(1))
+      if ((await this.#redis([Buffer.from('EXISTS'), Buffer.from(key, 'latin1')])) === ':0\r\n') return true
+    return false
+  }
+
+  /** What comes next is compared outside of a transaction. */
+  async #discard(): Promise<void> {
+    const args = [Buffer.from('DISCARD')]
+    await this.#atlas(args)
+    await this.#redis(args)
+    this.#isOpen = false
+  }
+
+  #follow(name: string, redis: string): void {
+    if (name === 'multi' && redis === '+OK\r\n') {
+      this.#isOpen = true
+      this.#hasTimes = false
+    } else if (this.#isOpen && redis === '+QUEUED\r\n') this.#hasTimes ||= TIMES.test(name)
+    // An EXEC with too many arguments leaves it open.
+    else if ((name === 'exec' || name === 'discard') && !redis.startsWith('-ERR')) this.#isOpen = false
+  }
+}
+
+/** Whether only times differ. */
+function areClose(atlas: string, redis: string): boolean {
+  const [ours, theirs] = [atlas.split('\r\n'), redis.split('\r\n')]
+  return (
+    ours.length === theirs.length &&
+    ours.every((line, i) => {
+      const other = theirs[i] ?? ''
+      if (line === other) return true
+      return (
+        /^:\d/.test(line) && /^:\d/.test(other) && Math.abs(Number(line.slice(1)) - Number(other.slice(1))) < SLACK_MS
+      )
+    })
+  )
+}

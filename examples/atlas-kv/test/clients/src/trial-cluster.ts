@@ -1,0 +1,119 @@
+// Three real nodes on free ports, which the trials share, and from which each takes one away for a while.
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
+import type { Reply } from '../../../dist/resp/resp-client.js'
+import { DemoCluster } from '../../../dist/tools/demo-cluster.js'
+import { freeNodes, type LocalNode } from '../../../dist/tools/local-cluster.js'
+import { type LocalSecurity, secure } from '../../../dist/tools/local-security.js'
+
+/** A client that needs longer to go on has not recovered by itself. */
+const RECOVERY_MS = 30_000
+const POLL_MS = 10
+/** Writes that must be answered after a node has died. */
+const WRITES = 50
+
+/** A client that writes one key after the other, each with its own name as the value. */
+export interface Writing {
+  /** Keys whose write was answered with OK, as they come. */
+  readonly acknowledged: readonly string[]
+  /** Answers with an error, by their text. */
+  readonly errors: ReadonlyMap<string, number>
+  end(): Promise<void>
+}
+
+export class TrialCluster {
+  readonly #cluster: DemoCluster
+  readonly security: LocalSecurity | null
+
+  private constructor(cluster: DemoCluster, security: LocalSecurity | null) {
+    this.#cluster = cluster
+    this.security = security
+  }
+
+  /** @param isSecure - with TLS on every port, and a password */
+  static async start(isSecure = false): Promise<TrialCluster> {
+    const directory = await mkdtemp(join(tmpdir(), 'atlas-clients-'))
+    const nodes = await freeNodes()
+    const ids = nodes.map(({ id }) => id)
+    const security = isSecure ? await secure(directory, ids) : null
+    const cluster = new DemoCluster({ nodes, directory, store: null, security })
+    for (const { id } of cluster.nodes) cluster.start(id)
+    await Promise.race([cluster.agreedLeader(), cluster.failure])
+    return new TrialCluster(cluster, security)
+  }
+
+  async stop(): Promise<void> {
+    await this.#cluster.end()
+    await rm(this.#cluster.directory, { recursive: true, force: true })
+  }
+
+  get nodes(): readonly LocalNode[] {
+    return this.#cluster.nodes
+  }
+
+  /** For RESP, on 127.0.0.1. */
+  get ports(): readonly number[] {
+    return this.#cluster.nodes.map(({ resp }) => resp)
+  }
+
+  /** The port of a node that doesn't lead. */
+  async followerPort(): Promise<number> {
+    const leader = await this.#cluster.agreedLeader()
+    return this.#cluster.nodes.find(({ id }) => id !== leader)?.resp ?? 0
+  }
+
+  /** On the first node. */
+  call(...args: readonly string[]): Promise<Reply> {
+    return this.#cluster.call(this.#cluster.nodes[0]?.id ?? '', ...args)
+  }
+
+  /** Runs something while the leader is dead, killed a moment ago. */
+  async withoutLeader<T>(run: () => Promise<T>): Promise<T> {
+    const leader = await this.#cluster.agreedLeader()
+    await this.#cluster.kill(leader)
+    try {
+      return await run()
+    } finally {
+      this.#cluster.start(leader)
+      await this.#cluster.agreedLeader()
+    }
+  }
+
+  /** Kills each node in turn while a client writes. Rejects if it doesn't go on, or if an answered write is gone. */
+  async killEach(writing: Writing): Promise<string> {
+    const pauses: number[] = []
+    for (const { id } of this.#cluster.nodes) {
+      await this.#cluster.agreedLeader()
+      await moreWrites(writing, id)
+      await this.#cluster.kill(id)
+      pauses.push(await moreWrites(writing, id))
+      this.#cluster.start(id)
+    }
+    await this.#cluster.agreedLeader()
+    await writing.end()
+    const { acknowledged, errors } = writing
+    const values = (await this.call('MGET', ...acknowledged)) as readonly Reply[]
+    const lost = acknowledged.filter((key, i) => values[i] !== key).length
+    if (lost > 0) throw new Error(`${lost} of ${acknowledged.length} answered writes are lost`)
+    const failed = [...errors.values()].reduce((sum, count) => sum + count, 0)
+    const longest = (Math.max(...pauses) / 1000).toFixed(1)
+    return `${acknowledged.length} writes answered, 0 lost, ${failed} errors, on again after ${longest} s at most`
+  }
+}
+
+/** Waits for the next writes. Resolves with how long the first of them took, ms. */
+async function moreWrites({ acknowledged, errors }: Writing, id: string): Promise<number> {
+  const [before, start] = [acknowledged.length, performance.now()]
+  let first = 0
+  while (acknowledged.length < before + WRITES) {
+    if (first === 0 && acknowledged.length > before) first = performance.now() - start
+    if (performance.now() - start > RECOVERY_MS) {
+      const texts = [...errors.keys()].join('; ')
+      throw new Error(`${acknowledged.length - before} writes in ${RECOVERY_MS / 1000} s after ${id} died: ${texts}`)
+    }
+    await wait(POLL_MS)
+  }
+  return first
+}

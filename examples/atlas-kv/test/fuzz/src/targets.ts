@@ -1,0 +1,18 @@
+// The targets of Atlas KV: one for each parser that it has. `npm run fuzz` hands this list to the fuzzer of the library.
+import { withCorpus } from '../../../../../test/fuzz/dist/harness/corpus.js'
+import type { FuzzTarget } from '../../../../../test/fuzz/dist/harness/target.js'
+import { REQUEST_TARGETS } from './requests.js'
+import { RESP_TARGETS } from './resp.js'
+import { SCRIPT_TARGETS } from './scripts.js'
+import { SETTING_TARGETS } from './settings.js'
+import { STATE_TARGETS } from './state.js'
+import { WORD_TARGETS } from './words.js'
+
+export const TARGETS: readonly FuzzTarget[] = withCorpus(new URL('../corpus/', import.meta.url), [
+  ...RESP_TARGETS,
+  ...SCRIPT_TARGETS,
+  ...STATE_TARGETS,
+  ...WORD_TARGETS,
+  ...REQUEST_TARGETS,
+  ...SETTING_TARGETS,
+])

@@ -1,0 +1,331 @@
+// Real processes of Atlas KV for the integration tests: start, watch, kill, and never leave one behind.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { signingKeyOf } from '../../src/access/signing-key.js'
+import { NodeClient } from '../../src/doors/node-client.js'
+import { dial, type Trust } from '../../src/doors/outbound.js'
+import { RespClient } from '../../src/resp/resp-client.js'
+import { fillDirectory } from '../../../certificates/src/directory.js'
+import { poll } from '../../../../test/support/poll.js'
+
+export { poll }
+
+const EXAMPLE = fileURLToPath(new URL('../../', import.meta.url))
+
+interface Exit {
+  readonly code: number | null
+  readonly signal: NodeJS.Signals | null
+}
+
+/** One process of a program in `examples/atlas-kv/bin`. */
+export class AtlasProcess {
+  readonly child: ChildProcess
+  readonly exited: Promise<Exit>
+  stdout = ''
+  stderr = ''
+  #watchers = new Set<() => void>()
+
+  constructor(program: string, args: readonly string[], options: { cwd?: string; env?: NodeJS.ProcessEnv } = {}) {
+    if (!existsSync(join(EXAMPLE, 'dist/main.js'))) throw new Error('not built: run `npm run build` first')
+    const { HELIOS_RAFT_PEERS: _, ATLAS_STORE: __, ...environment } = process.env
+    this.child = spawn(process.execPath, [join(EXAMPLE, 'bin', program), ...args], {
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      cwd: options.cwd ?? tmpdir(),
+      env: { ...environment, ...options.env },
+    })
+    this.child.stdout?.on('data', (chunk: Buffer) => {
+      this.stdout += chunk.toString()
+      this.#wake()
+    })
+    this.child.stderr?.on('data', (chunk: Buffer) => {
+      this.stderr += chunk.toString()
+      this.#wake()
+    })
+    this.exited = this.#ended()
+    void this.exited.then(() => this.#wake())
+    running.add(this)
+  }
+
+  /** Waits until a text has been printed; rejects when the process ends without it. */
+  async says(text: string | RegExp): Promise<void> {
+    const matches = (): boolean => (typeof text === 'string' ? this.stdout.includes(text) : text.test(this.stdout))
+    while (!matches()) {
+      if (this.child.exitCode !== null || this.child.signalCode !== null) {
+        throw new Error(`ended without ${text}:\n${this.stdout}\n${this.stderr}`)
+      }
+      await new Promise<void>((resolve) => this.#watchers.add(resolve))
+    }
+  }
+
+  async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<Exit> {
+    this.child.kill(signal)
+    const exit = await this.exited
+    running.delete(this)
+    return exit
+  }
+
+  /** Not the event 'close': that one waits for the channel, too. */
+  async #ended(): Promise<Exit> {
+    const streams = [this.child.stdout, this.child.stderr].map(async (stream) => stream && (await once(stream, 'end')))
+    const [code, signal] = (await once(this.child, 'exit')) as [number | null, NodeJS.Signals | null]
+    await Promise.all(streams)
+    return { code, signal }
+  }
+
+  #wake(): void {
+    const watchers = [...this.#watchers]
+    this.#watchers.clear()
+    for (const resolve of watchers) resolve()
+  }
+}
+
+const running = new Set<AtlasProcess>()
+const directories: string[] = []
+
+export function temporaryDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), 'atlas-test-'))
+  directories.push(directory)
+  return directory
+}
+
+/** For afterEach: ends what still runs and removes what was written. */
+export async function cleanUp(): Promise<void> {
+  await Promise.all([...running].map((process) => process.kill()))
+  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true })
+}
+
+/** Ports that were free a moment ago and differ. */
+export async function freePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => createServer())
+  await Promise.all(servers.map((server) => new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))))
+  const ports = servers.map((server) => (server.address() as AddressInfo).port)
+  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
+  return ports
+}
+
+/** TLS on every port, and a password, for up to nine nodes. */
+export interface Protection {
+  /** Of the certificates; those of the nodes are NODE.crt and NODE.key. */
+  readonly directory: string
+  readonly password: string
+  readonly ca: string
+  /** Whether clients go on without TLS where a node has none. @defaultValue false */
+  readonly takesPlain?: boolean
+}
+
+export async function protection(): Promise<Protection> {
+  const directory = temporaryDirectory()
+  const nodes = Array.from({ length: 9 }, (_, i) => `node-${i + 1}`)
+  await fillDirectory({ directory, nodes, days: 1, newKeys: false })
+  const password = 'a password for tests'
+  writeFileSync(join(directory, 'password'), `${password}\n`, { mode: 0o600 })
+  return { directory, password, ca: readFileSync(join(directory, 'ca.crt'), 'utf8') }
+}
+
+function flagsOf({ directory }: Protection, id: string): readonly string[] {
+  const files = { 'tls-cert': `${id}.crt`, 'tls-key': `${id}.key`, 'tls-ca': 'ca.crt', 'requirepass-file': 'password' }
+  return Object.entries(files).map(([flag, name]) => `--${flag}=${join(directory, name)}`)
+}
+
+/** Elections that are quick. On a busy machine a leader may lose its office to one at any time. */
+const TIMINGS: readonly string[] = ['--election-timeout=300ms', '--heartbeat-interval=50ms']
+/** For tests that name the leader: it stays one until somebody else is told to lead. */
+export const CALM: readonly string[] = ['--election-timeout=4s', '--heartbeat-interval=100ms']
+
+interface AtlasNode {
+  readonly id: string
+  readonly resp: number
+  readonly raft: number
+  readonly http: number
+}
+
+/** Of what a node says of itself. */
+interface AtlasStatus {
+  readonly role: string
+  readonly suffrage: string
+  readonly currentTerm: number
+  readonly votedFor: string | null
+  readonly commitIndex: number
+  readonly lastIndex: number
+  readonly leader: { readonly id: string } | null
+  readonly explanation: string | null
+}
+
+/** Three nodes in one directory, each startable again, and those that join them. */
+export class AtlasCluster {
+  readonly #nodes: AtlasNode[]
+  readonly processes = new Map<string, AtlasProcess>()
+  /** For the next start of each node, beside that of the tests. */
+  environment: NodeJS.ProcessEnv = {}
+  readonly #directory = temporaryDirectory()
+  #extra: readonly string[]
+  #protection: Protection | null
+  #client: Promise<NodeClient>
+
+  private constructor(nodes: readonly AtlasNode[], extra: readonly string[], by: Protection | null) {
+    this.#nodes = [...nodes]
+    this.#extra = extra
+    this.#protection = by
+    this.#client = clientFor(by)
+  }
+
+  static async start(extra: readonly string[] = [], by: Protection | null = null): Promise<AtlasCluster> {
+    const cluster = await AtlasCluster.listed(extra, by)
+    cluster.startAll()
+    await cluster.ready()
+    return cluster
+  }
+
+  /** Three nodes that know of each other, none of them started. */
+  static async listed(extra: readonly string[] = [], by: Protection | null = null): Promise<AtlasCluster> {
+    const ports = await freePorts(9)
+    const port = (i: number): number => ports[i] ?? 0
+    const nodes = [0, 1, 2].map((i) => ({
+      id: `node-${i + 1}`,
+      resp: port(3 * i),
+      raft: port(3 * i + 1),
+      http: port(3 * i + 2),
+    }))
+    return new AtlasCluster(nodes, extra, by)
+  }
+
+  /** Those that have ever been started. */
+  get nodes(): readonly AtlasNode[] {
+    return this.#nodes
+  }
+
+  startAll(): void {
+    for (const { id } of this.nodes) this.startNode(id)
+  }
+
+  /** Every node has that from its next start on, and clients can do both at once with `--insecure` among the flags. */
+  protect(by: Protection, extra: readonly string[]): void {
+    this.#extra = extra
+    this.#protection = { ...by, takesPlain: extra.includes('--insecure') }
+    this.#client = clientFor(this.#protection)
+  }
+
+  /** Every node gets another Raft port, for its next start. */
+  async move(): Promise<void> {
+    const ports = await freePorts(this.#nodes.length)
+    this.#nodes.splice(0, ports.length, ...this.#nodes.map((node, at) => ({ ...node, raft: ports[at] ?? 0 })))
+  }
+
+  /** Starts a node and waits until it is one of the others. @param member - HTTP or RESP port of a member */
+  async join(id: string, member: number): Promise<void> {
+    const [resp = 0, raft = 0, http = 0] = await freePorts(3)
+    this.#nodes.push({ id, resp, raft, http })
+    await this.rejoin(id, member)
+  }
+
+  /** The same, for one that was one of them before, at its old place. */
+  async rejoin(id: string, member: number): Promise<void> {
+    await this.startJoining(id, member).says('Joined the cluster')
+  }
+
+  /** Starts it so that it asks to be added, and no more. */
+  startJoining(id: string, member: number): AtlasProcess {
+    return this.#start(id, `--raft-join=127.0.0.1:${member}`)
+  }
+
+  startNode(id: string): AtlasProcess {
+    const peers = this.nodes.filter((peer) => peer.id !== id).map((peer) => `${peer.id}:127.0.0.1:${peer.raft}`)
+    return this.#start(id, `--raft-peers=${peers.join(',')}`)
+  }
+
+  #start(id: string, company: string): AtlasProcess {
+    const node = this.node(id)
+    const flags = [
+      `--raft-node-id=${id}`,
+      `--listen=127.0.0.1:${node.resp}`,
+      `--raft-addr=127.0.0.1:${node.raft}`,
+      `--http=127.0.0.1:${node.http}`,
+      company,
+      `--data-dir=${this.directory(id)}`,
+      ...(this.#extra.some((flag) => flag.startsWith('--election-timeout')) ? [] : TIMINGS),
+      ...this.#extra,
+      ...(this.#protection === null ? [] : flagsOf(this.#protection, id)),
+    ]
+    const process = new AtlasProcess('helios-atlasd.js', flags, { env: this.environment })
+    this.processes.set(id, process)
+    return process
+  }
+
+  directory(id: string): string {
+    return join(this.#directory, id)
+  }
+
+  /** A new disk. The node must not run. */
+  wipe(id: string): void {
+    rmSync(this.directory(id), { recursive: true, force: true })
+  }
+
+  node(id: string): AtlasNode {
+    const node = this.nodes.find((candidate) => candidate.id === id)
+    if (node === undefined) throw new Error(`no node ${id}`)
+    return node
+  }
+
+  async kill(id: string, signal: NodeJS.Signals = 'SIGKILL'): Promise<Exit> {
+    const process = this.processes.get(id)
+    this.processes.delete(id)
+    return process === undefined ? { code: 0, signal: null } : process.kill(signal)
+  }
+
+  /** Waits until each running node would serve a linearizable read. */
+  async ready(): Promise<void> {
+    for (const id of this.processes.keys()) {
+      await poll(async () => (await this.ask(this.node(id).http, 'GET', '/readyz')).status === 200)
+    }
+  }
+
+  async leader(): Promise<string> {
+    for (;;) {
+      for (const id of this.processes.keys()) {
+        const status = await this.status(id)
+        if (status.role === 'leader') return id
+      }
+    }
+  }
+
+  async status(id: string): Promise<AtlasStatus> {
+    return (await this.ask(this.node(id).http, 'GET', '/admin/status')).body as never
+  }
+
+  /** Over TLS and signed where the cluster has that. @param http - port of the node that is asked */
+  async ask(http: number, method: string, path: string): Promise<{ readonly status: number; readonly body: unknown }> {
+    const client = await this.#client
+    const target = {
+      address: { host: '127.0.0.1', port: http },
+      id: this.#nodes.find((node) => node.http === http)?.id,
+    }
+    const request = { method, path, signal: new AbortController().signal }
+    const { status, text } = await client.ask({ ...target, id: target.id ?? null }, request)
+    return { status, body: JSON.parse(text) }
+  }
+
+  /** A connection to that port for RESP, with the password shown. */
+  async connect(resp: number): Promise<RespClient> {
+    const id = this.#nodes.find((node) => node.resp === resp)?.id ?? null
+    const client = await RespClient.over(
+      dial(trustIn(this.#protection), { address: { host: '127.0.0.1', port: resp }, id }),
+    )
+    if (this.#protection !== null) await client.call('AUTH', this.#protection.password)
+    return client
+  }
+}
+
+function trustIn(by: Protection | null): Trust | null {
+  return by === null ? null : { ca: by.ca, namesNodes: true, takesPlain: by.takesPlain === true }
+}
+
+async function clientFor(by: Protection | null): Promise<NodeClient> {
+  const identity = { name: 'default', right: 'admin' } as const
+  const key = by === null ? null : { identity, key: await signingKeyOf(by.password) }
+  return new NodeClient({ trust: () => trustIn(by), key: async () => key })
+}

@@ -1,0 +1,14 @@
+// A part of `npm run clients`: libraries that are made of scripts and of expiry. `.ci/run --long` tries all.
+import { execFile } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { expect, it } from 'vitest'
+
+const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
+const LIBRARIES = ['redlock', 'redis-semaphore', 'rate-limit', 'connect-redis', 'keyv']
+
+it('locks, limits and sessions of client libraries work', { timeout: 600_000 }, async () => {
+  const run = promisify(execFile)('npm', ['run', '--silent', 'clients', '--', ...LIBRARIES], { cwd: ROOT })
+  const { stdout } = await run.catch((error: unknown) => error as Awaited<typeof run>)
+  expect(stdout).toMatch(/\n[1-9]\d* tried, 0 failed\n$/)
+})

@@ -1,0 +1,106 @@
+// The files of examples/atlas-kv/configs start real servers, which SIGHUP never ends. Only their ports are others, free ones.
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, expect, it } from 'vitest'
+import { RespClient } from '../../src/resp/resp-client.js'
+import { AtlasProcess, cleanUp, freePorts, temporaryDirectory } from './atlas-process.js'
+
+const CONFIGS = new URL('../../configs/', import.meta.url)
+
+afterEach(cleanUp)
+
+/** A copy of the folder in a new directory. The same port stays the same in all files. */
+async function configsWithFreePorts(): Promise<{ readonly cwd: string; portOf(port: number): number }> {
+  const cwd = temporaryDirectory()
+  mkdirSync(join(cwd, 'configs'))
+  const free = await freePorts(40)
+  const ports = new Map<string, number>()
+  for (const name of readdirSync(CONFIGS)) {
+    const text = readFileSync(new URL(name, CONFIGS), 'utf8').replace(
+      /(?<=(?:127\.0\.0\.1|localhost):)\d+/g,
+      (port) => {
+        if (!ports.has(port)) ports.set(port, free.pop() ?? 0)
+        return String(ports.get(port))
+      },
+    )
+    writeFileSync(join(cwd, 'configs', name), text)
+  }
+  return { cwd, portOf: (port) => ports.get(String(port)) ?? 0 }
+}
+
+async function ask(port: number, ...command: string[]): Promise<unknown> {
+  const client = await RespClient.connect(port)
+  try {
+    return await client.call(...command)
+  } finally {
+    client.close()
+  }
+}
+
+/** Each with its flags, and the port of its clients. Writes on the first one, reads on the last. */
+async function expectCluster(cwd: string, nodes: readonly (readonly [resp: number, ...flags: string[]])[]) {
+  const processes = nodes.map(([, ...flags]) => new AtlasProcess('helios-atlasd.js', flags, { cwd }))
+  await Promise.all(processes.map((process) => process.says(/is the LEADER|is a FOLLOWER/)))
+  expect(await ask(nodes[0]?.[0] ?? 0, 'SET', 'k', 'v')).toBe('OK')
+  expect(await ask(nodes.at(-1)?.[0] ?? 0, 'GET', 'k')).toBe('v')
+  return processes
+}
+
+it('default.yaml starts a node alone', async () => {
+  const { cwd, portOf } = await configsWithFreePorts()
+  const [process] = await expectCluster(cwd, [[portOf(6379), '--config', 'configs/default.yaml']])
+  expect(process?.stdout).not.toContain('[WARN]')
+})
+
+it('cluster-node1.yaml to cluster-node3.yaml start a cluster', async () => {
+  const { cwd, portOf } = await configsWithFreePorts()
+  const nodes = [1, 2, 3].map((at) => [portOf(6378 + at), '--config', `configs/cluster-node${at}.yaml`] as const)
+  const processes = await expectCluster(cwd, nodes)
+  for (const { stdout } of processes) expect(stdout).not.toContain('CLUSTER OF ONE')
+})
+
+it('raft.yaml starts each node of its cluster', async () => {
+  const { cwd } = await configsWithFreePorts()
+  const ports = await freePorts(3)
+  // The ports of clients are not in the file, but follow from it.
+  const nodes = ports.map((port, at) => {
+    const own = [`--raft-node-id=node${at + 1}`, `--listen=127.0.0.1:${port}`, '--http=off']
+    return [port, '--config=configs/raft.yaml', ...own] as const
+  })
+  await expectCluster(cwd, nodes)
+  expect(readdirSync(join(cwd, 'data')).sort()).toEqual(['node1', 'node2', 'node3'])
+  expect(readdirSync(join(cwd, 'wal')).sort()).toEqual(['node1', 'node2', 'node3'])
+})
+
+it('raft.yaml gives raft-example its addresses, too', async () => {
+  const { cwd, portOf } = await configsWithFreePorts()
+  const flags = ['--config', 'configs/raft.yaml']
+  const nodes = ['node1', 'node2', 'node3'].map((id) => new AtlasProcess('raft-example.js', [id, ...flags], { cwd }))
+  await Promise.race(nodes.map((node) => node.says('✓ Set user:2:name = Bob (TTL: 5m)')))
+  await nodes[1]?.says(`Node node2 started on localhost:${portOf(8082)}`)
+})
+
+it.skipIf(process.platform === 'win32')('goes on after SIGHUP, whatever has become of the file', async () => {
+  const { cwd, portOf } = await configsWithFreePorts()
+  const file = join(cwd, 'configs/default.yaml')
+  const [server] = await expectCluster(cwd, [[portOf(6379), '--config', file]])
+  const good = readFileSync(file, 'utf8')
+  writeFileSync(file, good.replace('"info"', '"debug"').replace('./data/single', './elsewhere'))
+  server?.child.kill('SIGHUP')
+  await server?.says('New value setting=log-level value=debug')
+  await server?.says(/atlas\.data_dir \(.*\) has changed, but needs a restart/)
+  writeFileSync(file, good.replace('  data_dir', '\tdata_dir'))
+  server?.child.kill('SIGHUP')
+  await server?.says(/The settings stay as they were: .*default\.yaml:\d+:1: a tab/)
+  expect(await ask(portOf(6379), 'GET', 'k')).toBe('v')
+  expect(await server?.kill('SIGTERM')).toEqual({ code: 0, signal: null })
+})
+
+it.skipIf(process.platform === 'win32')('goes on after SIGHUP without a file', async () => {
+  const [port = 0, raft = 0] = await freePorts(2)
+  const flags = ['--raft=false', `--listen=127.0.0.1:${port}`, `--raft-addr=127.0.0.1:${raft}`]
+  const [server] = await expectCluster(temporaryDirectory(), [[port, ...flags]])
+  server?.child.kill('SIGHUP')
+  await server?.says('Settings read again changed=0')
+  expect(await ask(port, 'GET', 'k')).toBe('v')
+})

@@ -1,0 +1,69 @@
+// The commands of the guide to a cluster on three machines, typed as they stand there.
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { afterAll, expect, it } from 'vitest'
+import { cleanUp, temporaryDirectory } from '../atlas-process.js'
+import { hasMachines, Machine, Network, stopMachines } from './machine.js'
+
+const PAGE = new URL('../../../docs/set-up-a-cluster.md', import.meta.url)
+const execute = promisify(execFile)
+const hasRedisCli = await execute('redis-cli', ['--version']).then(
+  () => true,
+  () => false,
+)
+
+afterAll(async () => {
+  await stopMachines()
+  await cleanUp()
+})
+
+/** The commands of a page that contain a text. */
+function commandsWith(text: string): string {
+  const blocks = [...readFileSync(PAGE, 'utf8').matchAll(/```sh\n([^]*?)```/g)].map(([, block = '']) => block)
+  const found = blocks.filter((block) => block.includes(text))
+  expect(found, text).toHaveLength(1)
+  return found[0] ?? ''
+}
+
+it.runIf(hasMachines && hasRedisCli)(
+  'starts three machines, and goes on without the leader',
+  async () => {
+    const network = new Network(temporaryDirectory())
+    const machines = [1, 2, 3].map((number) => {
+      const name = `node-${number}`
+      const machine = new Machine({ network, name, folders: { '/home': join(network.directory, name) } })
+      network.publish(`10.0.0.${number}`, machine.address)
+      return machine
+    })
+    const folder = join(network.directory, 'terminal')
+    const terminal = new Machine({ network, name: 'terminal', folders: { '/home': folder } })
+    /** redis-cli knows nothing of these machines, so it gets the addresses that they have on this one. */
+    const type = async (commands: string): Promise<string> => {
+      const here = commands.replaceAll(/10\.0\.0\.(\d+)/g, (_, number: string) => machines[Number(number) - 1]!.address)
+      const { code, output } = await terminal.run(['sh', '-ec', `cd /home; ${here}`])
+      expect(code, output).toBe(0)
+      return output
+    }
+
+    await type(commandsWith('openssl'))
+    const first = commandsWith('--raft-peers').replace('raft-secret ', `${join(folder, 'raft-secret')} `)
+    for (const [at, machine] of machines.entries()) {
+      const [own, others] = first.split('--raft-peers')
+      const line = `${own?.replaceAll('node-1', `node-${at + 1}`).replaceAll('10.0.0.1', `10.0.0.${at + 1}`)}--raft-peers${others}`
+      machine.start(['sh', '-c', `exec ${line}`])
+    }
+    for (const machine of machines) await machine.ready()
+    const seen = await type(commandsWith('atlasctl status'))
+    expect(seen).toMatch(/^raft_state:(Leader|Follower)\r?\nraft_leader:node-\d\r?\n/)
+    expect(seen).toContain('OK\nhello\n')
+
+    const leader = Number(/^raft_leader:node-(\d)/m.exec(seen)?.[1])
+    await machines[leader - 1]!.stop('SIGKILL')
+    const other = leader === 2 ? '10.0.0.3' : '10.0.0.2'
+    const after = await type(commandsWith('still-working').replaceAll('10.0.0.2', other))
+    expect(after).toContain('OK\n')
+  },
+  270_000,
+)

@@ -1,0 +1,49 @@
+// What the Dockerfile makes, made by its own command lines in a folder of this machine.
+import { execFile } from 'node:child_process'
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { readText } from './machine.js'
+
+const SOURCES = fileURLToPath(new URL('../../../../../', import.meta.url))
+
+interface Instruction {
+  readonly name: string
+  readonly text: string
+}
+
+/** Of the last stage, how a container is started and looked at. */
+export interface Image {
+  readonly folders: Readonly<Record<string, string>>
+  readonly command: readonly string[]
+  readonly healthCheck: readonly string[]
+}
+
+function instructions(): readonly Instruction[] {
+  const lines = readText('Dockerfile')
+    .replaceAll(/^#.*\n/gm, '')
+    .replaceAll('\\\n', ' ')
+    .split('\n')
+    .filter(Boolean)
+  return lines.map((line) => ({ name: line.split(' ')[0] ?? '', text: line.slice(line.indexOf(' ') + 1).trim() }))
+}
+
+/** Takes half a minute: it packs the program, as the Dockerfile says. */
+export async function buildImage(directory: string): Promise<Image> {
+  const all = instructions()
+  const text = (name: string): string => all.findLast((each) => each.name === name)?.text ?? ''
+  mkdirSync(directory)
+  for (const { text: line } of all.filter(({ name }) => name === 'RUN')) {
+    const here = line
+      .replaceAll(/(?<= )\/(?=(app|packed|data|secret)\b)/g, `${directory}/`)
+      // The user of the image isn't known here.
+      .replaceAll(' -o node -g node', '')
+    await promisify(execFile)('sh', ['-ec', here], { cwd: SOURCES, maxBuffer: 2 ** 26 })
+  }
+  return {
+    folders: { '/app': join(directory, 'app'), '/data': join(directory, 'data') },
+    command: JSON.parse(text('CMD')) as string[],
+    healthCheck: JSON.parse(text('HEALTHCHECK').replace(/^.*?CMD /, '')) as string[],
+  }
+}

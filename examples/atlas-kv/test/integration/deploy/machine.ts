@@ -1,0 +1,32 @@
+// A machine of a deployment that has the programs of Atlas KV, and the files that say how they are deployed.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { Machine as BareMachine, type MachineOptions } from '../../../../../test/integration/machines/machine.js'
+import { type Reply, RespClient } from '../../../src/resp/resp-client.js'
+
+export { hasMachines, Network, stopMachines } from '../../../../../test/integration/machines/machine.js'
+
+/** What the image has in /app. */
+export const programFolder: string = fileURLToPath(new URL('../../../bin', import.meta.url))
+
+export class Machine extends BareMachine {
+  constructor(options: MachineOptions) {
+    super({ ...options, programs: [programFolder] })
+  }
+
+  async redis(...command: readonly string[]): Promise<Reply> {
+    const client = await RespClient.connect(6379, this.address)
+    try {
+      return await client.call(...command)
+    } finally {
+      client.close()
+    }
+  }
+}
+
+export const deployFolder: string = fileURLToPath(new URL('../../../deploy', import.meta.url))
+
+export function readText(path: string): string {
+  return readFileSync(join(deployFolder, path), 'utf8')
+}

@@ -1,0 +1,20 @@
+// The server starts under a low limit of open files.
+import { execFile } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { expect, it } from 'vitest'
+
+const ATLAS = new URL('../../', import.meta.url)
+/** What `bin/helios-atlasd.js` does while the program isn't joined. */
+const IN_PARTS = `
+  const { PARTS, runProgram } = await import('${new URL('bin/run.js', ATLAS)}')
+  await runProgram(new URL('${new URL('dist/main.js', ATLAS)}'), PARTS)`
+
+it.skipIf(process.platform === 'win32').each([
+  ['as it is started', [fileURLToPath(new URL('bin/helios-atlasd.js', ATLAS))]],
+  ['in parts', ['--input-type=module', '--eval', IN_PARTS, 'helios-atlasd']],
+])('Atlas KV loads where few files may be open, %s', async (_, program) => {
+  const limited = ['-c', 'ulimit -n 90; exec "$@"', 'sh', process.execPath, ...program, '--version']
+  const { stdout } = await promisify(execFile)('sh', limited)
+  expect(stdout).toMatch(/^helios-atlasd \d/)
+})

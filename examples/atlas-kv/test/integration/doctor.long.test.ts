@@ -1,0 +1,128 @@
+// Clusters of real processes that are broken in nine ways, and what `atlasctl doctor` says of each.
+import { fileURLToPath } from 'node:url'
+import { afterAll, beforeAll, describe, it } from 'vitest'
+import type { Complaint } from '../../src/tools/doctor.js'
+import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll, temporaryDirectory } from './atlas-process.js'
+
+const PRELOAD = fileURLToPath(new URL('ailing-node.mjs', import.meta.url))
+let cluster: AtlasCluster
+
+interface Ailment {
+  readonly clockMs?: number
+  readonly writeMs?: number
+  readonly isFull?: boolean
+  readonly mutePorts?: readonly number[]
+}
+
+const give = (id: string, ailment: Ailment): void => void cluster.processes.get(id)!.child.send(ailment)
+const httpOf = (id: string): string => `127.0.0.1:${cluster.node(id).http}`
+
+async function doctor(...addresses: readonly string[]): Promise<readonly Complaint[]> {
+  const words = ['doctor', '-o', 'json', '--addr', addresses.join(',')]
+  const asked = new AtlasProcess('atlasctl.js', words)
+  await asked.exited
+  return (JSON.parse(asked.stdout) as { readonly findings: readonly Complaint[] }).findings
+}
+
+/** Asks until it says that, and prints the sentence: of the machine that runs this it may say other things, too. */
+async function says(kind: Complaint['kind'], cause: RegExp, ...more: readonly string[]): Promise<void> {
+  const leader = await cluster.leader()
+  await poll(async () => {
+    const found = (await doctor(httpOf(leader), ...more)).find((each) => each.kind === kind && cause.test(each.cause))
+    if (found !== undefined) console.log(`${found.severity}: ${found.cause}\n  ${found.mend}`)
+    return found !== undefined
+  })
+}
+
+async function write(resp: number): Promise<void> {
+  const client = await cluster.connect(resp)
+  await client.call('SET', 'a', '1')
+  client.close()
+}
+
+/** A cluster of one, with data, that has the ports of a member, or ports of its own. */
+async function alone(id: string, ports: { readonly resp: number; readonly raft: number; readonly http: number }) {
+  const process = new AtlasProcess('helios-atlasd.js', [
+    ...[`--raft-node-id=${id}`, `--data-dir=${temporaryDirectory()}`, `--listen=127.0.0.1:${ports.resp}`],
+    ...[`--raft-addr=127.0.0.1:${ports.raft}`, `--http=127.0.0.1:${ports.http}`],
+  ])
+  await process.says('is the LEADER')
+  await write(ports.resp)
+  return process
+}
+
+/** A node that doesn't lead, and is at work. */
+async function follower(): Promise<string> {
+  const leader = await cluster.leader()
+  return [...cluster.processes.keys()].find((id) => id !== leader)!
+}
+
+describe('atlasctl doctor', () => {
+  beforeAll(async () => {
+    const { NODE_OPTIONS: options = '' } = process.env
+    process.env['NODE_OPTIONS'] = `${options} --import ${PRELOAD}`
+    cluster = await AtlasCluster.start(['--election-timeout=1s', '--heartbeat-interval=100ms'])
+    process.env['NODE_OPTIONS'] = options
+  }, 360_000)
+
+  afterAll(cleanUp)
+
+  it('a clock that is off', async () => {
+    const id = await follower()
+    give(id, { clockMs: 90_000 })
+    await says('clock', new RegExp(`^The clock of '${id}' is \\d+ s ahead of those of the others\\.$`))
+    give(id, { clockMs: 0 })
+  }, 360_000)
+
+  it('a partition that only one side sees', async () => {
+    const id = await follower()
+    give(id, { mutePorts: cluster.nodes.map(({ raft }) => raft) })
+    await says('partition', new RegExp(`^Messages pass in one direction only: '${id}' hears`))
+    give(id, { mutePorts: [] })
+    await cluster.ready()
+  }, 360_000)
+
+  it('a disk that is nearly full', async () => {
+    const id = await follower()
+    give(id, { isFull: true })
+    await says('fullDisk', new RegExp(`^The disk of '${id}' is nearly full: 0 of \\d+ MB are free\\.$`))
+    give(id, { isFull: false })
+  }, 360_000)
+
+  it('a wrong address', async () => {
+    const [resp = 0, raft = 0, http = 0, wrong = 0] = await freePorts(4)
+    const lost = await alone('node-4', { resp, raft, http })
+    const { http: member } = cluster.node(await cluster.leader())
+    const adding = new AtlasProcess('atlasctl.js', [
+      ...['members', 'add', 'node-4', `127.0.0.1:${wrong}`, '--learner'],
+      ...['--addr', `127.0.0.1:${member}`],
+    ])
+    await adding.exited
+    const truth = `127.0.0.1:${wrong}, and it is at 127.0.0.1:${raft}, in a cluster of its own`
+    await says('wrongAddress', new RegExp(`^The address of 'node-4' is wrong: .* ${truth}\\.$`), `127.0.0.1:${http}`)
+    await lost.kill()
+    await cluster.ask(member, 'DELETE', '/admin/nodes/node-4')
+  }, 360_000)
+
+  it('a member that is down, and another cluster in its place', async () => {
+    const id = await follower()
+    await cluster.kill(id)
+    await says('down', new RegExp(`^'${id}' is down: '.*' leads and has not heard it`))
+    const stranger = await alone(id, cluster.node(id))
+    await says('otherCluster', new RegExp(`^'${id}' belongs to another cluster, '`))
+    await stranger.kill()
+    cluster.startNode(id)
+    await cluster.ready()
+  }, 360_000)
+
+  it('a slow disk, and a learner that never catches up for it, which leaves an even number of voters', async () => {
+    const id = await follower()
+    await cluster.ask(cluster.node(id).http, 'POST', `/admin/nodes/${id}/demote`)
+    give(id, { writeMs: 40_000 })
+    await write(cluster.node(await cluster.leader()).resp)
+    await says('slowDisk', new RegExp(`^The disk of '${id}' is slow: a write of the log took`))
+    await says('behind', new RegExp(`^The learner '${id}' does not catch up: it has lacked entries for 3\\d s`))
+    await says('evenVoters', /^There are two voters: when either of them is away, nothing can be written\.$/)
+    give(id, { writeMs: 0 })
+  }, 540_000)
+})

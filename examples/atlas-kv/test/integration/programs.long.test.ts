@@ -1,0 +1,63 @@
+// The programs that show a cluster: the demo, and the three terminals of raft-example.
+import { readFileSync } from 'node:fs'
+import { afterEach, describe, expect, it } from 'vitest'
+import { AtlasProcess, cleanUp, temporaryDirectory } from './atlas-process.js'
+
+afterEach(cleanUp)
+
+describe('the demo', () => {
+  it.each([
+    ['without protection', []],
+    ['with TLS on every port and a password', ['--secure']],
+  ])(
+    'loses its leader, goes on, and ends with all nodes at one index, %s',
+    async (_how, flags) => {
+      const demo = new AtlasProcess('demo.js', flags)
+      expect(await demo.exited, `${demo.stdout}${demo.stderr}`).toEqual({ code: 0, signal: null })
+      const lines = demo.stdout.trimEnd().split('\n')
+      expect(demo.stdout).toMatch(/^Failover: writes were away for \d+ ms$/m)
+      expect(lines.filter((line) => line.startsWith('GET greeting on node-'))).toHaveLength(3)
+      expect(lines.filter((line) => /^node-\d +(Leader|Follower) /.test(line))).toHaveLength(3)
+      expect(lines.at(-1)).toBe('All commit indices match - cluster is consistent!')
+      if (flags.length === 0) expect(shapeOf(linesOfPicture()), 'npm run demo:picture').toEqual(shapeOf(lines))
+    },
+    180_000,
+  )
+
+  it('refuses a flag that it does not know', async () => {
+    const demo = new AtlasProcess('demo.js', ['--kep'])
+    expect(await demo.exited).toEqual({ code: 2, signal: null })
+    expect(demo.stderr).toBe('demo: unknown flag --kep: did you mean --keep?\n')
+  })
+})
+
+describe('raft-example', () => {
+  it('writes its sample keys once, also across restarts of all nodes', async () => {
+    const cwd = temporaryDirectory()
+    const start = (): AtlasProcess[] =>
+      ['node-1', 'node-2', 'node-3'].map((id) => new AtlasProcess('raft-example.js', [id], { cwd }))
+    const first = start()
+    await Promise.race(first.map((node) => node.says('✓ Set counter = 1')))
+    await Promise.all(first.map((node) => node.says(/Leader is node-|is the LEADER/)))
+    for (const node of first) {
+      expect(await node.kill('SIGINT')).toEqual({ code: 0, signal: null })
+      expect(node.stdout).toMatch(/^\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d \[INFO\] raft: Starting Raft node/m)
+    }
+    const second = start()
+    await Promise.race(second.map((node) => node.says('Sample keys are there already')))
+    for (const node of second) await node.kill()
+    expect(second.map((node) => node.stdout).join('')).not.toContain('Writing test data...')
+  }, 180_000)
+})
+
+/** Of the demo, which the README begins with. */
+function linesOfPicture(): readonly string[] {
+  const picture = readFileSync(new URL('../../../../docs/images/demo.svg', import.meta.url), 'utf8')
+  return [...picture.matchAll(/>([^<]+)<\/text><\/g>/g)].map(([, line]) => line ?? '')
+}
+
+/** But for what differs from run to run: numbers, roles, and the directory. */
+function shapeOf(lines: readonly string[]): readonly string[] {
+  const words = (line: string) => line.split(/\s+/).filter((word) => !/^(-+|Leader|Follower)$/.test(word))
+  return lines.map((line) => words(line.replace(/\/\S+/, 'PLACE').replaceAll(/\d+/g, 'N')).join(' '))
+}

@@ -1,0 +1,123 @@
+// Three nodes with TLS on every port and a password: Redis clients and curl work with them, strangers don't, and
+// certificates are replaced while clients write, without a lost connection.
+import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { connect as connectPlain } from 'node:net'
+import { join } from 'node:path'
+import { connect as connectTls } from 'node:tls'
+import { Redis } from 'ioredis'
+import { createClient } from 'redis'
+import { afterEach, describe, expect, it } from 'vitest'
+import { fillDirectory } from '../../../certificates/src/directory.js'
+import { AtlasCluster, cleanUp, type Protection, protection } from './atlas-process.js'
+
+const hasTools = ['redis-cli', 'curl'].every((program) => spawnSync(program, ['--version']).status === 0)
+if (!hasTools) console.log('skipped in part: redis-cli or curl is not installed (Debian: apt install redis-tools curl)')
+
+const clients: Redis[] = []
+
+afterEach(async () => {
+  for (const client of clients.splice(0)) client.disconnect()
+  await cleanUp()
+})
+
+/** Never connects again, so that a lost connection shows. */
+function ioredis(port: number, { ca, password }: Protection): Redis {
+  const client = new Redis({ host: '127.0.0.1', port, password, tls: { ca }, retryStrategy: () => null })
+  clients.push(client)
+  return client
+}
+
+/** The certificate that new clients see. */
+async function serialAt(port: number, { ca }: Protection): Promise<string> {
+  const socket = connectTls({ host: '127.0.0.1', port, ca })
+  await new Promise((resolve, reject) => socket.once('secureConnect', resolve).once('error', reject))
+  const { serialNumber } = socket.getPeerCertificate()
+  socket.destroy()
+  return serialNumber
+}
+
+describe('a cluster with TLS on every port and a password', () => {
+  it('serves ioredis, node-redis, redis-cli and curl', { timeout: 180_000 }, async () => {
+    const by = await protection()
+    const cluster = await AtlasCluster.start([], by)
+    const [one, two, three] = cluster.nodes.map(({ resp }) => resp)
+    expect(await ioredis(one ?? 0, by).set('k', 'v')).toBe('OK')
+    const nodeRedis = createClient({
+      password: by.password,
+      socket: { host: '127.0.0.1', port: two ?? 0, tls: true, ca: by.ca },
+    })
+    await nodeRedis.connect()
+    expect(await nodeRedis.get('k')).toBe('v')
+    nodeRedis.destroy()
+    if (!hasTools) return
+    const ca = join(by.directory, 'ca.crt')
+    const run = (program: string, ...args: string[]) =>
+      String(spawnSync(program, args, { env: { ...process.env, REDISCLI_AUTH: by.password } }).stdout).trim()
+    expect(run('redis-cli', '-p', String(three), '--tls', '--cacert', ca, 'GET', 'k')).toBe('v')
+    const address = `127.0.0.1:${cluster.nodes[0]?.http}/kv/k`
+    const curl = (...args: string[]) => run('curl', '-s', '--cacert', ca, ...args)
+    expect(curl('-u', `default:${by.password}`, `https://${address}`)).toContain('"value":"v"')
+    expect(curl(`https://${address}`)).toContain('UNAUTHORIZED')
+    expect(curl(`http://${address}`)).toContain('takes TLS only')
+  })
+
+  it('says in its log whom the port for Raft refuses, and why', async () => {
+    const cluster = await AtlasCluster.start([], await protection())
+    const { id, raft } = cluster.node('node-1')
+    const stranger = connectPlain(raft, '127.0.0.1', () => void stranger.write('HELR'))
+    await cluster.processes.get(id)?.says('it speaks without TLS')
+    stranger.destroy()
+  })
+
+  it('comes from a plain one node by node, with a write on each at every step', { timeout: 360_000 }, async () => {
+    const cluster = await AtlasCluster.start()
+    const by = await protection()
+    let count = 0
+    for (const extra of [['--insecure'], []]) {
+      cluster.protect(by, extra)
+      for (const { id } of cluster.nodes) {
+        await cluster.kill(id, 'SIGTERM')
+        cluster.startNode(id)
+        await cluster.ready()
+        for (const { resp } of cluster.nodes) {
+          const client = await cluster.connect(resp)
+          expect(await client.call('INCR', 'n')).toBe(++count)
+          client.close()
+        }
+      }
+    }
+    expect(count).toBe(18)
+  })
+
+  it('takes new certificates while clients write, without a lost connection', { timeout: 180_000 }, async () => {
+    const by = await protection()
+    const cluster = await AtlasCluster.start([], by)
+    const ports = cluster.nodes.map(({ resp }) => resp)
+    const { currentTerm } = await cluster.status('node-1')
+    const before = await Promise.all(ports.map((port) => serialAt(port, by)))
+    const writers = ports.map((port) => ioredis(port, by))
+    const lost: string[] = []
+    let acknowledged = 0
+    let isOver = false
+    const writing = writers.map(async (client, at) => {
+      client.on('close', () => void lost.push(`connection to node ${at + 1}`))
+      while (!isOver) {
+        await client.incr('n')
+        acknowledged += 1
+      }
+    })
+    await fillDirectory({ directory: by.directory, nodes: ['node-1', 'node-2', 'node-3'], days: 1, newKeys: true })
+    await Promise.all([...cluster.processes.values()].map((node) => node.says('New certificate')))
+    const after = await Promise.all(ports.map((port) => serialAt(port, by)))
+    expect(after.filter((serial, at) => serial === before[at])).toEqual([])
+    const target = acknowledged + 100
+    while (acknowledged < target) await Promise.race(writers.map((client) => client.ping()))
+    expect(lost).toEqual([])
+    isOver = true
+    await Promise.all(writing)
+    expect(Number(await writers[0]?.get('n'))).toBe(acknowledged)
+    expect((await cluster.status('node-1')).currentTerm).toBe(currentTerm)
+    expect(readFileSync(join(by.directory, 'ca.crt'), 'utf8')).toBe(by.ca)
+  })
+})

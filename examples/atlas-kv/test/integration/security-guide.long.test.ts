@@ -1,0 +1,105 @@
+// The guide to securing a cluster, as somebody follows it who runs Atlas KV: each command line of the page is typed, and each
+// flag in its files is one that the server takes.
+import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, expect, it } from 'vitest'
+import { cleanUp, commandsOf, removeLater, root, typed } from '../../../../test/integration/docs-samples.js'
+
+const PAGE = 'docs/how-to/secure-a-cluster.md'
+const { stdout, stderr } = spawnSync('redis-cli', ['--help'], { encoding: 'utf8' })
+const hasClients = /--tls/.test(`${stdout}${stderr}`) && spawnSync('curl', ['--version']).status === 0
+if (!hasClients)
+  console.log('skipped in part: redis-cli with TLS and curl are needed (Debian: apt install redis-tools)')
+afterEach(cleanUp)
+
+it('the guide to securing a cluster starts three nodes of Atlas KV, which clients reach by TLS and password', async () => {
+  const [makeCertificates = '', startNodes = '', useThem = '', ...others] = await movedCommands()
+  expect(others).toEqual([])
+  const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-docs-')))
+  expect(await once(typed(makeCertificates, directory), 'exit')).toEqual([0, null])
+  const nodes = typed(startNodes, directory)
+  let log = ''
+  const knowLeader = () => new Set([...log.matchAll(/Leader is .* node=(\S+)/g)].map(([, id]) => id)).size
+  while (knowLeader() < 3) log += String(await once(nodes.stdout ?? nodes, 'data'))
+  if (!hasClients) return
+  const client = typed(useThem, directory)
+  let printed = ''
+  for (const stream of [client.stdout, client.stderr]) stream?.on('data', (chunk: Buffer) => (printed += chunk))
+  expect(await once(client, 'close')).toEqual([0, null])
+  expect(printed).toMatch(/^OK\n\{"key":"greeting","value":"hello",.*\}\n?.*node-1 .*node-3 /s)
+}, 180_000)
+
+it('the guide to securing a cluster gives flags to systemd and Kubernetes that the server takes', {
+  timeout: 180_000,
+}, () => {
+  const page = readFileSync(join(root, PAGE), 'utf8')
+  const [, unit = ''] = /^ExecStart=\S+ \S+ (.+)$/m.exec(page) ?? []
+  const [, pod = ''] = /^ +args: \[(.+)\]$/m.exec(page) ?? []
+  for (const flags of [unit, pod.replaceAll('$(POD)', 'atlas-0').replaceAll(',', '')]) expectServerToTake(flags)
+})
+
+it('the guide to securing a cluster renews and replaces certificates', { timeout: 180_000 }, async () => {
+  const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-docs-')))
+  const within = [...readFileSync(join(root, PAGE), 'utf8').matchAll(/`((?:npx helios-certs|openssl) [^`\n]+)`/g)]
+  expect(within.length).toBeGreaterThan(2)
+  for (const command of [commandsOf(PAGE)[0] ?? '', ...within.map(([, text = '']) => text)]) {
+    expect([command, await once(typed(command, directory), 'exit')]).toEqual([command, [0, null]])
+  }
+})
+
+it('helios-certs prints commands that the server takes', { timeout: 180_000 }, async () => {
+  const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-docs-')))
+  const [makeCertificates = ''] = commandsOf(PAGE)
+  const program = typed(makeCertificates, directory)
+  let printed = ''
+  program.stdout?.on('data', (chunk: Buffer) => (printed += chunk))
+  expect(await once(program, 'close')).toEqual([0, null])
+  const commands = [...printed.matchAll(/^ +npx helios-atlasd (.+)$/gm)].map(([, flags = '']) => flags)
+  expect(commands).toHaveLength(3)
+  for (const flags of commands) expectServerToTake(flags)
+})
+
+function expectServerToTake(flags: string): void {
+  expect(flags).toContain('--tls-cert')
+  const program = join(root, 'examples/atlas-kv/bin/helios-atlasd.js')
+  const options = { encoding: 'utf8' } as const
+  const { status, stderr } = spawnSync(process.execPath, [program, ...flags.split(' '), '--print-config'], options)
+  expect([status, stderr]).toEqual([0, ''])
+}
+
+/** The commands of the page with ports that are free: 7001 to 7003 become three others in a row, and so do those for clients. */
+async function movedCommands(): Promise<readonly string[]> {
+  let texts = commandsOf(PAGE)
+  const taken = new Set<number>()
+  for (const tens of ['700', '638', '808']) {
+    const free = await freeTens(taken)
+    texts = texts.map((text) =>
+      text.replaceAll(new RegExp(`:${tens}|-p ${tens}`, 'g'), (match) => match.replace(tens, String(free))),
+    )
+  }
+  return texts
+}
+
+/** A number such that the ports with 1, 2 and 3 behind it were free a moment ago. */
+async function freeTens(taken: Set<number>): Promise<number> {
+  for (;;) {
+    const tens = 2_000 + Math.floor(Math.random() * 1_000)
+    const servers = [1, 2, 3].map((last) => createServer().listen(tens * 10 + last, '127.0.0.1'))
+    const isFree = await Promise.all(
+      servers.map((server) =>
+        once(server, 'listening').then(
+          () => true,
+          () => false,
+        ),
+      ),
+    )
+    for (const server of servers) server.close()
+    if (taken.has(tens) || isFree.includes(false)) continue
+    taken.add(tens)
+    return tens
+  }
+}

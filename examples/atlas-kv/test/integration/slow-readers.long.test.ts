@@ -1,0 +1,43 @@
+// What clients that don't read cost a real server: little memory, and nobody else's time.
+import { readFileSync } from 'node:fs'
+import { createConnection, type Socket } from 'node:net'
+import { afterEach, expect, it } from 'vitest'
+import { RespClient } from '../../src/resp/resp-client.js'
+import { AtlasProcess, cleanUp, freePorts, temporaryDirectory } from './atlas-process.js'
+
+const sockets: Socket[] = []
+
+afterEach(async () => {
+  for (const socket of sockets.splice(0)) socket.destroy()
+  await cleanUp()
+})
+
+function residentBytes(pid: number | undefined): number {
+  return 1024 * Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+}
+
+it.runIf(process.platform === 'linux')(
+  '60 clients that ask for 60 MB each and do not read hold little of it',
+  async () => {
+    const [resp = 0, raft] = await freePorts(2)
+    const server = new AtlasProcess('helios-atlasd.js', [
+      `--data-dir=${temporaryDirectory()}`,
+      `--listen=127.0.0.1:${resp}`,
+      `--raft-addr=127.0.0.1:${raft}`,
+    ])
+    await server.says(/is the LEADER/)
+    const client = await RespClient.connect(resp)
+    await client.call('SET', 'big', 'x'.repeat(1_000_000))
+    const before = residentBytes(server.child.pid)
+    for (let i = 0; i < 60; i++) {
+      const socket = createConnection({ host: '127.0.0.1', port: resp })
+      sockets.push(socket.pause())
+      socket.on('error', () => {})
+      socket.write(`MGET${' big'.repeat(60)}\n`)
+    }
+    // Its answers come in turn with those of the others, so they have theirs by then.
+    for (let i = 0; i < 2_000; i++) expect(await client.call('PING')).toBe('PONG')
+    expect(residentBytes(server.child.pid) - before).toBeLessThan(400 * 1024 * 1024)
+    client.close()
+  },
+)

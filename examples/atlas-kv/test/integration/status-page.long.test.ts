@@ -1,0 +1,154 @@
+// The page of Atlas KV in a browser, while real nodes die, lag and are refused. `UPDATE_SCREENSHOTS=1 npx vitest run` with the path of this
+// file takes the pictures of docs/how-to/see-the-cluster.md again.
+import { writeFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import type { Page } from 'playwright-core'
+import { afterAll, afterEach, describe, expect, it } from 'vitest'
+import { AtlasCluster, CALM, cleanUp, poll, protection } from './atlas-process.js'
+import { CHROMIUM, closeBrowser, closePages, open } from '../../../../test/integration/browser.js'
+import { connect, disconnect } from './redis-clients.js'
+
+const PICTURES = new URL('../../../../docs/images/', import.meta.url)
+const TAKES_PICTURES = process.env['UPDATE_SCREENSHOTS'] !== undefined
+/** Bars in the first curve that make a picture worth taking. */
+const FEWEST_BARS = 45
+const [PHONE, DESK] = [
+  { width: 360, height: 800 },
+  { width: 1100, height: 900 },
+]
+
+afterEach(async () => {
+  await closePages()
+  disconnect()
+  await cleanUp()
+})
+afterAll(closeBrowser)
+
+const urlOf = (cluster: AtlasCluster, id: string): string => `http://127.0.0.1:${cluster.node(id).http}/`
+
+/** Without loading the page again: what it shows changes by itself. */
+async function shows(page: Page, text: string): Promise<void> {
+  await page.waitForFunction((wanted) => document.body.innerText.includes(wanted), text)
+}
+
+const rowOf = async (page: Page, id: string): Promise<string> =>
+  (await page.locator('#members ~ table tbody tr', { hasText: id }).first().innerText()).replace(/\s+/g, ' ')
+
+/** Writes all the time, now more and now less, by way of these nodes. */
+function write(cluster: AtlasCluster, ids: readonly string[]): void {
+  for (const [at, id] of ids.entries()) {
+    const client = connect(cluster, id)
+    const next = async (count: number): Promise<void> => {
+      const keys = Array.from(
+        { length: 3 + Math.round(2 * Math.sin(count / 40 + at)) },
+        (_, key) => `key:${count % 100}:${key}`,
+      )
+      await Promise.all(keys.map((key) => client.set(key, 'x'.repeat(100)))).catch(() => undefined)
+      if (client.status !== 'end') setTimeout(() => void next(count + 1), 20)
+    }
+    void next(0)
+  }
+}
+
+/** Fits on a phone, whatever it says. @param picture - the name of the file that may be made of it */
+async function look(page: Page, picture: string | null): Promise<void> {
+  await page.setViewportSize(PHONE)
+  const widths = await page.evaluate(() => [document.documentElement.scrollWidth, document.documentElement.clientWidth])
+  expect(widths[0]).toBe(widths[1])
+  await page.setViewportSize(DESK)
+  if (!TAKES_PICTURES || picture === null) return
+  await page.waitForFunction((fewest) => {
+    const path = document.querySelector('.curve path')?.getAttribute('d') ?? ''
+    return path.split('M').length > fewest
+  }, FEWEST_BARS)
+  const session = await page.context().newCDPSession(page)
+  const { cssContentSize: clip } = await session.send('Page.getLayoutMetrics')
+  const shot = { format: 'webp', quality: 80, captureBeyondViewport: true, clip: { ...clip, scale: 1 } } as const
+  const { data } = await session.send('Page.captureScreenshot', shot)
+  writeFileSync(fileURLToPath(new URL(`${picture}.webp`, PICTURES)), Buffer.from(data, 'base64'))
+}
+
+describe.skipIf(CHROMIUM === null)('the page in Chromium', { timeout: 600_000 }, () => {
+  it('follows a cluster that loses its leader and gets it back, and its own node that restarts', async () => {
+    const cluster = await AtlasCluster.start()
+    const leader = await cluster.leader()
+    const [own = '', other = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
+    write(cluster, [own, other])
+    const { page, complaints } = await open(urlOf(cluster, own))
+    await shows(page, `'${leader}' leads in term`)
+    await shows(page, 'all 3 members take part')
+    expect(await rowOf(page, leader)).toMatch(/Leader voter/)
+    expect(await rowOf(page, other)).toMatch(new RegExp(`Follower voter .*${leader}`))
+    // A slow write of a busy machine is said for a minute.
+    if (TAKES_PICTURES) await shows(page, 'The cluster is healthy')
+    await look(page, 'cluster-healthy')
+
+    await cluster.kill(leader)
+    await shows(page, `Warning: '${leader}' is down`)
+    await shows(page, '2 of 3 members take part')
+    expect(await rowOf(page, leader)).toMatch(/Down voter/)
+    await look(page, 'cluster-leader-killed')
+    expect(complaints).toEqual([])
+
+    cluster.startNode(leader)
+    await shows(page, 'all 3 members take part')
+    await cluster.kill(own)
+    await shows(page, 'Trying again.')
+    cluster.startNode(own)
+    await page.waitForFunction(() => document.getElementById('live')?.textContent === 'Live')
+    await shows(page, 'all 3 members take part')
+  })
+
+  it('says that a node whose disk was wiped is refused', async () => {
+    const cluster = await AtlasCluster.start(CALM)
+    const leader = await cluster.leader()
+    const [wiped = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
+    const { page, complaints } = await open(urlOf(cluster, leader))
+    await cluster.kill(wiped)
+    cluster.wipe(wiped)
+    cluster.startNode(wiped)
+    await shows(page, `Error: '${leader}' leads and refuses '${wiped}'`)
+    expect(await rowOf(page, wiped)).toMatch(/Refused voter/)
+    await look(page, null)
+    expect(complaints).toEqual([])
+  })
+
+  it('says how far a node with a slow disk is behind', async () => {
+    // A follower answers nothing while it writes: with short timeouts it would count as silent.
+    const cluster = await AtlasCluster.listed(CALM)
+    const slowDisk = fileURLToPath(new URL('slow-disk.mjs', import.meta.url))
+    cluster.environment = { NODE_OPTIONS: `--import=${slowDisk}` }
+    cluster.startAll()
+    await cluster.ready()
+    const leader = await cluster.leader()
+    const [slow = '', other = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
+    cluster.processes.get(slow)?.child.send({ writeMs: 3_000 })
+    write(cluster, [leader, other])
+    const { page, complaints } = await open(urlOf(cluster, other))
+    await shows(page, `The disk of '${slow}' is slow`)
+    await page.waitForFunction((id) => {
+      const row = [...document.querySelectorAll('tbody tr')].find((each) => each.textContent?.includes(id))
+      return /Behind[^]*entries/.test(row?.textContent ?? '')
+    }, slow)
+    await look(page, 'cluster-lagging')
+    expect(complaints).toEqual([])
+  })
+
+  it('asks for a password, shows a table without scripts, and is dark where that is wanted', async () => {
+    const by = await protection()
+    const cluster = await AtlasCluster.start([], by)
+    const url = urlOf(cluster, 'node-1').replace('http:', 'https:')
+    const httpCredentials = { username: 'default', password: by.password }
+    const browser = { ignoreHTTPSErrors: true, javaScriptEnabled: false, colorScheme: 'dark' } as const
+    const { page } = await open(url, { httpCredentials, ...browser })
+    // Without scripts a page shows one moment, and a node may not know of its leader yet.
+    await poll(async () => {
+      await page.reload()
+      return (await page.locator('main').innerText()).includes('all 3 members take part')
+    })
+    expect(await page.locator('#members ~ table tbody tr').count()).toBe(3)
+    expect(await page.locator('#pause').isVisible()).toBe(false)
+    const ground = await page.evaluate(() => getComputedStyle(document.body).backgroundColor)
+    expect(ground).toBe('rgb(17, 20, 26)')
+  })
+})

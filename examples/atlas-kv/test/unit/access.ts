@@ -1,0 +1,29 @@
+// Access for tests of the servers: with no password, or with those of some users.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Logger } from 'helios-raft'
+import { Access } from '../../src/access/access.js'
+import type { PasswordSources } from '../../src/config/password-options.js'
+
+const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {} }
+
+/** Wrong passwords are answered at once. */
+export function accessOf(sources: Partial<PasswordSources>, logger: Logger = SILENT): Promise<Access> {
+  const all = { password: null, passwordFile: null, usersFile: null, ...sources }
+  return Access.open({ sources: all, logger, delayMs: 0 })
+}
+
+/** Users as in --users-file, and the password `secret` for everything. */
+export async function accessOfUsers(...users: readonly string[]): Promise<Access> {
+  const directory = mkdtempSync(join(tmpdir(), 'atlas-users-'))
+  try {
+    writeFileSync(join(directory, 'users'), users.join('\n'), { mode: 0o600 })
+    return await accessOf({ password: 'secret', usersFile: join(directory, 'users') })
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
+}
+
+/** Without passwords. */
+export const OPEN: Access = await accessOf({})

@@ -1,0 +1,151 @@
+// Which writes are proposed, wait or are refused when clients ask for more than the cluster can do: on a cluster that does one thing after
+// the other, in a time of the test's own.
+import { isRaftError } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { Admission, PATIENCE_MS } from '../../src/node/admission.js'
+import { Backlog, Lateness } from '../../src/resp/backlog.js'
+
+const now = (): number => performance.now()
+
+/** Commits that many writes a second, in the order in which they are proposed. */
+class SlowCluster {
+  readonly #perSecond: number
+  #freeAt = 0
+
+  constructor(perSecond: number) {
+    this.#perSecond = perSecond
+  }
+
+  async commit(count: number): Promise<void> {
+    this.#freeAt = Math.max(this.#freeAt, now()) + (1_000 * count) / this.#perSecond
+    await new Promise((resolve) => setTimeout(resolve, this.#freeAt - now()))
+  }
+}
+
+beforeEach(
+  () =>
+    void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] }),
+)
+afterEach(() => void vi.useRealTimers())
+
+describe('Admission', () => {
+  /** Clients that each write `count` commands again and again, for 30 s. Answers how it went for the last 20 s. */
+  async function load(
+    clients: number,
+    count: number,
+  ): Promise<{ answered: number; refused: number; slowestMs: number }> {
+    const [admission, cluster] = [new Admission({ now }), new SlowCluster(2_000)]
+    const sums = { answered: 0, refused: 0, slowestMs: 0 }
+    const began = now()
+    const isMeasured = (): boolean => now() - began > 10_000
+    const client = async (): Promise<void> => {
+      while (now() - began < 30_000) {
+        const since = now()
+        for (let left = count; left > 0; ) {
+          const taken = Math.min(left, admission.share)
+          left -= taken
+          const work = { count: taken, sizeBytes: 0, ageMs: now() - since }
+          const isDone = await admission
+            .run(work, () => cluster.commit(taken))
+            .then(
+              () => true,
+              (error: unknown) => {
+                expect(isRaftError(error, 'RAFT_OVERLOADED') && error.outcome).toBe('rejected')
+                return false
+              },
+            )
+          if (!isMeasured()) continue
+          if (isDone) sums.slowestMs = Math.max(sums.slowestMs, now() - since)
+          sums[isDone ? 'answered' : 'refused'] += taken
+        }
+      }
+    }
+    const ended = Promise.all(Array.from({ length: clients }, client))
+    await vi.advanceTimersByTimeAsync(60_000)
+    await ended
+    return sums
+  }
+
+  it('keeps what is answered level, and in time, when the load is ten times what can be done', async () => {
+    const usual = await load(50, 20)
+    const tenfold = await load(50, 1_000)
+    expect(usual.refused).toBe(0)
+    expect(usual.answered).toBeGreaterThan(19 * 2_000)
+    expect(tenfold.answered).toBeGreaterThan(19 * 2_000)
+    expect(tenfold.refused).toBeGreaterThan(0)
+    expect(tenfold.slowestMs).toBeLessThan(5_000)
+  })
+
+  it('lets a client with little to do through between greedy ones', async () => {
+    const [admission, cluster] = [new Admission({ now }), new SlowCluster(2_000)]
+    const greedy = async (): Promise<void> => {
+      while (now() < 20_000) {
+        const count = Math.min(1_000, admission.share)
+        await admission.run({ count, sizeBytes: 0, ageMs: 0 }, () => cluster.commit(count)).catch(() => {})
+      }
+    }
+    const all = Array.from({ length: 50 }, greedy)
+    await vi.advanceTimersByTimeAsync(5_000)
+    const began = now()
+    const modest = admission
+      .run({ count: 1, sizeBytes: 0, ageMs: 0 }, () => cluster.commit(1))
+      .then(() => now() - began)
+    await vi.advanceTimersByTimeAsync(60_000)
+    expect(await modest).toBeLessThan(PATIENCE_MS)
+    await Promise.all(all)
+  })
+})
+
+describe('Backlog', () => {
+  function backlogOf(clients: number): Backlog {
+    return new Backlog({ now, clients: () => clients, lateness: new Lateness() })
+  }
+
+  /** Sends ten bytes every 100 ms, which nobody reads. */
+  async function send(backlog: Backlog, ms: number): Promise<void> {
+    for (let left = ms; left > 0; left -= 100) {
+      backlog.add(10)
+      await vi.advanceTimersByTimeAsync(100)
+    }
+  }
+
+  it('refuses what has waited for too long, once that lasts, and not what came later', async () => {
+    const backlog = backlogOf(50)
+    await send(backlog, 4_000)
+    backlog.beginBatch(400)
+    expect([backlog.ageMs, backlog.isTooLate]).toEqual([4_000, false])
+    await send(backlog, 1_500)
+    expect(backlog.isTooLate).toBe(true)
+    expect([backlog.isLater(540), backlog.isLater(300)]).toEqual([false, true])
+    backlog.beginBatch(100)
+    expect(backlog.isTooLate).toBe(false)
+  })
+
+  it('refuses all but the last second once it refuses, so that what is left can be answered in time', async () => {
+    const backlog = backlogOf(50)
+    await send(backlog, 4_000)
+    expect(backlog.beginBatch(400)).toBe(false)
+    await send(backlog, 1_500)
+    expect(backlog.beginBatch(550)).toBe(true)
+    expect(backlog.lateBytes(550)).toBe(450)
+    expect(backlog.beginBatch(110)).toBe(true)
+    expect(backlog.beginBatch(100)).toBe(false)
+    // From here on it has the usual time again.
+    await send(backlog, 1_500)
+    expect(backlog.beginBatch(250)).toBe(false)
+  })
+
+  it('refuses nothing of a long pipeline that was sent at once, nor of one of a few clients', async () => {
+    const [burst, one] = [backlogOf(50), backlogOf(3)]
+    burst.add(1_000_000)
+    burst.beginBatch(1_000_000)
+    await vi.advanceTimersByTimeAsync(60_000)
+    await send(one, 9_000)
+    one.beginBatch(900)
+    expect([burst.ageMs, one.ageMs]).toEqual([0, 0])
+    // What was held up counts from when it was sent.
+    burst.resume()
+    burst.add(1_000_000)
+    expect(burst.ageMs).toBe(0)
+  })
+})

@@ -1,0 +1,67 @@
+// A node that another cluster asks for and then forgets must not wait for it for ever.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { memoryStorage, RaftNode } from 'helios-raft'
+import { TcpTransport } from 'helios-raft/tcp'
+import { expect, it } from 'vitest'
+import { type AtlasOptions, resolveAtlasOptions } from '../../src/config/options.js'
+import { serverStorage } from '../../src/node/storage.js'
+import { RespClient } from '../../src/resp/resp-client.js'
+import { AtlasService } from '../../src/server/atlas-service.js'
+import { freePorts } from '../integration/atlas-process.js'
+import { accessOf } from './access.js'
+
+it('runs alone again when the cluster that asked for it does not take it in', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'atlas-service-'))
+  const [resp = 0, raft = 0] = await freePorts(2)
+  const flags = [`--data-dir=${directory}`, `--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`]
+  const options = resolveAtlasOptions([...flags, '--raft-node-id=node-2'], {}) as AtlasOptions
+
+  const transport = new TcpTransport({ listen: '127.0.0.1:0' })
+  await transport.listen()
+  const self = { id: 'node-1', address: transport.address ?? '' }
+  const stateMachine = { apply: () => null, async *snapshot() {}, async restore() {} }
+  const other = new RaftNode({ id: self.id, bootstrap: [self], stateMachine, transport, ...memoryStorage() })
+  await other.start()
+  await other.ready()
+
+  const lines: string[] = []
+  let isAloneAgain = (): void => {}
+  const again = new Promise<void>((resolve) => {
+    isAloneAgain = resolve
+  })
+  const warn = (_: object, line: string): void => {
+    lines.push(line)
+    // The one who has asked goes away.
+    if (line.startsWith('Leaves its cluster of one')) void transport.stop()
+    if (line.startsWith('The other cluster has not taken')) isAloneAgain()
+  }
+  const logger = { debug() {}, info() {}, warn, error() {} }
+  const service = new AtlasService({
+    options,
+    access: await accessOf({}),
+    storage: await serverStorage(options),
+    logger,
+    raftLogger: { ...logger, warn() {} },
+    onFatal: (error) => void lines.push(String(error)),
+    waitingMs: 10,
+  })
+  try {
+    await service.start()
+    const added = other.addMember({ id: 'node-2', address: `127.0.0.1:${raft}` }).catch(() => {})
+    await again
+    await other.stop({ transferMs: 0 })
+    await added
+    // The port opens again in a moment.
+    for (let answer: unknown = null; answer !== 'OK'; ) {
+      const client = await RespClient.connect(resp).catch(() => null)
+      answer = await client?.call('SET', 'k', 'v').catch(() => null)
+      client?.close()
+    }
+    expect(lines.filter((line) => line.startsWith('Leaves'))).toHaveLength(1)
+  } finally {
+    await service.stop()
+    rmSync(directory, { recursive: true, force: true })
+  }
+})

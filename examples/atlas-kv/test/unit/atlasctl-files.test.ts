@@ -1,0 +1,123 @@
+// atlasctl with files and directories: what it says when they are missing, when it is interrupted, and what to do next.
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { PassThrough } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { fetchBackup, restoreFile, verifyBackup } from '../../src/tools/backup-file.js'
+import { recoverDirectory } from '../../src/tools/recover-directory.js'
+import { startLine } from '../../src/tools/start-line.js'
+
+const MISSING = /there is no such file or directory; check the path \(ENOENT\)/
+let directory = ''
+let server: Server | null = null
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'atlasctl-'))
+})
+afterEach(async () => {
+  const closing = server
+  server = null
+  if (closing !== null) await new Promise((resolve) => closing.close(resolve))
+  rmSync(directory, { recursive: true, force: true })
+})
+
+const placeOf = (dataDirectory: string) => ({
+  dataDirectory,
+  raftDirectory: join(dataDirectory, 'raft'),
+  store: null,
+  nodeId: 'node-1',
+  raft: '127.0.0.1:7000',
+})
+
+describe('atlasctl', () => {
+  it('says that a file or directory to read is not there', async () => {
+    const place = placeOf(join(directory, 'none'))
+    const file = join(directory, 'nope.backup')
+    await expect(restoreFile({ command: 'restore', file, ...place })).rejects.toThrow(MISSING)
+    await expect(recoverDirectory({ command: 'recover', dryRun: true, ...place })).rejects.toThrow(MISSING)
+    expect(readdirSync(directory)).toEqual([])
+  })
+
+  it.each(['before the first byte', 'in the middle'])(
+    'leaves no file when it is ended %s, and says so',
+    async (when) => {
+      const abort = new AbortController()
+      const end = (): void => abort.abort(new Error('interrupted by SIGINT'))
+      server = createServer((_request, response) => {
+        if (when !== 'in the middle') return end()
+        response.write('some bytes', end)
+      })
+      await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve))
+      const node = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
+      const file = join(directory, 'state.backup')
+      await expect(fetchBackup({ command: 'backup', file, node, force: false }, abort.signal)).rejects.toThrow(
+        /^interrupted by SIGINT: no backup was made, and no file was left$/,
+      )
+      expect(readdirSync(directory)).toEqual([])
+    },
+  )
+})
+
+describe('atlasctl backup', () => {
+  /** The backup of a small node, and a server that streams as much of it. */
+  async function backup(part = 1): Promise<{ whole: Buffer; node: { host: string; port: number } }> {
+    const machine = { apply: (n: number) => n, async *snapshot() {}, async restore() {} }
+    const members = { id: 'a', bootstrap: [{ id: 'a', address: 'a' }], stateMachine: machine }
+    const raft = new RaftNode({ ...members, transport: new MemoryNetwork().transport('a'), ...memoryStorage() })
+    await raft.start()
+    await raft.propose(1)
+    const whole = await buffer(raft.backup())
+    await raft.stop()
+    server = createServer((_request, response) => {
+      response.setHeader('Connection', 'close').end(whole.subarray(0, whole.length * part))
+    })
+    await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve))
+    return { whole, node: { host: '127.0.0.1', port: (server.address() as AddressInfo).port } }
+  }
+  const { signal } = new AbortController()
+
+  it('writes to standard output what it has checked, and says when that is worth nothing', async () => {
+    const { whole, node } = await backup()
+    const to = new PassThrough()
+    const seen = buffer(to)
+    const command = { command: 'backup', file: null, node, force: false } as const
+    expect(await fetchBackup(command, signal, to)).toMatchObject({ sizeBytes: whole.length })
+    to.end()
+    expect(await seen).toEqual(whole)
+    server?.close()
+    const cut = await backup(0.5)
+    await expect(fetchBackup({ ...command, node: cut.node }, signal, new PassThrough().resume())).rejects.toThrow(
+      /^no backup was made: .* cut off; throw away what was written;/,
+    )
+  })
+
+  it('verify tells a whole file from a damaged one, and from none', async () => {
+    const { whole } = await backup()
+    const file = join(directory, 'b')
+    writeFileSync(file, whole)
+    expect(await verifyBackup(file)).toMatchObject({ sizeBytes: whole.length })
+    writeFileSync(file, whole.subarray(0, -1))
+    await expect(verifyBackup(file)).rejects.toThrow(/can't be restored: the backup is damaged at byte/)
+    await expect(verifyBackup(join(directory, 'none'))).rejects.toThrow(MISSING)
+  })
+})
+
+describe('startLine', () => {
+  it('is the command of the guides, with HTTP', () => {
+    expect(startLine(placeOf('./data/new-1'))).toBe(
+      'npx helios-atlasd --data-dir ./data/new-1 --raft-node-id node-1 --raft-addr 127.0.0.1:7000 --http 127.0.0.1:8080',
+    )
+  })
+
+  it('names a log that lies elsewhere, quotes for the shell, and says where Raft is open to others', () => {
+    const place = { ...placeOf("it's here"), raftDirectory: '/log', raft: '10.0.0.1:7000' }
+    expect(startLine(place)).toBe(
+      "npx helios-atlasd --data-dir 'it'\\''s here' --raft-data-dir /log --raft-node-id node-1 --raft-addr 10.0.0.1:7000 --insecure --http 127.0.0.1:8080",
+    )
+  })
+})

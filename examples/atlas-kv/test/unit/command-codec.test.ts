@@ -1,0 +1,63 @@
+// The encoding of commands in the log: round trip, sizes, strictness.
+import * as fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { versionOf } from '../../src/state-machine/command.js'
+import { commandSize, kvCommandCodec } from '../../src/state-machine/command-codec.js'
+import { arbCommand, set } from './commands.js'
+
+describe('kvCommandCodec', () => {
+  it('gives every command back as it was, in the size that was computed', () => {
+    fc.assert(
+      fc.property(arbCommand, (command) => {
+        const encoded = kvCommandCodec.encode(command)
+        expect(encoded.length).toBe(commandSize(command))
+        expect(kvCommandCodec.decode(Uint8Array.from(encoded))).toEqual(command)
+      }),
+    )
+  })
+
+  it('names version 1 only for commands that its release can read', () => {
+    fc.assert(
+      fc.property(arbCommand, (command) => {
+        expect(versionOf(command) === 1).toBe((kvCommandCodec.encode(command)[0] ?? 0) <= 9)
+      }),
+    )
+  })
+
+  it('refuses every cut, and every byte too many', () => {
+    fc.assert(
+      fc.property(arbCommand, (command) => {
+        const encoded = kvCommandCodec.encode(command)
+        for (let length = 0; length < encoded.length; length++) {
+          expect(() => kvCommandCodec.decode(encoded.subarray(0, length))).toThrow(/can't be decoded/)
+        }
+        expect(() => kvCommandCodec.decode(Buffer.concat([encoded, Buffer.of(0)]))).toThrow(/left over/)
+      }),
+    )
+  })
+
+  it('throws nothing but RAFT_CORRUPTION for any bytes, and allocates no announced length (H91)', () => {
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 64 }), (data) => {
+        try {
+          kvCommandCodec.decode(data)
+        } catch (error) {
+          expect(error).toMatchObject({ code: 'RAFT_CORRUPTION' })
+        }
+      }),
+      { numRuns: 2_000 },
+    )
+    // A delete of 2^42 keys in seven bytes.
+    expect(() => kvCommandCodec.decode(Uint8Array.of(2, 128, 128, 128, 128, 128, 128, 1))).toThrow(/can't hold/)
+  })
+
+  it('refuses a number that is not in its shortest form', () => {
+    expect(() => kvCommandCodec.decode(Uint8Array.of(5, 0x81, 0x00, 97))).toThrow(/shortest form/)
+  })
+
+  it('does not copy values: the state does, where it keeps them (H96)', () => {
+    const encoded = Uint8Array.from(kvCommandCodec.encode(set('key', 'value')))
+    const decoded = kvCommandCodec.decode(encoded)
+    expect(decoded.type === 'set' ? decoded.value.buffer : null).toBe(encoded.buffer)
+  })
+})

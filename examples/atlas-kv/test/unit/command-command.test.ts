@@ -1,0 +1,74 @@
+// COMMAND, field by field as Redis describes the commands that both have.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { hasRedis, type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
+import { CommandRunner } from './resp-commands.js'
+
+/** Names in the reply of COMMAND LIST. */
+const namesIn = (reply: string): string[] => reply.split('\r\n').filter((line) => /^[a-z]/.test(line))
+
+describe.skipIf(!hasRedis)('COMMAND against redis-server', () => {
+  let server: RedisServer
+  let redis: RedisConnection
+  const runner = new CommandRunner()
+  const both = async (...words: string[]): Promise<[string, string]> => {
+    return [runner.send(...words), await redis.send(words.map((word) => Buffer.from(word)))]
+  }
+
+  beforeAll(async () => {
+    server = await RedisServer.start()
+    redis = await server.connect()
+  })
+  afterAll(() => server.stop())
+
+  it('describes each command and subcommand with the same ten fields', async () => {
+    const [own, theirs] = (await both('COMMAND', 'LIST')).map(namesIn)
+    const shared = own?.filter((name) => theirs?.includes(name)) ?? []
+    expect(shared.length).toBeGreaterThan(80)
+    for (const name of shared) {
+      const [actual, expected] = await both('COMMAND', 'INFO', name)
+      // Redis has more subcommands. Those of both are compared by themselves.
+      const withoutSubcommands = (reply: string): string => reply.replace(/\*\d+\r\n\*10\r\n\$\d+\r\n\w+\|.*/s, '')
+      expect(withoutSubcommands(actual), name).toBe(withoutSubcommands(expected))
+    }
+  })
+
+  it('finds the keys of a command, and refuses others, with the same bytes', async () => {
+    for (const line of [
+      ...['get a', 'get a b', 'mset a 1 b 2', 'mget a b c', 'rename a b', 'copy a b', 'set a 1 NX', 'del a b'],
+      ...['ping x y', 'nope a b', 'client id', 'watch a b'],
+    ]) {
+      for (const subcommand of ['GETKEYS', 'GETKEYSANDFLAGS']) {
+        // A SET without GET says less of its key there.
+        if (subcommand === 'GETKEYSANDFLAGS' && line.startsWith('set')) continue
+        const [actual, expected] = await both('COMMAND', subcommand, ...line.split(' '))
+        expect(actual, `${subcommand} ${line}`).toBe(expected)
+      }
+    }
+  })
+
+  it('lists commands by category and pattern', async () => {
+    for (const filter of [
+      ['ACLCAT', 'transaction'],
+      ['ACLCAT', 'nope'],
+      ['PATTERN', 'm?et'],
+      ['MODULE', 'x'],
+      ['X', 'y'],
+    ]) {
+      const [actual, expected] = await both('COMMAND', 'LIST', 'FILTERBY', ...filter)
+      expect(actual.split('\r\n').sort(), filter.join(' ')).toEqual(expected.split('\r\n').sort())
+    }
+  })
+})
+
+describe('HELP', () => {
+  it('shows every subcommand that there is', () => {
+    const runner = new CommandRunner()
+    for (const name of ['CLIENT', 'CLUSTER', 'COMMAND', 'CONFIG']) {
+      const help = runner.send(name, 'HELP')
+      const listed = [...runner.send('COMMAND', 'LIST').matchAll(new RegExp(`\n${name.toLowerCase()}\\|([a-z]+)`, 'g'))]
+      expect(listed.length).toBeGreaterThan(1)
+      for (const [, subcommand = ''] of listed)
+        expect(help).toMatch(new RegExp(`^\\+${subcommand.toUpperCase()}\\b`, 'm'))
+    }
+  })
+})

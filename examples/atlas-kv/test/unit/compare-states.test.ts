@@ -1,0 +1,33 @@
+// What a restore drill calls the same: keys, values, expiries and databases, at one log time.
+import { expect, it } from 'vitest'
+import { KvState } from '../../src/state-machine/kv-state.js'
+import { NEVER } from '../../src/state-machine/stored-value.js'
+import { compareStates } from '../../src/tools/compare-states.js'
+
+const entry = (value: string, expireAt = NEVER, index = 1) => ({ value, expireAt, index })
+
+function stateOf(...keys: readonly (readonly [number, string, ReturnType<typeof entry>])[]): KvState {
+  const state = new KvState()
+  state.advance(1_000)
+  for (const [number, key, value] of keys) state.database(number).put(key, value)
+  return state
+}
+
+it.each([
+  ['nothing', stateOf([0, 'a', entry('1')], [3, 'b', entry('2')]), []],
+  ['a value', stateOf([0, 'a', entry('2')], [3, 'b', entry('2')]), ['a']],
+  ['the database', stateOf([0, 'a', entry('1')], [4, 'b', entry('2')]), ['b', 'b']],
+  ['an expiry', stateOf([0, 'a', entry('1', 9_000)], [3, 'b', entry('2')]), ['a']],
+  ['a missing key', stateOf([0, 'a', entry('1')]), ['b']],
+  ['a key too many', stateOf([0, 'a', entry('1')], [3, 'b', entry('2')], [0, 'c', entry('')]), ['c']],
+])('notices %s', (_what, other, differing) => {
+  const one = stateOf([0, 'a', entry('1')], [3, 'b', entry('2')])
+  expect(compareStates(one, other).differing).toEqual(differing)
+})
+
+it('takes no key that has expired meanwhile for a difference', () => {
+  const [one, other] = [stateOf([0, 'a', entry('1', 2_000)]), stateOf()]
+  expect(compareStates(one, other)).toEqual({ keys: 1, differing: ['a'] })
+  other.advance(2_000)
+  expect(compareStates(one, other)).toEqual({ keys: 0, differing: [] })
+})

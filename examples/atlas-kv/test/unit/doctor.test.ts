@@ -1,0 +1,117 @@
+// What atlasctl doctor makes of the members' answers: statuses of nodes that run, served as Atlas KV serves them.
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { afterEach, describe, expect, it } from 'vitest'
+import { clusterView } from '../../src/admin/node-view.js'
+import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
+import type { OperatorCommand } from '../../src/config/operator-options.js'
+import { diskRoomOf } from '../../src/node/disk-room.js'
+import { runOperatorCommand } from '../../src/tools/operator.js'
+import { TestCluster } from '../../../../test/unit/node/harness.js'
+
+const closes: (() => unknown)[] = []
+afterEach(async () => {
+  for (const close of closes.splice(0)) await close()
+})
+
+/** Where nobody listens. */
+async function deadPlace(): Promise<string> {
+  const server = createServer()
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  const { port } = server.address() as AddressInfo
+  await new Promise((resolve) => server.close(resolve))
+  return `127.0.0.1:${port}`
+}
+
+/** A cluster whose members answer over HTTP, each with what `answer` makes of its status. @param lost - nobody hears it, nor knows where it answers */
+async function serve(
+  ids: readonly string[],
+  answer: (id: string, status: object) => unknown = (_, status) => status,
+  lost: string | null = null,
+) {
+  const cluster = new TestCluster({ ids })
+  closes.push(() => cluster.stop())
+  await cluster.start()
+  if (lost !== null) cluster.network.isolate(lost)
+  await cluster.clock.run(1_000)
+  const places = new Map<string, string>()
+  for (const id of ids) {
+    const server = createServer((request, response) => {
+      const view = clusterView(cluster.leader.status())
+      const nodes = view.nodes.map((node) => ({ ...node, http: node.id === lost ? null : places.get(node.id) }))
+      const body = request.url === '/admin/nodes' ? { ...view, nodes } : answer(id, cluster.node(id).status())
+      response.setHeader('Connection', 'close').end(JSON.stringify(body))
+    })
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+    closes.push(() => server.close())
+    places.set(id, `127.0.0.1:${(server.address() as AddressInfo).port}`)
+  }
+  /** @param others - named behind the first member, or around it where `own` stands */
+  return (form: string, ...others: readonly string[]) => {
+    const own = places.get(ids[0]!)!
+    const named = others.includes('own') ? others.map((each) => (each === 'own' ? own : each)) : [own, ...others]
+    const words = ['doctor', '-o', form, '--addr', named.join(',')]
+    return runOperatorCommand(resolveAtlasctlOptions(words) as OperatorCommand)
+  }
+}
+
+describe('atlasctl doctor', () => {
+  it('says that nothing is wrong with a healthy cluster', async () => {
+    const doctor = await serve(['a', 'b', 'c'])
+    expect(await doctor('table')).toEqual({ text: 'nothing is wrong', isHealthy: true })
+    expect(JSON.parse((await doctor('json')).text)).toEqual({ healthy: true, findings: [] })
+  })
+
+  it('gives advice without calling the cluster unhealthy, in two lines or one', async () => {
+    const doctor = await serve(['a', 'b'])
+    const cause = 'advice: There are two voters: when either of them is away, nothing can be written.'
+    const text = `${cause}\n  Add a voter, or make one of them a learner.`
+    expect(await doctor('table')).toEqual({ text, isHealthy: true })
+    expect(await doctor('simple')).toEqual({ text: cause, isHealthy: true })
+  })
+
+  it('warns of a disk that is nearly full, as a node tells of its own', async () => {
+    const room = await diskRoomOf('.')()
+    expect(room!.freeBytes).toBeLessThanOrEqual(room!.sizeBytes)
+    expect(await diskRoomOf('no/such/directory')()).toBeNull()
+    const disk = { ...room, freeBytes: 0.04 * 1e10, sizeBytes: 1e10 }
+    const doctor = await serve(['a', 'b', 'c'], (id, status) => ({ disk: id === 'b' ? disk : null, ...status }))
+    const { text, isHealthy } = await doctor('simple')
+    expect(text).toBe("warning: The disk of 'b' is nearly full: 400 of 10000 MB are free.")
+    expect(isHealthy).toBe(false)
+  })
+
+  it('examines the cluster also when one of the nodes that are named is down, be it the first', async () => {
+    const doctor = await serve(['a', 'b', 'c'])
+    const place = await deadPlace()
+    const answer = { text: `warning: ${place} does not answer.`, isHealthy: false }
+    expect(await doctor('simple', place)).toEqual(answer)
+    expect(await doctor('simple', place, 'own')).toEqual(answer)
+  })
+
+  it('hears a member that the others never reached, when it is told where that is', async () => {
+    const lost = new TestCluster({ ids: ['c'], options: { clusterId: 'alone', addresses: { c: 'c:2' } } })
+    closes.push(() => lost.stop())
+    await lost.start()
+    const server = createServer((_, response) => response.end(JSON.stringify(lost.node('c').status())))
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+    closes.push(() => server.close())
+    const doctor = await serve(['a', 'b', 'c'], (_, status) => status, 'c')
+    const { text } = await doctor('table')
+    expect(text).toMatch(/^warning: 'c' is down: .*\n.* Add its HTTP address to --addr, behind a comma/)
+    const { text: more } = await doctor('simple', `127.0.0.1:${(server.address() as AddressInfo).port}`)
+    expect(more).toBe(
+      "error: The address of 'c' is wrong: the members look for it at c:1, and it is at c:2, in a cluster of its own.",
+    )
+  })
+
+  it.each([[{}], [null], [{ id: 'b', role: 'follower', peers: [], configuration: { members: [7] } }]])(
+    'names a member that answers %j, and believes nothing of it',
+    async (strange) => {
+      const doctor = await serve(['a', 'b', 'c'], (id, status) => (id === 'b' ? strange : status))
+      const { text, isHealthy } = await doctor('json')
+      expect(isHealthy).toBe(false)
+      expect(JSON.parse(text)).toMatchObject({ healthy: false, findings: [{ kind: 'unanswered', members: ['b'] }] })
+    },
+  )
+})

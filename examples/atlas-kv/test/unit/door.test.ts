@@ -1,0 +1,262 @@
+// TLS in front of the servers: who gets in, who is told why not, and who holds a place for how long.
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { X509Certificate } from 'node:crypto'
+import { createServer as createHttpServer } from 'node:http'
+import { request } from 'node:https'
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { connect as connectTls, type TLSSocket } from 'node:tls'
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { fillDirectory } from '../../../certificates/src/directory.js'
+import { Certificates } from '../../src/doors/certificates.js'
+import { certificateEnds } from '../../src/doors/certificate-ends.js'
+import { ClientFaults } from '../../src/doors/client-faults.js'
+import { Door } from '../../src/doors/door.js'
+
+let directory = ''
+let files = { cert: '', key: '', ca: '' }
+let other = { cert: '', key: '' }
+const ends: (() => unknown)[] = []
+
+beforeAll(async () => {
+  directory = mkdtempSync(join(tmpdir(), 'atlas-door-'))
+  await fillDirectory({ directory, nodes: ['node-1', 'node-2'], days: 1, newKeys: false })
+  const pair = (node: string) => ({ cert: join(directory, `${node}.crt`), key: join(directory, `${node}.key`) })
+  files = { ...pair('node-1'), ca: join(directory, 'ca.crt') }
+  other = pair('node-2')
+})
+
+afterAll(() => rmSync(directory, { recursive: true, force: true }))
+
+afterEach(async () => {
+  for (const end of ends.splice(0).reverse()) await end()
+})
+
+interface Line {
+  readonly message: string
+  readonly fields: object
+}
+
+/** An echo behind a door. */
+async function open(options: {
+  takesPlain?: boolean
+  handshakeMs?: number
+  maxWaiting?: number
+  lookMs?: number
+  files?: typeof files
+}) {
+  const lines: Line[] = []
+  const log = (fields: object, message: string): void => void lines.push({ message, fields })
+  const logger = { debug: log, info: log, warn: log, error: log }
+  const certificates = new Certificates({ files: options.files ?? files, logger, lookMs: options.lookMs })
+  const { takesPlain = false, handshakeMs, maxWaiting } = options
+  const door = new Door({
+    certificates,
+    takesPlain,
+    refusal: 'speak TLS\n',
+    faults: new ClientFaults({ logger, now: () => 0 }),
+    handshakeMs,
+    maxWaiting,
+  })
+  let accept: (value?: unknown) => void = () => {}
+  const accepted = new Promise((resolve) => {
+    accept = resolve
+  })
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
+    accept()
+    socket.on('error', () => socket.destroy())
+    socket.on('data', (data) => socket.write(data))
+    socket.on('end', () => socket.end())
+  })
+  door.guard(server)
+  ends.push(async () => {
+    certificates.stop()
+    door.close()
+    await new Promise((resolve) => server.close(resolve))
+  })
+  return { lines, certificates, accepted, port: await listening(server) }
+}
+
+async function listening(server: Server): Promise<number> {
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  return (server.address() as AddressInfo).port
+}
+
+async function secure(port: number, options = {}): Promise<TLSSocket> {
+  const socket = connectTls({ port, host: '127.0.0.1', ca: readFileSync(files.ca), ...options })
+  ends.push(() => socket.destroy())
+  await new Promise((resolve, reject) => socket.once('secureConnect', resolve).once('error', reject))
+  return socket
+}
+
+/** Sends a text, and resolves with as many bytes of answer; or with what came before the end. */
+async function echo(socket: Socket, text: string): Promise<string> {
+  let seen = ''
+  socket.on('error', () => {})
+  socket.write(text)
+  return new Promise((resolve) => {
+    const finish = (): void => resolve(seen)
+    socket.once('close', finish)
+    socket.on('data', (data) => {
+      seen += String(data)
+      if (seen.length >= text.length) finish()
+    })
+  })
+}
+
+function plain(port: number): Socket {
+  const socket = connect(port, '127.0.0.1')
+  ends.push(() => socket.destroy())
+  return socket
+}
+
+describe('Door', () => {
+  it('lets TLS in, and says to others what is wanted', async () => {
+    const { port } = await open({})
+    const long = 'x'.repeat(300_000)
+    expect((await echo(await secure(port), long)).length).toBe(long.length)
+    expect(await echo(plain(port), 'PING but longer\r\n')).toBe('speak TLS\n')
+    await expect(
+      secure(port, { maxVersion: 'TLSv1.1', minVersion: 'TLSv1', ciphers: 'ALL:@SECLEVEL=0' }),
+    ).rejects.toThrow()
+  })
+
+  it('takes plain connections beside TLS for a change, silent ones too', async () => {
+    const { port } = await open({ takesPlain: true })
+    expect(await echo(plain(port), 'PING')).toBe('PING')
+    expect(await echo(await secure(port), 'PING')).toBe('PING')
+    const patient = await open({ takesPlain: true, handshakeMs: 20 })
+    const late = plain(patient.port)
+    await patient.accepted
+    expect(await echo(late, 'PING')).toBe('PING')
+  })
+
+  it('ends a connection that never gets through: silent, or stuck in its handshake', async () => {
+    const { port } = await open({ handshakeMs: 20 })
+    for (const sent of ['', '\x16\x03\x01']) {
+      const socket = plain(port)
+      socket.on('error', () => {}).resume()
+      if (sent !== '') socket.write(sent, 'latin1')
+      await new Promise((resolve) => socket.once('close', resolve))
+    }
+  })
+
+  it('lets go at once of who was refused, or hung up in the handshake', async () => {
+    const { port } = await open({ handshakeMs: 1_000_000 })
+    for (const sent of ['PING\r\n', '\x16\x03\x01']) {
+      const socket = plain(port)
+      socket.on('error', () => {}).resume()
+      socket.end(sent, 'latin1')
+      await new Promise((resolve) => socket.once('close', resolve))
+    }
+  })
+
+  it('answers who sends nothing more, as redis-cli does in a pipe', async () => {
+    const { port } = await open({})
+    const socket = await secure(port, { allowHalfOpen: true })
+    socket.end('PING')
+    expect(await new Promise((resolve) => socket.once('data', (data) => resolve(String(data))))).toBe('PING')
+  })
+
+  it('makes room by ending the oldest that waits', async () => {
+    const { port } = await open({ maxWaiting: 2 })
+    const oldest = [plain(port), plain(port), plain(port)][0]
+    oldest?.on('error', () => {}).resume()
+    await new Promise((resolve) => oldest?.once('close', resolve))
+    expect(await echo(await secure(port), 'PING')).toBe('PING')
+  })
+
+  it('tells of failed handshakes in one line, and survives them', async () => {
+    const { port, lines } = await open({})
+    for (let i = 0; i < 5; i++) await echo(plain(port), '\x16\x03\x01\x00\x05hello, this is no TLS at all')
+    expect(await echo(await secure(port), 'PING')).toBe('PING')
+    const fields = { address: '127.0.0.1', reason: expect.stringMatching(/^[a-z ]+$/) }
+    expect(lines).toEqual([{ message: 'A client failed at TLS', fields }])
+  })
+
+  it('stands in front of a server of HTTP, whose bodies come through whole', async () => {
+    const certificates = new Certificates({ files, logger: { debug() {}, info() {}, warn() {}, error() {} } })
+    const door = new Door({
+      certificates,
+      takesPlain: true,
+      refusal: '',
+      faults: new ClientFaults({ logger: { warn() {} }, now: () => 0 }),
+    })
+    const server = createHttpServer((incoming, response) => void incoming.pipe(response))
+    door.guard(server)
+    const port = await listening(server)
+    ends.push(() => new Promise((resolve) => server.close(resolve)))
+    const body = 'y'.repeat(500_000)
+    const answer = await new Promise<string>((resolve, reject) => {
+      const call = request(
+        { port, host: '127.0.0.1', method: 'POST', ca: readFileSync(files.ca), agent: false },
+        (response) => {
+          let text = ''
+          response.on('data', (data) => (text += String(data))).on('end', () => resolve(text))
+        },
+      )
+      call.on('error', reject)
+      call.end(body)
+    })
+    expect(answer.length).toBe(body.length)
+    const plainAnswer = await fetch(`http://127.0.0.1:${port}`, {
+      method: 'POST',
+      body,
+      headers: { Connection: 'close' },
+    })
+    expect((await plainAnswer.text()).length).toBe(body.length)
+  })
+})
+
+describe('Certificates', () => {
+  it('takes a new pair when both files fit, and keeps connections that are open', async () => {
+    const mine = { ...files, cert: join(directory, 'mine.pem'), key: join(directory, 'mine.key') }
+    copyFileSync(files.cert, mine.cert)
+    copyFileSync(files.key, mine.key)
+    const { port, lines, certificates } = await open({ files: mine, lookMs: 5 })
+    const changed = new Promise((resolve) => certificates.onChange(resolve))
+    certificates.watch()
+    const before = await secure(port)
+    const told = (message: string) =>
+      new Promise<void>((resolve) => {
+        const look = setInterval(() => {
+          if (!lines.some((line) => line.message.includes(message))) return
+          clearInterval(look)
+          resolve()
+        }, 5)
+      })
+    writeFileSync(mine.cert, 'half a certif')
+    await told('the old one stays')
+    expect((await secure(port)).getPeerCertificate().subject.CN).toBe('node-1')
+    copyFileSync(other.cert, mine.cert)
+    copyFileSync(other.key, mine.key)
+    await changed
+    expect((await secure(port)).getPeerCertificate().subject.CN).toBe('node-2')
+    expect(await echo(before, 'PING')).toBe('PING')
+  })
+
+  it('knows when the certificates end, the first of this node and the last authority', async () => {
+    const soon = mkdtempSync(join(tmpdir(), 'atlas-door-soon-'))
+    ends.push(() => rmSync(soon, { recursive: true, force: true }))
+    await fillDirectory({ directory: soon, nodes: ['node-1'], days: 30, newKeys: false })
+    const read = (file: string) => readFileSync(file, 'utf8')
+    const endOf = (pem: string) => Date.parse(new X509Certificate(pem).validTo)
+    const [own, later] = [read(files.cert), read(join(soon, 'node-1.crt'))]
+    const broken = '-----BEGIN CERTIFICATE-----\nMA==\n-----END CERTIFICATE-----\n'
+    const pems = { cert: later + own, key: '', ca: own + later + broken }
+    expect(certificateEnds(pems)).toEqual({ cert: endOf(own), ca: endOf(later) })
+    expect(certificateEnds({ cert: own, key: '' })).toEqual({ cert: endOf(own), ca: null })
+  })
+
+  it('refuses files at the start that are missing or do not belong together', () => {
+    const logger = { debug() {}, info() {}, warn() {}, error() {} }
+    const make = (changed: object) => () => new Certificates({ files: { ...files, ...changed }, logger })
+    expect(make({ key: other.key })).toThrow(/do not belong together/)
+    const locked = join(directory, 'locked.key')
+    writeFileSync(locked, '-----BEGIN ENCRYPTED PRIVATE KEY-----\nMA==\n-----END ENCRYPTED PRIVATE KEY-----\n')
+    expect(make({ key: locked })).toThrow(/encrypted by a passphrase: write it without one/)
+    expect(make({ cert: files.key })).toThrow(/one of them is not PEM|no certificate/)
+    expect(make({ ca: join(directory, 'none') })).toThrow(/cannot read .*none" \(--tls-ca\)/)
+  })
+})

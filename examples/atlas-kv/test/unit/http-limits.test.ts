@@ -1,0 +1,132 @@
+// What clients may take of the HTTP server: its places, its backups, its log.
+import { once } from 'node:events'
+import { createConnection, type Socket } from 'node:net'
+import { RaftError } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { HttpServer } from '../../src/http/http-server.js'
+import { OPEN } from './access.js'
+import { SingleNode } from './single-node.js'
+
+const MAX_BACKUPS = 2
+const PLACES = 20
+
+describe('the HTTP server', () => {
+  let node: SingleNode
+  let server: HttpServer
+  let reported: unknown[]
+  let backups: number
+  const sockets: Socket[] = []
+
+  beforeEach(async () => {
+    node = new SingleNode()
+    reported = []
+    backups = 0
+    const backup = async function* (): AsyncGenerator<Uint8Array> {
+      if (backups >= MAX_BACKUPS) throw new RaftError('RAFT_OVERLOADED', 'x')
+      backups += 1
+      try {
+        for (;;) yield Buffer.alloc(1024 * 1024)
+      } finally {
+        backups -= 1
+      }
+    }
+    const options = {
+      node: Object.assign(node, { backup }),
+      writer: node.writer,
+      machine: node.machine,
+      admin: node.admin,
+      access: OPEN,
+      version: '0.1.0',
+      readConsistency: 'linearizable',
+      address: { host: '127.0.0.1', port: 0 },
+      commandBytes: 1024,
+      report: (error: unknown) => reported.push(error),
+    }
+    server = new HttpServer(options as never, null, PLACES)
+    await server.listen()
+  })
+
+  afterEach(async () => {
+    for (const socket of sockets.splice(0)) socket.destroy()
+    const closed = server.close()
+    server.destroy()
+    await closed
+  })
+
+  async function connect(text: string): Promise<Socket> {
+    const socket = createConnection({ host: '127.0.0.1', port: server.port })
+    sockets.push(socket)
+    socket.on('error', () => {})
+    await once(socket, 'connect')
+    socket.write(text)
+    return socket
+  }
+
+  const ask = async (path: string): Promise<number> => {
+    const response = await fetch(`http://127.0.0.1:${server.port}${path}`, { headers: { connection: 'close' } })
+    await response.body?.cancel()
+    return response.status
+  }
+
+  it('answers while more clients than it has places hold half a request', async () => {
+    const half = 'PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{'
+    for (let i = 0; i < 3 * PLACES; i++) await connect(i % 2 === 0 ? half : 'GET /')
+    expect([await ask('/healthz'), await ask('/kv/a')]).toEqual([200, 404])
+    expect(reported).toEqual([])
+  })
+
+  it('answers probes while it is at work for as many clients as it takes, and tells others to come again', async () => {
+    let open = (): void => {}
+    node.gate = new Promise((resolve) => {
+      open = resolve
+    })
+    const busy = await Promise.all(
+      Array.from({ length: PLACES }, () => connect('GET /kv/a HTTP/1.1\r\nHost: localhost\r\n\r\n')),
+    )
+    await vi.waitFor(() => expect(node.calls).toHaveLength(PLACES))
+    expect([await ask('/healthz'), await ask('/kv/a')]).toEqual([200, 503])
+    const answers = busy.map((socket) => once(socket, 'data'))
+    open()
+    for (const [answer] of await Promise.all(answers)) expect(String(answer)).toMatch(/^HTTP\/1\.1 404/)
+  })
+
+  it('refuses a request with more headers than it looks at', async () => {
+    const many = Array.from({ length: 62 }, (_, i) => `X-${i}: 1\r\n`).join('')
+    const ask = async (more: string): Promise<string> => {
+      const socket = await connect(`DELETE /kv/a HTTP/1.1\r\nHost: localhost\r\n${many}${more}\r\n`)
+      return String((await once(socket, 'data'))[0])
+    }
+    expect(await ask('If-Match: "7"\r\n')).toMatch(/^HTTP\/1\.1 412/)
+    expect(await ask('X: 1\r\nIf-Match: "7"\r\n')).toMatch(/^HTTP\/1\.1 431[^]*TOO_MANY_HEADERS/)
+    expect(await ask(`${many}Idempotency-Key: k\r\n`)).toMatch(/^HTTP\/1\.1 431/)
+    expect(node.calls).toEqual([['set']])
+  })
+
+  it('answers HTTP/1.0 without a Host', async () => {
+    const socket = await connect('GET /healthz HTTP/1.0\r\n\r\n')
+    expect(String((await once(socket, 'data'))[0])).toMatch(/^HTTP\/1\.1 200/)
+  })
+
+  it('does not call it an error of its own when a client goes away within its request', async () => {
+    for (const length of ['Content-Length: 100', 'Transfer-Encoding: chunked']) {
+      const socket = await connect(`PUT /kv/a HTTP/1.1\r\nHost: localhost\r\n${length}\r\n\r\n5\r\n{`)
+      await ask('/healthz')
+      socket.destroy()
+    }
+    for (let i = 0; i < 5; i++) await ask('/healthz')
+    expect(reported).toEqual([])
+  })
+
+  it('gives the place of a backup that nobody reads to a new one', async () => {
+    const request = 'GET /admin/backup HTTP/1.1\r\nHost: localhost\r\n\r\n'
+    for (let i = 0; i < MAX_BACKUPS; i++) (await connect(request)).pause()
+    await vi.waitFor(() => expect(backups).toBe(MAX_BACKUPS))
+    expect(await ask('/admin/backup')).toBe(429)
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000)
+    try {
+      expect(await ask('/admin/backup')).toBe(200)
+    } finally {
+      clock.mockRestore()
+    }
+  })
+})

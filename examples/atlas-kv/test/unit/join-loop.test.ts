@@ -1,0 +1,242 @@
+// --raft-join: which members it asks, over which protocol, how often, and when it asks nobody.
+import { createServer as createHttpServer } from 'node:http'
+import { type AddressInfo, createServer, type Server } from 'node:net'
+import { afterEach, describe, expect, it } from 'vitest'
+import { JoinLoop } from '../../src/server/join-loop.js'
+
+const JOINER = { id: 'node-4', address: '127.0.0.1:7003', addresses: { resp: '', http: '127.0.0.1:8380' } }
+const servers: Server[] = []
+
+afterEach(async () => {
+  await Promise.all(servers.splice(0).map((server) => new Promise((resolve) => server.close(resolve))))
+})
+
+async function listen(server: Server): Promise<{ host: string; port: number }> {
+  servers.push(server)
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  return { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
+}
+
+/** Gives these answers, one after the other. */
+function httpMember(bodies: string[], answers: (readonly [status: number, body: object])[]): Server {
+  return createHttpServer((request, response) => {
+    let body = ''
+    request.on('data', (chunk) => (body += String(chunk)))
+    request.on('end', () => {
+      bodies.push(`${request.method} ${request.url} ${body}`)
+      const [status, answer] = answers.shift() ?? [500, {}]
+      response.writeHead(status, { 'Content-Type': 'application/json', Connection: 'close' })
+      response.end(JSON.stringify(answer))
+    })
+  })
+}
+
+/** No leader has contacted the node. */
+const STRANGER = { configuration: { members: [] }, suffrage: 'none', leaderContactMs: null }
+
+function joinLoop(
+  members: readonly { host: string; port: number }[],
+  status: object | (() => object) = STRANGER,
+  patienceMs?: number,
+) {
+  const statusNow = () => (typeof status === 'function' ? status() : status) as never
+  const lines: string[] = []
+  const log = (fields: object, message: string): void => {
+    lines.push(`${message} ${(fields as { reason?: string }).reason ?? ''}`.trim())
+  }
+  const logger = { debug: log, info: log, warn: log, error: log }
+  const node = { status: statusNow }
+  return { lines, loop: new JoinLoop({ node, members, joiner: JOINER, logger, settleMs: 0, patienceMs }) }
+}
+
+const insideOnce = (isInside: boolean) => ({
+  configuration: { members: isInside ? [{ id: 'node-4' }] : [] },
+  suffrage: isInside ? 'voter' : 'none',
+})
+
+describe('JoinLoop', () => {
+  it('says that the id is known with another store when it is a member of whom nothing comes, and asks again', async () => {
+    const seen: string[] = []
+    const answers = [
+      [200, {}],
+      [201, {}],
+    ] as const
+    const member = await listen(httpMember(seen, [...answers]))
+    const { loop, lines } = joinLoop([member])
+    await loop.run()
+    expect(lines).toEqual([
+      'Asking to join',
+      'Is a member already: waiting for the cluster',
+      expect.stringMatching(
+        /^'node-4' is a member, but .* another store .* RAFT REMOVE node-4 .* joins by itself then$/,
+      ),
+      'Asking to join',
+      'Joined the cluster',
+    ])
+  })
+
+  it('has joined as soon as its cluster takes it for the member that it is told to be', async () => {
+    const seen: string[] = []
+    const member = await listen(httpMember(seen, [[200, {}]]))
+    const { loop, lines } = joinLoop([member], () => insideOnce(seen.length > 0))
+    await loop.run()
+    expect(lines).toEqual(['Asking to join', 'Joined the cluster'])
+  })
+
+  it('hints at the Raft port where the connection is closed without an answer', async () => {
+    const raft = await listen(createServer((socket) => socket.on('error', () => {}).once('data', () => socket.end())))
+    const { loop, lines } = joinLoop([raft, await listen(httpMember([], [[201, {}]]))])
+    await loop.run()
+    expect(lines[1]).toMatch(/^Not joined yet it closed the connection \(\w+\): name the HTTP or RESP port of a member/)
+  })
+
+  it('asks over HTTP until it is a member, and says why it is not yet', async () => {
+    const seen: string[] = []
+    const busy = { error: { message: 'another change is under way' } }
+    const member = await listen(
+      httpMember(seen, [
+        [409, busy],
+        [201, {}],
+      ]),
+    )
+    const { loop, lines } = joinLoop([member])
+    await loop.run()
+    const asked = `POST /admin/nodes {"id":"node-4","address":"127.0.0.1:7003","metadata":{"resp":"","http":"127.0.0.1:8380"}}`
+    expect(seen).toEqual([asked, asked])
+    expect(lines).toEqual([
+      'Asking to join',
+      'Not joined yet HTTP 409: another change is under way',
+      'Asking to join',
+      'Joined the cluster',
+    ])
+  })
+
+  it('asks over RESP where that is what the member speaks', async () => {
+    let seen = ''
+    const member = await listen(
+      createServer((socket) => {
+        socket.on('error', () => {})
+        socket.on('data', (data) => {
+          const text = data.toString()
+          if (!text.startsWith('*')) return socket.end("-ERR unknown command 'POST'\r\n")
+          seen = text
+          socket.write('+OK\r\n')
+        })
+      }),
+    )
+    const { loop, lines } = joinLoop([member], () => insideOnce(seen !== ''))
+    await loop.run()
+    expect(seen).toBe('*4\r\n$4\r\nRAFT\r\n$3\r\nADD\r\n$6\r\nnode-4\r\n$14\r\n127.0.0.1:7003\r\n')
+    expect(lines).toEqual(['Asking to join', 'Joined the cluster'])
+  })
+
+  it.each(['220 mail ready\r\n', 'SSH-2.0-OpenSSH_9.6\r\n', '*1\r\n'.repeat(10_000)])(
+    'says what is wrong where something else answers, and goes on: case %#',
+    async (greeting) => {
+      const stranger = createServer((socket) => {
+        socket.on('error', () => {}).resume()
+        socket.write(greeting)
+      })
+      const { loop, lines } = joinLoop([await listen(stranger), await listen(httpMember([], [[201, {}]]))])
+      await loop.run()
+      expect(lines[1]).toMatch(/^Not joined yet (what answers there is no RESP server|the server sent a reply beyond)/)
+      expect(lines.at(-1)).toBe('Joined the cluster')
+    },
+  )
+
+  it('goes on to the next member when one does not answer', async () => {
+    const gone = await listen(createServer())
+    await new Promise((resolve) => servers.shift()?.close(resolve))
+    const seen: string[] = []
+    const member = await listen(httpMember(seen, [[201, {}]]))
+    const { loop, lines } = joinLoop([gone, member])
+    await loop.run()
+    expect(seen).toHaveLength(1)
+    expect(lines[1]).toMatch(/^Not joined yet no answer \(ECONNREFUSED\)/)
+  })
+
+  it('asks the next member, too, while one hangs', async () => {
+    const hung = await listen(createServer((socket) => void socket.on('error', () => {}).resume()))
+    const member = await listen(httpMember([], [[201, {}]]))
+    const { loop, lines } = joinLoop([hung, member], STRANGER, 1)
+    await loop.run()
+    expect(lines.slice(0, 3)).toEqual([
+      'Asking to join',
+      'No answer yet: asking the next member, too',
+      'Asking to join',
+    ])
+    expect(lines.at(-1)).toBe('Joined the cluster')
+  })
+
+  it('asks nobody else while the leader contacts it, as it does until a large state has arrived', async () => {
+    let looks = 0
+    let catchesUp = (): void => {}
+    const hasCaughtUp = new Promise<void>((resolve) => (catchesUp = resolve))
+    const member = createHttpServer((_, response) => void hasCaughtUp.then(() => response.writeHead(201).end('{}')))
+    const seen: string[] = []
+    const members = [await listen(member), await listen(httpMember(seen, []))]
+    const status = () => {
+      looks += 1
+      if (looks === 5) catchesUp()
+      return { ...STRANGER, leaderContactMs: 0 }
+    }
+    const { loop, lines } = joinLoop(members, status, 1)
+    await loop.run()
+    expect(seen).toEqual([])
+    expect(lines).toEqual(['Asking to join', 'Joined the cluster'])
+  })
+
+  it.each(['voter', 'learner'])(
+    'has joined when somebody else added it at another address, as a %s',
+    async (suffrage) => {
+      const seen: string[] = []
+      const refusal = { error: { message: "'node-4' is already a member at localhost:7003: update or remove it" } }
+      const member = await listen(httpMember(seen, [[409, refusal]]))
+      const { loop, lines } = joinLoop([member], () => (seen.length > 0 ? { ...insideOnce(true), suffrage } : STRANGER))
+      await loop.run()
+      expect(lines).toEqual(['Asking to join', 'Joined the cluster'])
+    },
+  )
+
+  it('goes on asking while it is a learner: its promotion may have been given up', async () => {
+    const seen: string[] = []
+    const givenUp = { error: { message: 'given up' } }
+    const answers = [
+      [504, givenUp],
+      [200, {}],
+    ] as const
+    const member = await listen(httpMember(seen, [...answers]))
+    const learner = { ...insideOnce(true), suffrage: 'learner' }
+    const { loop, lines } = joinLoop([member], () => (seen.length > 0 ? learner : STRANGER))
+    await loop.run()
+    expect(lines).toEqual([
+      'Asking to join',
+      'Not joined yet HTTP 504: given up',
+      'Asking to join',
+      'Joined the cluster',
+    ])
+  })
+
+  it.each([
+    ['learner', 'Is a member already'],
+    ['none', 'Was removed from its cluster: add it again with RAFT ADD'],
+  ])('asks nobody where a membership is known: %s', async (suffrage, line) => {
+    const { loop, lines } = joinLoop([{ host: '127.0.0.1', port: 1 }], {
+      configuration: { members: [{ id: 'node-1' }] },
+      suffrage,
+    })
+    await loop.run()
+    expect(lines).toEqual([line])
+  })
+
+  it('ends at stop, also while it waits for an answer', async () => {
+    let asked = (): void => {}
+    const hasAsked = new Promise<void>((resolve) => (asked = resolve))
+    const member = await listen(createHttpServer(() => asked()))
+    const { loop } = joinLoop([member])
+    const run = loop.run()
+    await hasAsked
+    loop.stop()
+    await run
+  })
+})

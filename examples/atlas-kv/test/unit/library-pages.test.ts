@@ -1,0 +1,64 @@
+// Pages of the library that name flags and metrics of Atlas KV: these exist, and a flag sets the option that it stands beside.
+import { describe, expect, it } from 'vitest'
+import { read } from '../../../../test/unit/docs/named-places.js'
+import { rows } from '../../../../test/unit/docs/tune-rows.js'
+import { resolveAtlasOptions } from '../../src/config/options.js'
+import { keysOf } from '../../src/config/setting.js'
+import { SETTINGS } from '../../src/config/settings.js'
+import { nodeMetrics } from '../../src/metrics/registry.js'
+
+const named = (group: string, values: object) =>
+  Object.entries(values).map(([name, value]) => [`${group}.${name}`, value] as const)
+
+/** Other than the defaults, by what --help shows for a value. */
+const VALUES = new Map([
+  ['TIME', '77ms'],
+  ['N', '77'],
+  ['SIZE', '2mb'],
+])
+
+/** What a flag sets, in the words of the library. */
+function optionsOf(line: readonly string[]): Readonly<Record<string, unknown>> {
+  const options = resolveAtlasOptions(line, {})
+  if (typeof options === 'string' || 'text' in options) throw new Error(JSON.stringify(options))
+  const { electionTimeoutMs, heartbeatIntervalMs, snapshot, maxValueBytes } = options
+  const groups = [...named('snapshot', snapshot), ['limits.commandBytes', maxValueBytes] as const]
+  return { electionTimeoutMs, heartbeatIntervalMs, ...Object.fromEntries(groups) }
+}
+
+describe('docs/how-to/tune.md', () => {
+  const page = read('docs/how-to/tune.md')
+
+  it('names flags and keys that Atlas KV has', () => {
+    const told = rows.filter(({ flag }) => flag !== '').map(({ flag, key }) => [flag, key])
+    const known = told.map(([flag]) => {
+      const setting = SETTINGS.find(({ name }) => name === flag)
+      return [flag, setting === undefined ? 'no such flag' : keysOf(setting)[0]]
+    })
+    expect(told).toEqual(known)
+    const flags = [...page.matchAll(/`--([a-z-]+)/g)].map(([, flag]) => flag)
+    expect(flags.filter((flag) => !SETTINGS.some(({ name }) => name === flag))).toEqual([])
+  })
+
+  it.each(rows.filter(({ option, flag }) => option !== '' && flag !== ''))(
+    '--$flag sets $option, and nothing else of the node',
+    ({ option, flag }) => {
+      const { placeholder = '' } = SETTINGS.find(({ name }) => name === flag) ?? {}
+      const value = flag === 'election-timeout' ? '7s' : (VALUES.get(placeholder) ?? '')
+      const [before, after] = [optionsOf([]), optionsOf([`--${flag}`, value])]
+      expect(Object.keys(after).filter((name) => after[name] !== before[name])).toEqual([option])
+    },
+  )
+})
+
+it.each([
+  ['docs/how-to/tune.md', 10],
+  ['docs/how-to/find-what-is-wrong.md', 15],
+])('%s sends nobody to a metric that does not exist', async (page, fewest) => {
+  const listed = ['docs/reference/metrics.md', 'examples/atlas-kv/docs/metrics.md'].map((each) => read(each))
+  const known = [await nodeMetrics('a').register.metrics(), ...listed].join('\n')
+  const found = read(page).matchAll(/`((?:raft|atlas|nodejs|process)_\w+?)(?:_count)?`/g)
+  const metrics = [...found].map(([, name]) => name ?? '')
+  expect(metrics.length).toBeGreaterThan(fewest)
+  expect(metrics.filter((name) => !known.includes(name))).toEqual([])
+})

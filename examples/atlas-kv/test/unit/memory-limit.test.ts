@@ -1,0 +1,110 @@
+// What Atlas KV does when the data have the memory that there is for them: it refuses what adds to them, and goes on with the rest.
+import { once } from 'node:events'
+import { createConnection } from 'node:net'
+import type { Member } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { DataRoom, limitsOfProcess, limitsText, NO_LIMITS } from '../../src/node/data-room.js'
+import { Writer } from '../../src/node/writer.js'
+import type { RespServer } from '../../src/resp/resp-server.js'
+import { Client, respServerOf } from './resp-socket.js'
+import { httpAppOf, SingleNode } from './single-node.js'
+
+const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n"
+const MIB = 2 ** 20
+
+describe('DataRoom', () => {
+  const member = (id: string, maxmemory?: string): Member => {
+    return { id, address: 'h:1', suffrage: 'voter', metadata: maxmemory === undefined ? {} : { maxmemory } }
+  }
+  const used = { bytes: 500, heapBytes: 100 }
+  const own = { allBytes: 1000, heapBytes: 1000 }
+
+  it('goes by the member with the least room, whether it is there or not', () => {
+    const room = new DataRoom(own, () => used)
+    expect([room.isFull, room.maxBytes]).toEqual([false, 1000])
+    const small = limitsText({ allBytes: 400, heapBytes: Number.POSITIVE_INFINITY })
+    room.observe({ members: [member('a'), member('b', small)], votersOutgoing: [] })
+    expect([room.isFull, room.maxBytes]).toEqual([true, 400])
+    room.observe({ members: [member('a'), member('old'), member('odd', 'x')], votersOutgoing: [] })
+    expect([room.isFull, room.maxBytes]).toEqual([false, 1000])
+  })
+
+  it('counts the heap by itself, because only that ends a process', () => {
+    const room = new DataRoom({ allBytes: 1000, heapBytes: 100 }, () => used)
+    expect([room.isFull, room.maxBytes]).toEqual([true, 500])
+  })
+
+  it('counts what is under way', async () => {
+    const room = new DataRoom(own, () => used)
+    await room.during(500, async () => expect(room.isFull).toBe(true))
+    await expect(room.during(500, () => Promise.reject(new Error('lost')))).rejects.toThrow('lost')
+    expect(room.isFull).toBe(false)
+  })
+
+  it('has no limit when told so, and else one that fits the heap', () => {
+    expect(limitsOfProcess(0)).toBe(NO_LIMITS)
+    expect(new DataRoom(NO_LIMITS, () => used).maxBytes).toBe(0)
+    expect(limitsOfProcess(MIB).allBytes).toBe(MIB)
+    const { allBytes, heapBytes } = limitsOfProcess(null)
+    expect(heapBytes).toBeGreaterThan(MIB)
+    expect(allBytes).toBeGreaterThan(MIB)
+  })
+})
+
+describe('a server whose memory is full', () => {
+  let node: SingleNode
+  let server: RespServer
+  let client: Client
+
+  beforeEach(async () => {
+    node = new SingleNode()
+    const room = new DataRoom({ ...NO_LIMITS, allBytes: 2000 }, () => node.machine.state)
+    const writer = new Writer({ node: node as never, now: () => 0, room })
+    Object.assign(node, { writer })
+    server = respServerOf(node, {})
+    await server.listen({ host: '127.0.0.1', port: 0 })
+    server.serve()
+    const socket = createConnection({ host: '127.0.0.1', port: server.port })
+    await once(socket, 'connect')
+    client = new Client(socket)
+    for (let i = 0; i < 10; i++) await client.exchange(`SET k${i} ${'v'.repeat(200)}\n`, '\r\n')
+  })
+
+  afterEach(async () => {
+    client.socket.destroy()
+    await server.close()
+  })
+
+  it('refuses what adds to the data, before it is proposed, and does the rest', async () => {
+    const before = node.calls.length
+    for (const line of ['SET a b', 'APPEND k0 x', 'INCR n', 'MSET a b', 'COPY k0 a', '*2\r\n$4\r\nINCR\r\n$1\r\nn\r'])
+      expect(await client.exchange(`${line}\n`, '\r\n')).toBe(OOM)
+    expect(node.calls).toHaveLength(before)
+    expect(await client.exchange('EXPIRE k0 100\n', '\r\n')).toBe(':1\r\n')
+    expect(await client.exchange('STRLEN k0\n', '\r\n')).toBe(':200\r\n')
+    const memory = await client.exchange('INFO memory\n', 'noeviction\r\n\r\n')
+    expect(memory).toContain('maxmemory:2000\r\n')
+    expect(Number(/used_memory:(\d+)/.exec(memory)?.[1])).toBeGreaterThanOrEqual(2000)
+    expect(await client.exchange('DEL k0 k1 k2 k3 k4\n', '\r\n')).toMatch(/^:/)
+    expect(await client.exchange('SET a b\n', '\r\n')).toBe('+OK\r\n')
+  })
+
+  it('takes what comes behind a command that makes room', async () => {
+    expect(await client.exchange('FLUSHALL\nSET a b\nSET b c\n', 'OK\r\n+OK\r\n+OK\r\n')).not.toContain('OOM')
+  })
+
+  it('runs no transaction that adds to the data', async () => {
+    const answers = await client.exchange('MULTI\nDEL k0\nSET a b\nEXEC\nEXISTS k0\n', ':1\r\n')
+    expect(answers).toContain('-EXECABORT')
+  })
+
+  it('answers 507 over HTTP', async () => {
+    const put = () => httpAppOf(node).request('/kv/a', { method: 'PUT', body: '{"value":"b"}' })
+    const refused = await put()
+    expect(refused.status).toBe(507)
+    expect(await refused.json()).toMatchObject({ error: { code: 'OUT_OF_MEMORY', outcome: 'rejected' } })
+    expect((await httpAppOf(node).request('/kv/k1', { method: 'DELETE' })).status).toBe(200)
+    await client.exchange('FLUSHALL\n', '\r\n')
+    expect((await put()).status).toBe(201)
+  })
+})

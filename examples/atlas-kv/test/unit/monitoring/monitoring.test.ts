@@ -1,0 +1,130 @@
+// Dashboards and alerts against what there is: the metrics, Grafana's types, and the pages that alerts name.
+import { existsSync, readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { parseEnv } from 'node:util'
+import { describe, expect, it } from 'vitest'
+import { parse } from 'yaml'
+import { resolveAtlasOptions } from '../../../src/config/options.js'
+import { addAtlasMetrics } from '../../../src/metrics/atlas-metrics.js'
+import { nodeMetrics } from '../../../src/metrics/registry.js'
+import { hasPrometheus, promtool } from '../../support/prometheus-tools.js'
+import { dashboards, expressions, MONITORING, rules } from './files.js'
+
+/** Of Prometheus itself. */
+const OWN = ['up', 'ALERTS']
+
+function metricNames(): ReadonlySet<string> {
+  const { register } = nodeMetrics('n1')
+  addAtlasMetrics(register, { version: '1' } as never)
+  const names = register.getMetricsAsArray().flatMap((metric) => {
+    // The type of a metric isn't in its type.
+    const isHistogram = 'buckets' in metric
+    return isHistogram ? ['_bucket', '_sum', '_count'].map((ending) => metric.name + ending) : [metric.name]
+  })
+  return new Set([...names, ...OWN])
+}
+
+/** What is no function, operator, label, text or time. */
+function metricsIn(expression: string): readonly string[] {
+  const rest = expression
+    .replaceAll(/"[^"]*"|\{[^}]*\}|\[[^\]]*\]/g, ' ')
+    .replaceAll(/\b(by|without|on|ignoring) *\([^)]*\)/g, ' ')
+  return [...rest.matchAll(/\b([a-zA-Z_]\w*)\b(?! *\()/g)]
+    .map(([, name = '']) => name)
+    .filter((name) => !['and', 'or', 'unless', 'bool'].includes(name))
+}
+
+describe('dashboards and alerts', () => {
+  const names = metricNames()
+
+  it.each(expressions)('%s asks for metrics that exist', (_, expression) => {
+    const asked = metricsIn(expression)
+    expect(asked.filter((name) => !names.has(name))).toEqual([])
+    expect(asked).not.toEqual([])
+  })
+
+  it('finds names in expressions, and one that does not exist', () => {
+    const expression = 'sum by (job) (rate(raft_gone_total{node="n"}[5m])) / on(job) raft_state and up == bool 1'
+    expect(metricsIn(expression)).toEqual(['raft_gone_total', 'raft_state', 'up'])
+    expect(names.has('raft_gone_total')).toBe(false)
+  })
+})
+
+describe('dashboards', () => {
+  it('open at /d/ and the names of their files', () => {
+    expect([...dashboards.keys()].sort()).toEqual(['raft-cluster', 'raft-node', 'raft-performance'])
+    for (const [name, { uid }] of dashboards) expect(uid).toBe(name)
+  })
+})
+
+describe('docker-compose', () => {
+  const read = (file: string) => readFileSync(MONITORING + file, 'utf8')
+  const { services } = parse(read('../docker-compose.yml'), { merge: true }) as {
+    services: Record<string, { profiles?: readonly string[]; env_file?: string; ports?: readonly string[] }>
+  }
+  const nodes = Object.keys(services).filter((name) => name.startsWith('helios-'))
+
+  it('has Prometheus collect from each node, and everybody find the others', () => {
+    const { scrape_configs: jobs } = parse(read('prometheus.yml')) as {
+      scrape_configs: { job_name: string; static_configs: { targets: string[] }[] }[]
+    }
+    const [
+      {
+        job_name: name,
+        static_configs: [{ targets } = { targets: [] }],
+      } = { job_name: '', static_configs: [] },
+    ] = jobs
+    expect([name, targets]).toEqual(['atlas', nodes.map((node) => `${node}:8080`)])
+    const { datasources } = parse(read('grafana/datasources/datasources.yml')) as { datasources: { url: string }[] }
+    for (const { url } of datasources) expect(services[new URL(url).hostname]?.profiles).toEqual(['monitoring'])
+  })
+
+  it('traces the nodes with the profile, and only then', () => {
+    for (const node of nodes) {
+      const file = services[node]?.env_file ?? ''
+      const given = (profile: string) => parseEnv(read(`../${file.replace('${COMPOSE_PROFILES:-alone}', profile)}`))
+      expect(given('alone')).toEqual({})
+      const { OTEL_EXPORTER_OTLP_ENDPOINT: collector = '', ...settings } = given('monitoring')
+      expect(services[new URL(collector).hostname]?.ports).toEqual(['127.0.0.1:16686:16686'])
+      expect(resolveAtlasOptions([], settings)).toMatchObject({ tracesMessages: true })
+    }
+  })
+})
+
+describe('alerts', () => {
+  it('say what is wrong, what to do, and which page has more', () => {
+    for (const { alert, annotations } of rules) {
+      const { summary = '', mend = '', page = '' } = annotations
+      expect([alert, summary.length > 30, mend.length > 30]).toEqual([alert, true, true])
+      const [file = '', heading = ''] = page.split('#')
+      const path = fileURLToPath(new URL(`../../../../../${file}`, import.meta.url))
+      expect([page, existsSync(path)]).toEqual([page, true])
+      const headings = [...readFileSync(path, 'utf8').matchAll(/^#+ (.+)$/gm)].map(([, text = '']) => slugOf(text))
+      expect(headings).toContain(heading)
+    }
+  })
+
+  it('have a row each in the guide', () => {
+    const guide = readFileSync(new URL('../../../../../docs/how-to/watch-a-cluster.md', import.meta.url), 'utf8')
+    const rows = [...guide.matchAll(/^\| `((?:Raft|Atlas)\w+)` \|/gm)].map(([, name = '']) => name)
+    expect(rows).toEqual(rules.map(({ alert }) => alert))
+  })
+
+  it.skipIf(!hasPrometheus('alerts of Atlas KV'))('fire and end, each of them, as their unit tests say', () => {
+    const { status, said } = promtool(['test', 'rules', `${MONITORING}alerts.test.yml`])
+    expect([status, said]).toEqual([0, expect.stringContaining('SUCCESS')])
+    const tests = readFileSync(`${MONITORING}alerts.test.yml`, 'utf8')
+    for (const { alert } of rules) {
+      expect(tests).toMatch(new RegExp(`alertname: ${alert}\n +exp_alerts:\n`))
+      expect(tests).toMatch(new RegExp(`alertname: ${alert}\n +exp_alerts: \\[\\]\n`))
+    }
+  })
+})
+
+/** As GitHub makes them. */
+function slugOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replaceAll(/[^\w\- ]/g, '')
+    .replaceAll(' ', '-')
+}

@@ -1,0 +1,145 @@
+// What atlasctl prints for a node's answers, without an answer, and when it is interrupted while it waits.
+import { createServer as createHttpServer, type RequestListener } from 'node:http'
+import { type AddressInfo, createServer, type Server } from 'node:net'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
+import type { DataCommand } from '../../src/config/data-options.js'
+import type { OperatorCommand } from '../../src/config/operator-options.js'
+import { accessData } from '../../src/tools/data-access.js'
+import { runOperatorCommand } from '../../src/tools/operator.js'
+
+const servers: Server[] = []
+
+afterEach(async () => {
+  await Promise.all(servers.splice(0).map((server) => new Promise((resolve) => server.close(resolve))))
+})
+
+async function listen(server: Server): Promise<string> {
+  servers.push(server)
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+const httpNode = (answer: RequestListener) => listen(createHttpServer(answer))
+
+function command(line: string, address: string): OperatorCommand {
+  return resolveAtlasctlOptions([...line.split(' '), '--addr', address]) as OperatorCommand
+}
+
+describe('atlasctl status', () => {
+  it('says that the asked node is not a member, where it is not one any more', async () => {
+    const member = { id: 'node-2', address: 'h:1', suffrage: 'voter', change: null, isLeader: false, http: null }
+    const nodes = [{ ...member, resp: null, replication: null, lag: null, lastContactMs: null }]
+    const seen = { leader: null, term: 3, commitIndex: 7, seenBy: 'node-1', isJoint: false, nodes }
+    const address = await httpNode((_request, response) => {
+      response.setHeader('Connection', 'close').end(JSON.stringify(seen))
+    })
+    const { text, isHealthy } = await runOperatorCommand(command('status', address))
+    expect(isHealthy).toBe(false)
+    expect(text).toContain('unhealthy: node-1, which was asked, is not a member of the cluster (any more)')
+    expect(text).not.toContain('there is no leader')
+  })
+
+  it.each([
+    [30, true, 'healthy: all 1 members answer'],
+    [9_000, false, 'unhealthy: node-1 is not heard of and has told no address for clients'],
+    [null, false, 'unhealthy: node-1 is not heard of and has told no address for clients'],
+  ])('judges a program without ports by what the leader hears: %s ms', async (lastContactMs, isWell, verdict) => {
+    const member = { id: 'node-1', address: 'h:1', suffrage: 'voter', change: null, isLeader: false, http: null }
+    const nodes = [{ ...member, resp: null, replication: 'replicate', lag: 0, lastContactMs }]
+    const seen = { leader: 'node-1', term: 3, commitIndex: 7, seenBy: 'node-1', isJoint: false, nodes }
+    const address = await httpNode((_request, response) => {
+      response.setHeader('Connection', 'close').end(JSON.stringify(seen))
+    })
+    const { text, isHealthy } = await runOperatorCommand(command('status', address))
+    expect(isHealthy).toBe(isWell)
+    expect(text).toContain(verdict)
+    expect(text).not.toContain('consistent')
+  })
+})
+
+describe('atlasctl on a port of another kind', () => {
+  it.each([
+    ['answers in its own way', "-ERR unknown command 'GET'\r\n", /what answers there is not HTTP; name the HTTP port/],
+    ['closes without a word', '', /the connection was closed without an answer; is it the HTTP port of a node\?/],
+  ])('that %s names the one that is wanted', async (_name, bytes, reason) => {
+    const address = await listen(
+      createServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(bytes))),
+    )
+    await expect(runOperatorCommand(command('members list', address))).rejects.toThrow(reason)
+  })
+})
+
+describe('atlasctl without an answer', () => {
+  it('says what to look at, for a name with several addresses too', async () => {
+    const server = createServer()
+    const address = await listen(server)
+    await new Promise((resolve) => server.close(resolve))
+    servers.pop()
+    for (const asked of [address, address.replace('127.0.0.1', 'localhost')])
+      await expect(runOperatorCommand(command('members list', asked))).rejects.toThrow(
+        `no answer from ${asked}: nothing listens there; is the node up, and does it have HTTP (--http)?`,
+      )
+  })
+})
+
+describe('atlasctl and a node that hangs', () => {
+  afterEach(() => void vi.restoreAllMocks())
+
+  const hang = () => listen(createServer((socket) => socket.on('error', () => {}).resume()))
+
+  /** Time limits are over at once. Returns those that were set, ms. */
+  function endLimits(): readonly number[] {
+    const limits: number[] = []
+    const limitOf = AbortSignal.timeout.bind(AbortSignal)
+    vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {
+      limits.push(ms)
+      return limitOf(1)
+    })
+    return limits
+  }
+
+  it.each(['status', 'doctor', 'members list'])('gives %s five seconds', async (line) => {
+    const address = await hang()
+    const limits = endLimits()
+    const told = `no answer from ${address} within 5 seconds; name another node with --addr`
+    await expect(runOperatorCommand(command(line, address))).rejects.toThrow(told)
+    expect(limits).toEqual([5_000])
+  })
+
+  it('waits longer for a key, which may be large', async () => {
+    const address = await hang()
+    const limits = endLimits()
+    const get = resolveAtlasctlOptions(['get', 'key', '--addr', address]) as DataCommand
+    const told = `no answer from ${address} within 150 seconds; name another node with --addr`
+    await expect(accessData(get)).rejects.toThrow(told)
+    expect(limits).toEqual([150_000])
+  })
+
+  it('gives a change the time that it needs, and says that it may still happen', async () => {
+    const address = await hang()
+    const limits = endLimits()
+    const told = `no answer from ${address} within 150 seconds; what was asked for may still happen`
+    await expect(runOperatorCommand(command('members add node-4 h:2', address))).rejects.toThrow(told)
+    expect(limits).toEqual([150_000])
+  })
+
+  it('asks all nodes that doctor is told of at once, and names them when none answers', async () => {
+    const places = [await hang(), await hang()]
+    const limits = endLimits()
+    const told = `no answer from ${places.join(', ')}: is a node up there`
+    await expect(runOperatorCommand(command('doctor', places.join(',')))).rejects.toThrow(told)
+    expect(limits).toEqual([2_000, 2_000])
+  })
+})
+
+describe('atlasctl that is ended while it waits', () => {
+  it.each([
+    ['members add node-4 h:2', /^interrupted by SIGINT: the cluster goes on to add node-4; .* members remove node-4 /],
+    ['members remove node-4', /^interrupted by SIGINT: what was asked for may still happen: see .* status /],
+  ])('says of %s what goes on', async (line, told) => {
+    const abort = new AbortController()
+    const address = await httpNode(() => abort.abort(new Error('interrupted by SIGINT')))
+    await expect(runOperatorCommand(command(line, address), abort.signal)).rejects.toThrow(told)
+  })
+})

@@ -1,0 +1,40 @@
+// Which connection of HTTP is closed when answers that nobody takes fill the memory, or all places are taken.
+import { EventEmitter } from 'node:events'
+import { describe, expect, it } from 'vitest'
+import { Places } from '../../src/http/places.js'
+
+const MIB = 1024 * 1024
+
+describe('Places', () => {
+  const closed: string[] = []
+
+  function connect(server: EventEmitter, name: string, remoteAddress: string, writableLength = 0): void {
+    const socket = Object.assign(new EventEmitter(), {
+      remoteAddress,
+      writableLength,
+      destroy: () => closed.push(name),
+    })
+    server.emit('connection', socket)
+  }
+
+  it('closes who holds the largest answers until a new one fits in', () => {
+    const [server, places] = [new EventEmitter(), new Places(10)]
+    places.watch(server as never)
+    for (const [name, held] of Object.entries({ small: 1, large: 80, middle: 40 }))
+      connect(server, name, '10.0.0.1', held * MIB)
+    places.makeRoom(7 * MIB)
+    expect(closed.splice(0)).toEqual([])
+    places.makeRoom(100 * MIB)
+    expect(closed.splice(0)).toEqual(['large', 'middle'])
+  })
+
+  it('takes a place from the address that keeps the server waiting most often', () => {
+    const [server, places] = [new EventEmitter(), new Places(3)]
+    places.watch(server as never)
+    connect(server, 'alone', '10.0.0.1')
+    connect(server, 'first of two', '10.0.0.2')
+    connect(server, 'second of two', '10.0.0.2')
+    connect(server, 'new', '10.0.0.3')
+    expect(closed.splice(0)).toEqual(['first of two'])
+  })
+})

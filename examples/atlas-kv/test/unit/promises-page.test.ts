@@ -1,0 +1,16 @@
+// The page of promises names, for each, tests that exist under exactly these titles.
+import { expect, it } from 'vitest'
+import { complaintsIn, read } from '../../../../test/unit/docs/named-places.js'
+
+const page = read('examples/atlas-kv/docs/promises.md')
+const rows = [...page.matchAll(/^\| (?!-|promise|what goes wrong)(.+) \| ([^|]+) \|$/gm)]
+
+it('each promise has a test that exists', () => {
+  expect(rows.length).toBeGreaterThan(30)
+  const complaints = rows.flatMap(([, promise, proof = '']) => {
+    if (!/^`[^`]+` "[^"]+"/.test(proof)) return [`${promise}: no test is named`]
+    const judge = (name: string) => `${name} is no file of tests`
+    return complaintsIn(proof, judge, { isExact: true }).map((complaint) => `${promise}: ${complaint}`)
+  })
+  expect(complaints).toEqual([])
+})

@@ -1,0 +1,118 @@
+// Atlas inside a program: data on every node, without a server.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { RaftAtlas } from 'atlas-kv'
+import { afterEach, describe, expect, it } from 'vitest'
+import { freePorts } from '../integration/atlas-process.js'
+import { cleanUp, run, samplesOf } from '../../../../test/integration/docs-samples.js'
+
+const running: RaftAtlas[] = []
+const directories: string[] = []
+
+afterEach(async () => {
+  await cleanUp()
+  await Promise.all(running.splice(0).map((atlas) => atlas.close()))
+  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true })
+})
+
+function newDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), 'raft-atlas-'))
+  directories.push(directory)
+  return directory
+}
+
+async function create(...args: Parameters<typeof RaftAtlas.create>): Promise<RaftAtlas> {
+  const atlas = await RaftAtlas.create(...args)
+  running.push(atlas)
+  return atlas
+}
+
+async function alone(dataDir: string = newDirectory()): Promise<RaftAtlas> {
+  const [port = 0] = await freePorts(1)
+  return create({ dataDir, maxValue: '64kb' }, { enabled: false, bindAddr: `127.0.0.1:${port}` })
+}
+
+describe('RaftAtlas', () => {
+  it('keeps data on one node, also across a restart', async () => {
+    const dataDir = newDirectory()
+    const first = await alone(dataDir)
+    await first.set('größe', 'XL')
+    await first.set('bytes', Uint8Array.of(255, 0))
+    expect(first.isLeader()).toBe(true)
+    expect(first.stats()).toEqual({ raft_state: 'Leader', raft_term: expect.any(Number), raft_leader: 'node-1' })
+    await first.close()
+    const second = await alone(dataDir)
+    expect(await second.get('größe')).toBe('XL')
+    expect(await second.getBytes('bytes')).toEqual(Uint8Array.of(255, 0))
+    expect(await second.del('größe', 'bytes', 'none')).toBe(2)
+    expect(await second.get('größe')).toBeNull()
+  })
+
+  it('writes and reads on each of three nodes', async () => {
+    const ports = await freePorts(3)
+    const members = ports.map((port, at) => ({ id: `n${at}`, address: `127.0.0.1:${port}` }))
+    const nodes = await Promise.all(
+      members.map(({ id, address }) => {
+        const peers = members.filter((peer) => peer.id !== id)
+        const timings = { electionTimeout: '300ms', heartbeatTimeout: '50ms' }
+        return create({ dataDir: newDirectory() }, { nodeId: id, bindAddr: address, peers, ...timings })
+      }),
+    )
+    await Promise.all(nodes.map((node) => node.node.ready()))
+    for (const [at, node] of nodes.entries()) {
+      await node.set('k', `v${at}`)
+      expect(await Promise.all(nodes.map((other) => other.get('k')))).toEqual([`v${at}`, `v${at}`, `v${at}`])
+    }
+    expect(nodes.filter((node) => node.isLeader())).toHaveLength(1)
+    expect(new Set(nodes.map((node) => node.stats().raft_leader)).size).toBe(1)
+  })
+
+  it('lets a key go when its time is over', async () => {
+    const atlas = await alone()
+    await atlas.set('k', 'v', { ttlMs: 1 })
+    // Log time is that of the entries: a later one is behind the expiry.
+    const gone = new Promise<void>((resolve) => {
+      const look = (): void => {
+        if (atlas.machine.state.get('k') === null) resolve()
+      }
+      atlas.node.on('applied', look)
+      look()
+    })
+    await gone
+    expect(await atlas.get('k')).toBeNull()
+  })
+
+  it('refuses what is wrong by the name of the option, or says that nothing was written', async () => {
+    const dataDir = newDirectory()
+    await expect(RaftAtlas.create({ dataDir: '' })).rejects.toThrow('dataDir is missing')
+    await expect(RaftAtlas.create({ dataDir }, { bindAddr: '7000', electionTimeout: 'soon' })).rejects.toThrow(
+      /^raft\.bindAddr is "7000", but HOST:PORT is needed.*\nraft\.electionTimeout is "soon"/,
+    )
+    const atlas = await alone()
+    await expect(atlas.set('k', 'x'.repeat(70_000))).rejects.toMatchObject({
+      code: 'RAFT_TOO_LARGE',
+      outcome: 'rejected',
+    })
+    await expect(atlas.set('k', 'v', { ttlMs: 0.5 })).rejects.toThrow('ttlMs is 0.5: use whole milliseconds above 0')
+  })
+
+  it('runs as the README shows it', async () => {
+    const samples = samplesOf('examples/atlas-kv/README.md')
+    const [port = 0] = await freePorts(1)
+    const sample = join(samples, 'embedded.mjs')
+    writeFileSync(sample, readFileSync(sample, 'utf8').replace('127.0.0.1:7000', `127.0.0.1:${port}`))
+    const { code, printed } = await run(samples, ['embedded.mjs'])
+    expect(printed).toMatch(/^hello true \{ raft_state: 'Leader', raft_term: \d+, raft_leader: 'node-1' \}/)
+    expect(code).toBe(0)
+  })
+
+  it('closes what it has opened when it cannot start', async () => {
+    const dataDir = newDirectory()
+    writeFileSync(join(dataDir, 'raft'), 'a file in the place of the log')
+    const [port = 0] = await freePorts(1)
+    const raft = { enabled: false, bindAddr: `127.0.0.1:${port}` }
+    await expect(RaftAtlas.create({ dataDir }, raft)).rejects.toThrow('cannot use directory')
+    await create({ dataDir: newDirectory() }, raft)
+  })
+})

@@ -1,0 +1,69 @@
+// Compares who gets in, and with which words, with a real redis-server that has the same password and the same users.
+import * as fc from 'fast-check'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { accessOf, accessOfUsers } from './access.js'
+import { hasRedis, RedisServer } from '../clients/src/differences/redis-server.js'
+import { CommandRunner } from './resp-commands.js'
+
+const READER = ['--user', 'ann', 'on', '>a', '~*', '+@read', '+@connection', '-@dangerous']
+
+const login = fc.constantFrom(
+  'AUTH secret',
+  'AUTH wrong',
+  'AUTH default secret',
+  'AUTH default wrong',
+  'auth ann a',
+  'AUTH ann secret',
+  'AUTH nobody a',
+  'AUTH',
+  'AUTH a b c',
+  'RESET',
+  'RESET now',
+  'HELLO',
+  'HELLO 2',
+  'HELLO 9',
+  'HELLO x AUTH default secret',
+  'HELLO 2 AUTH ann a SETNAME ann',
+  'HELLO 2 AUTH default wrong',
+  'HELLO 2 AUTH default',
+  'HELLO 2 NOPE',
+)
+const command = fc.constantFrom(
+  ...['GET k', 'GET', 'SET k v', 'SET k', 'DEL k', 'PING', 'ECHO a', 'SELECT 0', 'NOPE', 'FLUSHALL'],
+  ...['CONFIG GET save', 'CLIENT GETNAME', 'CLIENT LIST x', 'BGSAVE x', 'DBSIZE'],
+)
+
+describe.skipIf(!hasRedis).each([
+  {
+    title: 'with a password and a user',
+    settings: ['--requirepass', 'secret', ...READER],
+    access: () => accessOfUsers('ann read a'),
+  },
+  { title: 'without any password', settings: [], access: () => accessOf({}) },
+])('beside redis-server, $title', ({ settings, access }) => {
+  let server: RedisServer
+  beforeAll(async () => {
+    server = await RedisServer.start(...settings)
+  })
+  afterAll(() => server.stop())
+
+  it('every sequence of logins and commands is answered with the same bytes', async () => {
+    const own = await access()
+    await fc.assert(
+      fc.asyncProperty(fc.array(fc.oneof(login, command), { minLength: 1, maxLength: 20 }), async (lines) => {
+        const runner = new CommandRunner(undefined, undefined, own)
+        const redis = await server.connect()
+        for (const line of ['AUTH default secret', 'FLUSHALL', 'RESET', ...lines]) {
+          const words = line.split(' ')
+          const expected = await redis.send(words.map((word) => Buffer.from(word)))
+          const actual = await runner.ask(...words)
+          // A greeting holds versions and numbers of its own.
+          if (expected.startsWith('*14')) expect(actual.slice(0, 3), lines.join('; ')).toBe('*14')
+          else expect(actual, `${lines.join('; ')}: ${line}`).toBe(expected)
+        }
+        redis.socket.destroy()
+      }),
+      { numRuns: 200 },
+    )
+  })
+})

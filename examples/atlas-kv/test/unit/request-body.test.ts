@@ -1,0 +1,75 @@
+// Bodies as they arrive over a socket: with a length, in chunks, or with neither, as `curl -X POST` sends none.
+import { request } from 'node:http'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { HttpServer } from '../../src/http/http-server.js'
+import { KvStateMachine } from '../../src/state-machine/kv-state-machine.js'
+import { OPEN } from './access.js'
+
+const COMMAND_BYTES = 1024
+let server: HttpServer
+beforeEach(async () => {
+  const admin = {
+    snapshot: async () => ({ lastIncludedIndex: 7, lastIncludedTerm: 2 }),
+    transfer: async (to?: string) => to ?? 'best',
+  }
+  const writer = { room: { isFull: false }, write: async () => [{ index: 9, term: 2, result: null }] }
+  const node = { leader: null, status: () => ({ configuration: { members: [] } }) }
+  const address = { host: '127.0.0.1', port: 0 }
+  const report = (error: unknown) => {
+    throw error
+  }
+  const machine = new KvStateMachine()
+  const rest = { machine, version: '1', readConsistency: 'linearizable', commandBytes: COMMAND_BYTES, report }
+  server = new HttpServer({ node, writer, admin, access: OPEN, address, ...rest } as never)
+  await server.listen()
+})
+afterEach(async () => {
+  const closed = server.close()
+  server.destroy()
+  await closed
+})
+
+/** Node's client sends chunks if no length is given. For a POST without a body the headers decide. */
+function send(
+  method: string,
+  path: string,
+  headers: Record<string, string>,
+  chunks: readonly string[],
+): Promise<[number, string]> {
+  return new Promise((resolve, reject) => {
+    const sent = request({ host: '127.0.0.1', port: server.port, method, path, headers }, (response) => {
+      let body = ''
+      response.setEncoding('utf8')
+      response.on('data', (chunk: string) => (body += chunk))
+      response.on('end', () => resolve([response.statusCode ?? 0, body]))
+    })
+    sent.on('error', reject)
+    // Without it Node would say that there is no body.
+    if (chunks.length === 0) sent.removeHeader('content-length')
+    for (const chunk of chunks) sent.write(chunk)
+    sent.end()
+  })
+}
+
+describe('a request', () => {
+  const chunked = { 'Transfer-Encoding': 'chunked' }
+
+  it('needs neither body nor length', async () => {
+    expect(await send('POST', '/admin/snapshot', {}, [])).toEqual([200, '{"index":7,"term":2}'])
+    expect(await send('POST', '/admin/transfer', {}, [])).toEqual([200, '{"leader":"best"}'])
+    expect(await send('POST', '/admin/transfer', { 'Content-Length': '0' }, [])).toEqual([200, '{"leader":"best"}'])
+  })
+
+  it('may come in chunks, up to the limit of its route', async () => {
+    expect(await send('POST', '/admin/transfer', chunked, ['{"to":', '"n2"}'])).toEqual([200, '{"leader":"n2"}'])
+    const [status] = await send('PUT', '/kv/a', chunked, ['{"value":', '"1"}'])
+    expect(status).toBe(201)
+    expect((await send('POST', '/admin/transfer', chunked, ['x'.repeat(4096)]))[0]).toBe(400)
+    expect((await send('POST', '/admin/transfer', chunked, ['x'.repeat(4096), 'x']))[0]).toBe(413)
+  })
+
+  it('is refused by its length before it is read', async () => {
+    const length = { 'Content-Length': '4097' }
+    expect((await send('POST', '/admin/snapshot', length, ['x'.repeat(4097)]))[0]).toBe(413)
+  })
+})

@@ -1,0 +1,165 @@
+// A server of commands without a network, for tests of replies. It applies writes at once.
+import type { CallOptions } from 'helios-raft'
+import type { Access } from '../../src/access/access.js'
+import { Gatekeeper } from '../../src/doors/gatekeeper.js'
+import { Administration } from '../../src/admin/administration.js'
+import { TOO_OLD } from '../../src/resp/data-version.js'
+import type { Arguments } from '../../src/resp/arguments.js'
+import { commandStep } from '../../src/resp/command-table.js'
+import { ReplyWriter } from '../../src/resp/reply-writer.js'
+import type { ClientPresence } from '../../src/resp/step.js'
+import { DataRoom, NO_LIMITS } from '../../src/node/data-room.js'
+import { Transaction } from '../../src/resp/transaction.js'
+import type { Session } from '../../src/resp/session.js'
+import { kvCommandCodec } from '../../src/state-machine/command-codec.js'
+import { KvStateMachine } from '../../src/state-machine/kv-state-machine.js'
+import { OPEN } from './access.js'
+import { applied } from './commands.js'
+
+export const STATUS = {
+  id: 'node-1',
+  clusterId: 'cluster',
+  foundingId: 'founding',
+  role: 'leader' as const,
+  suffrage: 'voter' as const,
+  ready: true,
+  quorumOk: true,
+  leaderContactMs: null,
+  leader: { id: 'node-1', address: '127.0.0.1:7000', suffrage: 'voter' as const },
+  currentTerm: 3,
+  votedFor: 'node-1',
+  firstIndex: 1,
+  lastIndex: 9,
+  persistedIndex: 9,
+  commitIndex: 8,
+  lastApplied: 7,
+  snapshotIndex: 0,
+  logBytes: 4096,
+  snapshotBytes: 0,
+  configuration: {
+    members: [
+      { id: 'node-1', address: '127.0.0.1:7000', suffrage: 'voter' as const },
+      { id: 'node-2', address: '127.0.0.1:7001', suffrage: 'voter' as const },
+    ],
+    votersOutgoing: [],
+  },
+  leaseRemainingMs: 0,
+  pendingProposals: 2,
+  uncommittedBytes: 0,
+  peers: [
+    {
+      id: 'node-2',
+      state: 'replicate' as const,
+      nextIndex: 9,
+      matchIndex: 6,
+      inflight: 1,
+      lastContactMs: 12.4,
+      roundTripMs: 0.41,
+      stateVersion: null,
+    },
+  ],
+  explanation: null,
+}
+
+export class CommandRunner {
+  readonly machine = new KvStateMachine()
+  readonly writer = new ReplyWriter()
+  readonly session: Session
+  timestamp = 1_000_000
+  readonly dataVersion = { inForce: 3, mayRise: false, refusal: TOO_OLD, rise: async (): Promise<void> => {} }
+  /** How the node answers a call of `replicas`. */
+  replicas: (index: number, count: number, options: CallOptions) => Promise<number> = async () => 2
+  client: ClientPresence = { ended: new AbortController().signal, closed: new AbortController().signal }
+  #index = 0
+
+  constructor(status: object = STATUS, admin?: Administration, access: Access = OPEN) {
+    const self = this
+    this.session = {
+      id: 7,
+      address: '127.0.0.1:5000',
+      localAddress: '127.0.0.1:6379',
+      isEncrypted: false,
+      connectedAt: 0,
+      name: '',
+      libraryName: '',
+      libraryVersion: '',
+      lastCommand: '',
+      protocol: 2,
+      isClosing: false,
+      readConsistency: null,
+      lastWriteIndex: 0,
+      identity: access.guest,
+      heldBytes: 0,
+      database: 0,
+      transaction: new Transaction(),
+      again: null,
+      host: {
+        version: '0.1.0',
+        settings: {
+          port: 6379,
+          readConsistency: 'linearizable',
+          followerWrites: 'forward',
+          commandBytes: 2 ** 20,
+          isRaftEnabled: true,
+        },
+        isLoading: false,
+        dataVersion: this.dataVersion,
+        room: new DataRoom(NO_LIMITS, () => self.machine.state),
+        get state() {
+          return self.machine.state
+        },
+        scripts: this.machine.scripts,
+        access,
+        gatekeeper: new Gatekeeper(access, () => 'node-1'),
+        admin: admin ?? new Administration({ node: { status: () => status } as never }),
+        now: () => 5_000,
+        status: () => status as never,
+        catchUp: async () => {},
+        replicas: (...asked) => this.replicas(...asked),
+        sessions: () => [this.session],
+        report: () => {},
+        counters: {
+          connectionsReceived: 1,
+          connectionsRejected: 0,
+          commandsProcessed: 0,
+          clientsEvicted: 0,
+          clientsStalled: 0,
+          protocolErrors: 0,
+          errors: { BUSY: 0, OOM: 0, CLUSTERDOWN: 0, TIMEOUT: 0, UNKNOWN: 0 },
+        },
+      },
+    }
+  }
+
+  /** The bytes of the reply, latin-1. */
+  run(args: Arguments): string {
+    const step = commandStep(args, this.session)
+    if (step.kind === 'answer') step.reply(this.writer)
+    else if (step.kind === 'call') throw new Error('a call is no command of this runner')
+    else if (step.kind === 'read') {
+      const parts = step.reply(this.writer, step.query(this.machine.state, this.timestamp))
+      for (const _ of parts ?? []);
+    } else {
+      const command = kvCommandCodec.decode(kvCommandCodec.encode(step.command))
+      const context = { index: ++this.#index, term: 1, timestamp: this.timestamp, version: 3 }
+      step.reply(this.writer, applied(this.machine.apply(command, context)))
+    }
+    return this.writer.take()
+  }
+
+  /** The bytes of the reply of a command that may have to wait. */
+  async ask(...args: readonly string[]): Promise<string> {
+    const step = commandStep(
+      args.map((arg) => Buffer.from(arg, 'latin1')),
+      this.session,
+    )
+    if (step.kind !== 'call') return this.send(...args)
+    const reply = await step.run(this.client)
+    reply(this.writer)
+    return this.writer.take()
+  }
+
+  send(...args: readonly string[]): string {
+    return this.run(args.map((arg) => Buffer.from(arg, 'latin1')))
+  }
+}

@@ -1,0 +1,125 @@
+// What one client may take of the RESP server: turns of its event loop, memory, time, places.
+import { once } from 'node:events'
+import { createConnection } from 'node:net'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { BATCH_COMMANDS, SILENT_MS, STALLED_MS } from '../../src/resp/limits.js'
+import type { RespServer, RespServerOptions } from '../../src/resp/resp-server.js'
+import { set } from './commands.js'
+import { Client, respServerOf } from './resp-socket.js'
+import { SingleNode } from './single-node.js'
+
+describe('the RESP server', () => {
+  let node: SingleNode
+  let server: RespServer
+  const clients: Client[] = []
+
+  async function listen(changes: Partial<RespServerOptions> = {}): Promise<void> {
+    server = respServerOf(node, changes)
+    await server.listen({ host: '127.0.0.1', port: 0 })
+    server.serve()
+  }
+
+  async function connect(): Promise<Client> {
+    const socket = createConnection({ host: '127.0.0.1', port: server.port })
+    await once(socket, 'connect')
+    const client = new Client(socket)
+    clients.push(client)
+    return client
+  }
+
+  beforeEach(() => {
+    node = new SingleNode()
+  })
+
+  afterEach(async () => {
+    for (const client of clients.splice(0)) client.socket.destroy()
+    await server.close()
+  })
+
+  it('lets others have their turn within a long pipeline', async () => {
+    let clock = 0
+    await listen({ now: () => clock++ })
+    const client = await connect()
+    let [seen, most, isOver] = [0, 0, false]
+    const look = (): void => {
+      most = Math.max(most, server.counters.commandsProcessed - seen)
+      seen = server.counters.commandsProcessed
+      if (!isOver) setImmediate(look)
+    }
+    look()
+    await client.exchange(`${'PING\n'.repeat(50_000)}GET a\n`, '$-1\r\n')
+    isOver = true
+    expect(seen).toBeGreaterThan(40_000)
+    expect(most).toBeLessThanOrEqual(2 * BATCH_COMMANDS)
+  })
+
+  it('looks for KEYS in many turns, as the keys were at one moment', async () => {
+    let clock = 0
+    await listen({ now: () => clock++ })
+    const pairs = Array.from({ length: 20_000 }, (_, i) => [`key:${i}`, Buffer.from('v')] as const)
+    await node.machine.apply({ type: 'setMany', pairs }, { index: 1, term: 1, timestamp: 1 })
+    const client = await connect()
+    let [turns, isOver] = [0, false]
+    const look = (): void => {
+      turns += 1
+      void node.machine.apply(set(`later:${turns}`, 'v'), { index: 1 + turns, term: 1, timestamp: 1 })
+      if (!isOver) setImmediate(look)
+    }
+    const answer = client.exchange('KEYS *\nPING\n', '+PONG\r\n')
+    node.gate = new Promise((resolve) => setImmediate(resolve))
+    look()
+    const keys = (await answer).split('\r\n').filter((line) => /^(key|later):/.test(line))
+    isOver = true
+    expect(turns).toBeGreaterThan(100)
+    expect(keys.filter((key) => key.startsWith('key:'))).toHaveLength(20_000)
+    expect(keys.filter((key) => key.startsWith('later:')).length).toBeLessThan(turns / 2)
+  })
+
+  it('takes values as large as it is told to', async () => {
+    const commandBytes = 2 * 1024 * 1024
+    await listen({ commandBytes })
+    const client = await connect()
+    const setting = (value: string): string => `*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${value.length}\r\n${value}\r\n`
+    expect(await client.exchange(setting('x'.repeat(commandBytes - 100)), '\n')).toBe('+OK\r\n')
+    expect(await client.exchange(setting('x'.repeat(commandBytes)), '\n')).toMatch(/^-ERR command of 20971\d\d bytes/)
+    expect(await client.exchange(setting('x'.repeat(commandBytes + 1)), '\n')).toMatch(/^-ERR argument of 2097153/)
+    expect(await client.exchange('APPEND k 1\n', '\n')).toBe(`:${commandBytes - 99}\r\n`)
+    expect(await client.exchange('CONFIG GET proto-max-bulk-len\n', `${commandBytes}\r\n`)).toContain('$7')
+  })
+
+  it('closes a client that does not take its replies when the stated time is over, and no later', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    try {
+      await listen()
+      void node.machine.apply(set('big', 'x'.repeat(1024 * 1024 - 100)), { index: 1, term: 1, timestamp: 1 })
+      const client = await connect()
+      client.socket.pause()
+      client.socket.write(`MGET${' big'.repeat(60)}\n`)
+      const other = await connect()
+      for (let rounds = 0; rounds < 50; rounds = vi.getTimerCount() === 0 ? 0 : rounds + 1)
+        await other.exchange('PING\n', '\r\n')
+      vi.advanceTimersByTime(STALLED_MS - 1)
+      expect(server.counters.clientsStalled).toBe(0)
+      vi.advanceTimersByTime(1)
+      expect(server.counters.clientsStalled).toBe(1)
+      expect(await other.exchange('INFO stats\n', '\r\n')).toContain('client_output_buffer_limit_disconnections:1')
+    } finally {
+      vi.useRealTimers()
+    }
+  })
+
+  it('gives the place of a client that never said a word to a new one', async () => {
+    let clock = 0
+    await listen({ maxConnections: 2, now: () => clock })
+    const [busy, silent] = [await connect(), await connect()]
+    await busy.exchange('PING\n', '\r\n')
+    const early = await connect()
+    expect(await early.until((text) => text.endsWith('\n'))).toBe('-ERR max number of clients reached\r\n')
+    clock = SILENT_MS
+    const late = await connect()
+    expect(await late.exchange('PING\n', '\r\n')).toBe('+PONG\r\n')
+    await silent.until(() => false)
+    expect(await busy.exchange('PING\n', '\r\n')).toBe('+PONG\r\n')
+    expect(server.counters).toMatchObject({ connectionsRejected: 1, clientsEvicted: 1 })
+  })
+})

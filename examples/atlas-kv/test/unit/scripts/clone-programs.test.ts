@@ -1,0 +1,55 @@
+// Which programs of Atlas KV a clone starts: the joined ones, unless something was compiled or installed since.
+import { spawnSync } from 'node:child_process'
+import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+
+const source = fileURLToPath(new URL('../../../scripts/clone-programs.mjs', import.meta.url))
+const BUILDS = ['dist/core/.tsbuildinfo', 'dist/.src.tsbuildinfo', 'examples/atlas-kv/dist/.tsbuildinfo'] as const
+const MARK = 'examples/atlas-kv/dist/.joined'
+const INSTALL = 'node_modules/.package-lock.json'
+let tree = ''
+
+beforeEach(() => {
+  tree = realpathSync(mkdtempSync(join(tmpdir(), 'clone-programs-test-')))
+  cpSync(source, join(tree, 'examples/atlas-kv/scripts/clone-programs.mjs'))
+})
+
+afterEach(() => rmSync(tree, { recursive: true, force: true }))
+
+function plant(file: string, seconds: number): void {
+  mkdirSync(dirname(join(tree, file)), { recursive: true })
+  writeFileSync(join(tree, file), '')
+  utimesSync(join(tree, file), seconds, seconds)
+}
+
+function look(): unknown {
+  const program = `
+    const { areJoined, canBeJoined } = await import('./examples/atlas-kv/scripts/clone-programs.mjs')
+    console.log(JSON.stringify({ areJoined: areJoined(), canBeJoined: canBeJoined() }))`
+  const { stdout } = spawnSync(process.execPath, ['--input-type=module', '--eval', program], { cwd: tree })
+  return JSON.parse(String(stdout))
+}
+
+describe('the programs of Atlas KV on a clone', () => {
+  it('are the joined ones when these were made last', () => {
+    for (const file of [...BUILDS, INSTALL]) plant(file, 1_000)
+    plant(MARK, 1_001)
+    expect(look()).toEqual({ areJoined: true, canBeJoined: false })
+  })
+
+  it.each([...BUILDS, INSTALL])('are joined again after %s', (changed) => {
+    for (const file of [...BUILDS, INSTALL]) plant(file, 1_000)
+    plant(MARK, 1_001)
+    plant(changed, 1_002)
+    expect(look()).toEqual({ areJoined: false, canBeJoined: true })
+  })
+
+  it.each(BUILDS)('are neither joined nor to be joined without %s', (missing) => {
+    for (const file of BUILDS) if (file !== missing) plant(file, 1_000)
+    plant(MARK, 1_001)
+    expect(look()).toEqual({ areJoined: false, canBeJoined: false })
+  })
+})

@@ -1,0 +1,34 @@
+// The packed Atlas KV has its manual, and no link of it leads nowhere.
+import { spawnSync } from 'node:child_process'
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect, it } from 'vitest'
+
+const root = fileURLToPath(new URL('../../../../..', import.meta.url))
+const source = join(root, 'examples/atlas-kv')
+
+it('brings the pages that its README links to, and those that they link to', () => {
+  const stage = mkdtempSync(join(tmpdir(), 'packed-docs-'))
+  try {
+    for (const name of ['README.md', 'deploy', 'configs'])
+      cpSync(join(source, name), join(stage, name), { recursive: true })
+    const module = JSON.stringify(new URL('../../../scripts/packed-docs.mjs', import.meta.url).href)
+    const call = `(await import(${module})).packDocs(${JSON.stringify({ root, source, stage })})`
+    const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', call], { encoding: 'utf8' })
+    expect([status, stderr]).toEqual([0, ''])
+    const pages = readdirSync(stage, { recursive: true }).map(String)
+    const links = pages.flatMap((name) => {
+      if (!name.endsWith('.md')) return []
+      const text = readFileSync(join(stage, name), 'utf8').replace(/```[^]*?```/g, '')
+      return [...text.matchAll(/\]\(([^)\s:#]+)(?:#\S*)?\)/g)].map(([, target = '']) => join(dirname(name), target))
+    })
+    expect(links).toContain(join('docs', 'settings.md'))
+    expect(links).toContain(join('docs', 'how-to', 'secure-a-cluster.md'))
+    expect(links).toContain(join('deploy', 'haproxy.cfg'))
+    expect(links.filter((link) => !existsSync(join(stage, link)))).toEqual([])
+  } finally {
+    rmSync(stage, { recursive: true, force: true })
+  }
+})

@@ -1,0 +1,36 @@
+// One call for the requests of many clients: each gets its own answer, and all fail together.
+import { describe, expect, it } from 'vitest'
+import { SharedCalls } from '../../src/node/shared-calls.js'
+import { SharedTurns } from '../../src/node/shared-turns.js'
+
+function callsOf(call: (requests: readonly number[]) => Promise<readonly number[]>) {
+  const made: (readonly number[])[] = []
+  const shared = new SharedCalls<number, number>({
+    turns: new SharedTurns({ now: () => 0, nextTurn: (look) => void setImmediate(look) }),
+    call: (requests) => {
+      made.push(requests)
+      return call(requests)
+    },
+  })
+  return { shared, made }
+}
+
+describe('SharedCalls', () => {
+  it('asks at once for a single client, and together for those that come meanwhile', async () => {
+    const { shared, made } = callsOf(async (requests) => requests.map((request) => 10 * request))
+    expect(await Promise.all([1, 2, 3].map((request) => shared.ask(request)))).toEqual([10, 20, 30])
+    expect(made).toEqual([[1], [2, 3]])
+  })
+
+  it('fails all requests of a call, and goes on with the next', async () => {
+    const reason = new Error('no quorum')
+    const { shared, made } = callsOf(async (requests) => {
+      if (requests.includes(2)) throw reason
+      return requests
+    })
+    const settled = await Promise.allSettled([1, 2, 3].map((request) => shared.ask(request)))
+    expect(settled.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected'])
+    expect(await shared.ask(4)).toBe(4)
+    expect(made).toEqual([[1], [2, 3], [4]])
+  })
+})

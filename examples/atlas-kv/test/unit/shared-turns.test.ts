@@ -1,0 +1,82 @@
+// Which calls of clients begin in the same turn: those of clients that ask one after the other. A single client never
+// waits.
+import { beforeEach, describe, expect, it } from 'vitest'
+import { GATHER_MS, SharedTurns } from '../../src/node/shared-turns.js'
+
+let now: number
+let looks: (() => void)[]
+/** Names of the calls that began, with one item for each turn. */
+let begun: string[]
+/** End the calls that are under way. */
+let ends: Map<string, (error?: Error) => void>
+/** Of all calls, in order. */
+let answers: Promise<string>[]
+let turns: SharedTurns
+
+beforeEach(() => {
+  ;[now, looks, begun, ends, answers] = [0, [], [], new Map(), []]
+  turns = new SharedTurns({ now: () => now, nextTurn: (look) => looks.push(look) })
+})
+
+/** One turn of the event loop, in which these clients ask. */
+async function turn(...clients: string[]): Promise<void> {
+  begun.push('')
+  for (const name of clients) {
+    const call = () =>
+      new Promise<string>((resolve, reject) => {
+        begun.push((begun.pop() ?? '') + name)
+        ends.set(name, (error) => (error === undefined ? resolve(name) : reject(error)))
+      })
+    answers.push(turns.run(call))
+  }
+  for (const look of looks.splice(0)) look()
+  await Promise.resolve()
+}
+
+/** Two clients that ask at the same time. */
+async function withCompany(): Promise<void> {
+  await turn('x', 'y')
+  await turn()
+  begun = []
+  answers = []
+}
+
+describe('calls', () => {
+  it('of one client begin at once', async () => {
+    await turn('a')
+    ends.get('a')?.()
+    expect(await answers[0]).toBe('a')
+    await turn('b')
+    expect(begun).toEqual(['a', 'b'])
+  })
+
+  it('of several clients wait for each other as long as each turn brings more', async () => {
+    await withCompany()
+    await turn('a')
+    await turn('b', 'c')
+    expect(begun).toEqual(['', ''])
+    await turn()
+    expect(begun).toEqual(['', '', 'abc'])
+  })
+
+  it('wait no longer than GATHER_MS', async () => {
+    await withCompany()
+    await turn('a')
+    now += GATHER_MS
+    await turn('b')
+    expect(begun).toEqual(['', 'ab'])
+  })
+
+  it('end each as its own does', async () => {
+    await withCompany()
+    await turn('a', 'b')
+    await turn()
+    const reason = new Error('no quorum')
+    ends.get('a')?.(reason)
+    ends.get('b')?.()
+    expect(await Promise.allSettled(answers)).toEqual([
+      { status: 'rejected', reason },
+      { status: 'fulfilled', value: 'b' },
+    ])
+  })
+})

@@ -1,0 +1,73 @@
+// Text of members, clients and other servers where people read it: one line stays one line, and a terminal is never commanded.
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { encodeConfiguration } from 'helios-raft/core'
+import { afterEach, describe, expect, it } from 'vitest'
+import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
+import type { OperatorCommand } from '../../src/config/operator-options.js'
+import { entryLine } from '../../src/tools/entry-line.js'
+import { runOperatorCommand } from '../../src/tools/operator.js'
+import { CommandRunner, STATUS } from './resp-commands.js'
+
+const FORGED = 'h:1\nid=node-9 leader=1 \u001b[2J\u009b1A\u202e'
+const CONTROL = /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202e]/
+const member = { id: 'node-1', address: FORGED, suffrage: 'voter' as const, metadata: { resp: FORGED, http: 'x,y=1' } }
+const configuration = { members: [member], votersOutgoing: [] }
+
+let close = async (): Promise<void> => {}
+afterEach(() => close())
+
+/** What atlasctl prints when the server answers so. */
+async function printed(line: string, answer: string): Promise<string> {
+  const server = createServer((_request, response) => void response.setHeader('Connection', 'close').end(answer))
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  close = () => new Promise((resolve) => void server.close(() => resolve()))
+  const addr = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  const command = resolveAtlasctlOptions([...line.split(' '), '--addr', addr], {}) as OperatorCommand
+  return (await runOperatorCommand(command)).text
+}
+
+describe('text of others', () => {
+  it('forges no line and no field in RAFT NODES, RAFT STATUS and INFO', async () => {
+    const runner = new CommandRunner({ ...STATUS, configuration, leader: member, explanation: FORGED })
+    const nodes = await runner.ask('RAFT', 'NODES')
+    expect(nodes.split('\n').filter((line) => line.startsWith('id='))).toHaveLength(1)
+    expect(nodes.match(/ leader=/g)).toHaveLength(1)
+    expect(nodes).toContain(' http=x\\u002cy\\u003d1')
+    for (const reply of [await runner.ask('RAFT', 'STATUS'), runner.send('INFO', 'raft')]) {
+      expect(reply.replaceAll('\r\n', '')).not.toMatch(/[\n\u001b\u009b]/)
+    }
+  })
+
+  it('is shown in errors of RESP, and not echoed', () => {
+    expect(new CommandRunner().send('nonsense', '\u001b[2J\u009b')).toContain('\\u001b[2J\\u009b')
+  })
+
+  it('takes one line in the tables of atlasctl', async () => {
+    const row = { ...member, change: null, isLeader: true, http: null, resp: FORGED, replication: null, lag: 0 }
+    const answer = { leader: FORGED, term: 1, commitIndex: 1, seenBy: 'node-1', isJoint: false }
+    const text = JSON.stringify({ ...answer, nodes: [{ ...row, lastContactMs: 0 }] })
+    for (const line of ['members list', 'status']) {
+      const shown = await printed(line, text)
+      expect(shown).not.toMatch(CONTROL)
+      expect(shown.split('\n').filter((row) => row.startsWith('id=node-9'))).toEqual([])
+      await close()
+    }
+  })
+
+  it('takes one line in a dump of the log', () => {
+    const entry = { index: 1, term: 1, type: 'configuration' as const, timestamp: 1e300 }
+    const line = entryLine({ ...entry, data: encodeConfiguration(configuration) }, false)
+    expect(line).toContain('1 1 configuration 1e+300 ms ')
+    expect(line).not.toMatch(/[\n\u001b\u009b\u202e]/)
+  })
+})
+
+describe('atlasctl and a server that is no node', () => {
+  it.each(['members list', 'members add n2 h:2', 'members remove n2', 'transfer-leader', 'snapshot', 'status'])(
+    'that answers %s with another text says so',
+    async (line) => {
+      await expect(printed(line, '{"hello":"world"}')).rejects.toThrow(/is no node of Atlas KV: its answer lacks "/)
+    },
+  )
+})

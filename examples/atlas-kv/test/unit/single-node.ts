@@ -1,0 +1,164 @@
+// A cluster of one node, for tests of the servers. It applies at once, records its calls, and fails when told to.
+import type { CallOptions, Configuration, Member, MembershipOptions, MemberSpec, MemberUpdate } from 'helios-raft'
+import { RaftError } from 'helios-raft'
+import type { Hono } from 'hono'
+import { Registry } from 'prom-client'
+import type { Access } from '../../src/access/access.js'
+import { Administration } from '../../src/admin/administration.js'
+import type { HttpAppOptions } from '../../src/http/app-options.js'
+import { createHttpApp } from '../../src/http/http-app.js'
+import { Writer } from '../../src/node/writer.js'
+import { kvCommandCodec } from '../../src/state-machine/command-codec.js'
+import type { KvCommand, KvResult } from '../../src/state-machine/command.js'
+import { KvStateMachine } from '../../src/state-machine/kv-state-machine.js'
+import { OPEN } from './access.js'
+import { STATUS } from './resp-commands.js'
+
+export class SingleNode {
+  readonly machine = new KvStateMachine()
+  /** The calls, in order: the types of a proposal's commands, or `read`. */
+  readonly calls: (readonly string[] | 'read')[] = []
+  readonly readOptions: unknown[] = []
+  isLeader = true
+  leader: Member | null = STATUS.leader
+  followerWrites: 'forward' | 'reject' | 'moved' = 'forward'
+  id = 'node-1'
+  /** The leader's wall clock when it appends. */
+  wallTime = (): number => 1_000_000
+  error: unknown = null
+  /** How many voters hold a write, this node included; and the arguments of the calls: index, count, options. */
+  held = 2
+  readonly replicaCalls: (readonly [number, number, CallOptions])[] = []
+  readonly writer = new Writer({ node: this as never, now: () => 0 })
+  changes: object = {}
+  readonly admin = new Administration({ node: this as never, patienceMs: 10 })
+  /** What `status().configuration` holds. */
+  members: readonly Member[] = STATUS.configuration.members
+  /** The operator's calls, in order. */
+  readonly wishes: (readonly unknown[])[] = []
+  /** Errors for the operator's calls, one after the other. */
+  readonly refusals: unknown[] = []
+  /** Of the state machine, as the cluster has it. */
+  version = 2
+  /** Awaited before anything is applied. */
+  gate: Promise<void> = Promise.resolve()
+  #index = 0
+
+  async proposeMany(commands: readonly KvCommand[]): Promise<{ index: number; term: number; result: KvResult }[]> {
+    this.calls.push(commands.map((command) => command.type))
+    const encoded = commands.map((command) => kvCommandCodec.encode(command))
+    await this.gate
+    if (this.error !== null) throw this.error
+    const proposed = []
+    for (const data of encoded) {
+      const context = { index: ++this.#index, term: 1, timestamp: this.wallTime(), version: this.version }
+      proposed.push({ ...context, result: await this.machine.apply(kvCommandCodec.decode(data), context) })
+    }
+    return proposed
+  }
+
+  async propose(command: KvCommand): Promise<{ index: number; term: number; result: KvResult }> {
+    const [proposed] = await this.proposeMany([command])
+    if (proposed === undefined) throw new Error('nothing was proposed')
+    return proposed
+  }
+
+  async read<T>(query: () => T, options?: unknown): Promise<{ value: Awaited<T>; index: number }> {
+    this.calls.push('read')
+    this.readOptions.push(options)
+    await this.gate
+    if (this.error !== null) throw this.error
+    return { value: await query(), index: this.#index }
+  }
+
+  async replicas(index: number, count: number, options: CallOptions): Promise<number> {
+    this.replicaCalls.push([index, count, options])
+    await this.gate
+    if (options.signal?.aborted === true) throw new RaftError('RAFT_ABORTED', 'x')
+    if (this.error !== null) throw this.error
+    return this.held
+  }
+
+  async ready(): Promise<void> {}
+
+  addMember(spec: MemberSpec): Promise<Configuration> {
+    const member: Member = { ...spec, suffrage: spec.suffrage ?? 'voter' }
+    return this.#wish(['add', spec], [...this.members.filter(({ id }) => id !== spec.id), member])
+  }
+
+  promote(id: string): Promise<Configuration> {
+    return this.#wish(['promote', id], this.#with(id, 'voter'))
+  }
+
+  demote(id: string): Promise<Configuration> {
+    return this.#wish(['demote', id], this.#with(id, 'learner'))
+  }
+
+  updateMember(id: string, changes: MemberUpdate): Promise<Configuration> {
+    const { address } = changes
+    const members = this.members.map((member) =>
+      member.id === id && address !== undefined ? { ...member, address } : member,
+    )
+    return this.#wish(['update', id, changes], members)
+  }
+
+  removeMember(id: string, { force = false }: MembershipOptions = {}): Promise<Configuration> {
+    return this.#wish(
+      force ? ['remove', id, 'force'] : ['remove', id],
+      this.members.filter((member) => member.id !== id),
+    )
+  }
+
+  async transferLeadership(to?: string): Promise<void> {
+    await this.#wish(['transfer', to], this.members)
+  }
+
+  async takeSnapshot(): Promise<{ lastIncludedIndex: number; lastIncludedTerm: number }> {
+    await this.#wish(['snapshot'], this.members)
+    return { lastIncludedIndex: 7, lastIncludedTerm: 3 }
+  }
+
+  async #wish(wish: readonly unknown[], members: readonly Member[]): Promise<Configuration> {
+    this.wishes.push(wish)
+    await this.gate
+    const refusal = this.refusals.shift()
+    if (refusal !== undefined) throw refusal
+    this.members = members
+    return { members, votersOutgoing: [] }
+  }
+
+  #with(id: string, suffrage: Member['suffrage']): readonly Member[] {
+    return this.members.map((member) => (member.id === id ? { ...member, suffrage } : member))
+  }
+
+  status(): never {
+    const configuration = { members: this.members, votersOutgoing: [] }
+    return { ...STATUS, configuration, ...this.changes } as never
+  }
+}
+
+/** The routes of HTTP over this node; `report` takes unexpected errors. */
+export function httpAppOf(
+  node: SingleNode,
+  report: (error: unknown) => void = () => {},
+  access: Access = OPEN,
+  more: Partial<HttpAppOptions> = {},
+): Hono {
+  return createHttpApp({
+    metrics: new Registry(),
+    ...more,
+    node: node as never,
+    writer: node.writer,
+    machine: node.machine,
+    admin: node.admin,
+    access,
+    version: '0.1.0',
+    readConsistency: 'linearizable',
+    get followerWrites() {
+      return node.followerWrites
+    },
+    address: { host: '127.0.0.1', port: 8080 },
+    commandBytes: 1024,
+    report,
+  })
+}

@@ -1,0 +1,48 @@
+// What atlasctl status says of a cluster in which somebody has just written: followers learn with the next heartbeat what is committed.
+import { createServer, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
+import type { OperatorCommand } from '../../src/config/operator-options.js'
+import { runOperatorCommand } from '../../src/tools/operator.js'
+
+const CONSISTENT = 'All commit indices match'
+let server: Server
+/** What the member says at each look; the last of them from then on. */
+let commits: readonly number[]
+let looks: number
+
+beforeEach(async () => {
+  looks = 0
+  server = createServer((request, response) => {
+    const http = `127.0.0.1:${(server.address() as AddressInfo).port}`
+    const row = { id: 'a', address: 'a:1', suffrage: 'voter', change: null, isLeader: true, http, resp: null }
+    const nodes = [{ ...row, replication: null, lag: null, lastContactMs: 0 }]
+    const view = { leader: 'a', term: 2, commitIndex: 10, seenBy: 'a', isJoint: false, nodes }
+    const commitIndex = commits[Math.min(looks, commits.length - 1)]
+    const status = { role: 'leader', currentTerm: 2, commitIndex, lastApplied: 10, ready: true, quorumOk: true }
+    if (request.url === '/admin/status') looks += 1
+    response.setHeader('Connection', 'close').end(JSON.stringify(request.url === '/admin/nodes' ? view : status))
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+})
+afterEach(() => void server.close())
+
+const status = async (): Promise<string> => {
+  const { port } = server.address() as AddressInfo
+  const command = resolveAtlasctlOptions(['status', '--addr', `127.0.0.1:${port}`]) as OperatorCommand
+  return (await runOperatorCommand(command)).text
+}
+
+it('looks again when an index is on its way', async () => {
+  commits = [9, 10]
+  expect(await status()).toContain(CONSISTENT)
+  expect(looks).toBe(2)
+})
+
+it('does not say that indexes match where they never do', async () => {
+  commits = [9]
+  const text = await status()
+  expect(text).toContain('healthy: all 1 members answer')
+  expect(text).not.toContain(CONSISTENT)
+})

@@ -1,0 +1,122 @@
+// Log lines: each event is one line, whatever the values are.
+import * as fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import type { LogFormat, LogLevel } from '../../src/log/line-forms.js'
+import { textLogger } from '../../src/log/text-logger.js'
+
+function lines(level: LogLevel, log: (logger: ReturnType<typeof textLogger>) => void): string[] {
+  const written: string[] = []
+  const now = (): Date => new Date(2026, 0, 15, 10, 0, 0)
+  log(textLogger({ level, now, write: (line) => written.push(line) }))
+  return written
+}
+
+describe('textLogger', () => {
+  it('writes time, level, source, message and fields', () => {
+    expect(
+      lines('info', (logger) => logger.info({ peer: 'node-2', matchIndex: 7, none: undefined }, 'Peer recovered')),
+    ).toEqual(['2026/01/15 10:00:00 [INFO] raft: Peer recovered peer=node-2 matchIndex=7\n'])
+  })
+
+  it('leaves out what is below its level', () => {
+    const written = lines('warn', (logger) => {
+      logger.debug({}, 'a')
+      logger.info({}, 'b')
+      logger.warn({}, 'c')
+      logger.error({}, 'd')
+    })
+    expect(written.map((line) => line.slice(20))).toEqual(['[WARN] raft: c\n', '[ERROR] raft: d\n'])
+  })
+
+  it('takes up another level while it is in use', () => {
+    let level: LogLevel = 'info'
+    const written: string[] = []
+    const logger = textLogger({ level: () => level, write: (line) => written.push(line) })
+    logger.debug({}, 'a')
+    level = 'debug'
+    logger.debug({}, 'b')
+    expect(written).toEqual([expect.stringMatching(/\[DEBUG\] raft: b\n$/)])
+  })
+
+  it('keeps forged lines and terminal escapes out', () => {
+    const [line] = lines('info', (logger) =>
+      logger.info({ a: 'x\n2026/01/15 [INFO] forged', b: '\u001b[31m', c: 'say "hi"', d: '' }, 'two\r\nlines'),
+    )
+    expect(line?.slice(20)).toBe(
+      '[INFO] raft: two\\r\\nlines a="x\\n2026/01/15 [INFO] forged" b=\\u001b[31m c="say \\"hi\\"" d=""\n',
+    )
+  })
+
+  it('never throws, whatever it is given', () => {
+    const cycle: Record<string, unknown> = { n: 1n }
+    cycle['self'] = cycle
+    const [line] = lines('info', (logger) => logger.info({ cycle, error: new Error('no\nluck') }, 'm'))
+    expect(line).toContain('cycle=[object] error="no\\nluck"')
+  })
+})
+
+/** One line of each form, about the same event. */
+function lineOf(format: LogFormat, message: string, fields: object): string {
+  const lines: string[] = []
+  const now = (): Date => new Date(2026, 0, 15, 10, 0, 0, 7)
+  textLogger({ format: () => format, now, write: (line) => lines.push(line) }).info(fields, message)
+  expect(lines).toHaveLength(1)
+  return lines[0]!
+}
+
+/** As programs read it. */
+function readLogfmt(line: string): Record<string, string> {
+  const pairs = [...line.matchAll(/([^\s"=]+)=("(?:[^"\\]|\\.)*"|[^\s"]*)(?: |\n$)/gy)]
+  expect(pairs.map(([all]) => all).join('')).toBe(line)
+  return Object.fromEntries(pairs.map(([, key, value]) => [key, value!.startsWith('"') ? JSON.parse(value!) : value]))
+}
+
+describe('the forms for programs', () => {
+  const fields = { votes: 2, peer: 'node 2', none: undefined, to: [1, 2], error: new Error('no luck') }
+
+  it('have fractions of a second, the time zone, and values of their types where JSON has them', () => {
+    const time = expect.stringMatching(/^2026-01-15T10:00:00\.007[+-]\d\d:\d\d$/)
+    const head = { time, level: 'info', source: 'raft', msg: 'Won election' }
+    const json = JSON.parse(lineOf('json', 'Won election', fields))
+    expect(json).toEqual({ ...head, votes: 2, peer: 'node 2', to: [1, 2], error: 'no luck' })
+    expect(new Date(json.time)).toEqual(new Date(2026, 0, 15, 10, 0, 0, 7))
+    const logfmt = lineOf('logfmt', 'Won election', fields)
+    expect(logfmt).toMatch(
+      /^time=\S+ level=info source=raft msg="Won election" votes=2 peer="node 2" to=\[1,2\] error="no luck"\n$/,
+    )
+    expect(readLogfmt(logfmt)).toMatchObject({ ...head, votes: '2' })
+  })
+
+  it('write what JSON has no form for as text, and never let a field pass for the time or the level', () => {
+    const cycle: Record<string, unknown> = {}
+    cycle['self'] = cycle
+    const strange = { level: 'error', cycle, big: 1n, endless: Number.POSITIVE_INFINITY }
+    expect(JSON.parse(lineOf('json', 'm', strange))).toMatchObject({
+      level: 'info',
+      ...{ cycle: '[object]', big: '1', endless: 'Infinity' },
+    })
+  })
+
+  it('give back any text as it was, in one line that no terminal obeys', () => {
+    const text = fc.oneof(
+      fc.string({ unit: 'binary' }),
+      fc.string({ unit: fc.constantFrom('\\', '"', ' ', '=', '\n', '\u001b', '\u009b', 'n') }),
+    )
+    fc.assert(
+      fc.property(text, text, (message, value) => {
+        const record = { msg: message, value }
+        const all = (['text', 'logfmt', 'json'] as const).map((format) => lineOf(format, message, { value }))
+        expect(JSON.parse(all[2]!)).toMatchObject(record)
+        expect(readLogfmt(all[1]!)).toMatchObject(record)
+        for (const line of all)
+          expect(line.slice(0, -1)).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/)
+      }),
+    )
+  })
+
+  it('no value ends its own quotes', () => {
+    expect(lineOf('text', 'm', { a: 'x\\" b=1', c: 'end \\' }).slice(20)).toBe(
+      '[INFO] raft: m a="x\\\\\\" b=1" c="end \\\\"\n',
+    )
+  })
+})

@@ -1,0 +1,15 @@
+// Errors that come again and again must not fill the log.
+import { expect, it } from 'vitest'
+import { unexpectedErrors } from '../../src/log/unexpected-errors.js'
+
+it('writes ten lines in ten seconds, and says later how many were left out', () => {
+  const lines: object[] = []
+  let clock = 0
+  const report = unexpectedErrors({ error: (fields) => void lines.push(fields) }, () => clock)
+  for (let error = 0; error < 1_000; error++) report(error)
+  expect(lines).toEqual(Array.from({ length: 10 }, (_, error) => ({ error })))
+  clock = 10_000
+  report('later')
+  report('again')
+  expect(lines.slice(10)).toEqual([{ error: 'later', leftOut: 990 }, { error: 'again' }])
+})

@@ -1,0 +1,38 @@
+// Nodes whose settings contradict each other are told so, once.
+import type { Member } from 'helios-raft'
+import { expect, it } from 'vitest'
+import { unlikeMembers } from '../../src/server/unlike-members.js'
+
+const member = (id: string, metadata: Record<string, string>): Member => ({
+  ...{ id, address: `${id}:1`, suffrage: 'voter' },
+  metadata,
+})
+
+function observed(followerWrites: 'forward' | 'moved') {
+  const lines: string[] = []
+  const observe = unlikeMembers({ logger: { warn: (_, message) => void lines.push(message) }, followerWrites })
+  return { lines, see: (...members: readonly Member[]) => observe({ members, votersOutgoing: [] }) }
+}
+
+it('a node without a password beside others that have one', () => {
+  const { lines, see } = observed('forward')
+  const [a, b, old] = [member('a', { login: 'password' }), member('b', { login: 'none' }), member('c', {})]
+  see(a, old)
+  see(b, old)
+  expect(lines).toEqual([])
+  see(a, b, old)
+  see(a, b, old, member('d', { login: 'password' }))
+  expect(lines).toEqual([expect.stringMatching(/^Clients need no password at b, and one at a: .* --requirepass-file$/)])
+})
+
+it('nodes that send clients to the leader at the address of all of them', () => {
+  const all = ['a', 'b'].map((id) => member(id, { resp: 'proxy:6379' }))
+  const forwarding = observed('forward')
+  forwarding.see(...all)
+  expect(forwarding.lines).toEqual([])
+  const { lines, see } = observed('moved')
+  see(member('a', { resp: 'h:1' }), member('b', { resp: 'h:2' }), member('c', {}), member('d', {}))
+  expect(lines).toEqual([])
+  see(...all)
+  expect(lines).toEqual([expect.stringMatching(/^a, b tell clients the same address, proxy:6379, .* --announce/)])
+})

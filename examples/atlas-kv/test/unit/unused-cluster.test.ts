@@ -1,0 +1,155 @@
+// A node that ran alone gives up its log for another cluster only if nobody ever wrote to it, and loses nothing by it.
+import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { MemoryNetwork, RaftNode } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { resolveAtlasOptions } from '../../src/config/options.js'
+import { storageFor } from '../../src/node/storage.js'
+import { readFounding, writeFounding } from '../../src/server/founding-record.js'
+import { leaveUnusedCluster } from '../../src/server/unused-cluster.js'
+import { kvCommandCodec } from '../../src/state-machine/command-codec.js'
+import type { KvCommand, KvResult } from '../../src/state-machine/command.js'
+import { KvStateMachine } from '../../src/state-machine/kv-state-machine.js'
+import { kvResultCodec } from '../../src/state-machine/result-codec.js'
+
+type Node = RaftNode<KvCommand, KvResult>
+const self = { id: 'node-1', address: '127.0.0.1:7000' }
+const lines: string[] = []
+const logger = { debug() {}, info() {}, warn: (_: object, line: string) => void lines.push(line), error() {} }
+let directory = ''
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'atlas-alone-'))
+  lines.length = 0
+})
+afterEach(() => rmSync(directory, { recursive: true, force: true }))
+
+/** Runs the node alone on its directory, as a server without peers does. */
+async function runAlone(use: (node: Node) => Promise<unknown> = async () => {}, store: 'wal' | 'level' = 'wal') {
+  const { logStore, snapshotStore } = await storageFor(join(directory, 'raft'), store, '--data-dir')
+  const node: Node = new RaftNode<KvCommand, KvResult>({
+    id: self.id,
+    bootstrap: [self],
+    stateMachine: new KvStateMachine(),
+    transport: new MemoryNetwork().transport(self.id),
+    codec: kvCommandCodec,
+    resultCodec: kvResultCodec,
+    logStore,
+    snapshotStore,
+  })
+  await node.start()
+  await node.ready()
+  await writeFounding(directory, [self])
+  try {
+    await use(node)
+  } finally {
+    await node.stop()
+  }
+}
+
+const leave = (flags = '--raft-join=127.0.0.1:8080') =>
+  leaveUnusedCluster(
+    resolveAtlasOptions(
+      [
+        ...(flags.includes('--data-dir') ? [] : [`--data-dir=${directory}`]),
+        '--raft-node-id=node-1',
+        ...flags.split(' '),
+      ],
+      {},
+    ) as never,
+    logger,
+  )
+/** What is left: the log, logs that were moved aside, and how the node came into its cluster. */
+const left = () => [
+  existsSync(join(directory, 'raft')),
+  readdirSync(directory).filter((name) => name.startsWith('raft.unused-')).length,
+  readFounding(directory),
+]
+const set: KvCommand = {
+  type: 'set',
+  key: 'k',
+  value: Buffer.from('v'),
+  condition: 'always',
+  expiry: null,
+  returnPrevious: false,
+}
+
+describe('a cluster of one that is to join another', () => {
+  it.each(['wal', 'level'] as const)('moves its unused log aside, in the store %s, and begins anew', async (store) => {
+    await runAlone((node) => node.propose({ type: 'tick' }), store)
+    await leave()
+    expect(left()).toEqual([false, 1, undefined])
+    expect(lines).toEqual([expect.stringMatching(/^Leaves its cluster of one, which nobody has ever written to/)])
+    // Once is enough.
+    await leave()
+    expect(left()).toEqual([false, 1, undefined])
+  })
+
+  it.each<[string, (node: Node) => Promise<unknown>]>([
+    ['a value', (node) => node.propose(set)],
+    [
+      'nothing any more, but had a value',
+      async (node) => {
+        await node.propose(set)
+        await node.propose({ type: 'flush' })
+      },
+    ],
+    ['a snapshot', (node) => node.takeSnapshot()],
+    ['a session', (node) => node.openSession()],
+    [
+      'another member, even one that has never answered',
+      async (node) => {
+        const adding = node.addMember({ id: 'node-2', address: 'node-2', suffrage: 'learner' }, { timeoutMs: 50 })
+        await adding.catch(() => {})
+      },
+    ],
+  ])('stays what it is when it holds %s', async (_what, use) => {
+    await runAlone(use)
+    await leave()
+    expect(left()).toEqual([true, 0, [self]])
+  })
+
+  it('stays what it is while it runs, and where nobody asks, or could prove who he is', async () => {
+    await runAlone(async () => {
+      await leave()
+      expect(left()).toEqual([true, 0, [self]])
+    })
+    await leave('--http=127.0.0.1:8080')
+    await leave('--raft-join=10.0.0.1:8080 --raft-addr=10.0.0.2:7000 --insecure')
+    expect(left()).toEqual([true, 0, [self]])
+  })
+
+  it('belongs to those whom it was founded with, or has joined', async () => {
+    await runAlone()
+    for (const founders of [null, [self, { id: 'node-2', address: 'h:1' }]]) {
+      await writeFounding(directory, founders)
+      await leave()
+      expect(left()).toEqual([true, 0, founders])
+    }
+  })
+
+  it('takes its record along where that lies beside the log', async () => {
+    await runAlone()
+    renameSync(join(directory, 'founding.json'), join(directory, 'raft', 'founding.json'))
+    await leave(
+      `--raft-join=127.0.0.1:8080 --raft-data-dir=${join(directory, 'raft')} --data-dir=${join(directory, 'raft')}`,
+    )
+    expect(left()).toEqual([false, 1, undefined])
+  })
+
+  it('stays where certificates or other files would go with the log', async () => {
+    await runAlone()
+    writeFileSync(join(directory, 'raft', 'node-1.key'), 'secret')
+    await leave()
+    expect(left()).toEqual([true, 0, [self]])
+    expect(lines).toEqual([expect.stringContaining('something else lies in --raft-data-dir')])
+  })
+
+  it('goes on where a crash has left it between the two steps', async () => {
+    await runAlone()
+    renameSync(join(directory, 'raft'), join(directory, 'raft.unused-1'))
+    await leave()
+    expect(left()).toEqual([false, 1, undefined])
+  })
+})

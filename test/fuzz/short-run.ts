@@ -1,0 +1,32 @@
+// A short run of each fuzz target, always with the same inputs, and every input that once showed a fault.
+import { describe, expect, test } from 'vitest'
+import { fuzzTarget } from './src/harness/fuzz-target.js'
+import type { FuzzTarget } from './src/harness/target.js'
+import { tried } from './src/harness/trial.js'
+
+const INPUTS = 150
+
+export function describeTargets(targets: readonly FuzzTarget[]): void {
+  describe.each(targets.map((target) => [target.name, target] as const))('%s', (_name, target) => {
+    test('refuses mutated inputs only by its documented errors', async () => {
+      const { faults, inputs } = await fuzzTarget(target, {
+        firstSeed: 1n,
+        inputs: INPUTS,
+        forMs: Number.POSITIVE_INFINITY,
+      })
+      expect(faults).toEqual([])
+      expect(inputs).toBe(INPUTS)
+    })
+
+    test('keeps inputs harmless that once showed a fault', async () => {
+      for (const input of target.corpus ?? []) {
+        expect({ input, ...(await tried(target, input)) }).toMatchObject({ fault: null })
+      }
+    })
+
+    test('takes its samples as they are', async () => {
+      for (const sample of await target.samples())
+        expect(await tried(target, sample)).toEqual({ isTaken: true, fault: null })
+    })
+  })
+}

@@ -1,0 +1,10 @@
+// The targets of a run: those of the library, and those of programs on top of it, which keep their lists among their own tests.
+import { pathToFileURL } from 'node:url'
+import type { FuzzTarget } from './harness/target.js'
+import { TARGETS } from './targets.js'
+
+/** @param lists - paths of modules that export `TARGETS` */
+export async function targetsWith(lists: readonly string[]): Promise<readonly FuzzTarget[]> {
+  const modules = lists.map((list) => import(pathToFileURL(list).href) as Promise<{ TARGETS: readonly FuzzTarget[] }>)
+  return [...TARGETS, ...(await Promise.all(modules)).flatMap((module) => module.TARGETS)]
+}
