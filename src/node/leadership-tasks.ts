@@ -42,7 +42,7 @@ export class LeadershipTasks {
     const registered: Registered = { task, term: 0, abort: null, isOver: false }
     this.#registered.add(registered)
     // Later, so that the caller has the function that ends the task before it begins.
-    queueMicrotask(() => this.#look(registered))
+    queueMicrotask(() => this.#beginOrAbort(registered))
     return () => {
       registered.isOver = true
       this.#registered.delete(registered)
@@ -51,13 +51,13 @@ export class LeadershipTasks {
   }
 
   /** Called when the leadership may have changed. `term` is as in `#term`. */
-  look(term: Term | null): void {
+  onLeading(term: Term | null): void {
     if (term === this.#term) return
     this.#term = term
-    for (const registered of this.#registered) this.#look(registered)
+    for (const registered of this.#registered) this.#beginOrAbort(registered)
   }
 
-  #look(registered: Registered): void {
+  #beginOrAbort(registered: Registered): void {
     const { abort, term } = registered
     if (registered.isOver) return
     if (abort !== null && term !== this.#term) {
@@ -81,6 +81,6 @@ export class LeadershipTasks {
     }
     registered.abort = null
     // Meanwhile this node may have begun to lead in another term.
-    this.#look(registered)
+    this.#beginOrAbort(registered)
   }
 }

@@ -76,7 +76,7 @@ export class RaftNode<Command = AnyCommand, Result = unknown>
     this.#tasks = new LeadershipTasks(this.#options.id, this.#options.logger)
     this.#lifecycle = new Lifecycle(this.#options as ResolvedOptions, internals, {
       emit: (event, ...args) => this.emit(event, ...(args as never)),
-      onLeading: (term) => this.#tasks.look(term),
+      onLeading: (term) => this.#tasks.onLeading(term),
     })
     this.#encode = this.#lifecycle.encode
     attachInstruments(this, this.#options as ResolvedOptions, this.#lifecycle)
@@ -114,7 +114,7 @@ export class RaftNode<Command = AnyCommand, Result = unknown>
 
   async ready(options: CallOptions = {}): Promise<void> {
     await this.#watch(options, {
-      look: () => (this.status().ready ? true : undefined),
+      check: () => (this.status().ready ? true : undefined),
       describe: () => `this node to be ready: ${this.status().explanation ?? 'it is ready'}`,
     })
   }
@@ -122,7 +122,7 @@ export class RaftNode<Command = AnyCommand, Result = unknown>
   async waitFor(condition: (status: RaftStatus) => boolean, options: CallOptions = {}): Promise<RaftStatus> {
     if (typeof condition !== 'function') refuse(`waitFor takes a function, not ${show(condition)}`)
     return this.#watch(options, {
-      look: () => {
+      check: () => {
         const status = this.status()
         return condition(status) ? status : undefined
       },
@@ -169,7 +169,7 @@ export class RaftNode<Command = AnyCommand, Result = unknown>
 
   async writable(options: CallOptions = {}): Promise<void> {
     await this.#watch(options, {
-      look: () => (this.#lifecycle.running().isWritable ? true : undefined),
+      check: () => (this.#lifecycle.running().isWritable ? true : undefined),
       describe: () =>
         `the ${this.status().uncommittedBytes} bytes in use to fall below half of limits.uncommittedBytes`,
     })
@@ -260,7 +260,7 @@ export class RaftNode<Command = AnyCommand, Result = unknown>
     return driver.changeMembership({ type, members }, call)
   }
 
-  async #watch<T>(options: CallOptions, watched: { look: () => T | undefined; describe: () => string }): Promise<T> {
+  async #watch<T>(options: CallOptions, watched: { check: () => T | undefined; describe: () => string }): Promise<T> {
     const driver = this.#lifecycle.running()
     const call = resolveCallOptions(options, Number.POSITIVE_INFINITY)
     throwIfAborted(call)

@@ -56,7 +56,7 @@ export class Agreement {
   }
 
   /** At the end of a turn: a leader compares when it is time. */
-  look(): void {
+  compareIfDue(): void {
     const { state, settings, digest } = this.#context
     if (state.now < this.#nextAt || digest === undefined || this.#isClosed) return
     this.#nextAt = state.now + PAUSE_TIMEOUTS * settings.electionTimeoutMs
@@ -72,7 +72,7 @@ export class Agreement {
   }
 
   /** Whether the message was for this room. */
-  takes(from: NodeId, message: Message): boolean {
+  intercepts(from: NodeId, message: Message): boolean {
     if (message.type === 'digestRequest') void this.#answer(from, message.term, message.index, message.outvotedAt)
     else if (message.type === 'digestResponse') this.#hear(from, message)
     else return false

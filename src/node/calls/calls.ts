@@ -107,11 +107,11 @@ export class Calls implements Room {
     this.#ownAddress = new OwnAddress({
       ...{ options, state },
       mayAsk: () => this.#membership.isIdle && !calls.refusesNew,
-      submit: (change, call) => this.#membership.submit(change, call),
+      submit: (change, call) => this.#membership.change(change, call),
     })
     this.agreement = new Agreement({
       ...{ id, settings, state, stops: options.onDivergence === 'stop', digest: options.stateMachine.stateDigest },
-      read: (query, how) => this.reads.submit(query, how).promise,
+      read: (query, how) => this.reads.read(query, how).promise,
       ...{ send: context.send, onDiverged: context.onDiverged, onFatal: context.onFatal },
     })
     this.#replicas = new ReplicaCounts({
@@ -127,14 +127,14 @@ export class Calls implements Room {
     return this.#readiness.isReady
   }
 
-  /** Whether a client waits for a condition, so that a change is worth a look. */
+  /** Whether a client waits for a condition, so that a change is worth a turn. */
   get awaitsCondition(): boolean {
     return !this.#conditions.isEmpty
   }
 
   read(query: () => unknown, options: ResolvedReadOptions): Promise<{ value: unknown; index: LogIndex }> {
     this.#readTally?.add(options.consistency)
-    return this.reads.submit(query, options).promise
+    return this.reads.read(query, options).promise
   }
 
   /** How many voters hold the entry durably. */
@@ -144,13 +144,13 @@ export class Calls implements Room {
 
   /** Resolves when another node leads: `to`, or any node for null. @throws RaftError when the transfer can't begin */
   transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
-    return this.#transfers.submit(to, options)
+    return this.#transfers.transfer(to, options)
   }
 
   /** Resolves with the configuration that was committed. @throws RaftError when too many calls wait */
   changeMembership(change: MembershipChange, options: ResolvedMembershipOptions): Promise<Configuration> {
     this.#ownAddress.giveWay()
-    return this.#membership.submit(change, options)
+    return this.#membership.change(change, options)
   }
 
   /** The node begins to stop, and answers the calls of its clients: `onAnswered` is told of each. */
@@ -177,20 +177,20 @@ export class Calls implements Room {
   }
 
   /** Before entries are applied: the leader may have changed. */
-  lookAtLeader(): void {
-    this.#readiness.look()
-    this.#ownAddress.look()
-    this.agreement.look()
+  followLeader(): void {
+    this.#readiness.probeLeader()
+    this.#ownAddress.askIfMoved()
+    this.agreement.compareIfDue()
   }
 
   /** At the end of a turn. */
-  lookAtTransfers(): void {
-    this.#transfers.look()
+  settleTransfers(): void {
+    this.#transfers.settleFinished()
   }
 
   /** At the very end of a turn, when nothing else changes any more. */
-  lookAtConditions(): void {
-    this.#conditions.look()
+  settleConditions(): void {
+    this.#conditions.settleMet()
     this.#readTally?.tell()
   }
 

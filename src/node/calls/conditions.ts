@@ -1,4 +1,4 @@
-// Calls that wait for a condition: `ready`, `writable` and `waitFor`. Each is looked at after every change, in the order of the
+// Calls that wait for a condition: `ready`, `writable` and `waitFor`. Each is checked after every change, in the order of the
 // calls. While nobody waits, a change costs nothing.
 import { RaftError } from '../../errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
@@ -11,7 +11,7 @@ const MAX_CONDITIONS = 16_384
 /** What a call waits for. */
 export interface Condition<T> {
   /** Returns a value when the condition holds, undefined before. An exception rejects the call. */
-  readonly look: () => T | undefined
+  readonly check: () => T | undefined
   /** For errors: what the call waited for, and why that didn't happen. */
   readonly describe: () => string
 }
@@ -24,9 +24,9 @@ class ConditionCall<T> extends PendingCall<T> {
     this.condition = condition
   }
 
-  look(): void {
+  settleIfMet(): void {
     try {
-      const value = this.condition.look()
+      const value = this.condition.check()
       if (value !== undefined) this.resolve(value)
     } catch (error) {
       this.reject(error)
@@ -52,29 +52,29 @@ export class Conditions {
     this.#calls = calls
   }
 
-  /** Whether nobody waits, so that a change needs no look. */
+  /** Whether nobody waits, so that a change needs no check. */
   get isEmpty(): boolean {
     return this.#waiting.length === 0
   }
 
-  /** Waits until `look` returns a value. Calls it now and after each change. @throws RaftError RAFT_OVERLOADED */
+  /** Waits until `check` returns a value. Calls it now and after each change. @throws RaftError RAFT_OVERLOADED */
   watch<T>(options: ResolvedCallOptions, condition: Condition<T>): Promise<T> {
     if (this.#waiting.length >= MAX_CONDITIONS) {
       throw new RaftError('RAFT_OVERLOADED', `${MAX_CONDITIONS} calls wait for conditions on this node: wait for fewer`)
     }
     const call = new ConditionCall(this.#calls, options, condition)
-    call.look()
+    call.settleIfMet()
     if (!call.isSettled) this.#waiting.push(call as unknown as ConditionCall<never>)
     return call.promise
   }
 
   /** Something changed. */
-  look(): void {
+  settleMet(): void {
     const calls = this.#waiting
     if (calls.length === 0) return
     // A condition is the user's code and may begin another wait.
     this.#waiting = []
-    for (const call of calls) if (!call.isSettled) call.look()
+    for (const call of calls) if (!call.isSettled) call.settleIfMet()
     const waiting = calls.filter((call) => !call.isSettled)
     this.#waiting = [...waiting, ...this.#waiting]
   }

@@ -99,7 +99,7 @@ export class Membership {
   }
 
   /** Resolves with the configuration that was committed. @throws RaftError when too many calls wait */
-  submit(change: MembershipChange, options: ResolvedMembershipOptions): Promise<Configuration> {
+  change(change: MembershipChange, options: ResolvedMembershipOptions): Promise<Configuration> {
     if (this.#open.size + this.#waiting >= MAX_PENDING_CHANGES) throw refusalOf('pending', '')
     this.#checkStores(change)
     this.#checkAddresses(change)
@@ -123,7 +123,7 @@ export class Membership {
     }
     this.#open.delete(outcome.id)
     if (outcome.type === 'done') {
-      this.#lookForMistake(call.parts, outcome)
+      this.#warnIfNoneRemoved(call.parts, outcome)
       call.resolve(structuredClone(outcome.configuration))
     } else if (outcome.type === 'retry') this.#askLater(call)
     else if (outcome.type === 'refused') call.reject(refusalOf(outcome.reason, outcome.problem))
@@ -208,7 +208,7 @@ export class Membership {
   }
 
   /** Whoever removes a member twice is right, and whoever misspells its id is told the same: so this is only a warning. */
-  #lookForMistake(
+  #warnIfNoneRemoved(
     { change, madeAt }: CallParts,
     { index, configuration }: Extract<ChangeOutcome, { type: 'done' }>,
   ): void {

@@ -41,7 +41,7 @@ export class OwnAddress {
   }
 
   /** At the end of a turn. */
-  look(): void {
+  askIfMoved(): void {
     const { state, options } = this.#context
     const { id, ownAddress, transport, clock } = options
     // Leaders can't find out about addresses by other transports.

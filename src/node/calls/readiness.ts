@@ -46,7 +46,7 @@ export class Readiness {
   }
 
   /** The leader may have changed. */
-  look(): void {
+  probeLeader(): void {
     // Every turn calls this: it must cost nothing while nothing has changed.
     if (this.#isOf(this.#probed)) return
     const leadership = this.#leadership()
@@ -55,12 +55,12 @@ export class Readiness {
     this.#probed = leadership
     if (leadership === null) return
     try {
-      this.#probe = this.#reads.submit(() => {
+      this.#probe = this.#reads.read(() => {
         this.#proven = leadership
       }, PROBE_OPTIONS)
       this.#probe.promise.catch(() => undefined)
     } catch {
-      // Too many reads wait. The next look tries again.
+      // Too many reads wait. The next turn tries again.
       this.#probed = null
     }
   }

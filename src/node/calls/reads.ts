@@ -65,7 +65,7 @@ export class Reads implements ReadOwner {
   }
 
   /** Queues one read. @throws RaftError RAFT_OVERLOADED */
-  submit<T>(query: () => T, options: ResolvedReadOptions): ReadCall {
+  read<T>(query: () => T, options: ResolvedReadOptions): ReadCall {
     if (this.#pendingCount >= MAX_PENDING_READS) {
       throw new RaftError('RAFT_OVERLOADED', `${MAX_PENDING_READS} reads wait on this node: read again later`)
     }

@@ -66,7 +66,7 @@ export class Transfers {
   }
 
   /** Resolves when another node leads: `to`, or any node for null. @throws RaftError when the transfer can't begin */
-  submit(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
+  transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
     const { state, calls, ask } = this.#context
     if (state.role !== 'leader') throw this.#refusal('notLeader', to)
     if (this.#open.size >= MAX_PENDING_TRANSFERS) throw this.#refusal('transferring', to)
@@ -83,7 +83,7 @@ export class Transfers {
   }
 
   /** At the end of a turn: settles the calls whose transfer is over, once the new leader is known. */
-  look(): void {
+  settleFinished(): void {
     if (this.#open.size === 0) return
     const { options, state } = this.#context
     if (state.leaderId === null) return

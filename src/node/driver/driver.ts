@@ -132,7 +132,7 @@ export class Driver {
   }
 
   propose(proposal: Proposal, options: ResolvedProposeOptions): Promise<unknown> {
-    return this.#proposals.submit(proposal, options).promise
+    return this.#proposals.propose(proposal, options).promise
   }
 
   openSession(
@@ -232,7 +232,7 @@ export class Driver {
     }
     this.#snapshots.onOutput(output)
     if (output.installed !== undefined) this.#onInstalled(output.installed)
-    this.#notices.lookAtConfiguration()
+    this.#notices.noteConfiguration()
     if (output.reads.length > 0 || output.replicas.length > 0) this.#calls.onAnswers(output)
     this.#onChanges(output)
     if (state.currentTerm === this.#lastTerm) return
@@ -244,14 +244,14 @@ export class Driver {
   #afterTurn(): void {
     this.#log.advance()
     this.#peers.pump()
-    this.#calls.lookAtLeader()
+    this.#calls.followLeader()
     this.#log.apply()
     this.#notices.tell()
     this.#hooks.onLeading(this.#termLed())
-    this.#calls.lookAtTransfers()
-    this.#proposals.look()
-    this.#snapshots.look()
-    this.#calls.lookAtConditions()
+    this.#calls.settleTransfers()
+    this.#proposals.endTurn()
+    this.#snapshots.endTurn()
+    this.#calls.settleConditions()
   }
 
   /** Written behind the entry that founds the cluster: after a crash in between the founder goes on. */
@@ -337,7 +337,8 @@ export class Driver {
       ...{ options: this.#options, identity, rules: this.#rules, state, log: this.#log, news: this.#narrator },
       configuration: () => currentConfiguration(state),
       isClosed: () => this.#isClosed,
-      takes: (from, message) => this.#calls.agreement.takes(from, message) || this.#proposals.takes(from, message),
+      intercepts: (from, message) =>
+        this.#calls.agreement.intercepts(from, message) || this.#proposals.intercepts(from, message),
       push: (event) => this.#loop.push(event),
       onFailure: (error) => this.#fail(storeError(error)),
     })
@@ -367,7 +368,7 @@ export class Driver {
     return new Sessions({
       ...{ clock, settings, forwardProposals, resultCodec, spans, rules: this.#rules, calls: this.#calls.pending },
       runId: `${storeId}.${bootCount}`,
-      submit: (proposal, options) => this.#proposals.submit(proposal, options),
+      submit: (proposal, options) => this.#proposals.propose(proposal, options),
       reserve: (sizeBytes, isHeld) => this.#proposals.reserve(sizeBytes, isHeld),
       unreserve: (sizeBytes) => this.#proposals.unreserve(sizeBytes),
     })

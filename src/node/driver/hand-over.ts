@@ -12,7 +12,7 @@ interface HandOverParts {
   }
   readonly state: CoreView
   readonly calls: Calls
-  /** Asks for a turn, at whose end conditions are looked at. */
+  /** Asks for a turn, at whose end conditions are checked. */
   readonly wake: () => void
 }
 
@@ -55,9 +55,9 @@ class Farewell {
   /** Waits until no call is left, until `orIf` holds, or until the time is over. */
   async answer(atMostMs: number, orIf: () => boolean = () => false): Promise<void> {
     const { calls } = this.#parts
-    const look = () => (!calls.pending.hasAwaited || orIf() ? true : undefined)
+    const check = () => (!calls.pending.hasAwaited || orIf() ? true : undefined)
     // When the time is over, or the node fails, its calls are told so.
-    await this.#until(look, 'the calls of this node to be answered', atMostMs).catch(() => undefined)
+    await this.#until(check, 'the calls of this node to be answered', atMostMs).catch(() => undefined)
   }
 
   /** Returns whether another node leads now. */
@@ -80,8 +80,8 @@ class Farewell {
     }
   }
 
-  async #until(look: () => true | undefined, what: string, atMostMs = Number.POSITIVE_INFINITY): Promise<void> {
-    await this.#parts.calls.watch(this.#left(atMostMs), { look, describe: () => what })
+  async #until(check: () => true | undefined, what: string, atMostMs = Number.POSITIVE_INFINITY): Promise<void> {
+    await this.#parts.calls.watch(this.#left(atMostMs), { check, describe: () => what })
   }
 
   #left(atMostMs = Number.POSITIVE_INFINITY): { readonly signal: undefined; readonly timeoutMs: number } {

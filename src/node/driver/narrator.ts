@@ -44,7 +44,7 @@ export class Narrator {
 
   /** At the end of each turn. */
   onTurn(state: CoreView): void {
-    this.#work.look(state)
+    this.#work.tellNews(state)
   }
 
   onOutput(output: Output, state: CoreView): void {

@@ -49,7 +49,7 @@ export class Notices {
   /** At the end of a turn: tells everything that has waited. What is added meanwhile waits for the next turn. */
   tell(): void {
     // First, because a listener may ask for the status.
-    this.#standstill.look(this.#context.state)
+    this.#standstill.update(this.#context.state)
     const notices = this.#waiting
     if (notices.length > 0) {
       this.#waiting = []
@@ -91,8 +91,8 @@ export class Notices {
     this.#add(() => this.#context.emit('diverged', structuredClone(divergence)))
   }
 
-  /** Looks whether another configuration is committed. */
-  lookAtConfiguration(): void {
+  /** Makes news of a configuration that was committed since the last call. */
+  noteConfiguration(): void {
     const { state, narrator, emit } = this.#context
     const held = this.#configurations.next(state.log, state.commitIndex)
     if (held === null) return

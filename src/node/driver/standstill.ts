@@ -35,13 +35,13 @@ export class StandstillWatch {
     this.#onBegin = onBegin
   }
 
-  /** As of the last look; null for none. */
+  /** As of the last update; null for none. */
   get current(): Standstill | null {
     return this.#current
   }
 
   /** To be called in each turn. A voter without a leader has one at each election timeout. */
-  look(state: CoreView): void {
+  update(state: CoreView): void {
     if (state.leaderId !== null) {
       this.#leaderlessSince = null
       this.#current = null

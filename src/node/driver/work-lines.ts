@@ -48,7 +48,7 @@ export class WorkLines {
   }
 
   /** To be called in each turn. */
-  look(state: CoreView): void {
+  tellNews(state: CoreView): void {
     if (state.now < this.#nextLookAt) return
     this.#nextLookAt = state.now + LOOK_MS
     if (state.role === 'leader') this.#tellOfPeers(state)

@@ -113,7 +113,7 @@ export class Applier {
   /** Resolves when nothing reads or changes the state any more. Nothing starts to until `resume` or `jump`. */
   pause(): Promise<void> {
     this.#isPaused = true
-    this.#lookAtWait()
+    this.#tellWatch()
     return new Promise((resolve) => {
       this.#onPaused = resolve
       this.#tellPaused()
@@ -148,7 +148,7 @@ export class Applier {
     try {
       if (done !== undefined) this.#applied(done.entry, done.result)
       this.#runReads()
-      this.#look()
+      this.#checkpoint()
       // The clock is read for each entry, though that may cost as much as a small one: nothing tells beforehand that the next ones are slow,
       // and a few of them in a row would keep a leader from its heartbeats for longer than its followers wait.
       while (this.#mayApply() && this.#context.clock.now() < this.#sliceEndsAt && this.#step());
@@ -157,7 +157,7 @@ export class Applier {
     }
     this.#isInSlice = false
     this.#tellPaused()
-    this.#lookAtWait()
+    this.#tellWatch()
     if (this.#isClosed || this.#work.isApplying) return
     if (this.#appliedIndex !== this.#reported) {
       this.#reported = this.#appliedIndex
@@ -167,7 +167,7 @@ export class Applier {
   }
 
   /** An entry that waits for a snapshot of the leader, which replaces the state, isn't late. */
-  #lookAtWait(): void {
+  #tellWatch(): void {
     const waits = this.#work.isApplying || (this.#appliedIndex < this.#target && !this.#isPaused)
     const index = waits && !this.#isClosed ? this.#appliedIndex + 1 : 0
     if (index === this.#watchedIndex) return
@@ -243,11 +243,11 @@ export class Applier {
     this.#appliedBytes += entry.data.length
     this.#context.onEntry(entry.index, entry.term, result)
     if (this.#isReadDue()) this.#runReads()
-    this.#look()
+    this.#checkpoint()
   }
 
   /** Calls `checkpoint`, at a moment when no entry is half applied. */
-  #look(): void {
+  #checkpoint(): void {
     if (this.#isClosed || this.#work.isHeld || this.#isPaused) return
     const held = this.#context.checkpoint?.() ?? null
     if (held === null) return

@@ -54,11 +54,11 @@ export class ApplyWatch {
   }
 
   /** At the end of each turn, and there is one in half an election timeout. */
-  look(): void {
+  reportIfStalled(): void {
     const wait = this.#wait
     if (wait === null || wait.isReported) return
     const { clock, settings, onStalled } = this.#context
-    const tookMs = wait.time.look(clock.now(), settings.electionTimeoutMs)
+    const tookMs = wait.time.measure(clock.now(), settings.electionTimeoutMs)
     const limitMs = settings.applyStallMs
     if (tookMs < limitMs) return
     wait.isReported = true

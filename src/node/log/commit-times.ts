@@ -12,7 +12,7 @@ export class CommitTimes {
   #samples: { readonly index: LogIndex; readonly atMs: number }[] = []
 
   /** Up to `index` everything is committed. */
-  look(index: LogIndex, nowMs: number): void {
+  committed(index: LogIndex, nowMs: number): void {
     const newest = this.#samples.at(-1)
     if (newest !== undefined && (index <= newest.index || nowMs - newest.atMs < PACE_MS)) return
     this.#samples.push({ index, atMs: nowMs })

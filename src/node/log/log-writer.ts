@@ -110,7 +110,7 @@ export class LogWriter {
   }
 
   /** Takes what an Output wants written, and the messages that wait for it. The write begins now unless another is under way. */
-  submit(output: Pick<Output, 'append' | 'hardState' | 'messagesAfterPersist'>): void {
+  write(output: Pick<Output, 'append' | 'hardState' | 'messagesAfterPersist'>): void {
     if (this.#isClosed) return
     const writes = output.append !== undefined || output.hardState !== undefined
     const hasEarlierWrites = this.#running !== null || this.#waiting.length > 0
@@ -128,7 +128,7 @@ export class LogWriter {
   }
 
   /** The store belongs to another cluster from now on, or the node made a promise. No answer leaves before that is durable. */
-  submitIdentity(identity: StoreIdentity): void {
+  writeIdentity(identity: StoreIdentity): void {
     if (this.#isClosed) return
     this.#open().identity = identity
     this.#beginIfFree()

@@ -186,12 +186,12 @@ export class NodeLog implements Room {
    */
   write(output: Output): void {
     if (output.configuration !== undefined) this.#context.options.stateMachine.checkVersion(output.configuration)
-    this.#writer.submit(output)
+    this.#writer.write(output)
   }
 
   /** From now on no answer leaves before this is durable. */
   writeIdentity(identity: StoreIdentity): void {
-    this.#writer.submitIdentity(identity)
+    this.#writer.writeIdentity(identity)
   }
 
   /** Forgets the entries up to `index`. */
@@ -204,7 +204,7 @@ export class NodeLog implements Room {
     const { state, rules } = this.#context
     this.budget.persisted(state.persistedIndex)
     this.budget.committed(state.commitIndex)
-    this.#commits.look(state.commitIndex, state.now)
+    this.#commits.committed(state.commitIndex, state.now)
     if (state.role === 'leader') this.#commitPace.committed(state.commitIndex, state.now)
     else this.#commitPace.reset()
     this.#applier.advanceTo(rules.applicable(state.commitIndex, state.persistedIndex))
@@ -213,7 +213,7 @@ export class NodeLog implements Room {
   /** Runs what may run now: queries, entries, a snapshot between two of them. */
   apply(): void {
     this.#applier.pump()
-    this.#applyWatch.look()
+    this.#applyWatch.reportIfStalled()
     const { state } = this.#context
     if (!this.cache.isTrim) {
       this.cache.trim(state.persistedIndex, settledIndex(state, this.appliedIndex, this.cache.firstIndex))

@@ -29,12 +29,12 @@ export class AddressClaims {
   }
 
   /** Whether the message is such a request. It is received when the answer is known. */
-  holds(from: NodeId, message: Message): boolean {
+  intercepts(from: NodeId, message: Message): boolean {
     const { transport, state, configuration } = this.#context
     if (message.type !== 'membershipRequest' || state.role !== 'leader' || transport.answersAt === undefined)
       return false
     const held = findMember(configuration(), from)
-    if (held === null) return this.#holdsNewcomer(from, message)
+    if (held === null) return this.#interceptsNewcomer(from, message)
     const asked = claimIn(from, message)
     if (asked === null || asked.address === held.address) return false
     this.#begin(from, message, async () => {
@@ -44,7 +44,7 @@ export class AddressClaims {
     return true
   }
 
-  #holdsNewcomer(from: NodeId, message: MembershipRequest): boolean {
+  #interceptsNewcomer(from: NodeId, message: MembershipRequest): boolean {
     const { state, receive } = this.#context
     const [asked, ...others] = message.change?.type === 'add' ? message.change.members : []
     // To a request of another term the core says who leads.
@@ -59,11 +59,11 @@ export class AddressClaims {
   }
 
   /** Returns false for a copy: a request is repeated until it is answered. */
-  #begin(from: NodeId, { boot, number }: MembershipRequest, look: () => Promise<void>): boolean {
+  #begin(from: NodeId, { boot, number }: MembershipRequest, verify: () => Promise<void>): boolean {
     const request = `${boot} ${number}`
     if (this.#open.get(from) === request) return false
     this.#open.set(from, request)
-    void look().finally(() => {
+    void verify().finally(() => {
       if (this.#open.get(from) === request) this.#open.delete(from)
     })
     return true

@@ -49,13 +49,13 @@ export class Founding {
   begin(): void {
     this.#isClosed = false
     this.#knock()
-    this.#look()
+    this.#foundOrWait()
   }
 
   onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
     if (status === 'up') this.#connected.add(peer)
     else this.#connected.delete(peer)
-    if (!this.#isClosed) this.#look()
+    if (!this.#isClosed) this.#foundOrWait()
   }
 
   /** Which nodes this one waits for, in words; null when it does not wait for a founding. */
@@ -139,7 +139,7 @@ export class Founding {
     this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => this.#knock())
   }
 
-  #look(): void {
+  #foundOrWait(): void {
     const { id: own, logger, identity, found } = this.#context
     const list = this.#waitsBy
     if (list === null || this.#hasFounded) return

@@ -74,7 +74,7 @@ export class Joining {
   }
 
   /** Whether the message answers a request of this room. */
-  takes(message: Message): boolean {
+  intercepts(message: Message): boolean {
     if (message.type !== 'membershipResponse' || message.boot !== this.#context.boot) return false
     if (this.#open?.number !== message.number) return false
     this.#open.onAnswer(message)

@@ -39,7 +39,7 @@ interface PeersContext {
   /** The node has ended: nothing is heard any more. */
   readonly isClosed: () => boolean
   /** Whether another room took the message, so that the core doesn't get it. */
-  readonly takes: (from: NodeId, message: Message) => boolean
+  readonly intercepts: (from: NodeId, message: Message) => boolean
   /** Into the inbox. */
   readonly push: (event: Timeless<ReceiveEvent | PeerStatusEvent | FoundEvent | OutboundDroppedEvent>) => void
   readonly onFailure: (error: unknown) => void
@@ -219,7 +219,7 @@ export class Peers implements Room {
   }
 
   #makeInbound(): Inbound {
-    const { options, state, news, isClosed, push, takes, log, configuration } = this.#context
+    const { options, state, news, isClosed, push, intercepts, log, configuration } = this.#context
     const claims = new AddressClaims({
       ...{ transport: options.transport, state, configuration },
       receive: (from, message) => push({ type: 'receive', from, message }),
@@ -230,7 +230,8 @@ export class Peers implements Room {
       identity: this.#identity,
       narrator: news,
       adopt: (identity) => log.writeIdentity(identity),
-      holdsBack: (from, message) => this.#joining.takes(message) || takes(from, message) || claims.holds(from, message),
+      holdsBack: (from, message) =>
+        this.#joining.intercepts(message) || intercepts(from, message) || claims.intercepts(from, message),
       onHeard: (peer, message) => {
         this.#addresses.heard(peer, message)
         this.#traced?.received(peer, message)

@@ -1,5 +1,5 @@
 // How long something is waited for, without the time in which the process stood still: what ended meanwhile is told in a later
-// turn (H105). Somebody has to look at it often.
+// turn (H105). Somebody has to measure it often.
 
 export class AwakeWait {
   #beganAt: number
@@ -10,14 +10,14 @@ export class AwakeWait {
     this.#lookedAt = now
   }
 
-  /** The wait at `now`, ms. When the last look is longer ago than `standstillMs` the wait begins anew. */
-  look(now: number, standstillMs: number): number {
+  /** The wait at `now`, ms. When the last measurement is longer ago than `standstillMs` the wait begins anew. */
+  measure(now: number, standstillMs: number): number {
     if (now - this.#lookedAt > standstillMs) this.#beganAt = now
     this.#lookedAt = now
     return now - this.#beganAt
   }
 
-  /** The wait at `now` as of the last look, ms. */
+  /** The wait at `now` as of the last measurement, ms. */
   tookMs(now: number): number {
     return now - this.#beganAt
   }

@@ -1,5 +1,5 @@
 // Counts proposals that fail, and times how long one takes from stage to stage. Only one call at a time is timed: timing each would
-// cost a good part of what a proposal costs. It looks at the end of each turn, when nothing is half done.
+// cost a good part of what a proposal costs. It reads the stage at the end of each turn, when nothing is half done.
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
@@ -52,7 +52,7 @@ export class ProposalMeter {
   /** A call has settled: with its result, unless `failed` was called before. */
   ended(call: TimedCall): void {
     if (call !== this.#call) return
-    this.look()
+    this.noteStages()
     const { meter, clock } = this.#context
     const endedAt = clock.now()
     // Applied in the turn in which it was appended: what lies between took no time that could be seen.
@@ -72,7 +72,7 @@ export class ProposalMeter {
   }
 
   /** The core has taken what came in this turn. */
-  look(): void {
+  noteStages(): void {
     if (this.#call === null || this.#call.stage === 'waiting') return
     const { persistedIndex, commitIndex, now } = this.#context.state
     const { lastIndex, stage } = this.#call

@@ -27,7 +27,7 @@ export class ProposalTrace {
   #place: Place | null = null
   #isEnded = false
 
-  /** @param onPlaced - the proposal is in a log: `look` is to be called from now on */
+  /** @param onPlaced - the proposal is in a log: `advance` is to be called from now on */
   constructor(spans: Spans, whole: Span, onPlaced: (trace: ProposalTrace) => void) {
     this.#spans = spans
     this.#whole = whole
@@ -63,7 +63,7 @@ export class ProposalTrace {
   }
 
   /** Ends what is over by now, and begins what follows. */
-  look(state: TracedState): void {
+  advance(state: TracedState): void {
     if (this.#place === null) return
     const { index } = this.#place
     const [isWritten, isCommitted] = [state.persistedIndex >= index, state.commitIndex >= index]
@@ -73,7 +73,7 @@ export class ProposalTrace {
       if (isCommitted) this.#endStage('commit')
       if (isWritten && isCommitted && !this.#stages.has('apply')) this.#beginStage('apply')
     }
-    this.#lookAtReplicas(state, this.#place)
+    this.#endReplicated(state, this.#place)
   }
 
   /** Whether a member has still to say that it holds the entry. */
@@ -117,7 +117,7 @@ export class ProposalTrace {
     }
   }
 
-  #lookAtReplicas({ role, currentTerm, progress }: TracedState, { index, term }: Place): void {
+  #endReplicated({ role, currentTerm, progress }: TracedState, { index, term }: Place): void {
     if (this.#replicas.size === 0) return
     if (role !== 'leader' || currentTerm !== term) this.giveUpReplicas(`this node doesn't lead term ${term} any more`)
     for (const [peer, span] of this.#replicas) {

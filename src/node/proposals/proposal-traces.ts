@@ -75,7 +75,7 @@ export class ProposalTraces {
   }
 
   /** Whether the message was for this room. */
-  takes(from: NodeId, message: Message): boolean {
+  intercepts(from: NodeId, message: Message): boolean {
     if (message.type !== 'traceContext') return false
     const { position, parent } = message
     if (parent.length > MAX_PARENT_LENGTH) return true
@@ -94,10 +94,10 @@ export class ProposalTraces {
     this.#toSend.clear()
   }
 
-  look(): void {
+  advance(): void {
     const { state, appliedIndex } = this.#context
     for (const trace of this.#followed) {
-      trace.look(state)
+      trace.advance(state)
       const doneAt = this.#forOthers.get(trace)
       if (doneAt !== undefined && appliedIndex() >= doneAt) trace.end()
       if (!trace.isEnded) continue
@@ -105,7 +105,7 @@ export class ProposalTraces {
       this.#forOthers.delete(trace)
       if (trace.awaitsReplicas) this.#awaitReplicas(trace)
     }
-    if (this.#hasNewsForLate()) this.#lookAtLate()
+    if (this.#hasNewsForLate()) this.#advanceLate()
   }
 
   /** The node ends. */
@@ -136,11 +136,11 @@ export class ProposalTraces {
     return false
   }
 
-  #lookAtLate(): void {
+  #advanceLate(): void {
     const { state } = this.#context
     this.#awaited.clear()
     for (const trace of this.#late) {
-      trace.look(state)
+      trace.advance(state)
       if (!trace.awaitsReplicas) this.#late.delete(trace)
       for (const peer of trace.awaited) this.#awaited.set(peer, state.progress.get(peer)?.matchIndex ?? 0)
     }

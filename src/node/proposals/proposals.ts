@@ -85,7 +85,7 @@ export class Proposals implements ProposalOwner, Room {
   }
 
   /** Queues one call. @throws RaftError when it can't be taken; it has no effect then */
-  submit(proposal: Proposal, options: ResolvedProposeOptions): ProposalCall {
+  propose(proposal: Proposal, options: ResolvedProposeOptions): ProposalCall {
     const { budget } = this.#context
     const sizeBytes = this.#admit(proposal)
     const call = new ProposalCall(this, options, proposal, sizeBytes)
@@ -145,14 +145,14 @@ export class Proposals implements ProposalOwner, Room {
   }
 
   /** Whether the message was for this room. */
-  takes(from: NodeId, message: Message): boolean {
+  intercepts(from: NodeId, message: Message): boolean {
     // Also where nobody traces: no other room knows it.
-    return this.traces?.takes(from, message) ?? message.type === 'traceContext'
+    return this.traces?.intercepts(from, message) ?? message.type === 'traceContext'
   }
 
   /** Takes what the core says. */
   onOutput(output: Output): void {
-    this.traces?.look()
+    this.traces?.advance()
     for (const result of output.results) this.onResult(result)
     this.traces?.onMessages(output)
   }
@@ -204,9 +204,9 @@ export class Proposals implements ProposalOwner, Room {
   }
 
   /** At the end of a turn: calls that waited for the leader's connection may go when the leader is heard again. */
-  look(): void {
-    this.meter?.look()
-    this.traces?.look()
+  endTurn(): void {
+    this.meter?.noteStages()
+    this.traces?.advance()
     if (this.#isLeaderLost && !this.#isUnheard()) this.#context.wake()
   }
 

@@ -21,7 +21,7 @@ interface BackupsContext {
   readonly store: SnapshotStore
   readonly clusterId: () => string
   readonly hasLeader: () => boolean
-  readonly reads: Pick<Reads, 'submit'>
+  readonly reads: Pick<Reads, 'read'>
   readonly snapshotter: Pick<Snapshotter, 'take' | 'replace'>
   readonly onFailed: (error: RaftError) => void
 }
@@ -52,7 +52,7 @@ export class Backups {
         store,
         clusterId,
         hasLeader,
-        readIndex: async (signal) => (await reads.submit(() => undefined, { ...read, signal }).promise).index,
+        readIndex: async (signal) => (await reads.read(() => undefined, { ...read, signal }).promise).index,
         takeSnapshot: (index, signal) => snapshotter.take({ signal, timeoutMs }, index),
         onFailed: (error) => this.#onFailed(error),
       },

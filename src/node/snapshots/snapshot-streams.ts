@@ -58,7 +58,7 @@ export class SnapshotStreams {
   }
 
   /** At the end of a turn: ends the streams that are not wanted any more. */
-  look(): void {
+  endUnwanted(): void {
     for (const [peer, stream] of this.#streams) {
       if (stream.isCurrent) continue
       stream.end()

@@ -75,7 +75,7 @@ export class SnapshotWriting {
 
   /** How long the state machine has taken for the next chunk, ms; 0 while it isn't waited for. To be asked once a turn. */
   waitedMs(standstillMs: number): number {
-    return this.#wait?.look(this.#plan.clock.now(), standstillMs) ?? 0
+    return this.#wait?.measure(this.#plan.clock.now(), standstillMs) ?? 0
   }
 
   /** Gives the snapshot up: nothing is waited for any more, and `run` rejects soon, with `reason`. */

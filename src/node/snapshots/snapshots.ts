@@ -140,9 +140,9 @@ export class Snapshots implements Room {
   }
 
   /** At the end of a turn: ends the transfers that are not wanted any more, and a snapshot that hangs. */
-  look(): void {
-    this.#snapshotter.look()
-    this.#streams.look()
+  endTurn(): void {
+    this.#snapshotter.giveUpIfHung()
+    this.#streams.endUnwanted()
   }
 
   /** The policy is another one than `before`. */

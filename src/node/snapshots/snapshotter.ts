@@ -130,7 +130,7 @@ export class Snapshotter {
   }
 
   /** At the end of each turn: gives the snapshot under way up when no chunk has come for too long. */
-  look(): void {
+  giveUpIfHung(): void {
     if (this.#writing === null) return
     const waitedMs = this.#writing.waitedMs(this.#context.options.settings.electionTimeoutMs)
     if (!this.#context.rules.isSnapshotHung(waitedMs, this.#patienceMs)) return

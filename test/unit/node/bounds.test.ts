@@ -55,8 +55,8 @@ describe('answers that wait for a disk that hangs', () => {
       onFailure: () => undefined,
     })
     const nothing = { append: undefined, hardState: undefined }
-    writer.submit({ ...nothing, hardState: { currentTerm: 1, votedFor: null }, messagesAfterPersist: [] })
-    for (let sent = 0; sent < count; sent++) writer.submit({ ...nothing, messagesAfterPersist: [answer] })
+    writer.write({ ...nothing, hardState: { currentTerm: 1, votedFor: null }, messagesAfterPersist: [] })
+    for (let sent = 0; sent < count; sent++) writer.write({ ...nothing, messagesAfterPersist: [answer] })
     store.release()
     await settle()
     return released

@@ -27,7 +27,7 @@ function asks(told: string, known: string): boolean {
     isAsked = true
     throw new Error('refused')
   }
-  follower(told, known, () => 0, submit).look()
+  follower(told, known, () => 0, submit).askIfMoved()
   return isAsked
 }
 
@@ -45,7 +45,7 @@ async function asksAt(code: RaftErrorCode, seconds: number): Promise<readonly nu
     },
   )
   for (; second <= seconds; second += 1) {
-    own.look()
+    own.askIfMoved()
     await new Promise(setImmediate)
   }
   return times

@@ -61,7 +61,7 @@ async function makeApplier(apply: (value: number) => unknown, cachedFrom = 1, ap
       timeoutMs: 1_000,
       signal: undefined,
     } as const
-    const call = reads.submit(
+    const call = reads.read(
       () => {
         log.push(name)
         return query()

@@ -37,10 +37,10 @@ async function makeWriter(answersWait?: ConstructorParameters<typeof LogWriter>[
 describe('LogWriter', () => {
   test('has one write in flight and merges what comes meanwhile into the next', async () => {
     const { store, writer, durable } = await makeWriter()
-    writer.submit(output({ append: { entries: run(1, 1), epoch: 0 } }))
-    writer.submit(output({ append: { entries: run(2, 3), epoch: 0 } }))
-    writer.submit(output({ vote: 'b' }))
-    writer.submit(output({ append: { entries: run(4, 4), epoch: 0 } }))
+    writer.write(output({ append: { entries: run(1, 1), epoch: 0 } }))
+    writer.write(output({ append: { entries: run(2, 3), epoch: 0 } }))
+    writer.write(output({ vote: 'b' }))
+    writer.write(output({ append: { entries: run(4, 4), epoch: 0 } }))
     await settle()
     expect(store.writes.length).toBe(1)
     store.release()
@@ -60,11 +60,11 @@ describe('LogWriter', () => {
     const large = (first: number, last: number) => {
       return run(first, last).map((entry) => ({ ...entry, data: new Uint8Array(300 * 1024) }))
     }
-    writer.submit(output({ vote: 'b' }))
+    writer.write(output({ vote: 'b' }))
     for (let first = 1; first < 9; first += 2) {
-      writer.submit(output({ append: { entries: large(first, first + 1), epoch: 0 }, answers: [`${first + 1}`] }))
+      writer.write(output({ append: { entries: large(first, first + 1), epoch: 0 }, answers: [`${first + 1}`] }))
     }
-    writer.submit(output({ append: { entries: run(5, 5, 2), epoch: 1 }, vote: 'c', answers: ['c'] }))
+    writer.write(output({ append: { entries: run(5, 5, 2), epoch: 1 }, vote: 'c', answers: ['c'] }))
     const seen: string[] = []
     for (let write = 1; write <= 4; write++) {
       await settle()
@@ -90,9 +90,9 @@ describe('LogWriter', () => {
 
   test('divides small entries too, since each of them costs its store something', async () => {
     const { store, writer } = await makeWriter()
-    writer.submit(output({ vote: 'b' }))
+    writer.write(output({ vote: 'b' }))
     for (let first = 1; first < 10_000; first += 100) {
-      writer.submit(output({ append: { entries: run(first, first + 99), epoch: 0 } }))
+      writer.write(output({ append: { entries: run(first, first + 99), epoch: 0 } }))
     }
     store.isHeld = false
     store.release()
@@ -102,8 +102,8 @@ describe('LogWriter', () => {
 
   test('resets the log behind the write under way, and drops entries that were to come before it', async () => {
     const { store, writer, durable } = await makeWriter()
-    writer.submit(output({ append: { entries: run(1, 1), epoch: 0 } }))
-    writer.submit(output({ append: { entries: run(2, 3), epoch: 0 }, vote: 'b' }))
+    writer.write(output({ append: { entries: run(1, 1), epoch: 0 } }))
+    writer.write(output({ append: { entries: run(2, 3), epoch: 0 }, vote: 'b' }))
     let isReset = false
     const reset = writer.reset({ index: 9, term: 1 }).then(() => void (isReset = true))
     store.release()
@@ -128,7 +128,7 @@ describe('LogWriter', () => {
 
   test('releases answers when their own write is durable', async () => {
     const { store, writer, released } = await makeWriter()
-    writer.submit(output({ vote: 'b', answers: ['b'] }))
+    writer.write(output({ vote: 'b', answers: ['b'] }))
     await settle()
     expect(released).toEqual([])
     store.release()
@@ -138,10 +138,10 @@ describe('LogWriter', () => {
 
   test('holds the answers of an Output that writes nothing behind every write before it (H111)', async () => {
     const { store, writer, released } = await makeWriter()
-    writer.submit(output({ vote: 'b' }))
-    writer.submit(output({ answers: ['repeated grant'] }))
-    writer.submit(output({ append: { entries: run(1, 1), epoch: 0 }, answers: ['second write'] }))
-    writer.submit(output({ answers: ['behind both'] }))
+    writer.write(output({ vote: 'b' }))
+    writer.write(output({ answers: ['repeated grant'] }))
+    writer.write(output({ append: { entries: run(1, 1), epoch: 0 }, answers: ['second write'] }))
+    writer.write(output({ answers: ['behind both'] }))
     await settle()
     expect(released).toEqual([])
     store.release()
@@ -150,25 +150,25 @@ describe('LogWriter', () => {
     store.release()
     await settle()
     expect(released).toEqual(['repeated grant', 'second write', 'behind both'])
-    writer.submit(output({ answers: ['nothing under way'] }))
+    writer.write(output({ answers: ['nothing under way'] }))
     expect(released.at(-1)).toBe('nothing under way')
   })
 
   test('lets a harness replace that rule', async () => {
     const { writer, released } = await makeWriter(({ writes }) => writes)
-    writer.submit(output({ vote: 'b' }))
-    writer.submit(output({ answers: ['too early'] }))
+    writer.write(output({ vote: 'b' }))
+    writer.write(output({ answers: ['too early'] }))
     expect(released).toEqual(['too early'])
   })
 
   test('writes nothing more after a failed write, and releases nothing (H78)', async () => {
     const { store, writer, released, durable, failures } = await makeWriter()
     store.failure = new Error('EIO')
-    writer.submit(output({ vote: 'b', answers: ['b'] }))
-    writer.submit(output({ append: { entries: run(1, 1), epoch: 0 }, answers: ['c'] }))
+    writer.write(output({ vote: 'b', answers: ['b'] }))
+    writer.write(output({ append: { entries: run(1, 1), epoch: 0 }, answers: ['c'] }))
     store.release()
     await settle()
-    writer.submit(output({ vote: 'c', answers: ['d'] }))
+    writer.write(output({ vote: 'c', answers: ['d'] }))
     await settle()
     expect(failures).toMatchObject([{ message: 'EIO' }])
     expect([store.writes.length, released, durable]).toEqual([1, [], []])
@@ -177,8 +177,8 @@ describe('LogWriter', () => {
   test('is idle as soon as a write has failed, and stays so', async () => {
     const { store, writer, failures } = await makeWriter()
     store.failure = new Error('EIO')
-    writer.submit(output({ vote: 'b' }))
-    writer.submit(output({ vote: 'c' }))
+    writer.write(output({ vote: 'b' }))
+    writer.write(output({ vote: 'c' }))
     const idle = writer.idle()
     store.release()
     await idle
@@ -195,12 +195,12 @@ describe('LogWriter', () => {
       release: () => undefined,
       onDurable: ({ index }) => {
         if (index !== 1) return
-        writer.submit(output({ append: { entries: run(2, 2), epoch: 0 } }))
-        writer.submit(output({ append: { entries: run(3, 3), epoch: 0 } }))
+        writer.write(output({ append: { entries: run(2, 2), epoch: 0 } }))
+        writer.write(output({ append: { entries: run(3, 3), epoch: 0 } }))
       },
       onFailure: () => undefined,
     })
-    writer.submit(output({ append: { entries: run(1, 1), epoch: 0 } }))
+    writer.write(output({ append: { entries: run(1, 1), epoch: 0 } }))
     store.release()
     await settle()
     store.release()
@@ -211,7 +211,7 @@ describe('LogWriter', () => {
 
   test('releases nothing after it was closed, though the running write ends', async () => {
     const { store, writer, released, durable } = await makeWriter()
-    writer.submit(output({ vote: 'b', answers: ['b'] }))
+    writer.write(output({ vote: 'b', answers: ['b'] }))
     writer.close()
     store.release()
     await writer.idle()
@@ -231,7 +231,7 @@ describe('LogWriter', () => {
           if (first <= log.length) epoch += 1
           const entries = run(first, first + count - 1, at + 1)
           log = [...log.slice(0, first - 1), ...entries]
-          writer.submit(output({ append: { entries, epoch } }))
+          writer.write(output({ append: { entries, epoch } }))
           if (release) store.release()
           await settle()
         }

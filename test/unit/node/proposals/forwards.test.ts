@@ -53,9 +53,9 @@ function follower(maxMessageBytes = 1_000_000) {
     }
     return batches
   }
-  const submit = (...commands: Uint8Array[]) => {
+  const propose = (...commands: Uint8Array[]) => {
     const proposal = { entryType: 'command', commands, isMany: commands.length > 1 } as const
-    const { promise } = proposals.submit(proposal, { signal: undefined, timeoutMs: 5_000 })
+    const { promise } = proposals.propose(proposal, { signal: undefined, timeoutMs: 5_000 })
     promise.catch(() => undefined)
     return promise
   }
@@ -63,33 +63,33 @@ function follower(maxMessageBytes = 1_000_000) {
     appliedIndex = index
     proposals.onApplied(index, term, result)
   }
-  return { clock, state, leader, wakes, budget, proposals, submit, forwardAll, apply }
+  return { clock, state, leader, wakes, budget, proposals, propose, forwardAll, apply }
 }
 
 describe('forwards of a node', () => {
   test('carry the calls of a turn together, as far as one message holds', async () => {
-    const { submit, forwardAll } = follower(96 + 3 * (32 + 10))
-    for (let call = 0; call < 7; call++) void submit(new Uint8Array(10))
+    const { propose, forwardAll } = follower(96 + 3 * (32 + 10))
+    for (let call = 0; call < 7; call++) void propose(new Uint8Array(10))
     expect(forwardAll()).toBe(3)
   })
 
   test('wait while the leader takes this node for a stranger, and go when it no longer does', () => {
-    const { leader, wakes, proposals, submit, forwardAll } = follower()
+    const { leader, wakes, proposals, propose, forwardAll } = follower()
     leader.hearsUs = false
-    void submit(bytes(1))
+    void propose(bytes(1))
     expect(forwardAll()).toBe(0)
     wakes.length = 0
-    proposals.look()
+    proposals.endTurn()
     expect(wakes).toEqual([])
     leader.hearsUs = true
-    proposals.look()
+    proposals.endTurn()
     expect(wakes).toEqual(['proposals'])
     expect(forwardAll()).toBe(1)
   })
 
   test('are at most a window at once: at the bound, and beyond it', async () => {
-    const { proposals, submit, forwardAll } = follower(96 + 32 + 10)
-    for (let call = 0; call < FORWARD_WINDOW + 1; call++) void submit(new Uint8Array(10))
+    const { proposals, propose, forwardAll } = follower(96 + 32 + 10)
+    for (let call = 0; call < FORWARD_WINDOW + 1; call++) void propose(new Uint8Array(10))
     expect(forwardAll()).toBe(FORWARD_WINDOW)
     expect(proposals.hasWaiting).toBe(true)
     proposals.onResult({ type: 'accepted', number: 1, firstIndex: 1, term: 1 })
@@ -98,8 +98,8 @@ describe('forwards of a node', () => {
   })
 
   test('of a batch are resolved each by its own index', async () => {
-    const { proposals, submit, forwardAll, apply } = follower()
-    const calls = [submit(bytes(1)), submit(bytes(2), bytes(3)), submit(bytes(4))]
+    const { proposals, propose, forwardAll, apply } = follower()
+    const calls = [propose(bytes(1)), propose(bytes(2), bytes(3)), propose(bytes(4))]
     forwardAll()
     proposals.onResult({ type: 'accepted', number: 1, firstIndex: 7, term: 1 })
     for (const index of [6, 7, 8, 9, 10]) apply(index, `result ${index}`)
@@ -111,8 +111,8 @@ describe('forwards of a node', () => {
   })
 
   test('that were applied before the answer came are resolved by it, or rejected where another term stands (H116)', async () => {
-    const { proposals, submit, forwardAll, apply } = follower()
-    const calls = [submit(bytes(1)), submit(bytes(2))]
+    const { proposals, propose, forwardAll, apply } = follower()
+    const calls = [propose(bytes(1)), propose(bytes(2))]
     forwardAll()
     apply(3, 'three')
     apply(4, 'four', 2)
@@ -126,8 +126,8 @@ describe('forwards of a node', () => {
       [2, true],
       [1, false],
     ] as const) {
-      const { proposals, submit, forwardAll, apply } = follower()
-      const call = submit(bytes(1))
+      const { proposals, propose, forwardAll, apply } = follower()
+      const call = propose(bytes(1))
       forwardAll()
       for (let index = 1; index <= APPLIED_RESULTS + 1; index++) apply(index, index)
       proposals.onResult({ type: 'accepted', number: 1, firstIndex, term: 1 })
@@ -137,19 +137,19 @@ describe('forwards of a node', () => {
   })
 
   test('give back their bytes and their place when they settle, however they do', async () => {
-    const { proposals, budget, submit, forwardAll, clock, state, apply } = follower()
-    const refused = submit(bytes(1))
+    const { proposals, budget, propose, forwardAll, clock, state, apply } = follower()
+    const refused = propose(bytes(1))
     forwardAll()
     proposals.onResult({ type: 'refused', number: 1, refusal: 'reordered' })
-    const accepted = submit(bytes(2))
+    const accepted = propose(bytes(2))
     forwardAll()
     proposals.onResult({ type: 'accepted', number: 2, firstIndex: 1, term: 1 })
     apply(1, 'one')
-    const late = submit(bytes(3))
+    const late = propose(bytes(3))
     forwardAll()
     await clock.run(6_000)
     state.currentTerm = 2
-    const lost = submit(bytes(4))
+    const lost = propose(bytes(4))
     forwardAll()
     proposals.onTerm(2)
     await clock.run(100)
@@ -162,12 +162,12 @@ describe('forwards of a node', () => {
 
 describe('a forward of a term that is over', () => {
   test('still hears what its leader has to say, for a heartbeat interval', async () => {
-    const { proposals, submit, forwardAll, clock, state, apply } = follower()
-    const taken = submit(bytes(1))
+    const { proposals, propose, forwardAll, clock, state, apply } = follower()
+    const taken = propose(bytes(1))
     forwardAll()
-    const again = submit(bytes(2))
+    const again = propose(bytes(2))
     forwardAll()
-    const lost = submit(bytes(3))
+    const lost = propose(bytes(3))
     forwardAll()
     state.currentTerm = 2
     proposals.onTerm(2)
@@ -187,27 +187,27 @@ describe('a forward of a term that is over', () => {
 
 describe('a refused forward', () => {
   test('is not held back where a later leader was given the next one: everybody would wait for that', async () => {
-    const { proposals, submit, forwardAll, state } = follower()
-    const first = submit(bytes(1))
+    const { proposals, propose, forwardAll, state } = follower()
+    const first = propose(bytes(1))
     forwardAll()
     state.currentTerm = 2
     proposals.onTerm(2)
-    void submit(bytes(2))
+    void propose(bytes(2))
     expect(forwardAll(2)).toBe(1)
     proposals.onResult({ type: 'refused', number: 1, refusal: 'notLeader' })
     expect(await errorOf(first)).toMatchObject({ code: 'RAFT_NOT_LEADER', outcome: 'rejected', retryable: true })
-    void submit(bytes(3))
+    void propose(bytes(3))
     expect(forwardAll(2)).toBe(1)
   })
 
   test('waits some heartbeat intervals for the answer to a later one, and no longer', async () => {
-    const { proposals, submit, forwardAll, clock } = follower()
-    const first = submit(bytes(1))
+    const { proposals, propose, forwardAll, clock } = follower()
+    const first = propose(bytes(1))
     forwardAll()
-    void submit(bytes(2))
+    void propose(bytes(2))
     forwardAll()
     proposals.onResult({ type: 'refused', number: 1, refusal: 'transferring' })
-    void submit(bytes(3))
+    void propose(bytes(3))
     await clock.run(50 * PATIENCE_INTERVALS - 1)
     expect(forwardAll()).toBe(0)
     await clock.run(2)
@@ -216,8 +216,8 @@ describe('a refused forward', () => {
   })
 
   test('that is too large costs nobody else anything', async () => {
-    const { proposals, submit, forwardAll, apply, clock } = follower()
-    const [small, large, other] = [submit(bytes(1)), submit(new Uint8Array(99)), submit(bytes(3))]
+    const { proposals, propose, forwardAll, apply, clock } = follower()
+    const [small, large, other] = [propose(bytes(1)), propose(new Uint8Array(99)), propose(bytes(3))]
     forwardAll()
     proposals.onResult({ type: 'refused', number: 1, refusal: 'tooLarge' })
     expect(await errorOf(large)).toMatchObject({ code: 'RAFT_TOO_LARGE', outcome: 'rejected', retryable: false })

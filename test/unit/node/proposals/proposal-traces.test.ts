@@ -39,10 +39,10 @@ function stage() {
   const propose = (): void => {
     const trace = traces.begin(1, undefined) as ProposalTrace
     trace.appendedAt(now.index + 1, 1)
-    traces.look()
+    traces.advance()
     now.index += 1
     trace.end()
-    traces.look()
+    traces.advance()
   }
   return { now, open, traces, propose, looksAt: (act: () => void) => ((looks = 0), act(), looks) }
 }
