@@ -3,7 +3,8 @@
 import type { Configuration, Member, Term } from '../core/types.js'
 import { RaftError, textOf } from '../errors.js'
 import type { Clock } from '../interfaces/clock.js'
-import { Driver, type DriverHooks } from './driver/driver.js'
+import { Driver } from './driver/driver.js'
+import type { DriverHooks } from './driver/wiring.js'
 import type { RaftNodeEvents } from './driver/node-events.js'
 import { LastResort, stackOf } from './platform/last-resort.js'
 import { invariantError, storeError, transportError } from './rules/failures.js'
@@ -15,7 +16,7 @@ import { encoderOf } from './proposals/encoder.js'
 import { changedValues, type SettingChanges, Settings } from './options/settings.js'
 import { idleStatus, type RaftStatus } from './driver/status.js'
 import { closeStores } from './recovery/stored-log.js'
-import type { RunningOptions } from './driver/running-options.js'
+import type { RunningOptions } from './wire/wire.js'
 
 type Phase = 'new' | 'starting' | 'running' | 'stopping' | 'stopped' | 'failed'
 

@@ -19,6 +19,7 @@ const REFUSED: readonly (readonly [folder: string, text: string, says: string])[
   ],
   ['src/node/rules', "import type { Limits } from '../options/limits.js'", 'node/rules must not import node/options/'],
   ['src/node/options', "import type { Applier } from '../log/applier.js'", 'node/options must not import node/log/'],
+  ['src/node/wire', "import type { NodeLog } from '../log/node-log.js'", 'node/wire must not import node/log/'],
   ['src/node/log', "import type { Reads } from '../calls/reads.js'", 'node/log must not import node/calls/'],
   ['src/node/replicated', "import { seed } from '../options/seed.js'", 'node/replicated must not import node/options/'],
   ['src/node/calls', "import { Applier } from '../log/applier.js'", 'node/calls must not import node/log/'],

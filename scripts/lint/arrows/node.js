@@ -11,20 +11,21 @@ export const node = [
   room('platform', { types: ['interfaces'], packages: ['eventemitter3'] }),
   room('rules', { values: ['core'] }),
   room('options', { values: ['core', 'codec', 'option-checks.ts', 'node/platform'], types: ['interfaces'] }),
-  room('log', { values: ['node/platform', 'node/rules'], types: ['core', 'interfaces', 'node/options'] }),
   room('replicated', { values: ['codec', 'node/platform', 'node/rules'], types: ['core', 'interfaces'] }),
-  room('agreement', { values: ['node/rules'], types: ['core', 'node/options'] }),
+  room('wire', { types: ['core', 'interfaces', 'node/rules', 'node/options', 'node/replicated'] }),
+  room('log', { values: ['node/platform', 'node/rules'], types: ['core', 'interfaces', 'node/options', 'node/wire'] }),
+  room('agreement', { values: ['node/rules'], types: ['core', 'node/options', 'node/wire'] }),
   room('calls', {
     values: ['core', 'node/platform', 'node/rules', 'node/agreement'],
-    types: ['interfaces', 'node/options'],
+    types: ['interfaces', 'node/options', 'node/wire'],
   }),
   room('proposals', {
-    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/calls'],
-    types: ['interfaces', 'node/options', 'node/log'],
+    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/wire', 'node/calls'],
+    types: ['interfaces', 'node/options', 'node/log', 'node/peers'],
   }),
   room('peers', {
     values: ['core', 'codec', 'node/platform', 'node/rules', 'node/options'],
-    types: ['interfaces', 'node/log'],
+    types: ['interfaces', 'node/wire', 'node/log'],
   }),
   room('sessions', {
     values: [
@@ -35,7 +36,7 @@ export const node = [
   }),
   room('snapshots', {
     values: ['core', 'codec', 'node/platform', 'node/rules', 'node/options', 'node/log', 'node/calls', 'node/peers'],
-    types: ['interfaces'],
+    types: ['interfaces', 'node/wire'],
   }),
   room('recovery', {
     values: [
@@ -46,10 +47,10 @@ export const node = [
   }),
   room('driver', {
     values: [
-      ...['core', 'option-checks.ts', 'node/platform', 'node/rules', 'node/options', 'node/log'],
+      ...['core', 'option-checks.ts', 'node/platform', 'node/rules', 'node/options', 'node/wire', 'node/log'],
       ...['node/calls', 'node/proposals', 'node/peers', 'node/sessions', 'node/snapshots'],
     ],
-    types: ['interfaces', 'node/replicated', 'node/recovery', 'node/agreement'],
+    types: ['interfaces', 'node/recovery', 'node/agreement'],
   }),
   room('diagnosis', { types: ['core', 'node/driver'] }),
   room('manual', {

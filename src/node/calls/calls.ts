@@ -18,7 +18,7 @@ import type { ResolvedCallOptions, ResolvedMembershipOptions, ResolvedReadOption
 import type { Meter } from '../options/meter.js'
 import type { Settings } from '../options/settings.js'
 import type { Spans } from '../options/spans.js'
-import type { Room } from '../platform/room.js'
+import type { Room } from '../wire/wire.js'
 import type { NodeRules } from '../rules/node-rules.js'
 import { Agreement, type AgreementContext } from '../agreement/agreement.js'
 import { InnerCalls } from './inner-calls.js'

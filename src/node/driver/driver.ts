@@ -1,15 +1,11 @@
-// A node that runs: the core, and one door to each room around it. Wires the rooms to each other, carries each Output out in the
-// order that durability demands, and turns any failure into one end. Owns no rule of the protocol.
-import { currentConfiguration } from '../../core/core.js'
+// A node that runs: passes each call to its room, and carries each Output of the core out in the order that durability demands.
+// `Wiring` makes and joins the rooms. Owns no rule of the protocol.
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { Output } from '../../core/output.js'
 import type { Configuration, LogIndex, Member, NodeId, Term } from '../../core/types.js'
-import { NotLeaderError, type RaftError } from '../../errors.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { TransportLocal } from '../../interfaces/transport.js'
-import { Calls } from '../calls/calls.js'
 import type { Condition } from '../calls/conditions.js'
-import { NodeLog } from '../log/node-log.js'
 import type {
   ResolvedCallOptions,
   ResolvedMembershipOptions,
@@ -18,384 +14,219 @@ import type {
   ResolvedSessionOptions,
 } from '../options/call-options.js'
 import type { SettingValues } from '../options/settings.js'
-import { Peers } from '../peers/peers.js'
-import { LogThrottle } from '../platform/logger.js'
-import type { Room } from '../platform/room.js'
 import type { Proposal } from '../proposals/proposal-call.js'
-import { Proposals } from '../proposals/proposals.js'
 import type { Recovered } from '../recovery/recovery.js'
-import { invariantError, storeError } from '../rules/failures.js'
-import { type Internals, nodeRulesOf, type SteppedCore } from '../rules/internals.js'
-import type { NodeRules } from '../rules/node-rules.js'
+import type { Internals } from '../rules/internals.js'
 import type { Session } from '../sessions/session.js'
-import { Sessions } from '../sessions/sessions.js'
-import { Snapshots } from '../snapshots/snapshots.js'
-import { EventLoop, PROPOSALS_WAIT } from './event-loop.js'
+import { PROPOSALS_WAIT, type RunningOptions } from '../wire/wire.js'
 import { handOver } from './hand-over.js'
-import { makeCore } from './make-core.js'
-import { Narrator } from './narrator.js'
-import { Notices, type NoticesContext } from './notices.js'
 import { reconfigure } from './reconfigure.js'
-import type { RunningOptions } from './running-options.js'
 import { isOutside, leaderOf, type RaftStatus, runningStatus } from './status.js'
-
-/** What a driver tells its owner. */
-export interface DriverHooks extends Pick<NoticesContext, 'emit'> {
-  /** After each turn: the term that this node leads and whose first entry it has applied; null for none. Never throws. */
-  readonly onLeading: (term: Term | null) => void
-  /** The driver failed and has closed itself. */
-  readonly onFailure: (error: RaftError) => void
-}
+import { type DriverHooks, Wiring } from './wiring.js'
 
 export class Driver {
-  readonly #options: RunningOptions
+  readonly #wiring: Wiring
   readonly #hooks: DriverHooks
-  readonly #rules: NodeRules
-  readonly #core: SteppedCore
-  readonly #narrator: Narrator
-  readonly #notices: Notices
-  readonly #calls: Calls
-  readonly #log: NodeLog
-  readonly #peers: Peers
-  readonly #proposals: Proposals
-  readonly #sessions: Sessions
-  readonly #snapshots: Snapshots
-  readonly #loop: EventLoop
-  /** Closed, in this order, and waited for at the end. */
-  readonly #rooms: readonly Room[]
   #lastTerm: Term
-  #isClosed = false
 
   constructor(options: RunningOptions, recovered: Recovered, internals: Internals, hooks: DriverHooks) {
-    this.#options = options
     this.#hooks = hooks
-    this.#rules = nodeRulesOf(internals)
-    this.#core = makeCore(options, recovered, internals)
-    const { state } = this.#core
-    this.#lastTerm = state.currentTerm
-    const throttle = new LogThrottle(options.clock)
-    this.#narrator = new Narrator(options, options.logger, { throttle, lastIndex: state.log.lastIndex })
-    this.#notices = new Notices({ emit: hooks.emit, narrator: this.#narrator, state, options })
-    this.#calls = this.#makeCalls()
-    this.#log = this.#makeLog(recovered, internals)
-    this.#peers = this.#makePeers(recovered)
-    this.#proposals = this.#makeProposals()
-    this.#sessions = this.#makeSessions(recovered)
-    this.#snapshots = this.#makeSnapshots(recovered)
-    this.#loop = this.#makeLoop(internals)
-    this.#rooms = [this.#loop, this.#peers, this.#log, this.#proposals, this.#snapshots, this.#calls]
-    internals.observe?.(state, null, null)
+    this.#wiring = new Wiring(options, recovered, internals, {
+      ...hooks,
+      handOut: (output) => this.#handOut(output),
+      afterTurn: () => this.#afterTurn(),
+      explain: () => this.status().explanation,
+    })
+    this.#lastTerm = this.#wiring.state.currentTerm
   }
 
   /** What the transport is given. */
   get local(): TransportLocal {
-    return this.#peers.local
+    return this.#wiring.peers.local
   }
 
   get isLeader(): boolean {
-    return this.#core.state.role === 'leader' && !this.#peers.isFounding
+    return this.#wiring.state.role === 'leader' && !this.#wiring.peers.isFounding
   }
 
   get leader(): Member | null {
-    return this.#peers.hidesLeader ? null : leaderOf(this.#core.state)
+    return this.#wiring.peers.hidesLeader ? null : leaderOf(this.#wiring.state)
   }
 
   /** The configuration in force, and its index. */
   get configuration(): { readonly index: LogIndex; readonly configuration: Configuration } | null {
-    return this.#core.state.log.configurations.at(-1) ?? null
+    return this.#wiring.state.log.configurations.at(-1) ?? null
   }
 
   /** This node knows its cluster and is no member of it: removed, or not added yet. */
   get isOutside(): boolean {
-    return isOutside(this.#core.state, this.#options.id)
+    return isOutside(this.#wiring.state, this.#wiring.options.id)
   }
 
   /** Less than half of `limits.uncommittedBytes` is in use. */
   get isWritable(): boolean {
-    return this.#log.budget.isHalfFree(this.isLeader)
+    return this.#wiring.log.budget.isHalfFree(this.isLeader)
   }
 
   /** This node leads, and knows what was committed before its term (§8). */
   #termLed(): Term | null {
-    const { currentTerm, termFirstIndex } = this.#core.state
-    const knowsAll = this.#log.appliedIndex >= termFirstIndex
-    return this.isLeader && knowsAll && !this.#isClosed ? currentTerm : null
+    const { currentTerm, termFirstIndex } = this.#wiring.state
+    const knowsAll = this.#wiring.log.appliedIndex >= termFirstIndex
+    return this.isLeader && knowsAll && !this.#wiring.isClosed ? currentTerm : null
   }
 
   /** From here on events are stepped. */
   begin(): void {
     // A listener or the logger may have stopped the node a moment ago: no timer may begin after that.
-    if (this.#isClosed) return
-    this.#loop.begin()
-    this.#peers.begin()
-    this.#snapshots.begin()
+    if (this.#wiring.isClosed) return
+    this.#wiring.loop.begin()
+    this.#wiring.peers.begin()
+    this.#wiring.snapshots.begin()
   }
 
   propose(proposal: Proposal, options: ResolvedProposeOptions): Promise<unknown> {
-    return this.#proposals.propose(proposal, options).promise
+    return this.#wiring.proposals.propose(proposal, options).promise
   }
 
   openSession(
     options: ResolvedSessionOptions,
     encode: (commands: readonly unknown[]) => Uint8Array[],
   ): Promise<Session<unknown, unknown>> {
-    return this.#sessions.open(options, encode)
+    return this.#wiring.sessions.open(options, encode)
   }
 
   read(query: () => unknown, options: ResolvedReadOptions): Promise<{ value: unknown; index: LogIndex }> {
-    return this.#calls.read(query, options)
+    return this.#wiring.calls.read(query, options)
   }
 
   /** How many voters hold the entry durably. */
   replicas(index: LogIndex, count: number, options: ResolvedCallOptions): Promise<number> {
-    return this.#calls.countReplicas(index, count, options)
+    return this.#wiring.calls.countReplicas(index, count, options)
   }
 
   /** Resolves when another node leads. @throws RaftError when it can't be begun */
   transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
-    return this.#calls.transfer(to, options)
+    return this.#wiring.calls.transfer(to, options)
   }
 
   /** Resolves with the configuration that was committed. */
   changeMembership(change: MembershipChange, options: ResolvedMembershipOptions): Promise<Configuration> {
-    return this.#calls.changeMembership(change, options)
+    return this.#wiring.calls.changeMembership(change, options)
   }
 
   watch<T>(options: ResolvedCallOptions, condition: Condition<T>): Promise<T> {
-    return this.#calls.watch(options, condition)
+    return this.#wiring.calls.watch(options, condition)
   }
 
   takeSnapshot(options: ResolvedCallOptions): Promise<SnapshotMeta> {
-    return this.#snapshots.take(options)
+    return this.#wiring.snapshots.take(options)
   }
 
   backup(options: ResolvedCallOptions): AsyncIterator<Uint8Array, undefined> {
-    return this.#snapshots.backup(options)
+    return this.#wiring.snapshots.backup(options)
   }
 
   /** Before a stop, within `timeoutMs`: the calls that wait are answered, and another voter takes over. Never rejects. */
   handOver(timeoutMs: number): Promise<void> {
-    const [options, calls] = [this.#options, this.#calls]
-    return handOver({ options, state: this.#core.state, calls, wake: () => this.#loop.wake() }, timeoutMs)
+    return handOver(this.#wiring, this.#wiring.calls, timeoutMs)
   }
 
   /** Changes the settings. @throws RaftError RAFT_INVALID_OPTION, and nothing was changed then */
   reconfigure(values: SettingValues): void {
-    const [peers, log, snapshots] = [this.#peers, this.#log, this.#snapshots]
-    const parts = { peers, log, snapshots, narrator: this.#narrator, loop: this.#loop }
-    reconfigure(parts, this.#options, values)
+    reconfigure(this.#wiring, values)
   }
 
   status(): RaftStatus {
-    return runningStatus(this.#core.state, {
-      ...{ options: this.#options, settings: this.#options.settings },
-      ...{ now: this.#options.clock.now(), wallTimeMs: this.#options.clock.wallTime() },
-      ...{ isReady: this.#calls.isReady, agreement: this.#calls.agreement, standstill: this.#notices.standstill },
-      ...this.#log.facts,
-      pendingProposals: this.#proposals.pendingCount,
-      uncommittedBytes: this.#log.budget.usedBytes(this.isLeader),
-      snapshotBytes: this.#snapshots.latestBytes,
-      ...this.#peers.facts,
+    const { state, options, settings, clock, calls, notices, log, proposals, snapshots, peers } = this.#wiring
+    return runningStatus(state, {
+      ...{ options, settings, now: clock.now(), wallTimeMs: clock.wallTime() },
+      ...{ isReady: calls.isReady, agreement: calls.agreement, standstill: notices.standstill },
+      ...log.facts,
+      pendingProposals: proposals.pendingCount,
+      uncommittedBytes: log.budget.usedBytes(this.isLeader),
+      snapshotBytes: snapshots.latestBytes,
+      ...peers.facts,
     })
   }
 
   /** Takes nothing more in, sends and writes nothing more, and ends every call. Idempotent. */
   close(cause?: unknown): void {
-    if (this.#isClosed) return
-    this.#isClosed = true
-    for (const room of this.#rooms) room.close()
-    this.#notices.clear()
-    this.#hooks.onLeading(null)
-    this.#calls.pending.endAll(cause)
+    this.#wiring.close(cause)
   }
 
   /** When the writes and the reads that were under way are over: the stores may be closed. Never rejects. */
-  async idle(): Promise<void> {
-    if (!this.#rules.awaitsWrites()) return
-    await Promise.all(this.#rooms.map((room) => room.idle()))
+  idle(): Promise<void> {
+    return this.#wiring.idle()
   }
 
   #handOut(output: Output): void {
-    const { state } = this.#core
-    // First, before any code of the application runs: a call that ends from here on may be in a log (H36).
-    this.#proposals.onOutput(output)
-    if (output.transfers.length > 0 || output.changes.length > 0) this.#calls.onChanges(output)
-    this.#notices.onOutput(output)
-    if (output.append !== undefined) this.#log.append(output.append.entries)
-    if (output.leasePromiseMs !== undefined) this.#peers.promise(output.leasePromiseMs)
-    this.#peers.send(output.messages)
-    this.#log.write(output)
+    const { state, proposals, calls, notices, narrator, log, peers, snapshots } = this.#wiring
+
+    // Tell. Proposals first, before any code of the application runs: a call that ends from here on may be in a log (H36).
+    proposals.onOutput(output)
+    if (output.transfers.length > 0 || output.changes.length > 0) calls.onChanges(output)
+    notices.onOutput(output)
+
+    // Send and write. These messages leave at once, while the disk works; the log holds back those that need the write (H111).
+    if (output.append !== undefined) log.append(output.append.entries)
+    if (output.leasePromiseMs !== undefined) peers.promise(output.leasePromiseMs)
+    peers.send(output.messages)
+    log.write(output)
     if (output.isFounded) this.#onFounded()
     if (output.compactTo !== undefined) {
-      this.#narrator.onCompacted(output.compactTo)
-      this.#log.compact(output.compactTo)
+      narrator.onCompacted(output.compactTo)
+      log.compact(output.compactTo)
     }
-    this.#snapshots.onOutput(output)
+    snapshots.onOutput(output)
+
+    // Settle: listeners and waiting calls learn what has changed.
     if (output.installed !== undefined) this.#onInstalled(output.installed)
-    this.#notices.noteConfiguration()
-    if (output.reads.length > 0 || output.replicas.length > 0) this.#calls.onAnswers(output)
+    notices.noteConfiguration()
+    if (output.reads.length > 0 || output.replicas.length > 0) calls.onAnswers(output)
     this.#onChanges(output)
     if (state.currentTerm === this.#lastTerm) return
     this.#lastTerm = state.currentTerm
-    this.#proposals.onTerm(state.currentTerm)
+    proposals.onTerm(state.currentTerm)
   }
 
   /** The core is done for this turn. Code of the application runs now, and may call anything (H99). */
   #afterTurn(): void {
-    this.#log.advance()
-    this.#peers.pump()
-    this.#calls.followLeader()
-    this.#log.apply()
-    this.#notices.tell()
+    const { log, peers, calls, notices, proposals, snapshots } = this.#wiring
+    log.advance()
+    peers.pump()
+    calls.followLeader()
+    log.apply()
+    notices.tell()
     this.#hooks.onLeading(this.#termLed())
-    this.#calls.settleTransfers()
-    this.#proposals.endTurn()
-    this.#snapshots.endTurn()
-    this.#calls.settleConditions()
+    calls.settleTransfers()
+    proposals.endTurn()
+    snapshots.endTurn()
+    calls.settleConditions()
   }
 
-  /** Written behind the entry that founds the cluster: after a crash in between the founder goes on. */
+  /** Written after the entry that founds the cluster: after a crash in between the founder goes on. */
   #onFounded(): void {
-    this.#peers.founded()
-    this.#narrator.onFounded(this.#peers.clusterId, this.#core.state)
-    this.#proposals.release()
+    const { state, peers, narrator, proposals } = this.#wiring
+    peers.founded()
+    narrator.onFounded(peers.clusterId, state)
+    proposals.release()
   }
 
   /** A snapshot of the leader took the place of log and state. */
   #onInstalled(meta: SnapshotMeta): void {
-    this.#snapshots.installed(meta)
-    this.#proposals.onJumped(meta.lastIncludedIndex)
-    this.#narrator.onInstalled(meta)
-    this.#notices.onSnapshot(meta, 'leader')
-    this.#notices.onApplied(meta.lastIncludedIndex)
+    const { snapshots, proposals, narrator, notices } = this.#wiring
+    snapshots.installed(meta)
+    proposals.onJumped(meta.lastIncludedIndex)
+    narrator.onInstalled(meta)
+    notices.onSnapshot(meta, 'leader')
+    notices.onApplied(meta.lastIncludedIndex)
   }
 
   #onChanges(output: Output): void {
-    this.#notices.onChanges(this.#peers.newsOf(output), () => this.#peers.connected)
-    if ((output.leader?.id ?? null) !== null) this.#calls.reads.onLeader()
+    const { notices, peers, calls, proposals, loop } = this.#wiring
+    notices.onChanges(peers.newsOf(output), () => peers.connected)
+    if ((output.leader?.id ?? null) !== null) calls.reads.onLeader()
     const mayGoOn = output.leader !== undefined || output.roles.length > 0
-    if (mayGoOn && this.#proposals.hasWaiting) this.#loop.push(PROPOSALS_WAIT)
-  }
-
-  #fail(error: RaftError): void {
-    if (this.#isClosed) return
-    this.close(error)
-    this.#hooks.onFailure(error)
-  }
-
-  #notLeader(message: string): NotLeaderError {
-    return new NotLeaderError('RAFT_NOT_LEADER', message, { leader: leaderOf(this.#core.state) })
-  }
-
-  // The wiring: a room that is made later is reached by a function.
-
-  #makeCalls(): Calls {
-    return new Calls({
-      ...{ options: this.#options, rules: this.#rules, state: this.#core.state },
-      appliedIndex: () => this.#log.appliedIndex,
-      applyDelay: () => this.#log.applyDelay,
-      explain: () => this.status().explanation,
-      isFounding: () => this.#peers.isFounding,
-      refusalOf: (peer, withinMs) => this.#peers.refusalOf(peer, withinMs),
-      notLeader: (message) => this.#notLeader(message),
-      push: (event) => this.#loop.push(event),
-      send: (to, message) => this.#peers.send([{ to, message }]),
-      onDiverged: (divergence) => this.#notices.onDiverged(divergence),
-      onFatal: (error) => this.#fail(error),
-      // While events are stepped the end of the turn is still to come.
-      onReadDue: () => {
-        if (!this.#loop.isDraining) this.#loop.wake()
-      },
-      onTransferEnded: () => this.#proposals.release(),
-    })
-  }
-
-  #makeLog({ snapshot }: Recovered, { answersWait }: Internals): NodeLog {
-    const { stateMachine } = this.#options
-    return new NodeLog({
-      ...{ options: this.#options, rules: this.#rules, answersWait, state: this.#core.state, news: this.#narrator },
-      reads: this.#calls.reads,
-      apply: this.#calls.inner.madeBy((entry) => stateMachine.applyEntry(entry)),
-      onApplyStalled: () => this.#calls.inner.endAll(),
-      appliedTimestamp: snapshot?.lastIncludedTimestamp,
-      checkpoint: () => this.#snapshots.checkpoint(),
-      release: (envelopes) => this.#peers.send(envelopes),
-      push: (event) => this.#loop.push(event),
-      onEntry: (index, term, result) => this.#proposals.onApplied(index, term, result),
-      onBatch: (index) => {
-        this.#notices.onApplied(index)
-        this.#loop.push({ type: 'applied', index })
-      },
-      yieldTurn: () => this.#loop.wake(),
-      onFailure: (error) => this.#fail(storeError(error)),
-    })
-  }
-
-  #makePeers({ identity }: Recovered): Peers {
-    const { state } = this.#core
-    return new Peers({
-      ...{ options: this.#options, identity, rules: this.#rules, state, log: this.#log, news: this.#narrator },
-      configuration: () => currentConfiguration(state),
-      isClosed: () => this.#isClosed,
-      intercepts: (from, message) =>
-        this.#calls.agreement.intercepts(from, message) || this.#proposals.intercepts(from, message),
-      push: (event) => this.#loop.push(event),
-      onFailure: (error) => this.#fail(storeError(error)),
-    })
-  }
-
-  #makeProposals(): Proposals {
-    const { settings, forwardProposals, transport, clock, meter, spans } = this.#options
-    return new Proposals({
-      ...{ settings, forwardProposals, clock, meter, spans, rules: this.#rules },
-      ...{ state: this.#core.state, budget: this.#log.budget, calls: this.#calls.pending },
-      maxMessageBytes: transport.maxMessageBytes,
-      isTakenForStranger: () => this.#peers.isTakenForStranger,
-      appliedIndex: () => this.#log.appliedIndex,
-      applyDelay: () => this.#log.applyDelay,
-      notLeader: (message) => this.#notLeader(message),
-      send: (to, message) => this.#peers.send([{ to, message }]),
-      wake: () => this.#loop.push(PROPOSALS_WAIT),
-      onReleased: () => {
-        if (this.#proposals.hasWaiting) this.#loop.push(PROPOSALS_WAIT)
-        else if (this.#calls.awaitsCondition) this.#loop.wake()
-      },
-    })
-  }
-
-  #makeSessions({ identity: { storeId, bootCount } }: Recovered): Sessions {
-    const { clock, settings, forwardProposals, resultCodec, spans } = this.#options
-    return new Sessions({
-      ...{ clock, settings, forwardProposals, resultCodec, spans, rules: this.#rules, calls: this.#calls.pending },
-      runId: `${storeId}.${bootCount}`,
-      submit: (proposal, options) => this.#proposals.propose(proposal, options),
-      reserve: (sizeBytes, isHeld) => this.#proposals.reserve(sizeBytes, isHeld),
-      unreserve: (sizeBytes) => this.#proposals.unreserve(sizeBytes),
-    })
-  }
-
-  #makeSnapshots(latest: Recovered): Snapshots {
-    return new Snapshots({
-      ...{ options: this.#options, rules: this.#rules, state: this.#core.state },
-      ...{ log: this.#log, calls: this.#calls, latest, news: this.#narrator },
-      clusterId: () => this.#peers.clusterId,
-      send: (to, message) => this.#peers.sendSnapshot(to, message),
-      push: (event) => this.#loop.push(event),
-      wake: () => this.#loop.wake(),
-      isClosed: () => this.#isClosed,
-      onTaken: (meta, settle) => this.#notices.onSnapshot(meta, 'local', settle),
-      onFatal: (error) => this.#fail(error),
-    })
-  }
-
-  #makeLoop({ observe, observeHandOut, observeFailure }: Internals): EventLoop {
-    const { clock, settings } = this.#options
-    return new EventLoop({
-      ...{ core: this.#core, clock, settings, observe, observeHandOut, observeFailure },
-      ...{ budget: this.#log.budget, proposals: this.#proposals, reads: this.#calls.reads },
-      handOut: (output) => this.#handOut(output),
-      afterTurn: () => this.#afterTurn(),
-      onFailure: (error) => this.#fail(invariantError(error)),
-    })
+    if (mayGoOn && proposals.hasWaiting) loop.push(PROPOSALS_WAIT)
   }
 }

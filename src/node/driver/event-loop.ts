@@ -1,7 +1,7 @@
 // The inbox, and the only owner of the core. Steps events in the order in which they came, and hands the Outputs out once in a turn
 // of the event loop, so that events that arrive together cost one write and one message to each peer. Never steps while it steps:
 // what a callback asks for waits in the inbox (H99).
-import type { CoreEvent, ProposeEvent, ReadEvent, Timeless } from '../../core/event.js'
+import type { CoreEvent } from '../../core/event.js'
 import type { Message } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
 import type { NodeId } from '../../core/types.js'
@@ -11,22 +11,12 @@ import type { LogBudget } from '../log/log-budget.js'
 import type { SettingValues } from '../options/settings.js'
 import type { Proposals } from '../proposals/proposals.js'
 import type { Reads } from '../calls/reads.js'
-import type { Room } from '../platform/room.js'
 import { turnScheduler } from '../platform/system-clock.js'
 import { TickTimer } from '../platform/tick-timer.js'
+import type { InboxItem, Room } from '../wire/wire.js'
 
 /** Messages that may wait for the next turn. Further ones are lost, which Raft tolerates. */
 const MAX_INBOX_MESSAGES = 65_536
-
-/** An event without its times, which are read when the core is stepped. */
-export type InboxItem =
-  | Timeless<Exclude<CoreEvent, ProposeEvent | ReadEvent>>
-  /** Proposals wait. Which of them go is decided when their turn comes. */
-  | { readonly type: 'proposals' }
-  | { readonly type: 'reads' }
-
-/** To be pushed when proposals wait: one for all of them, because nearly every call of a client pushes it. */
-export const PROPOSALS_WAIT: InboxItem = Object.freeze({ type: 'proposals' })
 
 interface EventLoopContext {
   readonly core: SteppedCore

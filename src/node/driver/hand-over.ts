@@ -1,27 +1,15 @@
 // What a node does before it stops: it answers the calls that it has taken, and a leader lets another voter take over. Gives up
 // when that can't be done in time, and never rejects, because a stop goes on behind it.
-import type { CoreView } from '../../core/state.js'
 import { isRaftError, textOf } from '../../errors.js'
 import type { Calls } from '../calls/calls.js'
-import type { FixedOptions } from '../options/options.js'
-import type { SettingValues } from '../options/settings.js'
-
-interface HandOverParts {
-  readonly options: Pick<FixedOptions, 'id' | 'clock' | 'logger'> & {
-    readonly settings: Pick<SettingValues, 'heartbeatIntervalMs'>
-  }
-  readonly state: CoreView
-  readonly calls: Calls
-  /** Asks for a turn, at whose end conditions are checked. */
-  readonly wake: () => void
-}
+import type { Wire } from '../wire/wire.js'
 
 /** @param timeoutMs - for everything */
-export async function handOver(parts: HandOverParts, timeoutMs: number): Promise<void> {
-  const { options, calls, wake } = parts
-  const { pending } = calls
-  const farewell = new Farewell(parts, options.clock.now() + timeoutMs)
-  calls.refuseNew(wake)
+export async function handOver(wire: Wire, calls: Calls, timeoutMs: number): Promise<void> {
+  const { options } = wire
+  const farewell = new Farewell(wire, calls, wire.clock.now() + timeoutMs)
+  // Conditions are checked at the end of a turn.
+  calls.refuseNew(() => wire.wake())
   // Another leader that stops may hand over to this node while it waits.
   do {
     if (farewell.leads) {
@@ -32,44 +20,45 @@ export async function handOver(parts: HandOverParts, timeoutMs: number): Promise
     await farewell.answer(Number.POSITIVE_INFINITY, () => farewell.leads)
   } while (farewell.leads)
   await farewell.answer(Number.POSITIVE_INFINITY)
-  const reason = pending.describeAwaited()
+  const reason = calls.pending.describeAwaited()
   if (reason === null) return
   options.logger.warn({ node: options.id, transferMs: timeoutMs, reason }, 'Stopping with calls unanswered')
 }
 
 class Farewell {
-  readonly #parts: HandOverParts
+  readonly #wire: Wire
+  readonly #calls: Calls
   readonly #endsAt: number
 
-  constructor(parts: HandOverParts, endsAt: number) {
-    this.#parts = parts
+  constructor(wire: Wire, calls: Calls, endsAt: number) {
+    this.#wire = wire
+    this.#calls = calls
     this.#endsAt = endsAt
   }
 
   /** This node leads, and others could. */
   get leads(): boolean {
-    const { options, state } = this.#parts
+    const { options, state } = this.#wire
     return state.role === 'leader' && state.quorum.incoming.some((voter) => voter !== options.id)
   }
 
   /** Waits until no call is left, until `orIf` holds, or until the time is over. */
   async answer(atMostMs: number, orIf: () => boolean = () => false): Promise<void> {
-    const { calls } = this.#parts
-    const check = () => (!calls.pending.hasAwaited || orIf() ? true : undefined)
+    const check = () => (!this.#calls.pending.hasAwaited || orIf() ? true : undefined)
     // When the time is over, or the node fails, its calls are told so.
     await this.#until(check, 'the calls of this node to be answered', atMostMs).catch(() => undefined)
   }
 
   /** Returns whether another node leads now. */
   async giveAway(): Promise<boolean> {
-    const { options, state, calls } = this.#parts
+    const { options, state } = this.#wire
     const { id, logger } = options
     try {
       while (state.role === 'leader') {
         // A transfer that is under way already will do, unless it fails.
         const isFree = () => (state.transfer === null ? true : undefined)
         await this.#until(isFree, 'the transfer of leadership that is under way')
-        if (state.role === 'leader') await calls.transfer(null, this.#left()).catch(passTransferring)
+        if (state.role === 'leader') await this.#calls.transfer(null, this.#left()).catch(passTransferring)
       }
       const isOver = () => (state.leaderId === null ? undefined : true)
       await this.#until(isOver, 'leadership to be handed over')
@@ -81,11 +70,11 @@ class Farewell {
   }
 
   async #until(check: () => true | undefined, what: string, atMostMs = Number.POSITIVE_INFINITY): Promise<void> {
-    await this.#parts.calls.watch(this.#left(atMostMs), { check, describe: () => what })
+    await this.#calls.watch(this.#left(atMostMs), { check, describe: () => what })
   }
 
   #left(atMostMs = Number.POSITIVE_INFINITY): { readonly signal: undefined; readonly timeoutMs: number } {
-    const leftMs = Math.max(0, this.#endsAt - this.#parts.options.clock.now())
+    const leftMs = Math.max(0, this.#endsAt - this.#wire.clock.now())
     return { signal: undefined, timeoutMs: Math.min(leftMs, atMostMs) }
   }
 }

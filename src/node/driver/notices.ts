@@ -11,7 +11,7 @@ import { ElectionMeter } from './election-meter.js'
 import type { Narrator } from './narrator.js'
 import type { RaftNodeEvents } from './node-events.js'
 import { RoleSpans } from './role-spans.js'
-import type { RunningOptions } from './running-options.js'
+import type { RunningOptions } from '../wire/wire.js'
 import { type Standstill, StandstillWatch } from './standstill.js'
 import { memberOf } from './status.js'
 

@@ -1,27 +1,15 @@
 // How changed settings reach the rooms of a node that runs. Most parts read a setting when they need it; here are the parts that
 // must be told, and the peers whose limits are checked first.
 import { refuse } from '../../option-checks.js'
-import type { NodeLog } from '../log/node-log.js'
 import { excessOf, type ResolvedLimits } from '../options/limits.js'
 import { coreSettings, type SettingValues } from '../options/settings.js'
 import type { Peers } from '../peers/peers.js'
-import type { Snapshots } from '../snapshots/snapshots.js'
-import type { EventLoop } from './event-loop.js'
-import type { Narrator } from './narrator.js'
-import type { RunningOptions } from './running-options.js'
-
-interface ReconfiguredParts {
-  readonly peers: Peers
-  readonly log: NodeLog
-  readonly snapshots: Snapshots
-  readonly narrator: Narrator
-  readonly loop: EventLoop
-}
+import type { Wiring } from './wiring.js'
 
 /** @throws RaftError RAFT_INVALID_OPTION when a peer could not take what they allow; nothing was changed then */
-export function reconfigure(parts: ReconfiguredParts, options: RunningOptions, values: SettingValues): void {
-  const { settings, stateMachine } = options
-  const { peers, log, snapshots, narrator, loop } = parts
+export function reconfigure(wiring: Wiring, values: SettingValues): void {
+  const { settings, peers, log, snapshots, narrator, loop } = wiring
+  const { stateMachine } = wiring.options
   checkPeers(peers, values.limits)
   const before = settings.values
   settings.replace(values)

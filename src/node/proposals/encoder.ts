@@ -1,4 +1,5 @@
-// From a command to the bytes that the log keeps (H96, H97).
+// Encodes commands and copies the bytes, because a codec may reuse its buffer while the log still holds them (H96, H97).
+// `CommandChunks` makes those copies cheap.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { Codec } from '../../interfaces/codec.js'
 import { isBytes, kindOf } from '../../values.js'

@@ -8,11 +8,10 @@ import type { LogIndex, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import { AppliedResults } from './applied-results.js'
 import type { AppendedCalls } from './appended-calls.js'
-import type { Clock, Timer } from '../../interfaces/clock.js'
-import type { SettingValues } from '../options/settings.js'
-import type { NodeRules } from '../rules/node-rules.js'
+import type { Timer } from '../../interfaces/clock.js'
 import type { ProposalCall } from './proposal-call.js'
 import { tooLargeError, refusalError } from './proposal-errors.js'
+import type { Wire } from '../wire/wire.js'
 
 interface Forward {
   readonly term: Term
@@ -20,25 +19,18 @@ interface Forward {
   unsettled: number
 }
 
-interface ForwardsContext {
-  readonly appended: AppendedCalls
-  readonly clock: Clock
-  readonly settings: Pick<SettingValues, 'heartbeatIntervalMs'>
-  readonly rules: NodeRules
-  /** Last index that this node has applied. */
-  appliedIndex(): LogIndex
-}
-
 export class Forwards {
-  readonly #context: ForwardsContext
+  readonly #wire: Wire
+  readonly #appended: AppendedCalls
   readonly #open = new Map<number, Forward>()
   readonly #results = new AppliedResults()
   #currentTerm: Term = 0
   /** Gives up the forwards of earlier terms. */
   #timer: Timer | null = null
 
-  constructor(context: ForwardsContext) {
-    this.#context = context
+  constructor(wire: Wire, appended: AppendedCalls) {
+    this.#wire = wire
+    this.#appended = appended
   }
 
   /** Whether no forward may be added to the open ones and `handed` others: the leader remembers only so many numbers. */
@@ -106,7 +98,7 @@ export class Forwards {
     this.#currentTerm = currentTerm
     const isLate = [...this.#open.values()].some(({ term }) => term < currentTerm)
     if (this.#timer !== null || !isLate) return
-    const { clock, settings } = this.#context
+    const { clock, settings } = this.#wire
     this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {
       this.#timer = null
       this.#giveUpBefore(currentTerm)
@@ -130,7 +122,7 @@ export class Forwards {
             'RAFT_LEADERSHIP_LOST',
             `the leader of term ${forward.term} lost its leadership before it answered: the command may or may not be ` +
               'applied; check whether it took effect before you retry',
-            { outcome: this.#context.rules.outcomeOfEnded('forwarded') },
+            { outcome: this.#wire.rules.outcomeOfEnded('forwarded') },
           ),
         )
       }
@@ -148,7 +140,7 @@ export class Forwards {
   }
 
   onApplied(index: LogIndex, term: Term, result: unknown): void {
-    if (this.#context.rules.keepsResults(this.#open.size)) this.#results.add(index, term, result)
+    if (this.#wire.rules.keepsResults(this.#open.size)) this.#results.add(index, term, result)
   }
 
   #close(number: number): Forward | undefined {
@@ -159,7 +151,7 @@ export class Forwards {
 
   /** Waits for the call's entries, some or all of which may already be applied here. */
   #await(call: ProposalCall): void {
-    const appliedIndex = this.#context.appliedIndex()
+    const { appliedIndex } = this.#wire
     for (let index = call.firstIndex; index <= Math.min(call.lastIndex, appliedIndex); index++) {
       const applied = this.#results.at(index)
       if (applied.type === 'gone') {
@@ -175,7 +167,7 @@ export class Forwards {
       }
       call.onApplied(index, applied.term, applied.result)
     }
-    if (!call.isSettled) this.#context.appended.addScattered(call)
+    if (!call.isSettled) this.#appended.addScattered(call)
   }
 
   #clearIfIdle(): void {

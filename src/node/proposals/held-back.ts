@@ -1,17 +1,9 @@
 // Proposals that were refused by a leader that hands over, or by a node that no longer leads. Nobody took them, so they wait here,
 // within their own deadlines, and are sent on again. Owns their order: none overtakes another on its way back.
 import type { Term } from '../../core/types.js'
-import type { Clock, Timer } from '../../interfaces/clock.js'
-import type { SettingValues } from '../options/settings.js'
+import type { Timer } from '../../interfaces/clock.js'
 import type { ProposalCall } from './proposal-call.js'
-
-interface HeldBackContext {
-  readonly clock: Clock
-  /** The same leader is asked again only after a heartbeat interval. */
-  readonly settings: Pick<SettingValues, 'heartbeatIntervalMs'>
-  /** Asks for a turn in which `take` is called. */
-  wake(): void
-}
+import { PROPOSALS_WAIT, type Wire } from '../wire/wire.js'
 
 /** How many heartbeat intervals held-back calls wait for the answer to another forward, which may be lost. */
 export const PATIENCE_INTERVALS = 5
@@ -23,15 +15,15 @@ interface Refused {
 
 /** Bounded by the number of forwards that may be open: no other forward begins while these wait. */
 export class HeldBack {
-  readonly #context: HeldBackContext
+  readonly #wire: Wire
   #refused: Refused[] = []
   #term: Term = 0
   /** Heartbeat intervals since the last refusal. */
   #intervals = 0
   #timer: Timer | undefined
 
-  constructor(context: HeldBackContext) {
-    this.#context = context
+  constructor(wire: Wire) {
+    this.#wire = wire
   }
 
   get isEmpty(): boolean {
@@ -66,12 +58,13 @@ export class HeldBack {
     return refused.flatMap(({ calls }) => calls)
   }
 
+  /** The same leader is asked again only after a heartbeat interval. */
   #arm(): void {
-    const { clock, settings, wake } = this.#context
+    const { clock, settings } = this.#wire
     this.#timer ??= clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {
       this.#timer = undefined
       this.#intervals += 1
-      wake()
+      this.#wire.push(PROPOSALS_WAIT)
       if (!this.isEmpty) this.#arm()
     })
   }

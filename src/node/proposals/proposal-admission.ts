@@ -3,35 +3,26 @@
 import { entryOverheadBytes } from '../../codec/entries-field.js'
 import { messageOverheadBytes } from '../../codec/message-codec.js'
 import { MAX_COMMANDS_PER_MESSAGE } from '../../codec/field.js'
-import type { CoreView } from '../../core/state.js'
 import { RaftError } from '../../errors.js'
 import type { LogBudget } from '../log/log-budget.js'
-import type { SettingValues } from '../options/settings.js'
 import { tooLarge } from './proposal-errors.js'
+import type { Wire } from '../wire/wire.js'
 
 /** Calls that may wait at once, whatever their size. */
 export const MAX_PENDING_PROPOSALS = 262_144
 
-interface AdmissionContext {
-  readonly budget: LogBudget
-  readonly settings: Pick<SettingValues, 'limits'>
-  readonly maxMessageBytes: number
-  readonly state: CoreView
-  applyDelay(): string | null
-}
-
 export class Admission {
-  readonly #context: AdmissionContext
-  readonly #pendingCount: () => number
+  readonly #wire: Wire
+  readonly #budget: LogBudget
 
-  constructor(context: AdmissionContext, pendingCount: () => number) {
-    this.#context = context
-    this.#pendingCount = pendingCount
+  constructor(wire: Wire, budget: LogBudget) {
+    this.#wire = wire
+    this.#budget = budget
   }
 
   /** Checks one call, and returns its payload in bytes. @throws RaftError RAFT_TOO_LARGE, RAFT_OVERLOADED */
-  admit(commands: readonly Uint8Array[]): number {
-    const { settings, state } = this.#context
+  admit(commands: readonly Uint8Array[], pendingCount: number): number {
+    const { settings, state } = this.#wire
     const { commandBytes } = settings.limits
     let sizeBytes = 0
     for (const { length } of commands) {
@@ -40,21 +31,21 @@ export class Admission {
       sizeBytes += length
     }
     if (state.role !== 'leader' && commands.length > 1) this.#checkForward(commands.length, sizeBytes)
-    this.requireRoom(sizeBytes)
+    this.requireRoom(sizeBytes, pendingCount)
     return sizeBytes
   }
 
   /** @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE */
-  requireRoom(sizeBytes: number): void {
-    const { budget, state, settings, applyDelay } = this.#context
+  requireRoom(sizeBytes: number, pendingCount: number): void {
+    const { state, settings } = this.#wire
     const { limits } = settings
-    const pendingCount = this.#pendingCount()
+    const budget = this.#budget
     const isLeader = state.role === 'leader'
     if (sizeBytes > limits.uncommittedBytes) {
       throw tooLarge(`the commands have ${sizeBytes} bytes and limits.uncommittedBytes is ${limits.uncommittedBytes}`)
     }
     if (sizeBytes <= budget.proposableBytes(isLeader) && pendingCount < MAX_PENDING_PROPOSALS) return
-    const stall = applyDelay()
+    const stall = this.#wire.applyDelay
     throw new RaftError(
       'RAFT_OVERLOADED',
       `${stall === null ? '' : `${stall}; `}${pendingCount} proposals wait, ${budget.unappliedEntries} entries are not applied, and ` +
@@ -64,7 +55,7 @@ export class Admission {
   }
 
   #checkForward(count: number, sizeBytes: number): void {
-    const { maxMessageBytes } = this.#context
+    const { maxMessageBytes } = this.#wire.options.transport
     const neededBytes = forwardBytes(count, sizeBytes)
     if (count <= MAX_COMMANDS_PER_MESSAGE && neededBytes <= maxMessageBytes) return
     throw tooLarge(

@@ -1,32 +1,27 @@
 // One call of `propose` or `proposeMany`, from its place in the queue to the result of its last command. Knows at each moment
 // what can be said about its outcome: `rejected` only while none of it can ever be applied (H36).
-import type { LogIndex, NodeId, ProposedType, Term } from '../../core/types.js'
+import type { LogIndex, ProposedType, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { ProposalMeter } from './proposal-meter.js'
 import { ProposalTrace } from './proposal-trace.js'
 import type { ProposalTraces } from './proposal-traces.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
-import type { EndReason, NodeRules, ProposalStage } from '../rules/node-rules.js'
+import type { EndReason, ProposalStage } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
+import type { Wire } from '../wire/wire.js'
 
 /** What a call tells its owner and asks of it. */
 export interface ProposalOwner {
+  readonly wire: Wire
   readonly calls: PendingCalls
-  readonly rules: NodeRules
   /** Null where nobody measures. */
   readonly meter: Pick<ProposalMeter, 'failed' | 'ended'> | null
   /** Null where nobody traces. */
   readonly traces: Pick<ProposalTraces, 'begin'> | null
-  /** The leader that this node knows. */
-  readonly leaderId: NodeId | null
-  /** What keeps entries from being applied here, to end a sentence; empty for nothing. */
-  describeStall(): string
   /** The call is in a log now: its bytes count there. */
   placed(call: ProposalCall): void
   /** The call settled: its bytes and its place are free. */
   released(call: ProposalCall): void
-  /** Whether this node still leads `term`. */
-  leads(term: Term): boolean
 }
 
 /** What is proposed. */
@@ -115,7 +110,7 @@ export class ProposalCall extends PendingCall<unknown> {
   /** The entry at `index`, one of the call's, was applied here: the call's own, or one of another term that took its place. */
   onApplied(index: LogIndex, term: Term, result: unknown): void {
     if (this.isSettled) return
-    if (!this.#owner.rules.isOwnEntry(this.term, term)) {
+    if (!this.#owner.wire.rules.isOwnEntry(this.term, term)) {
       this.reject(this.#overwritten(index, term))
       return
     }
@@ -131,13 +126,13 @@ export class ProposalCall extends PendingCall<unknown> {
   /** An entry of `term` was committed at `index`. */
   onTerm(index: LogIndex, term: Term): void {
     if (this.isSettled || this.firstIndex <= index || this.term >= term) return
-    if (!this.#owner.rules.isOwnEntry(this.term, term)) this.reject(this.#overwritten(index, term))
+    if (!this.#owner.wire.rules.isOwnEntry(this.term, term)) this.reject(this.#overwritten(index, term))
   }
 
   override endError(reason: EndReason, cause: unknown): RaftError {
-    const isLeaderless = this.#stage === 'waiting' && this.#owner.leaderId === null
+    const isLeaderless = this.#stage === 'waiting' && this.#owner.wire.state.leaderId === null
     const { code, how } = earlyEnd(reason, isLeaderless)
-    const outcome = this.#owner.rules.outcomeOfEnded(this.#stage)
+    const outcome = this.#owner.wire.rules.outcomeOfEnded(this.#stage)
     const why = isLeaderless ? `. ${this.#owner.calls.whyLeaderless()}` : ''
     const text = `${how} ${this.#describeStage(reason)}${why}`
     return new RaftError(code, endText(text, reason, cause), { outcome, cause })
@@ -160,9 +155,12 @@ export class ProposalCall extends PendingCall<unknown> {
       case 'forwarded':
         return 'before the leader answered: the command may or may not be applied; check whether it took effect before you retry'
       case 'appended': {
-        const lost = this.#owner.leads(this.term) ? '' : '; this node does not lead that term'
+        const { state, applyDelay } = this.#owner.wire
+        const leads = state.role === 'leader' && state.currentTerm === this.term
+        const lost = leads ? '' : '; this node does not lead that term'
+        const stall = applyDelay === null ? '' : `; ${applyDelay}`
         return (
-          `while the command waited at index ${this.firstIndex} of term ${this.term} to be applied here${lost}${this.#owner.describeStall()}: ` +
+          `while the command waited at index ${this.firstIndex} of term ${this.term} to be applied here${lost}${stall}: ` +
           'it may or may not be applied; check whether it took effect before you retry'
         )
       }
@@ -170,7 +168,7 @@ export class ProposalCall extends PendingCall<unknown> {
   }
 
   #describeLeader(): string {
-    const { leaderId } = this.#owner
+    const { leaderId } = this.#owner.wire.state
     return leaderId === null ? '' : ` (the leader is '${leaderId}')`
   }
 

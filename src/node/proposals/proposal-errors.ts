@@ -3,11 +3,6 @@ import type { LogIndex, Term } from '../../core/types.js'
 import { RaftError, NotLeaderError } from '../../errors.js'
 import type { ProposeRefusal } from '../../core/messages.js'
 
-/** What keeps entries from being applied, to go on with a sentence; empty for nothing. */
-export function behind(stall: string | null): string {
-  return stall === null ? '' : `; ${stall}`
-}
-
 /** The state was replaced by a snapshot that includes the entry. */
 export function jumpedError(firstIndex: LogIndex, index: LogIndex): RaftError {
   return new RaftError(

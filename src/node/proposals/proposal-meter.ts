@@ -1,11 +1,10 @@
 // Counts proposals that fail, and times how long one takes from stage to stage. Only one call at a time is timed: timing each would
 // cost a good part of what a proposal costs. It reads the stage at the end of each turn, when nothing is half done.
-import type { CoreView } from '../../core/state.js'
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
-import type { Clock } from '../../interfaces/clock.js'
 import type { Meter } from '../options/meter.js'
 import type { ProposalStage } from '../rules/node-rules.js'
+import type { Wire } from '../wire/wire.js'
 
 /** So long after one call began to be timed the next one may be, ms. */
 const TIMED_EVERY_MS = 10
@@ -23,29 +22,25 @@ interface TimedCall {
   readonly lastIndex: LogIndex
 }
 
-interface ProposalMeterContext {
-  readonly meter: Meter
-  readonly clock: Clock
-  readonly state: Pick<CoreView, 'persistedIndex' | 'commitIndex' | 'now'>
-}
-
 export class ProposalMeter {
-  readonly #context: ProposalMeterContext
+  readonly #wire: Wire
+  readonly #meter: Meter
   #call: TimedCall | null = null
   #calledAt = Number.NEGATIVE_INFINITY
   /** When each stage was reached; those that are missing were not yet. */
   #reachedAt: number[] = []
 
-  constructor(context: ProposalMeterContext) {
-    this.#context = context
+  constructor(wire: Wire, meter: Meter) {
+    this.#wire = wire
+    this.#meter = meter
   }
 
   /** A call was taken. */
   began(call: TimedCall): void {
     // The time of the last step is near enough, and costs nothing.
-    if (this.#call !== null || this.#context.state.now < this.#calledAt + TIMED_EVERY_MS) return
+    if (this.#call !== null || this.#wire.state.now < this.#calledAt + TIMED_EVERY_MS) return
     this.#call = call
-    this.#calledAt = this.#context.clock.now()
+    this.#calledAt = this.#wire.clock.now()
     this.#reachedAt = []
   }
 
@@ -53,8 +48,8 @@ export class ProposalMeter {
   ended(call: TimedCall): void {
     if (call !== this.#call) return
     this.noteStages()
-    const { meter, clock } = this.#context
-    const endedAt = clock.now()
+    const meter = this.#meter
+    const endedAt = this.#wire.clock.now()
     // Applied in the turn in which it was appended: what lies between took no time that could be seen.
     const [taken = endedAt, appended = endedAt, written = endedAt, committed = endedAt] = this.#reachedAt
     this.#call = null
@@ -68,13 +63,13 @@ export class ProposalMeter {
   /** A call ended without a result, or was not even taken. */
   failed(error: unknown, call?: TimedCall): void {
     if (call !== undefined && call === this.#call) this.#call = null
-    this.#context.meter.count('raft_proposals_failed_total', 1, { code: isRaftError(error) ? error.code : 'other' })
+    this.#meter.count('raft_proposals_failed_total', 1, { code: isRaftError(error) ? error.code : 'other' })
   }
 
   /** The core has taken what came in this turn. */
   noteStages(): void {
     if (this.#call === null || this.#call.stage === 'waiting') return
-    const { persistedIndex, commitIndex, now } = this.#context.state
+    const { persistedIndex, commitIndex, now } = this.#wire.state
     const { lastIndex, stage } = this.#call
     const at = Math.max(now, this.#calledAt)
     this.#reachedAt[0] ??= at

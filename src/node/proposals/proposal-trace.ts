@@ -6,10 +6,7 @@ import { RaftError } from '../../errors.js'
 import type { Span, Spans } from '../options/spans.js'
 
 /** What is looked at of the core. */
-export type TracedState = Pick<
-  CoreView,
-  'role' | 'currentTerm' | 'leaderId' | 'persistedIndex' | 'commitIndex' | 'progress'
->
+type TracedState = Pick<CoreView, 'role' | 'currentTerm' | 'leaderId' | 'persistedIndex' | 'commitIndex' | 'progress'>
 
 /** Where the last entry of the proposal is. */
 interface Place {

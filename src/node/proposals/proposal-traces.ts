@@ -5,7 +5,8 @@ import type { Output } from '../../core/output.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import type { Span, Spans } from '../options/spans.js'
 import { BoundedMap } from '../platform/bounded-map.js'
-import { ProposalTrace, type TracedState } from './proposal-trace.js'
+import { ProposalTrace } from './proposal-trace.js'
+import type { Wire } from '../wire/wire.js'
 
 /** Proposals in the log whose stages are followed at once. Further ones have spans up to there, and the whole. */
 const MAX_FOLLOWED = 1_024
@@ -16,13 +17,6 @@ const MAX_PARENT_LENGTH = 256
 /** Forwards whose traces may wait for them. */
 const MAX_ARRIVED = 256
 
-interface ProposalTracesContext {
-  readonly spans: Spans
-  readonly state: TracedState
-  appliedIndex(): LogIndex
-  send(to: NodeId, message: TraceContext): void
-}
-
 /** What is looked at of a call. */
 interface TracedCall {
   readonly trace: Pick<ProposalTrace, 'carrier'> | null
@@ -32,7 +26,8 @@ interface TracedCall {
 type Sent = Pick<TraceContext, 'position' | 'parent'>
 
 export class ProposalTraces {
-  readonly #context: ProposalTracesContext
+  readonly #wire: Wire
+  readonly #spans: Spans
   /** In a log, and not over. */
   readonly #followed = new Set<ProposalTrace>()
   /** Over, but for members that haven't answered. The oldest are given up. */
@@ -47,13 +42,14 @@ export class ProposalTraces {
   /** Of forwards that have not come yet, or not been answered. */
   readonly #arrived = new BoundedMap<string, Sent[]>(MAX_ARRIVED)
 
-  constructor(context: ProposalTracesContext) {
-    this.#context = context
+  constructor(wire: Wire, spans: Spans) {
+    this.#wire = wire
+    this.#spans = spans
   }
 
   /** A client proposes. @param parent - a span of this node; undefined for what runs now */
   begin(commandCount: number, parent: Span | undefined): Span {
-    const whole = this.#context.spans.begin('raft.propose', { 'raft.commands': commandCount }, parent)
+    const whole = this.#spans.begin('raft.propose', { 'raft.commands': commandCount }, parent)
     // Most are not, where there are many.
     if (whole.carrier === undefined) return whole
     const trace = this.#follow(whole)
@@ -95,11 +91,11 @@ export class ProposalTraces {
   }
 
   advance(): void {
-    const { state, appliedIndex } = this.#context
+    const { state, appliedIndex } = this.#wire
     for (const trace of this.#followed) {
       trace.advance(state)
       const doneAt = this.#forOthers.get(trace)
-      if (doneAt !== undefined && appliedIndex() >= doneAt) trace.end()
+      if (doneAt !== undefined && appliedIndex >= doneAt) trace.end()
       if (!trace.isEnded) continue
       this.#followed.delete(trace)
       this.#forOthers.delete(trace)
@@ -115,7 +111,7 @@ export class ProposalTraces {
   }
 
   #awaitReplicas(trace: ProposalTrace): void {
-    const { currentTerm, progress } = this.#context.state
+    const { currentTerm, progress } = this.#wire.state
     this.#lateTerm = currentTerm
     this.#late.add(trace)
     // A peer that has moved since the last look is news for earlier ones.
@@ -130,14 +126,14 @@ export class ProposalTraces {
   /** While a member is down a thousand traces may wait for it. To look at each of them in every turn would double the work for a proposal. */
   #hasNewsForLate(): boolean {
     if (this.#late.size === 0) return false
-    const { role, currentTerm, progress } = this.#context.state
+    const { role, currentTerm, progress } = this.#wire.state
     if (role !== 'leader' || currentTerm !== this.#lateTerm) return true
     for (const [peer, index] of this.#awaited) if ((progress.get(peer)?.matchIndex ?? 0) !== index) return true
     return false
   }
 
   #advanceLate(): void {
-    const { state } = this.#context
+    const { state } = this.#wire
     this.#awaited.clear()
     for (const trace of this.#late) {
       trace.advance(state)
@@ -147,7 +143,7 @@ export class ProposalTraces {
   }
 
   #follow(whole: Span): ProposalTrace {
-    return new ProposalTrace(this.#context.spans, whole, (trace) => {
+    return new ProposalTrace(this.#spans, whole, (trace) => {
       if (this.#followed.size < MAX_FOLLOWED) this.#followed.add(trace)
     })
   }
@@ -159,7 +155,7 @@ export class ProposalTraces {
 
   #sendAhead(to: NodeId, { term, boot, number }: ProposeRequest): void {
     for (const sent of this.#toSend.get(number) ?? [])
-      this.#context.send(to, { type: 'traceContext', term, boot, number, ...sent })
+      this.#wire.send(to, { type: 'traceContext', term, boot, number, ...sent })
   }
 
   /** The leader that is this node has answered a forward: from here on it works on its commands. */
@@ -172,7 +168,7 @@ export class ProposalTraces {
     for (const { position, parent } of arrived) {
       const index = answer.firstIndex + position
       if (this.#followed.size >= MAX_FOLLOWED) return
-      const whole = this.#context.spans.begin('raft.lead', { 'raft.origin': from }, parent)
+      const whole = this.#spans.begin('raft.lead', { 'raft.origin': from }, parent)
       if (whole.carrier === undefined) {
         whole.end()
         continue

@@ -9,16 +9,17 @@ import { AppendedCalls } from './appended-calls.js'
 import type { ResolvedProposeOptions } from '../options/call-options.js'
 import { Forwards, isCutOff } from './forwards.js'
 import { HeldBack } from './held-back.js'
-import type { NodeRules } from '../rules/node-rules.js'
-import type { Room } from '../platform/room.js'
 import { Queue } from '../platform/queue.js'
+import type { Calls } from '../calls/calls.js'
+import type { LogBudget } from '../log/log-budget.js'
+import type { Peers } from '../peers/peers.js'
+import { PROPOSALS_WAIT, type Room, type Wire } from '../wire/wire.js'
 import type { PendingCalls } from '../calls/pending-call.js'
 import { ProposalMeter } from './proposal-meter.js'
 import { ProposalTraces } from './proposal-traces.js'
-import type { ProposalsContext } from './proposals-context.js'
 import { commandsOf, type Proposal, ProposalCall, type ProposalOwner } from './proposal-call.js'
 import { Admission, forwardBytes } from './proposal-admission.js'
-import { behind, fencedError, jumpedError, tooLarge, overtakenError } from './proposal-errors.js'
+import { fencedError, jumpedError, tooLarge, overtakenError } from './proposal-errors.js'
 
 /** Settled calls that the queue may still hold before it is swept. */
 const COMPACT_AFTER = 1_024
@@ -33,9 +34,15 @@ interface ProposalBatch {
   readonly commands: readonly Uint8Array[]
 }
 
+interface ProposalsContext {
+  readonly calls: Pick<Calls, 'pending' | 'awaitsCondition'>
+  readonly budget: LogBudget
+  readonly peers: Pick<Peers, 'isTakenForStranger'>
+}
+
 export class Proposals implements ProposalOwner, Room {
+  readonly wire: Wire
   readonly calls: PendingCalls
-  readonly rules: NodeRules
   readonly meter: ProposalMeter | null
   readonly traces: ProposalTraces | null
   readonly #context: ProposalsContext
@@ -56,22 +63,16 @@ export class Proposals implements ProposalOwner, Room {
   /** Highest number of a forward that a leader accepted, or that lost its place because this node appended something itself. */
   #highestAccepted = 0
 
-  constructor(context: ProposalsContext) {
+  constructor(wire: Wire, context: ProposalsContext) {
+    const { meter, spans } = wire.options
+    this.wire = wire
     this.#context = context
-    this.calls = context.calls
-    this.rules = context.rules
-    const { clock, settings, rules, meter, state, spans } = context
-    this.meter = meter === null ? null : new ProposalMeter({ meter, clock, state })
-    this.traces = spans === null ? null : new ProposalTraces({ ...context, spans })
-    this.#forwards = new Forwards({
-      appended: this.#appended,
-      clock,
-      settings,
-      rules,
-      appliedIndex: () => context.appliedIndex(),
-    })
-    this.#heldBack = new HeldBack({ clock, settings, wake: () => context.wake() })
-    this.#admission = new Admission(context, () => this.#pendingCount)
+    this.calls = context.calls.pending
+    this.meter = meter === null ? null : new ProposalMeter(wire, meter)
+    this.traces = spans === null ? null : new ProposalTraces(wire, spans)
+    this.#forwards = new Forwards(wire, this.#appended)
+    this.#heldBack = new HeldBack(wire)
+    this.#admission = new Admission(wire, context.budget)
   }
 
   /** Calls that have not settled. */
@@ -92,16 +93,16 @@ export class Proposals implements ProposalOwner, Room {
     budget.addWaiting(sizeBytes)
     this.#pendingCount += 1
     this.#waiting.push(call)
-    this.#context.wake()
+    this.wire.push(PROPOSALS_WAIT)
     this.meter?.began(call)
     return call
   }
 
   #admit({ commands }: Proposal): number {
-    const { state, forwardProposals } = this.#context
+    const { state, options } = this.wire
     try {
-      if (!forwardProposals && state.role !== 'leader') throw this.#notLeader()
-      return this.#admission.admit(commands)
+      if (!options.forwardProposals && state.role !== 'leader') throw this.#notLeader()
+      return this.#admission.admit(commands, this.#pendingCount)
     } catch (error) {
       this.meter?.failed(error)
       throw error
@@ -113,7 +114,7 @@ export class Proposals implements ProposalOwner, Room {
    * @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE
    */
   reserve(sizeBytes: number, isHeld: boolean): void {
-    if (!isHeld) this.#admission.requireRoom(sizeBytes)
+    if (!isHeld) this.#admission.requireRoom(sizeBytes, this.#pendingCount)
     this.#context.budget.addWaiting(sizeBytes)
     this.#pendingCount += 1
   }
@@ -122,14 +123,14 @@ export class Proposals implements ProposalOwner, Room {
   unreserve(sizeBytes: number): void {
     this.#pendingCount -= 1
     this.#context.budget.removeWaiting(sizeBytes)
-    this.#context.onReleased()
+    this.#onReleased()
   }
 
   /** The next batch for the core, whose role decides how much fits; null when nothing may go now. */
   next(): ProposalBatch | null {
-    const { state, forwardProposals } = this.#context
+    const { state, options } = this.wire
     const isLeader = state.role === 'leader'
-    if (!isLeader && !forwardProposals) {
+    if (!isLeader && !options.forwardProposals) {
       this.#rejectWaiting()
       return null
     }
@@ -162,7 +163,7 @@ export class Proposals implements ProposalOwner, Room {
     switch (result.type) {
       case 'appended':
         // The forwards from before this node led came earlier in the order, and have lost their place.
-        this.#onAccepted(this.#context.state.forwardNumber)
+        this.#onAccepted(this.wire.state.forwardNumber)
         return this.#onAppended(this.#takeHanded(result.id), result.firstIndex, result.term)
       case 'forwarded': {
         const calls = this.#takeHanded(result.id)
@@ -177,17 +178,17 @@ export class Proposals implements ProposalOwner, Room {
       case 'accepted':
         this.#onAccepted(result.number)
         this.#forwards.accepted(result.number, result.firstIndex, result.term)
-        return this.#context.wake()
+        return this.wire.push(PROPOSALS_WAIT)
       case 'refused':
         this.#onRefused(result.number, result.refusal)
-        return this.#context.wake()
+        return this.wire.push(PROPOSALS_WAIT)
     }
   }
 
   /** What held the proposals up has ended: a transfer of leadership, whatever its result, or the founding of the cluster. */
   release(): void {
     this.#isHeld = false
-    this.#context.wake()
+    this.wire.push(PROPOSALS_WAIT)
   }
 
   close(): void {
@@ -200,14 +201,14 @@ export class Proposals implements ProposalOwner, Room {
   async idle(): Promise<void> {}
 
   #isUnheard(): boolean {
-    return isCutOff(this.#context.state) || this.#context.isTakenForStranger()
+    return isCutOff(this.wire.state) || this.#context.peers.isTakenForStranger
   }
 
   /** At the end of a turn: calls that waited for the leader's connection may go when the leader is heard again. */
   endTurn(): void {
     this.meter?.noteStages()
     this.traces?.advance()
-    if (this.#isLeaderLost && !this.#isUnheard()) this.#context.wake()
+    if (this.#isLeaderLost && !this.#isUnheard()) this.wire.push(PROPOSALS_WAIT)
   }
 
   /** The node entered a term. */
@@ -228,16 +229,6 @@ export class Proposals implements ProposalOwner, Room {
     }
   }
 
-  get leaderId(): NodeId | null {
-    return this.#context.state.leaderId
-  }
-
-  describeStall = (): string => behind(this.#context.applyDelay())
-
-  leads(term: Term): boolean {
-    return this.#context.state.role === 'leader' && this.#context.state.currentTerm === term
-  }
-
   placed(call: ProposalCall): void {
     this.#context.budget.removeWaiting(call.sizeBytes)
   }
@@ -248,11 +239,13 @@ export class Proposals implements ProposalOwner, Room {
     if (call.stage === 'waiting') this.#settledWaiting += 1
     if (call.forwardNumber !== 0) this.#forwards.released(call)
     if (this.#settledWaiting > COMPACT_AFTER) this.#compactWaiting()
-    this.#context.onReleased()
+    this.#onReleased()
   }
 
-  #takeAll(): readonly ProposalCall[] {
-    return this.#takeWaiting().filter((call) => !call.isSettled)
+  /** There is more room than before: for calls that wait, and for a client that waits in `writable`. */
+  #onReleased(): void {
+    if (this.hasWaiting) this.wire.push(PROPOSALS_WAIT)
+    else if (this.#context.calls.awaitsCondition) this.wire.wake()
   }
 
   /**
@@ -283,8 +276,8 @@ export class Proposals implements ProposalOwner, Room {
   #mayGo(call: ProposalCall): boolean {
     if (call.isSettled) return false
     const { ifTerm } = call.options
-    if (ifTerm === undefined || ifTerm === this.#context.state.currentTerm) return true
-    call.reject(fencedError(ifTerm, this.#context.state.currentTerm))
+    if (ifTerm === undefined || ifTerm === this.wire.state.currentTerm) return true
+    call.reject(fencedError(ifTerm, this.wire.state.currentTerm))
     return false
   }
 
@@ -294,6 +287,7 @@ export class Proposals implements ProposalOwner, Room {
     const unfit: ProposalCall[] = []
     const others: ProposalCall[] = []
     const waiting = this.#waiting
+    const { maxMessageBytes } = this.wire.options.transport
     let [count, bytes] = [0, 0]
     // Calls that are rejected meanwhile must not change the queue that is looked at.
     this.#waiting = new Queue()
@@ -306,7 +300,7 @@ export class Proposals implements ProposalOwner, Room {
       }
       count += call.commands.length
       bytes += call.sizeBytes
-      const fits = count <= MAX_COMMANDS_PER_MESSAGE && forwardBytes(count, bytes) <= this.#context.maxMessageBytes
+      const fits = count <= MAX_COMMANDS_PER_MESSAGE && forwardBytes(count, bytes) <= maxMessageBytes
       if (!fits && calls.length > 0) break
       if (!fits) {
         unfit.push(call)
@@ -360,7 +354,7 @@ export class Proposals implements ProposalOwner, Room {
       this.#rejectOvertaken(Number.POSITIVE_INFINITY)
       return true
     }
-    this.#bringBack(this.#heldBack.take(this.#context.state.currentTerm))
+    this.#bringBack(this.#heldBack.take(this.wire.state.currentTerm))
     return this.#heldBack.isEmpty
   }
 
@@ -388,10 +382,11 @@ export class Proposals implements ProposalOwner, Room {
   }
 
   #rejectWaiting(): void {
-    for (const call of this.#takeAll()) call.reject(this.#notLeader())
+    const unsettled = this.#takeWaiting().filter((call) => !call.isSettled)
+    for (const call of unsettled) call.reject(this.#notLeader())
   }
 
   #notLeader(): NotLeaderError {
-    return this.#context.notLeader('forwardProposals is off and this node does not lead: propose on the leader')
+    return this.wire.notLeader('forwardProposals is off and this node does not lead: propose on the leader')
   }
 }

@@ -17,6 +17,7 @@ import { NODE_RULES } from '../../../src/node/rules/node-rules.js'
 import { MAX_PENDING_PROPOSALS } from '../../../src/node/proposals/proposal-admission.js'
 import { proposeRequest, SoloCore } from '../../support/solo-core.js'
 import { ManualClock, settle, TestLogStore } from './harness.js'
+import { FakeWire } from '../../support/fake-wire.js'
 
 const TIMEOUT = new RaftError('RAFT_TIMEOUT', 'the deadline passed')
 
@@ -108,15 +109,12 @@ describe('entries that a leader has not applied', () => {
   test('keep no call whose part of them is applied, however leaderships come and go', async () => {
     const calls = new PendingCalls(new ManualClock(), NODE_RULES)
     const owner: ProposalOwner = {
+      wire: new FakeWire(),
       calls,
-      rules: NODE_RULES,
-      leaderId: null,
-      describeStall: () => '',
       placed: () => undefined,
       meter: null,
       traces: null,
       released: () => undefined,
-      leads: () => false,
     }
     const callOf = (count: number): ProposalCall => {
       const commands = Array.from({ length: count }, () => new Uint8Array(1))

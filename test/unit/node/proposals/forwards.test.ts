@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest'
 import { FORWARD_WINDOW } from '../../../../src/core/forward-origins.js'
-import { initialState } from '../../../../src/core/initial-state.js'
 import { APPLIED_RESULTS, AppliedResults } from '../../../../src/node/proposals/applied-results.js'
 import { PATIENCE_INTERVALS } from '../../../../src/node/proposals/held-back.js'
 import { LogBudget } from '../../../../src/node/log/log-budget.js'
@@ -8,40 +7,23 @@ import { DEFAULTS } from '../../../../src/node/options/options.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
 import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { Proposals } from '../../../../src/node/proposals/proposals.js'
-import { bytes, CORE_OPTIONS, EMPTY_STORES, errorOf, ManualClock } from '../harness.js'
+import { bytes, errorOf, ManualClock } from '../harness.js'
+import { FakeWire, NO_TRANSPORT } from '../../../support/fake-wire.js'
 
 /** A follower of 'b' in term 1, whose core is the test. */
 function follower(maxMessageBytes = 1_000_000) {
   const clock = new ManualClock()
-  const restored = { ...EMPTY_STORES, hardState: { currentTerm: 1, votedFor: null } }
-  const state = initialState(CORE_OPTIONS, restored, 0)
+  const wire = new FakeWire({ clock, heartbeatIntervalMs: 50 })
+  // Smaller than the options would allow.
+  wire.options = { ...wire.options, transport: { ...NO_TRANSPORT, maxMessageBytes } }
+  const { state, pushed } = wire
+  state.currentTerm = 1
   state.leaderId = 'b'
   state.leaderContactAt = 0
-  let appliedIndex = 0
-  const leader = { hearsUs: true }
-  const wakes: string[] = []
+  const peers = { isTakenForStranger: false }
   const budget = new LogBudget(DEFAULTS)
-  const proposals = new Proposals({
-    calls: new PendingCalls(clock, NODE_RULES),
-    rules: NODE_RULES,
-    budget,
-    settings: { limits: DEFAULTS.limits, heartbeatIntervalMs: 50 },
-    forwardProposals: true,
-    maxMessageBytes,
-    state,
-    clock,
-    meter: null,
-    spans: null,
-    send: () => undefined,
-    isTakenForStranger: () => !leader.hearsUs,
-    appliedIndex: () => appliedIndex,
-    applyDelay: () => null,
-    notLeader: () => {
-      throw new Error('not here')
-    },
-    wake: () => void wakes.push('proposals'),
-    onReleased: () => undefined,
-  })
+  const calls = { pending: new PendingCalls(clock, NODE_RULES), awaitsCondition: false }
+  const proposals = new Proposals(wire, { calls, budget, peers })
   let number = 0
   /** What the core does with each batch: a forward with the next number. Returns how many there were. */
   const forwardAll = (term = 1) => {
@@ -60,10 +42,10 @@ function follower(maxMessageBytes = 1_000_000) {
     return promise
   }
   const apply = (index: number, result: unknown, term = 1) => {
-    appliedIndex = index
+    wire.appliedIndex = index
     proposals.onApplied(index, term, result)
   }
-  return { clock, state, leader, wakes, budget, proposals, propose, forwardAll, apply }
+  return { clock, state, peers, pushed, budget, proposals, propose, forwardAll, apply }
 }
 
 describe('forwards of a node', () => {
@@ -74,16 +56,16 @@ describe('forwards of a node', () => {
   })
 
   test('wait while the leader takes this node for a stranger, and go when it no longer does', () => {
-    const { leader, wakes, proposals, propose, forwardAll } = follower()
-    leader.hearsUs = false
+    const { peers, pushed, proposals, propose, forwardAll } = follower()
+    peers.isTakenForStranger = true
     void propose(bytes(1))
     expect(forwardAll()).toBe(0)
-    wakes.length = 0
+    pushed.length = 0
     proposals.endTurn()
-    expect(wakes).toEqual([])
-    leader.hearsUs = true
+    expect(pushed).toEqual([])
+    peers.isTakenForStranger = false
     proposals.endTurn()
-    expect(wakes).toEqual(['proposals'])
+    expect(pushed).toEqual([{ type: 'proposals' }])
     expect(forwardAll()).toBe(1)
   })
 

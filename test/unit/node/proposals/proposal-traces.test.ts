@@ -1,9 +1,9 @@
 // Traces of proposals that are over on this node while members have still to answer.
 import { describe, expect, it } from 'vitest'
+import type { CoreState } from '../../../../src/core/state.js'
 import type { ProposalTrace } from '../../../../src/node/proposals/proposal-trace.js'
 import { ProposalTraces } from '../../../../src/node/proposals/proposal-traces.js'
-
-type State = ConstructorParameters<typeof ProposalTraces>[0]['state']
+import { FakeWire } from '../../../support/fake-wire.js'
 
 /** Leads with b, which has everything at once, and c, which has what `slowIndex` says. */
 function stage() {
@@ -21,7 +21,8 @@ function stage() {
       return [peer, held]
     }),
   )
-  const state = {
+  const wire = new FakeWire()
+  wire.state = {
     ...{ role: 'leader', currentTerm: 1, leaderId: 'a', progress },
     get persistedIndex() {
       return now.index
@@ -29,18 +30,19 @@ function stage() {
     get commitIndex() {
       return now.index
     },
-  } as unknown as State
+  } as unknown as CoreState
   const begin = (name: string, attributes: Readonly<Record<string, string | number>>) => {
     const text = `${name} ${attributes['raft.index']}`
     open.push(text)
     return { carrier: 'x', end: () => void open.splice(open.indexOf(text) >>> 0, 1) }
   }
-  const traces = new ProposalTraces({ spans: { begin }, state, appliedIndex: () => now.index, send: () => undefined })
+  const traces = new ProposalTraces(wire, { begin })
   const propose = (): void => {
     const trace = traces.begin(1, undefined) as ProposalTrace
     trace.appendedAt(now.index + 1, 1)
     traces.advance()
     now.index += 1
+    wire.appliedIndex = now.index
     trace.end()
     traces.advance()
   }

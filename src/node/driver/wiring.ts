@@ -1,0 +1,254 @@
+// The rooms of a running node: makes them, joins them as the one implementation of `Wire`, and ends them together. Each method says
+// which room answers. The order in which an Output reaches the rooms is the Driver's.
+import { currentConfiguration } from '../../core/core.js'
+import type { OutboundMessage } from '../../core/messages.js'
+import type { Output } from '../../core/output.js'
+import { RaftCore } from '../../core/raft-core.js'
+import { RULES } from '../../core/rules.js'
+import type { CoreView } from '../../core/state.js'
+import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
+import { NotLeaderError, type RaftError } from '../../errors.js'
+import type { Clock } from '../../interfaces/clock.js'
+import { Calls } from '../calls/calls.js'
+import { NodeLog } from '../log/node-log.js'
+import { jitterSeed } from '../options/seed.js'
+import { coreSettings, type Settings } from '../options/settings.js'
+import { Peers } from '../peers/peers.js'
+import { bootNumber } from '../peers/store-identity.js'
+import { LogThrottle } from '../platform/logger.js'
+import { Proposals } from '../proposals/proposals.js'
+import type { Recovered } from '../recovery/recovery.js'
+import { invariantError, storeError } from '../rules/failures.js'
+import { type Internals, nodeRulesOf, type SteppedCore } from '../rules/internals.js'
+import type { NodeRules } from '../rules/node-rules.js'
+import { Sessions } from '../sessions/sessions.js'
+import { Snapshots } from '../snapshots/snapshots.js'
+import type { InboxItem, Room, RunningOptions, Wire } from '../wire/wire.js'
+import { EventLoop } from './event-loop.js'
+import { Narrator } from './narrator.js'
+import { Notices, type NoticesContext } from './notices.js'
+import { leaderOf } from './status.js'
+
+/** What a driver tells its owner. */
+export interface DriverHooks extends Pick<NoticesContext, 'emit'> {
+  /** After each turn: the term that this node leads and whose first entry it has applied; null for none. Never throws. */
+  readonly onLeading: (term: Term | null) => void
+  /** The driver failed and has closed itself. */
+  readonly onFailure: (error: RaftError) => void
+}
+
+interface WiringHooks extends DriverHooks {
+  readonly handOut: (output: Output) => void
+  readonly afterTurn: () => void
+  /** What this node waits for, as `status()` has it. */
+  readonly explain: () => string | null
+}
+
+export class Wiring implements Wire {
+  readonly options: RunningOptions
+  readonly clock: Clock
+  readonly settings: Settings
+  readonly rules: NodeRules
+  readonly state: CoreView
+  readonly narrator: Narrator
+  readonly notices: Notices
+  readonly calls: Calls
+  readonly log: NodeLog
+  readonly peers: Peers
+  readonly proposals: Proposals
+  readonly sessions: Sessions
+  readonly snapshots: Snapshots
+  readonly loop: EventLoop
+  readonly #core: SteppedCore
+  readonly #hooks: WiringHooks
+  /** Closed, in this order, and waited for at the end. */
+  readonly #rooms: readonly Room[]
+  #isClosed = false
+
+  constructor(options: RunningOptions, recovered: Recovered, internals: Internals, hooks: WiringHooks) {
+    const core = makeCore(options, recovered, internals)
+    this.#core = core
+    this.options = options
+    this.clock = options.clock
+    this.settings = options.settings
+    this.rules = nodeRulesOf(internals)
+    this.state = core.state
+    this.#hooks = hooks
+    const { state } = this
+    const throttle = new LogThrottle(options.clock)
+    this.narrator = new Narrator(options, options.logger, { throttle, lastIndex: state.log.lastIndex })
+    this.notices = new Notices({ emit: hooks.emit, narrator: this.narrator, state, options })
+    this.calls = this.#makeCalls()
+    this.log = this.#makeLog(recovered, internals)
+    this.peers = this.#makePeers(recovered)
+    this.proposals = new Proposals(this, { calls: this.calls, budget: this.log.budget, peers: this.peers })
+    this.sessions = this.#makeSessions(recovered)
+    this.snapshots = this.#makeSnapshots(recovered)
+    this.loop = this.#makeLoop(internals)
+    this.#rooms = [this.loop, this.peers, this.log, this.proposals, this.snapshots, this.calls]
+    internals.observe?.(this.state, null, null)
+  }
+
+  /** Takes nothing more in, sends and writes nothing more, and ends every call. Idempotent. */
+  close(cause?: unknown): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    for (const room of this.#rooms) room.close()
+    this.notices.clear()
+    this.#hooks.onLeading(null)
+    this.calls.pending.endAll(cause)
+  }
+
+  /** When the writes and the reads that were under way are over: the stores may be closed. Never rejects. */
+  async idle(): Promise<void> {
+    if (!this.rules.awaitsWrites()) return
+    await Promise.all(this.#rooms.map((room) => room.idle()))
+  }
+
+  // For every room.
+
+  get configuration(): Configuration | null {
+    return currentConfiguration(this.state)
+  }
+
+  get appliedIndex(): LogIndex {
+    return this.log.appliedIndex
+  }
+
+  get applyDelay(): string | null {
+    return this.log.applyDelay
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  push(item: InboxItem): void {
+    this.loop.push(item)
+  }
+
+  wake(): void {
+    this.loop.wake()
+  }
+
+  send(to: NodeId, message: OutboundMessage): void {
+    this.peers.send([{ to, message }])
+  }
+
+  fail(error: RaftError): void {
+    if (this.#isClosed) return
+    this.close(error)
+    this.#hooks.onFailure(error)
+  }
+
+  notLeader(message: string): NotLeaderError {
+    return new NotLeaderError('RAFT_NOT_LEADER', message, { leader: leaderOf(this.state) })
+  }
+
+  #makeCalls(): Calls {
+    return new Calls({
+      ...{ options: this.options, rules: this.rules, state: this.state },
+      appliedIndex: () => this.log.appliedIndex,
+      applyDelay: () => this.log.applyDelay,
+      explain: () => this.#hooks.explain(),
+      isFounding: () => this.peers.isFounding,
+      refusalOf: (peer, withinMs) => this.peers.refusalOf(peer, withinMs),
+      notLeader: (message) => this.notLeader(message),
+      push: (event) => this.loop.push(event),
+      send: (to, message) => this.peers.send([{ to, message }]),
+      onDiverged: (divergence) => this.notices.onDiverged(divergence),
+      onFatal: (error) => this.fail(error),
+      // While events are stepped the end of the turn is still to come.
+      onReadDue: () => {
+        if (!this.loop.isDraining) this.loop.wake()
+      },
+      onTransferEnded: () => this.proposals.release(),
+    })
+  }
+
+  #makeLog({ snapshot }: Recovered, { answersWait }: Internals): NodeLog {
+    const { stateMachine } = this.options
+    return new NodeLog({
+      ...{ options: this.options, rules: this.rules, answersWait, state: this.state, news: this.narrator },
+      reads: this.calls.reads,
+      apply: this.calls.inner.madeBy((entry) => stateMachine.applyEntry(entry)),
+      onApplyStalled: () => this.calls.inner.endAll(),
+      appliedTimestamp: snapshot?.lastIncludedTimestamp,
+      checkpoint: () => this.snapshots.checkpoint(),
+      release: (envelopes) => this.peers.send(envelopes),
+      push: (event) => this.loop.push(event),
+      onEntry: (index, term, result) => this.proposals.onApplied(index, term, result),
+      onBatch: (index) => {
+        this.notices.onApplied(index)
+        this.loop.push({ type: 'applied', index })
+      },
+      yieldTurn: () => this.loop.wake(),
+      onFailure: (error) => this.fail(storeError(error)),
+    })
+  }
+
+  #makePeers({ identity }: Recovered): Peers {
+    const { state } = this.#core
+    return new Peers({
+      ...{ options: this.options, identity, rules: this.rules, state, log: this.log, news: this.narrator },
+      configuration: () => currentConfiguration(state),
+      isClosed: () => this.#isClosed,
+      intercepts: (from, message) =>
+        this.calls.agreement.intercepts(from, message) || this.proposals.intercepts(from, message),
+      push: (event) => this.loop.push(event),
+      onFailure: (error) => this.fail(storeError(error)),
+    })
+  }
+
+  #makeSessions({ identity: { storeId, bootCount } }: Recovered): Sessions {
+    const { clock, settings, forwardProposals, resultCodec, spans } = this.options
+    return new Sessions({
+      ...{ clock, settings, forwardProposals, resultCodec, spans, rules: this.rules, calls: this.calls.pending },
+      runId: `${storeId}.${bootCount}`,
+      submit: (proposal, options) => this.proposals.propose(proposal, options),
+      reserve: (sizeBytes, isHeld) => this.proposals.reserve(sizeBytes, isHeld),
+      unreserve: (sizeBytes) => this.proposals.unreserve(sizeBytes),
+    })
+  }
+
+  #makeSnapshots(latest: Recovered): Snapshots {
+    return new Snapshots({
+      ...{ options: this.options, rules: this.rules, state: this.state },
+      ...{ log: this.log, calls: this.calls, latest, news: this.narrator },
+      clusterId: () => this.peers.clusterId,
+      send: (to, message) => this.peers.sendSnapshot(to, message),
+      push: (event) => this.loop.push(event),
+      wake: () => this.loop.wake(),
+      isClosed: () => this.#isClosed,
+      onTaken: (meta, settle) => this.notices.onSnapshot(meta, 'local', settle),
+      onFatal: (error) => this.fail(error),
+    })
+  }
+
+  #makeLoop({ observe, observeHandOut, observeFailure }: Internals): EventLoop {
+    const { clock, settings } = this.options
+    return new EventLoop({
+      ...{ core: this.#core, clock, settings, observe, observeHandOut, observeFailure },
+      ...{ budget: this.log.budget, proposals: this.proposals, reads: this.calls.reads },
+      handOut: (output) => this.#hooks.handOut(output),
+      afterTurn: () => this.#hooks.afterTurn(),
+      onFailure: (error) => this.fail(invariantError(error)),
+    })
+  }
+}
+
+/** `Internals` brings the parts that a harness replaced. */
+function makeCore(
+  options: RunningOptions,
+  { restored, identity }: Recovered,
+  { rules, wrapCore, observeStart }: Internals,
+): SteppedCore {
+  const { id, maxClockDriftRatio, seed, clock, settings, stateMachine } = options
+  const [boot, { storeId }] = [bootNumber(identity), identity]
+  const own = { id, seed: jitterSeed(id, seed), boot, storeId, maxClockDriftRatio }
+  const coreOptions = { ...own, ...coreSettings(settings.values, stateMachine.newestVersion) }
+  const now = clock.now()
+  observeStart?.({ options: coreOptions, restored, now })
+  const core = new RaftCore(coreOptions, restored, now, { ...RULES, ...rules })
+  return wrapCore?.(core, coreOptions) ?? core
+}
