@@ -10,7 +10,7 @@ import { type NodeOptions, resolveOptions } from '../../src/node/options/options
 import { Settings } from '../../src/node/options/settings.js'
 import { ReplicatedState } from '../../src/node/replicated/replicated-state.js'
 import { NODE_RULES, type NodeRules } from '../../src/node/rules/node-rules.js'
-import type { InboxItem, RunningOptions, Wire } from '../../src/node/wire/wire.js'
+import type { CallsWire, InboxItem, RunningOptions } from '../../src/node/wire/wire.js'
 import { CORE_OPTIONS, EMPTY_STORES, ManualClock } from '../unit/node/harness.js'
 import { memoryStorage } from '../../src/index.js'
 
@@ -25,7 +25,7 @@ export const SILENT = { debug: nothing, info: nothing, warn: nothing, error: not
 export const NO_TRANSPORT = { maxMessageBytes: 8 << 20, start: async () => {}, stop: async () => {}, send: nothing }
 
 /** Of node 'a', with empty stores. A test sets the fields that its part reads, and replaces the methods that it wants to watch. */
-export class FakeWire implements Wire {
+export class FakeWire implements CallsWire {
   options: RunningOptions
   readonly clock: Clock
   readonly settings: Settings
@@ -34,6 +34,7 @@ export class FakeWire implements Wire {
   appliedIndex = 0
   applyDelay: string | null = null
   isClosed = false
+  isFounding = false
   readonly pushed: InboxItem[] = []
   readonly sent: Envelope[] = []
   readonly failures: RaftError[] = []
@@ -65,4 +66,8 @@ export class FakeWire implements Wire {
   send = (to: NodeId, message: OutboundMessage): void => void this.sent.push({ to, message })
   fail = (error: RaftError): void => void this.failures.push(error)
   notLeader = (message: string): NotLeaderError => new NotLeaderError('RAFT_NOT_LEADER', message)
+  explain = (): null => null
+  refusalOf = (): null => null
+  onReadDue = nothing
+  onTransferEnded = nothing
 }

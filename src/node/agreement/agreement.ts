@@ -2,33 +2,23 @@
 // leader asks each for a digest of its state at one index: the end of the log, which nobody can have passed under load, and which
 // everybody has reached when nothing happens. Whoever is past it, or doesn't get there soon, is asked again another time.
 import type { Message } from '../../core/messages.js'
-import type { CoreView } from '../../core/state.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
-import type { RaftError } from '../../errors.js'
 import type { ResolvedReadOptions } from '../options/call-options.js'
-import type { SettingValues } from '../options/settings.js'
 import { type Divergence, divergenceOf, holdsMajority } from './divergence.js'
 import { divergedError } from '../rules/failures.js'
+import type { Wire } from '../wire/wire.js'
 
 /** Election timeouts between two comparisons. */
 const PAUSE_TIMEOUTS = 20
 /** A longer digest is no digest. In characters. */
 const MAX_DIGEST_LENGTH = 256
 
-export interface AgreementContext {
-  readonly id: NodeId
-  readonly settings: Pick<SettingValues, 'electionTimeoutMs'>
-  /** Whether this node stops when a majority has another state. */
-  readonly stops: boolean
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  /** Of the whole state as it is now; undefined when the state machine gives none. */
-  readonly digest: (() => unknown) | undefined
-  readonly read: (query: () => unknown, options: ResolvedReadOptions) => Promise<{ value: unknown; index: LogIndex }>
-  readonly send: (to: NodeId, message: Extract<Message, { type: 'digestRequest' | 'digestResponse' }>) => void
-  readonly onDiverged: (divergence: Divergence) => void
-  readonly onFatal: (error: RaftError) => void
+/** What `agreement` needs besides the wire. */
+export interface AgreementWire extends Wire {
+  onDiverged(divergence: Divergence): void
 }
+
+type Read = (query: () => unknown, options: ResolvedReadOptions) => Promise<{ value: unknown; index: LogIndex }>
 
 interface Comparison {
   readonly term: Term
@@ -37,7 +27,10 @@ interface Comparison {
 }
 
 export class Agreement {
-  readonly #context: AgreementContext
+  readonly #wire: AgreementWire
+  readonly #read: Read
+  /** Of the whole state as it is now; undefined when the state machine gives none. */
+  readonly #digest: (() => unknown) | undefined
   #comparison: Comparison | null = null
   #agreedIndex: LogIndex = 0
   /** What the last comparison found, by those that answered it. */
@@ -51,14 +44,16 @@ export class Agreement {
   /** Where a leader found that a majority has another state than this node; 0 for nowhere. */
   outvotedAt: LogIndex = 0
 
-  constructor(context: AgreementContext) {
-    this.#context = context
+  constructor(wire: AgreementWire, read: Read) {
+    this.#wire = wire
+    this.#read = read
+    this.#digest = wire.options.stateMachine.stateDigest
   }
 
   /** At the end of a turn: a leader compares when it is time. */
   compareIfDue(): void {
-    const { state, settings, digest } = this.#context
-    if (state.now < this.#nextAt || digest === undefined || this.#isClosed) return
+    const { state, settings } = this.#wire
+    if (state.now < this.#nextAt || this.#digest === undefined || this.#isClosed) return
     this.#nextAt = state.now + PAUSE_TIMEOUTS * settings.electionTimeoutMs
     if (state.role !== 'leader') {
       this.#comparison = null
@@ -84,31 +79,31 @@ export class Agreement {
   }
 
   async #compare(): Promise<void> {
-    const { id, state, send } = this.#context
+    const { options, state } = this.#wire
     const { currentTerm: term, log } = state
     const comparison: Comparison = { term, index: log.lastIndex, digests: new Map() }
     this.#comparison = comparison
     for (const peer of state.progress.keys()) {
-      send(peer, { type: 'digestRequest', term, index: comparison.index, outvotedAt: this.#outvoted(peer) })
+      this.#wire.send(peer, { type: 'digestRequest', term, index: comparison.index, outvotedAt: this.#outvoted(peer) })
     }
     const own = await this.#digestAt(comparison.index)
-    if (own !== null) comparison.digests.set(id, own)
+    if (own !== null) comparison.digests.set(options.id, own)
   }
 
   /** The index at which that member was found to be outvoted; 0 when it wasn't. */
   #outvoted(member: NodeId): LogIndex {
     const verdict = this.#verdict
-    if (verdict === null || !holdsMajority(verdict, this.#context.state.quorum.incoming)) return 0
+    if (verdict === null || !holdsMajority(verdict, this.#wire.state.quorum.incoming)) return 0
     return verdict.groups.slice(1).some((group) => group.includes(member)) ? verdict.index : 0
   }
 
   async #answer(leader: NodeId, term: Term, index: LogIndex, outvotedAt: LogIndex): Promise<void> {
-    if (term < this.#context.state.currentTerm) return
+    if (term < this.#wire.state.currentTerm) return
     this.#onVerdict(outvotedAt === this.#answeredIndex ? outvotedAt : 0)
     const digest = await this.#digestAt(index)
     if (digest !== null && !this.#isClosed) {
       this.#answeredIndex = index
-      this.#context.send(leader, { type: 'digestResponse', term, index, digest })
+      this.#wire.send(leader, { type: 'digestResponse', term, index, digest })
     }
   }
 
@@ -119,12 +114,11 @@ export class Agreement {
 
   /** Null when the state is already behind that index, or doesn't reach it soon. */
   async #digestAt(minIndex: LogIndex): Promise<string | null> {
-    const { digest, read, settings } = this.#context
-    if (digest === undefined || this.#isClosed) return null
-    const common = { signal: undefined, timeoutMs: 2 * settings.electionTimeoutMs, isOfNode: true }
+    if (this.#digest === undefined || this.#isClosed) return null
+    const common = { signal: undefined, timeoutMs: 2 * this.#wire.settings.electionTimeoutMs, isOfNode: true }
     try {
       const options = { ...common, consistency: 'local', minIndex, maxStalenessMs: Number.POSITIVE_INFINITY } as const
-      const { value, index } = await read(digest, options)
+      const { value, index } = await this.#read(this.#digest, options)
       return index === minIndex && typeof value === 'string' && value.length <= MAX_DIGEST_LENGTH ? value : null
     } catch {
       return null
@@ -135,7 +129,8 @@ export class Agreement {
     const found = divergenceOf(digests, { index, agreedIndex: this.#agreedIndex })
     const before = this.divergence
     this.#verdict = found
-    const { id: own, state } = this.#context
+    const { state } = this.#wire
+    const own = this.#wire.options.id
     const isMissing = (id: NodeId): boolean => (id === own || state.progress.has(id)) && !digests.has(id)
     if (found === null) {
       // Those that differed may not have answered. Who is no member any more needn't.
@@ -143,14 +138,14 @@ export class Agreement {
       if (![own, ...state.progress.keys()].some(isMissing)) this.#agreedIndex = index
     } else {
       this.divergence = found
-      if (String(before?.groups) !== String(found.groups)) this.#context.onDiverged(found)
+      if (String(before?.groups) !== String(found.groups)) this.#wire.onDiverged(found)
     }
-    this.#onVerdict(this.#outvoted(this.#context.id))
+    this.#onVerdict(this.#outvoted(own))
   }
 
   #onVerdict(outvotedAt: LogIndex): void {
     this.outvotedAt = outvotedAt
-    const { stops, id, onFatal } = this.#context
-    if (stops && outvotedAt > 0) onFatal(divergedError(id, outvotedAt))
+    const { id, onDivergence } = this.#wire.options
+    if (onDivergence === 'stop' && outvotedAt > 0) this.#wire.fail(divergedError(id, outvotedAt))
   }
 }

@@ -1,69 +1,20 @@
 // The door of this room: the calls of clients that wait, except proposals. Makes the parts of the room and passes on to each of
 // them what the core says. Never changes the log.
-import type {
-  CancelChangeEvent,
-  ChangeMembershipEvent,
-  ReplicasEvent,
-  Timeless,
-  TransferEvent,
-} from '../../core/event.js'
-import { leaseEnd } from '../../core/lease.js'
-import { LAST_JOIN_NUMBER } from '../../core/membership-calls.js'
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { Output } from '../../core/output.js'
-import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
-import type { NotLeaderError } from '../../errors.js'
 import type { ResolvedCallOptions, ResolvedMembershipOptions, ResolvedReadOptions } from '../options/call-options.js'
-import type { Meter } from '../options/meter.js'
-import type { Settings } from '../options/settings.js'
-import type { Spans } from '../options/spans.js'
-import type { Room } from '../wire/wire.js'
-import type { NodeRules } from '../rules/node-rules.js'
-import { Agreement, type AgreementContext } from '../agreement/agreement.js'
+import type { CallsWire, Room } from '../wire/wire.js'
+import { Agreement, type AgreementWire } from '../agreement/agreement.js'
 import { InnerCalls } from './inner-calls.js'
 import { type Condition, Conditions } from './conditions.js'
-import { Membership, type MembershipContext } from './membership.js'
-import { OwnAddress, type OwnAddressContext } from './own-address.js'
+import { Membership } from './membership.js'
+import { OwnAddress } from './own-address.js'
 import { PendingCalls } from './pending-call.js'
 import { Readiness } from './readiness.js'
-import { ReadTally } from './read-tally.js'
-import { Reads } from './reads.js'
+import { Reads, ReadTally } from './reads.js'
 import { ReplicaCounts } from './replica-counts.js'
 import { Transfers } from './transfers.js'
-
-interface CallsContext
-  extends Pick<MembershipContext, 'refusalOf'>,
-    Pick<AgreementContext, 'send' | 'onDiverged' | 'onFatal'> {
-  readonly options: OwnAddressContext['options'] & {
-    readonly join: readonly string[]
-    readonly settings: Settings
-    readonly meter: Meter | null
-    readonly spans: Spans | null
-    readonly onDivergence: 'report' | 'stop'
-    readonly stateMachine: { readonly stateDigest: (() => unknown) | undefined }
-  }
-  readonly rules: NodeRules
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  readonly appliedIndex: () => LogIndex
-  /** What has kept an entry from being applied for an election timeout, in words; null for nothing. */
-  readonly applyDelay: () => string | null
-  /** What this node waits for, as `status()` has it. */
-  readonly explain: () => string | null
-  /** Whether the cluster is being founded: nobody is served yet. */
-  readonly isFounding: () => boolean
-  /** A NotLeaderError that names the leader, if this node knows it. */
-  readonly notLeader: (message: string) => NotLeaderError
-  /** Into the inbox. `reads` asks for a turn in which the waiting reads are handed to the core. */
-  readonly push: (
-    event: Timeless<TransferEvent | ChangeMembershipEvent | CancelChangeEvent | ReplicasEvent> | { type: 'reads' },
-  ) => void
-  /** A read may run as soon as no apply is under way. */
-  readonly onReadDue: () => void
-  /** A transfer of leadership has ended: proposals that waited may go on. */
-  readonly onTransferEnded: () => void
-}
 
 export class Calls implements Room {
   /** Every call of the node that has not settled, including those of other rooms. */
@@ -80,46 +31,19 @@ export class Calls implements Room {
   readonly #readiness: Readiness
   readonly #readTally: ReadTally | null
 
-  constructor(context: CallsContext) {
-    const { options, rules, state, push, notLeader, appliedIndex, refusalOf, isFounding } = context
-    const { id, clock, logger, settings, transport, spans } = options
-    this.inner = new InnerCalls(appliedIndex)
-    const calls = new PendingCalls(clock, rules, this.inner, context.explain)
-    this.pending = calls
-    this.#conditions = new Conditions(calls)
-    this.reads = new Reads({
-      ...{ calls, rules, clock, state, settings, appliedIndex, applyDelay: context.applyDelay },
-      leaseEnd: () => leaseEnd(state),
-      wake: () => push({ type: 'reads' }),
-      onDue: context.onReadDue,
-    })
-    this.#transfers = new Transfers({
-      ...{ options, calls, state, notLeader },
-      ask: (number, to) => push({ type: 'transfer', id: number, to }),
-      onEnded: context.onTransferEnded,
-    })
-    this.#membership = new Membership({
-      ...{ id, settings, clock, logger, spans, transport, calls, state, refusalOf },
-      lastNumber: options.join.length === 0 ? 0 : LAST_JOIN_NUMBER,
-      ask: (number, change, force) => push({ type: 'changeMembership', id: number, change, force }),
-      cancel: (number) => push({ type: 'cancelChange', id: number }),
-    })
-    this.#ownAddress = new OwnAddress({
-      ...{ options, state },
-      mayAsk: () => this.#membership.isIdle && !calls.refusesNew,
-      submit: (change, call) => this.#membership.change(change, call),
-    })
-    this.agreement = new Agreement({
-      ...{ id, settings, state, stops: options.onDivergence === 'stop', digest: options.stateMachine.stateDigest },
-      read: (query, how) => this.reads.read(query, how).promise,
-      ...{ send: context.send, onDiverged: context.onDiverged, onFatal: context.onFatal },
-    })
-    this.#replicas = new ReplicaCounts({
-      ...{ calls, clock, settings },
-      ask: (number, index) => push({ type: 'replicas', id: number, index }),
-    })
-    this.#readiness = new Readiness({ id, state, reads: this.reads, isFounding })
-    this.#readTally = options.meter === null ? null : new ReadTally(options.meter)
+  constructor(wire: CallsWire & AgreementWire) {
+    const { meter } = wire.options
+    this.inner = new InnerCalls(wire)
+    this.pending = new PendingCalls(wire.clock, wire.rules, this.inner, () => wire.explain())
+    this.reads = new Reads(wire, this.pending)
+    this.agreement = new Agreement(wire, (query, options) => this.reads.read(query, options).promise)
+    this.#conditions = new Conditions(this.pending)
+    this.#transfers = new Transfers(wire, this.pending)
+    this.#membership = new Membership(wire, this.pending)
+    this.#ownAddress = new OwnAddress(wire, this.#membership, this.pending)
+    this.#replicas = new ReplicaCounts(wire, this.pending)
+    this.#readiness = new Readiness(wire, this.reads)
+    this.#readTally = meter === null ? null : new ReadTally(meter)
   }
 
   /** This node would serve a linearizable read without catching up. */

@@ -3,6 +3,7 @@
 // apart until the apply takes too long; then both end.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { EndReason } from '../rules/node-rules.js'
+import type { Wire } from '../wire/wire.js'
 
 interface InnerCall {
   readonly isSettled: boolean
@@ -10,14 +11,14 @@ interface InnerCall {
 }
 
 export class InnerCalls {
-  readonly #appliedIndex: () => LogIndex
+  readonly #wire: Wire
   readonly #calls = new Set<InnerCall>()
   /** The entry whose apply made them. */
   #index: LogIndex = 0
   #isOpen = false
 
-  constructor(appliedIndex: () => LogIndex) {
-    this.#appliedIndex = appliedIndex
+  constructor(wire: Wire) {
+    this.#wire = wire
   }
 
   /** Wraps the function that applies entries, so that the calls which it makes are known. */
@@ -41,7 +42,7 @@ export class InnerCalls {
 
   /** Whether the apply that made this call is still under way. */
   has(call: InnerCall): boolean {
-    return this.#calls.has(call) && this.#appliedIndex() < this.#index
+    return this.#calls.has(call) && this.#wire.appliedIndex < this.#index
   }
 
   /** The apply takes too long. */

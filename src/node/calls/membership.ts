@@ -2,53 +2,23 @@
 // one change at a time and passes it on to the leader; here its outcomes become promises. A call that loses its leader is made
 // again: it asks for a state, not for a step, so asking twice does no harm.
 import { CATCH_UP_ROUNDS, SILENT_TIMEOUTS } from '../../core/membership.js'
+import { LAST_JOIN_NUMBER } from '../../core/membership-calls.js'
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { ChangeOutcome } from '../../core/output.js'
 import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
 import { findMember } from '../../core/configuration.js'
-import type { CoreView } from '../../core/state.js'
 import { RaftError } from '../../errors.js'
-import type { Clock, Timer } from '../../interfaces/clock.js'
-import type { Logger } from '../../interfaces/logger.js'
-import type { Transport } from '../../interfaces/transport.js'
+import type { Timer } from '../../interfaces/clock.js'
 import type { ResolvedMembershipOptions } from '../options/call-options.js'
-import type { SettingValues } from '../options/settings.js'
-import type { Span, Spans } from '../options/spans.js'
+import type { Span } from '../options/spans.js'
 import { reportError, reportMistake } from '../platform/last-resort.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
 import type { ChangeEndReason, ChangeRefusal } from '../../core/messages.js'
+import type { CallsWire, RefusedHello } from '../wire/wire.js'
 
 /** Calls that may wait at once. The core makes one change at a time, and refuses the others. */
 const MAX_PENDING_CHANGES = 1_024
-
-/** A peer that was refused, and why. */
-interface RefusedPeer {
-  readonly error: RaftError
-  /** The store that it came with. */
-  readonly storeId: string
-}
-
-export interface MembershipContext {
-  readonly id: NodeId
-  readonly settings: Pick<SettingValues, 'electionTimeoutMs' | 'heartbeatIntervalMs'>
-  readonly clock: Clock
-  readonly logger: Logger
-  /** Null where nobody traces. */
-  readonly spans: Spans | null
-  readonly calls: PendingCalls
-  /** What this node has asked for under the numbers up to this one was no call. */
-  readonly lastNumber: number
-  readonly transport: Pick<Transport, 'addressProblem'>
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  /** Why this node refused a peer of that id within the last `withinMs`; null when it didn't. */
-  refusalOf(peer: NodeId, withinMs: number): RefusedPeer | null
-  /** Hands the change to the core. */
-  ask(id: number, change: MembershipChange, force: boolean): void
-  /** Nobody waits for that change any more. */
-  cancel(id: number): void
-}
 
 interface CallParts {
   readonly change: MembershipChange
@@ -83,14 +53,17 @@ class ChangeCall extends PendingCall<Configuration> {
 }
 
 export class Membership {
-  readonly #context: MembershipContext
+  readonly #wire: CallsWire
+  readonly #calls: PendingCalls
   readonly #open = new Map<number, ChangeCall>()
   #waiting = 0
   #lastId: number
 
-  constructor(context: MembershipContext) {
-    this.#context = context
-    this.#lastId = context.lastNumber
+  constructor(wire: CallsWire, calls: PendingCalls) {
+    this.#wire = wire
+    this.#calls = calls
+    // A node that joins numbers its own requests up to there.
+    this.#lastId = wire.options.join.length === 0 ? 0 : LAST_JOIN_NUMBER
   }
 
   /** No call waits, not for the next leader either. */
@@ -104,12 +77,12 @@ export class Membership {
     this.#checkStores(change)
     this.#checkAddresses(change)
     const { onProgress, force } = options
-    const { calls, state, spans } = this.#context
-    const madeAt = state.log.configurations.at(-1)?.index ?? 0
+    const { spans } = this.#wire.options
+    const madeAt = this.#wire.state.log.configurations.at(-1)?.index ?? 0
     const release = (call: ChangeCall) => this.#release(call)
     const members = change.members.map(({ id }) => id).join(',')
     const span = spans?.begin('raft.membership', { 'raft.change': change.type, 'raft.members': members }) ?? null
-    const call = new ChangeCall(calls, options, { change, onProgress, force, madeAt, release }, span)
+    const call = new ChangeCall(this.#calls, options, { change, onProgress, force, madeAt, release }, span)
     this.#ask(call)
     return call.promise
   }
@@ -135,7 +108,8 @@ export class Membership {
     this.#lastId += 1
     call.id = this.#lastId
     this.#open.set(call.id, call)
-    this.#context.ask(call.id, call.parts.change, call.parts.force)
+    const { change, force } = call.parts
+    this.#wire.push({ type: 'changeMembership', id: call.id, change, force })
   }
 
   /**
@@ -143,9 +117,8 @@ export class Membership {
    * operator would wait forever.
    */
   #checkStores({ type, members }: MembershipChange): void {
-    const { state } = this.#context
+    const { state, configuration } = this.#wire
     if (state.role !== 'leader' || (type !== 'add' && type !== 'promote')) return
-    const configuration = state.log.configurations.at(-1)?.configuration ?? null
     for (const { id } of members) {
       const storeId = findMember(configuration, id)?.storeId
       const refusal = this.#refusalOf(id)
@@ -166,10 +139,9 @@ export class Membership {
    * its place taken by the new one.
    */
   #checkAddresses({ type, members }: MembershipChange): void {
-    const { state, transport } = this.#context
+    const { configuration, options } = this.#wire
     // To a transport that has no opinion on addresses they may mean nothing.
-    if (type !== 'add' || transport.addressProblem === undefined) return
-    const configuration = state.log.configurations.at(-1)?.configuration ?? null
+    if (type !== 'add' || options.transport.addressProblem === undefined) return
     for (const { id, address } of members) {
       if (findMember(configuration, id) !== null) continue
       const owner = configuration?.members.find((member) => member.address === address && this.#isHeard(member.id))
@@ -184,21 +156,20 @@ export class Membership {
 
   /** Whether that member surely lives. Only the leader hears all of them. */
   #isHeard(id: NodeId): boolean {
-    const { id: own, state, settings } = this.#context
-    if (id === own) return true
+    const { options, state, settings } = this.#wire
+    if (id === options.id) return true
     if (state.role !== 'leader') return id === state.leaderId
     const contactAt = state.progress.get(id)?.contactAt ?? null
     return contactAt !== null && state.now - contactAt < settings.electionTimeoutMs
   }
 
-  #refusalOf(id: NodeId): RefusedPeer | null {
-    const { refusalOf, settings } = this.#context
-    return refusalOf(id, SILENT_TIMEOUTS * settings.electionTimeoutMs)
+  #refusalOf(id: NodeId): RefusedHello | null {
+    return this.#wire.refusalOf(id, SILENT_TIMEOUTS * this.#wire.settings.electionTimeoutMs)
   }
 
   /** Asks again in a moment: there is no leader, or it is about to change. */
   #askLater(call: ChangeCall): void {
-    const { clock, settings } = this.#context
+    const { clock, settings } = this.#wire
     this.#waiting += 1
     call.retry = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {
       call.retry = undefined
@@ -213,7 +184,7 @@ export class Membership {
     { index, configuration }: Extract<ChangeOutcome, { type: 'done' }>,
   ): void {
     if (change.type !== 'remove' || index !== madeAt) return
-    const { id: node, logger } = this.#context
+    const { id: node, logger } = this.#wire.options
     const members = configuration.members.map(({ id }) => id).join(',')
     const removed = change.members.map(({ id }) => id).join(',')
     reportMistake(logger, { node, removed, members }, 'Nothing to remove: no member has this id')
@@ -222,11 +193,11 @@ export class Membership {
   #release(call: ChangeCall): void {
     if (call.retry !== undefined) this.#waiting -= 1
     // The call ended early, and the core still works on its change.
-    if (this.#open.delete(call.id)) this.#context.cancel(call.id)
+    if (this.#open.delete(call.id)) this.#wire.push({ type: 'cancelChange', id: call.id })
   }
 
   #onProgress(call: ChangeCall, { member, matchIndex, lastIndex }: Extract<ChangeOutcome, { type: 'progress' }>): void {
-    const { id: node, logger } = this.#context
+    const { id: node, logger } = this.#wire.options
     try {
       call.parts.onProgress?.({ id: member, matchIndex, lastIndex })
     } catch (error) {
@@ -236,7 +207,7 @@ export class Membership {
 
   #unheard(member: NodeId): RaftError {
     const refusal = this.#refusalOf(member)
-    const told = `'${member}' was not heard from for ${SILENT_TIMEOUTS * this.#context.settings.electionTimeoutMs} ms: it stays a learner`
+    const told = `'${member}' was not heard from for ${SILENT_TIMEOUTS * this.#wire.settings.electionTimeoutMs} ms: it stays a learner`
     if (refusal === null) {
       return new RaftError(
         'RAFT_TIMEOUT',
@@ -250,7 +221,7 @@ export class Membership {
   }
 
   #endOf(reason: Exclude<ChangeEndReason, 'steppedDown'>, member: NodeId): RaftError {
-    const { electionTimeoutMs } = this.#context.settings
+    const { electionTimeoutMs } = this.#wire.settings
     switch (reason) {
       case 'unreachable':
         return this.#unheard(member)

@@ -2,11 +2,11 @@
 // when it has reached the node there and no longer at the old place.
 import { findMember } from '../../core/configuration.js'
 import type { MembershipChange } from '../../core/membership-change.js'
-import type { CoreView } from '../../core/state.js'
 import type { Configuration, Member } from '../../core/types.js'
-import type { ResolvedMembershipOptions } from '../options/call-options.js'
 import { isRaftError } from '../../errors.js'
-import type { FixedOptions } from '../options/options.js'
+import type { Wire } from '../wire/wire.js'
+import type { Membership } from './membership.js'
+import type { PendingCalls } from './pending-call.js'
 
 /** Addresses that mean something else on each machine, and those of the Internet Protocol. */
 const LOCAL = /^(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\]):/
@@ -18,17 +18,12 @@ const TIMEOUT_MS = 20_000
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 300_000
 
-export interface OwnAddressContext {
-  readonly options: Pick<FixedOptions, 'id' | 'ownAddress' | 'transport' | 'clock' | 'logger'>
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  /** Whether no client of this node is kept waiting by a request. */
-  readonly mayAsk: () => boolean
-  readonly submit: (change: MembershipChange, options: ResolvedMembershipOptions) => Promise<Configuration>
-}
+type Changes = Pick<Membership, 'isIdle' | 'change'>
 
 export class OwnAddress {
-  readonly #context: OwnAddressContext
+  readonly #wire: Wire
+  readonly #membership: Changes
+  readonly #calls: PendingCalls
   #configuration: Configuration | null = null
   /** This node as the configuration has it; null when that is right. */
   #wrong: Member | null = null
@@ -36,24 +31,28 @@ export class OwnAddress {
   #nextAtMs = Number.NEGATIVE_INFINITY
   #pauseMs = FIRST_PAUSE_MS
 
-  constructor(context: OwnAddressContext) {
-    this.#context = context
+  constructor(wire: Wire, membership: Changes, calls: PendingCalls) {
+    this.#wire = wire
+    this.#membership = membership
+    this.#calls = calls
   }
 
   /** At the end of a turn. */
   askIfMoved(): void {
-    const { state, options } = this.#context
+    const { state, options } = this.#wire
     const { id, ownAddress, transport, clock } = options
     // Leaders can't find out about addresses by other transports.
     if (ownAddress === null || transport.answersAt === undefined) return
-    const configuration = state.log.configurations.at(-1)?.configuration ?? null
+    const { configuration } = this.#wire
     if (configuration !== this.#configuration) {
       const member = findMember(configuration, id)
       this.#configuration = configuration
       this.#wrong = member !== null && isBetter(ownAddress, member.address) ? member : null
     }
     if (this.#wrong === null || this.#request !== null || state.role !== 'follower' || state.leaderId === null) return
-    if (clock.now() >= this.#nextAtMs && this.#context.mayAsk()) void this.#ask(this.#wrong, ownAddress)
+    // No client of this node is to be kept waiting by the request.
+    if (clock.now() >= this.#nextAtMs && this.#membership.isIdle && !this.#calls.refusesNew)
+      void this.#ask(this.#wrong, ownAddress)
   }
 
   /** A client of this node wants to change the membership, and only one such request can be under way. Or the node stops. */
@@ -62,7 +61,7 @@ export class OwnAddress {
   }
 
   async #ask({ id, suffrage, address: old }: Member, address: string): Promise<void> {
-    const { submit, options } = this.#context
+    const { options } = this.#wire
     const request = new AbortController()
     this.#request = request
     try {
@@ -71,7 +70,12 @@ export class OwnAddress {
         type: 'add',
         members: [address, old].map((at) => ({ id, address: at, suffrage })),
       }
-      await submit(change, { signal: request.signal, timeoutMs: TIMEOUT_MS, onProgress: undefined, force: false })
+      await this.#membership.change(change, {
+        signal: request.signal,
+        timeoutMs: TIMEOUT_MS,
+        onProgress: undefined,
+        force: false,
+      })
       options.logger.info({ node: id }, `This node has moved: the members find it at ${address}, no longer at ${old}`)
       this.#pauseMs = FIRST_PAUSE_MS
     } catch (error) {

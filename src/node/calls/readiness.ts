@@ -1,10 +1,10 @@
 // Whether this node would serve a linearizable read without catching up: it is a member, knows a leader, and has applied
 // what was committed when it first heard from that leader. A read of its own proves it, once in each leadership.
 import { findMember } from '../../core/configuration.js'
-import type { CoreView } from '../../core/state.js'
 import type { Configuration, NodeId, Term } from '../../core/types.js'
 import type { ReadCall } from './read-call.js'
 import type { Reads } from './reads.js'
+import type { CallsWire } from '../wire/wire.js'
 
 /** One leader of one term. */
 interface Leadership {
@@ -21,9 +21,7 @@ const PROBE_OPTIONS = {
 } as const
 
 export class Readiness {
-  readonly #id: NodeId
-  readonly #isFounding: () => boolean
-  readonly #state: CoreView
+  readonly #wire: CallsWire
   readonly #reads: Reads
   /** The configuration that was last looked at, and whether this node is in it. */
   #configuration: Configuration | null = null
@@ -34,11 +32,9 @@ export class Readiness {
   /** The leadership in which the probe was answered. */
   #proven: Leadership | null = null
 
-  constructor(context: { id: NodeId; state: CoreView; reads: Reads; isFounding: () => boolean }) {
-    this.#isFounding = context.isFounding
-    this.#id = context.id
-    this.#state = context.state
-    this.#reads = context.reads
+  constructor(wire: CallsWire, reads: Reads) {
+    this.#wire = wire
+    this.#reads = reads
   }
 
   get isReady(): boolean {
@@ -67,23 +63,23 @@ export class Readiness {
 
   /** The leadership that this node follows as a member; null for none. */
   #leadership(): Leadership | null {
-    const { leaderId, currentTerm: term } = this.#state
+    const { leaderId, currentTerm: term } = this.#wire.state
     return leaderId === null || !this.#isServed() ? null : { term, leaderId }
   }
 
   /** Whether this node is a member of a cluster that is founded. */
   #isServed(): boolean {
-    const configuration = this.#state.log.configurations.at(-1)?.configuration ?? null
+    const { configuration } = this.#wire
     if (configuration !== this.#configuration) {
       this.#configuration = configuration
-      this.#isMember = findMember(configuration, this.#id) !== null
+      this.#isMember = findMember(configuration, this.#wire.options.id) !== null
     }
-    return this.#isMember && !this.#isFounding()
+    return this.#isMember && !this.#wire.isFounding
   }
 
   /** Whether `known` is the leadership of this moment. */
   #isOf(known: Leadership | null): boolean {
-    const { leaderId, currentTerm } = this.#state
+    const { leaderId, currentTerm } = this.#wire.state
     if (leaderId === null || !this.#isServed()) return known === null
     return known !== null && known.term === currentTerm && known.leaderId === leaderId
   }

@@ -2,37 +2,20 @@
 // each attempt (H65). Then each read waits until that index is applied, and runs between two applies, never in the middle of
 // one (H67, H130).
 import { hasJumped } from '../../core/clocks.js'
+import { leaseEnd } from '../../core/lease.js'
 import { freshness } from '../../core/read-index.js'
 import type { ReadOutcome } from '../../core/output.js'
-import type { CoreView } from '../../core/state.js'
 import type { LogIndex, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import type { Clock, Timer } from '../../interfaces/clock.js'
-import type { ResolvedReadOptions } from '../options/call-options.js'
-import type { SettingValues } from '../options/settings.js'
-import type { NodeRules } from '../rules/node-rules.js'
+import type { Timer } from '../../interfaces/clock.js'
+import type { ReadConsistency, ResolvedReadOptions } from '../options/call-options.js'
+import type { Meter } from '../options/meter.js'
 import type { PendingCalls } from './pending-call.js'
 import { ReadCall, type ReadOwner } from './read-call.js'
+import type { CallsWire } from '../wire/wire.js'
 
 /** Reads that may wait at once. */
 const MAX_PENDING_READS = 65_536
-
-interface ReadsContext {
-  readonly calls: PendingCalls
-  readonly rules: NodeRules
-  readonly clock: Clock
-  readonly state: CoreView
-  readonly settings: Pick<SettingValues, 'heartbeatIntervalMs'>
-  /** When this leader's lease ends; -Infinity without one. */
-  leaseEnd(): number
-  appliedIndex(): LogIndex
-  /** What keeps entries from being applied for too long, in words; null for nothing. */
-  applyDelay(): string | null
-  /** Asks for a turn in which `next` is called. */
-  wake(): void
-  /** A read may run as soon as no apply is under way. */
-  onDue(): void
-}
 
 interface Attempt {
   readonly term: Term
@@ -41,7 +24,7 @@ interface Attempt {
 
 export class Reads implements ReadOwner {
   readonly calls: PendingCalls
-  readonly #context: ReadsContext
+  readonly #wire: CallsWire
   /** Reads that need a read index. */
   #asking: ReadCall[] = []
   /** Reads that have asked for one, by the id of the attempt. */
@@ -54,9 +37,9 @@ export class Reads implements ReadOwner {
   #retryTimer: Timer | undefined
   #pendingCount = 0
 
-  constructor(context: ReadsContext) {
-    this.calls = context.calls
-    this.#context = context
+  constructor(wire: CallsWire, calls: PendingCalls) {
+    this.calls = calls
+    this.#wire = wire
   }
 
   /** Whether a read may run now that `appliedIndex` is applied. */
@@ -78,7 +61,7 @@ export class Reads implements ReadOwner {
 
   /** One attempt for all reads that need a round, and one for all that a lease is enough for; none while no leader is known. */
   next(): readonly { readonly id: number; readonly byLease: boolean }[] {
-    const { state } = this.#context
+    const { state } = this.#wire
     if (state.leaderId === null) return []
     const calls = this.#asking.filter((call) => !call.isSettled)
     this.#asking = []
@@ -105,13 +88,13 @@ export class Reads implements ReadOwner {
     }
     for (const call of attempt.calls) if (!call.isSettled) this.#asking.push(call)
     // In a new term the answer may be another one. Within the same term asking at once would be a busy loop.
-    if (attempt.term < this.#context.state.currentTerm) this.#context.wake()
+    if (attempt.term < this.#wire.state.currentTerm) this.#wire.push({ type: 'reads' })
     else this.#retryLater()
   }
 
   /** A leader is known now. */
   onLeader(): void {
-    if (this.#asking.length > 0) this.#context.wake()
+    if (this.#asking.length > 0) this.#wire.push({ type: 'reads' })
   }
 
   /**
@@ -144,16 +127,15 @@ export class Reads implements ReadOwner {
   }
 
   describeWait(): string {
-    const { state, applyDelay } = this.#context
-    const stall = applyDelay()
-    if (stall !== null) return stall
+    const { state, applyDelay } = this.#wire
+    if (applyDelay !== null) return applyDelay
     return state.leaderId === null ? 'no leader is known' : `the leader is '${state.leaderId}'`
   }
 
   /** Whether this node still has its lease. An answer read by a lease counts only if the lease outlasted the query (H68). */
   holdsLease(): boolean {
-    const { clock, leaseEnd } = this.#context
-    return clock.now() < leaseEnd()
+    const { clock, state } = this.#wire
+    return clock.now() < leaseEnd(state)
   }
 
   askAgain(call: ReadCall): void {
@@ -161,7 +143,7 @@ export class Reads implements ReadOwner {
   }
 
   hasLeader(): boolean {
-    return this.#context.state.leaderId !== null
+    return this.#wire.state.leaderId !== null
   }
 
   released(): void {
@@ -171,16 +153,16 @@ export class Reads implements ReadOwner {
   #ask(call: ReadCall): void {
     this.#asking.push(call)
     if (this.#asking.length > MAX_PENDING_READS) this.#asking = this.#asking.filter((held) => !held.isSettled)
-    this.#context.wake()
+    this.#wire.push({ type: 'reads' })
   }
 
   #await(call: ReadCall, readIndex: LogIndex): void {
     if (call.isSettled) return
-    call.needsIndex = this.#context.rules.readIndexOf(call.needsIndex, readIndex)
+    call.needsIndex = this.#wire.rules.readIndexOf(call.needsIndex, readIndex)
     this.#waiting.push(call)
     this.#dueAt = Math.min(this.#dueAt, call.needsIndex)
     if (this.#waiting.length > MAX_PENDING_READS) this.#waiting = this.#waiting.filter((held) => !held.isSettled)
-    if (call.needsIndex <= this.#context.appliedIndex()) this.#context.onDue()
+    if (call.needsIndex <= this.#wire.appliedIndex) this.#wire.onReadDue()
   }
 
   /**
@@ -188,7 +170,7 @@ export class Reads implements ReadOwner {
    * waits for all that is committed now. Entries committed meanwhile don't count: the read is fresh enough without them.
    */
   #localIndex(call: ReadCall): LogIndex {
-    const { state } = this.#context
+    const { state } = this.#wire
     if (state.role !== 'leader' || call.options.maxStalenessMs === Number.POSITIVE_INFINITY) return 0
     const { commitIndex } = state
     const { now, ageMs } = this.#ageOf(commitIndex)
@@ -213,7 +195,7 @@ export class Reads implements ReadOwner {
 
   /** Age of a state that holds everything up to `lastApplied`, and everything that was committed at `freshAt`. */
   #ageOf(lastApplied: LogIndex, freshAt = Number.NEGATIVE_INFINITY): { readonly now: number; readonly ageMs: number } {
-    const { state, clock } = this.#context
+    const { state, clock } = this.#wire
     const clocks = { now: clock.now(), wallTime: clock.wallTime() }
     const { now } = clocks
     if (hasJumped(state, clocks)) return { now, ageMs: Number.POSITIVE_INFINITY }
@@ -223,10 +205,39 @@ export class Reads implements ReadOwner {
   }
 
   #retryLater(): void {
-    const { clock, settings } = this.#context
+    const { clock, settings } = this.#wire
     this.#retryTimer ??= clock.schedule(clock.now() + settings.heartbeatIntervalMs / 4, () => {
       this.#retryTimer = undefined
-      this.#context.wake()
+      this.#wire.push({ type: 'reads' })
     })
+  }
+}
+
+const KINDS: readonly ReadConsistency[] = ['linearizable', 'lease', 'local']
+
+/**
+ * Counts the reads of clients by how fresh they have to be, and tells the instruments once in a turn: a call for each read would cost a
+ * good part of what a read costs.
+ */
+export class ReadTally {
+  readonly #meter: Meter
+  readonly #counts: Record<ReadConsistency, number> = { linearizable: 0, lease: 0, local: 0 }
+
+  constructor(meter: Meter) {
+    this.#meter = meter
+  }
+
+  add(consistency: ReadConsistency): void {
+    this.#counts[consistency] += 1
+  }
+
+  /** At the end of a turn. */
+  tell(): void {
+    for (const consistency of KINDS) {
+      const count = this.#counts[consistency]
+      if (count === 0) continue
+      this.#counts[consistency] = 0
+      this.#meter.count('raft_reads_total', count, { consistency })
+    }
   }
 }

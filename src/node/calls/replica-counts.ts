@@ -3,23 +3,14 @@
 import type { ReplicaCount } from '../../core/output.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import type { Clock, Timer } from '../../interfaces/clock.js'
+import type { Timer } from '../../interfaces/clock.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
-import type { SettingValues } from '../options/settings.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
+import type { Wire } from '../wire/wire.js'
 
 /** Calls that may wait at once. */
 const MAX_PENDING_COUNTS = 16_384
-
-interface ReplicaCountsContext {
-  readonly calls: PendingCalls
-  readonly clock: Clock
-  /** The leader is asked four times per heartbeat interval. */
-  readonly settings: Pick<SettingValues, 'heartbeatIntervalMs'>
-  /** Hands the question to the core. */
-  ask(id: number, index: LogIndex): void
-}
 
 interface Wanted {
   readonly index: LogIndex
@@ -61,13 +52,15 @@ class CountCall extends PendingCall<number> {
 }
 
 export class ReplicaCounts {
-  readonly #context: ReplicaCountsContext
+  readonly #wire: Wire
+  readonly #calls: PendingCalls
   readonly #waiting = new Map<number, CountCall>()
   #lastId = 0
   #timer: Timer | null = null
 
-  constructor(context: ReplicaCountsContext) {
-    this.#context = context
+  constructor(wire: Wire, calls: PendingCalls) {
+    this.#wire = wire
+    this.#calls = calls
   }
 
   /** Resolves with how many voters hold the entry: `count` or more, or fewer when the time is up. @throws RaftError RAFT_OVERLOADED */
@@ -81,9 +74,9 @@ export class ReplicaCounts {
     this.#lastId += 1
     const id = this.#lastId
     const release = (): void => void this.#waiting.delete(id)
-    const call = new CountCall(this.#context.calls, options, { index, count, release })
+    const call = new CountCall(this.#calls, options, { index, count, release })
     this.#waiting.set(id, call)
-    this.#context.ask(id, index)
+    this.#wire.push({ type: 'replicas', id, index })
     this.#arm()
     return call.promise
   }
@@ -100,11 +93,12 @@ export class ReplicaCounts {
     this.#timer = null
   }
 
+  /** The leader is asked four times per heartbeat interval. */
   #arm(): void {
-    const { clock, settings, ask } = this.#context
+    const { clock, settings } = this.#wire
     this.#timer ??= clock.schedule(clock.now() + settings.heartbeatIntervalMs / 4, () => {
       this.#timer = null
-      for (const [id, { wanted }] of this.#waiting) ask(id, wanted.index)
+      for (const [id, { wanted }] of this.#waiting) this.#wire.push({ type: 'replicas', id, index: wanted.index })
       if (this.#waiting.size > 0) this.#arm()
     })
   }

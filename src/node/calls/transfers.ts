@@ -1,31 +1,15 @@
 // Calls of `transferLeadership`: each waits until another node leads, or learns why none does. The core decides when a transfer
 // begins and ends; here its outcomes become promises. Holds no timer: each call has its own deadline.
 import type { Output, TransferOutcome, TransferRefusal } from '../../core/output.js'
-import type { CoreView } from '../../core/state.js'
 import type { NodeId } from '../../core/types.js'
-import { type NotLeaderError, RaftError } from '../../errors.js'
+import { RaftError } from '../../errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
-import type { FixedOptions } from '../options/options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
-import type { SettingValues } from '../options/settings.js'
+import type { CallsWire } from '../wire/wire.js'
 
 /** Calls that may wait at once. The core runs one transfer at a time, and refuses the others. */
 const MAX_PENDING_TRANSFERS = 1_024
-
-interface TransfersContext {
-  readonly options: Pick<FixedOptions, 'id' | 'logger'> & {
-    readonly settings: Pick<SettingValues, 'electionTimeoutMs'>
-  }
-  readonly calls: PendingCalls
-  readonly state: CoreView
-  /** Hands the request to the core. */
-  ask(id: number, to: NodeId | null): void
-  /** A NotLeaderError that names the leader, if this node knows it. */
-  notLeader(message: string): NotLeaderError
-  /** A transfer has ended: proposals that waited may go on. */
-  onEnded(): void
-}
 
 class TransferCall extends PendingCall<void> {
   readonly to: NodeId | null
@@ -57,24 +41,25 @@ class TransferCall extends PendingCall<void> {
 }
 
 export class Transfers {
-  readonly #context: TransfersContext
+  readonly #wire: CallsWire
+  readonly #calls: PendingCalls
   readonly #open = new Map<number, TransferCall>()
   #lastId = 0
 
-  constructor(context: TransfersContext) {
-    this.#context = context
+  constructor(wire: CallsWire, calls: PendingCalls) {
+    this.#wire = wire
+    this.#calls = calls
   }
 
   /** Resolves when another node leads: `to`, or any node for null. @throws RaftError when the transfer can't begin */
   transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
-    const { state, calls, ask } = this.#context
-    if (state.role !== 'leader') throw this.#refusal('notLeader', to)
+    if (this.#wire.state.role !== 'leader') throw this.#refusal('notLeader', to)
     if (this.#open.size >= MAX_PENDING_TRANSFERS) throw this.#refusal('transferring', to)
     this.#lastId += 1
     const id = this.#lastId
-    const call = new TransferCall(calls, options, { to, release: () => this.#open.delete(id) })
+    const call = new TransferCall(this.#calls, options, { to, release: () => this.#open.delete(id) })
     this.#open.set(id, call)
-    ask(id, to)
+    this.#wire.push({ type: 'transfer', id, to })
     return call.promise
   }
 
@@ -85,7 +70,7 @@ export class Transfers {
   /** At the end of a turn: settles the calls whose transfer is over, once the new leader is known. */
   settleFinished(): void {
     if (this.#open.size === 0) return
-    const { options, state } = this.#context
+    const { options, state } = this.#wire
     if (state.leaderId === null) return
     for (const call of [...this.#open.values()]) {
       if (!call.isOver) continue
@@ -95,8 +80,7 @@ export class Transfers {
   }
 
   #onOutcome(outcome: TransferOutcome): void {
-    const { options, onEnded } = this.#context
-    const { id: node, logger } = options
+    const { id: node, logger } = this.#wire.options
     const call = this.#open.get(outcome.id)
     if (outcome.type === 'refused') {
       // The target leads already.
@@ -110,7 +94,7 @@ export class Transfers {
       logger.info({ node, to }, 'Handing over leadership')
       return
     }
-    onEnded()
+    this.#wire.onTransferEnded()
     const { reason } = outcome
     if (reason === 'steppedDown') {
       if (call !== undefined) call.isOver = true
@@ -124,7 +108,7 @@ export class Transfers {
     if (reason === 'notVoter') {
       return new RaftError('RAFT_INVALID_OPTION', `'${to}' stopped being a voter meanwhile: name another voter`)
     }
-    const { electionTimeoutMs } = this.#context.options.settings
+    const { electionTimeoutMs } = this.#wire.settings
     const why =
       reason === 'unreachable'
         ? `'${to}' ended its connection`
@@ -138,14 +122,16 @@ export class Transfers {
   }
 
   #refusal(reason: Exclude<TransferRefusal, 'self'>, to: NodeId | null): RaftError {
-    const { options, state, notLeader } = this.#context
+    const { options, state } = this.#wire
     const { id } = options
     const { electionTimeoutMs } = options.settings
     const voters = state.quorum.incoming.filter((voter) => voter !== id).join(', ')
     const advice = voters === '' ? 'there is no other voter, add one first' : `name one of ${voters}, or leave it out`
     switch (reason) {
       case 'notLeader':
-        return notLeader(`'${id}' does not lead: only the leader can hand over leadership, so ask the leader`)
+        return this.#wire.notLeader(
+          `'${id}' does not lead: only the leader can hand over leadership, so ask the leader`,
+        )
       case 'transferring':
         return new RaftError(
           'RAFT_TRANSFERRING',

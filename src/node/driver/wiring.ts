@@ -9,6 +9,8 @@ import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
 import { NotLeaderError, type RaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
+import type { AgreementWire } from '../agreement/agreement.js'
+import type { Divergence } from '../agreement/divergence.js'
 import { Calls } from '../calls/calls.js'
 import { NodeLog } from '../log/node-log.js'
 import { jitterSeed } from '../options/seed.js'
@@ -23,7 +25,7 @@ import { type Internals, nodeRulesOf, type SteppedCore } from '../rules/internal
 import type { NodeRules } from '../rules/node-rules.js'
 import { Sessions } from '../sessions/sessions.js'
 import { Snapshots } from '../snapshots/snapshots.js'
-import type { InboxItem, Room, RunningOptions, Wire } from '../wire/wire.js'
+import type { CallsWire, InboxItem, RefusedHello, Room, RunningOptions, Wire } from '../wire/wire.js'
 import { EventLoop } from './event-loop.js'
 import { Narrator } from './narrator.js'
 import { Notices, type NoticesContext } from './notices.js'
@@ -44,7 +46,7 @@ interface WiringHooks extends DriverHooks {
   readonly explain: () => string | null
 }
 
-export class Wiring implements Wire {
+export class Wiring implements Wire, CallsWire, AgreementWire {
   readonly options: RunningOptions
   readonly clock: Clock
   readonly settings: Settings
@@ -78,7 +80,7 @@ export class Wiring implements Wire {
     const throttle = new LogThrottle(options.clock)
     this.narrator = new Narrator(options, options.logger, { throttle, lastIndex: state.log.lastIndex })
     this.notices = new Notices({ emit: hooks.emit, narrator: this.narrator, state, options })
-    this.calls = this.#makeCalls()
+    this.calls = new Calls(this)
     this.log = this.#makeLog(recovered, internals)
     this.peers = this.#makePeers(recovered)
     this.proposals = new Proposals(this, { calls: this.calls, budget: this.log.budget, peers: this.peers })
@@ -145,25 +147,31 @@ export class Wiring implements Wire {
     return new NotLeaderError('RAFT_NOT_LEADER', message, { leader: leaderOf(this.state) })
   }
 
-  #makeCalls(): Calls {
-    return new Calls({
-      ...{ options: this.options, rules: this.rules, state: this.state },
-      appliedIndex: () => this.log.appliedIndex,
-      applyDelay: () => this.log.applyDelay,
-      explain: () => this.#hooks.explain(),
-      isFounding: () => this.peers.isFounding,
-      refusalOf: (peer, withinMs) => this.peers.refusalOf(peer, withinMs),
-      notLeader: (message) => this.notLeader(message),
-      push: (event) => this.loop.push(event),
-      send: (to, message) => this.peers.send([{ to, message }]),
-      onDiverged: (divergence) => this.notices.onDiverged(divergence),
-      onFatal: (error) => this.fail(error),
-      // While events are stepped the end of the turn is still to come.
-      onReadDue: () => {
-        if (!this.loop.isDraining) this.loop.wake()
-      },
-      onTransferEnded: () => this.proposals.release(),
-    })
+  // For calls.
+
+  get isFounding(): boolean {
+    return this.peers.isFounding
+  }
+
+  explain(): string | null {
+    return this.#hooks.explain()
+  }
+
+  refusalOf(peer: NodeId, withinMs: number): RefusedHello | null {
+    return this.peers.refusalOf(peer, withinMs)
+  }
+
+  onReadDue(): void {
+    // While events are stepped the end of the turn is still to come.
+    if (!this.loop.isDraining) this.loop.wake()
+  }
+
+  onTransferEnded(): void {
+    this.proposals.release()
+  }
+
+  onDiverged(divergence: Divergence): void {
+    this.notices.onDiverged(divergence)
   }
 
   #makeLog({ snapshot }: Recovered, { answersWait }: Internals): NodeLog {

@@ -13,6 +13,7 @@ import { BoundedMap } from '../platform/bounded-map.js'
 import { AnswerTimes } from './answer-times.js'
 import type { Identity } from './identity.js'
 import { nonceOf } from './store-identity.js'
+import type { RefusedHello } from '../wire/wire.js'
 
 /** How far a peer's term may be ahead of ours: a damaged or hostile peer could otherwise use up all terms for good. */
 const MAX_TERM_LEAD: number = 2 ** 32
@@ -21,16 +22,6 @@ const MAX_FIRST_TERM: number = 2 ** 52
 
 /** Ids whose last refusal is remembered, those refused last. More than a cluster has members. */
 const MAX_REMEMBERED_REFUSALS = 128
-
-/** A hello that was refused. */
-export interface Refusal {
-  readonly error: RaftError
-  readonly storeId: string
-  /** The store belongs to no cluster. */
-  readonly isEmpty: boolean
-  /** Monotonic, ms. */
-  readonly at: number
-}
 
 /** Told what happens with peers, for the log lines. */
 export interface PeerNews {
@@ -64,7 +55,7 @@ export interface InboundContext {
 export class Inbound {
   readonly #context: InboundContext
   #lastRefusal: string | null = null
-  readonly #refusals = new BoundedMap<NodeId, Refusal>(MAX_REMEMBERED_REFUSALS)
+  readonly #refusals = new BoundedMap<NodeId, RefusedHello>(MAX_REMEMBERED_REFUSALS)
   readonly #upSince = new Map<NodeId, number>()
   readonly #answerTimes = new AnswerTimes()
 
@@ -78,7 +69,7 @@ export class Inbound {
   }
 
   /** The last refusal of a node that calls itself `peer`; null when it is older than `withinMs`, or one of that id was accepted since. */
-  refusalOf(peer: NodeId, withinMs: number): Refusal | null {
+  refusalOf(peer: NodeId, withinMs: number): RefusedHello | null {
     const refusal = this.#refusals.get(peer)
     return refusal === undefined || this.#context.clock.now() - refusal.at > withinMs ? null : refusal
   }

@@ -10,14 +10,14 @@ import type { TransportLocal } from '../../interfaces/transport.js'
 import type { NodeLog } from '../log/node-log.js'
 import type { FixedOptions } from '../options/options.js'
 import type { Settings } from '../options/settings.js'
-import type { Room } from '../wire/wire.js'
+import type { RefusedHello, Room } from '../wire/wire.js'
 import type { NodeRules } from '../rules/node-rules.js'
 import { AddressClaims } from './address-claims.js'
 import { AddressBook } from './address-book.js'
 import { Founding } from './founding.js'
 import { Identity } from './identity.js'
 import { Joining } from './joining.js'
-import { Inbound, type PeerNews, type Refusal } from './inbound.js'
+import { Inbound, type PeerNews } from './inbound.js'
 import { MessageSpans } from './message-spans.js'
 import { Outbound } from './outbound.js'
 import { bootNumber } from './store-identity.js'
@@ -46,7 +46,7 @@ interface PeersContext {
 }
 
 /** What `status()` needs of a refusal. */
-interface RefusalFacts extends Pick<Refusal, 'storeId' | 'isEmpty'> {
+interface RefusalFacts extends Pick<RefusedHello, 'storeId' | 'isEmpty'> {
   readonly error: { readonly message: string }
 }
 
@@ -188,7 +188,7 @@ export class Peers implements Room {
   }
 
   /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
-  refusalOf(peer: NodeId, withinMs: number): Refusal | null {
+  refusalOf(peer: NodeId, withinMs: number): RefusedHello | null {
     return this.#inbound.refusalOf(peer, withinMs)
   }
 

@@ -40,6 +40,30 @@ export interface Wire {
   notLeader(message: string): NotLeaderError
 }
 
+/** What `calls` needs besides. */
+export interface CallsWire extends Wire {
+  /** The cluster is being founded: nobody is served yet. */
+  readonly isFounding: boolean
+  /** What this node waits for, as `status()` has it. */
+  explain(): string | null
+  /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
+  refusalOf(peer: NodeId, withinMs: number): RefusedHello | null
+  /** A read may run as soon as no apply is under way. */
+  onReadDue(): void
+  /** A transfer of leadership has ended: proposals that waited may go on. */
+  onTransferEnded(): void
+}
+
+/** Why a peer was refused, and what it came with. */
+export interface RefusedHello {
+  readonly error: RaftError
+  readonly storeId: string
+  /** The store belongs to no cluster. */
+  readonly isEmpty: boolean
+  /** Monotonic, ms. */
+  readonly at: number
+}
+
 /** The life cycle that all rooms share, so that they can be ended in one loop. */
 export interface Room {
   /** Accepts and begins nothing more. Work under way may still finish. */

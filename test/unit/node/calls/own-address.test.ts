@@ -1,33 +1,29 @@
 import { expect, it } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
-import type { CoreView } from '../../../../src/core/state.js'
 import { RaftError, type RaftErrorCode } from '../../../../src/errors.js'
-import { OwnAddress, type OwnAddressContext } from '../../../../src/node/calls/own-address.js'
+import { OwnAddress } from '../../../../src/node/calls/own-address.js'
+import type { Membership } from '../../../../src/node/calls/membership.js'
+import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
+import { FakeWire, NO_TRANSPORT } from '../../../support/fake-wire.js'
+import { ManualClock } from '../harness.js'
 
 /** A follower that was told `told`, of a leader that knows it at `known`. */
-function follower(told: string, known: string, now: () => number, submit: OwnAddressContext['submit']): OwnAddress {
-  const configuration = bootstrapConfiguration([{ id: 'a', address: known }])
-  const state = { role: 'follower', leaderId: 'b', log: { configurations: [{ index: 1, configuration }] } }
-  const options = {
-    ...{ id: 'a', ownAddress: told, transport: { answersAt: async () => true }, clock: { now } },
-    logger: { info: () => undefined },
-  }
-  return new OwnAddress({
-    options: options as unknown as OwnAddressContext['options'],
-    state: state as unknown as CoreView,
-    mayAsk: () => true,
-    submit,
-  })
+function follower(told: string, known: string, now: () => number, change: Membership['change']): OwnAddress {
+  const transport = { ...NO_TRANSPORT, answersAt: async () => true }
+  const wire = new FakeWire({ transport, addresses: { a: told }, clock: Object.assign(new ManualClock(), { now }) })
+  wire.configuration = bootstrapConfiguration([{ id: 'a', address: known }])
+  wire.state.leaderId = 'b'
+  return new OwnAddress(wire, { isIdle: true, change }, new PendingCalls(wire.clock, wire.rules))
 }
 
 /** Whether it asks for a change. */
 function asks(told: string, known: string): boolean {
   let isAsked = false
-  const submit: OwnAddressContext['submit'] = async () => {
+  const change: Membership['change'] = async () => {
     isAsked = true
     throw new Error('refused')
   }
-  follower(told, known, () => 0, submit).askIfMoved()
+  follower(told, known, () => 0, change).askIfMoved()
   return isAsked
 }
 

@@ -1,13 +1,13 @@
 import type { LogEntry } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { initialState } from '../../../../src/core/initial-state.js'
 import { Applier, SLICE_MS } from '../../../../src/node/log/applier.js'
 import { EntryCache } from '../../../../src/node/log/entry-cache.js'
 import { LogReader } from '../../../../src/node/log/log-reader.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
 import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { Reads } from '../../../../src/node/calls/reads.js'
-import { CORE_OPTIONS, EMPTY_STORES, ManualClock, settle, TestLogStore } from '../harness.js'
+import { ManualClock, settle, TestLogStore } from '../harness.js'
+import { FakeWire } from '../../../support/fake-wire.js'
 
 const entry = (index: number, type: LogEntry['type'] = 'command'): LogEntry => {
   return { index, term: 1, type, timestamp: index * 10, data: Uint8Array.of(index) }
@@ -21,19 +21,8 @@ async function makeApplier(apply: (value: number) => unknown, cachedFrom = 1, ap
   const cache = new EntryCache()
   cache.append(store.entries.slice(cachedFrom - 1))
   const log: string[] = []
-  const restored = { ...EMPTY_STORES, hardState: { currentTerm: 1, votedFor: null } }
-  const reads = new Reads({
-    calls: new PendingCalls(clock, NODE_RULES),
-    rules: NODE_RULES,
-    clock,
-    state: initialState(CORE_OPTIONS, restored, 0),
-    settings: { heartbeatIntervalMs: 1 },
-    leaseEnd: () => Number.NEGATIVE_INFINITY,
-    appliedIndex: () => applier.appliedIndex,
-    applyDelay: () => null,
-    wake: () => undefined,
-    onDue: () => undefined,
-  })
+  const wire = new FakeWire({ clock })
+  const reads = new Reads(wire, new PendingCalls(clock, NODE_RULES))
   const failures: Error[] = []
   /** What the watch over applies was told: the entry that waits, or 0. */
   const waits: number[] = []
