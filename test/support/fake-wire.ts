@@ -10,7 +10,7 @@ import { type NodeOptions, resolveOptions } from '../../src/node/options/options
 import { Settings } from '../../src/node/options/settings.js'
 import { ReplicatedState } from '../../src/node/replicated/replicated-state.js'
 import { NODE_RULES, type NodeRules } from '../../src/node/rules/node-rules.js'
-import type { CallsWire, InboxItem, RunningOptions } from '../../src/node/wire/wire.js'
+import type { CallsWire, InboxItem, LogWire, RunningOptions } from '../../src/node/wire/wire.js'
 import { CORE_OPTIONS, EMPTY_STORES, ManualClock } from '../unit/node/harness.js'
 import { memoryStorage } from '../../src/index.js'
 
@@ -25,7 +25,7 @@ export const SILENT = { debug: nothing, info: nothing, warn: nothing, error: not
 export const NO_TRANSPORT = { maxMessageBytes: 8 << 20, start: async () => {}, stop: async () => {}, send: nothing }
 
 /** Of node 'a', with empty stores. A test sets the fields that its part reads, and replaces the methods that it wants to watch. */
-export class FakeWire implements CallsWire {
+export class FakeWire implements CallsWire, LogWire {
   options: RunningOptions
   readonly clock: Clock
   readonly settings: Settings
@@ -35,6 +35,8 @@ export class FakeWire implements CallsWire {
   applyDelay: string | null = null
   isClosed = false
   isFounding = false
+  reads: LogWire['reads'] = { isDue: () => false, runDue: () => [] }
+  narrator = { onWrite: nothing, onStall: nothing, onApplyStall: nothing }
   readonly pushed: InboxItem[] = []
   readonly sent: Envelope[] = []
   readonly failures: RaftError[] = []
@@ -70,4 +72,10 @@ export class FakeWire implements CallsWire {
   refusalOf = (): null => null
   onReadDue = nothing
   onTransferEnded = nothing
+  sendAll = (envelopes: readonly Envelope[]): void => envelopes.forEach((envelope) => this.sent.push(envelope))
+  apply: LogWire['apply'] = nothing
+  onApplied: LogWire['onApplied'] = nothing
+  onAppliedBatch: LogWire['onAppliedBatch'] = nothing
+  onApplyStalled = nothing
+  checkpoint = (): null => null
 }

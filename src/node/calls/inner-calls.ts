@@ -21,17 +21,15 @@ export class InnerCalls {
     this.#wire = wire
   }
 
-  /** Wraps the function that applies entries, so that the calls which it makes are known. */
-  madeBy(apply: (entry: LogEntry) => unknown): (entry: LogEntry) => unknown {
-    return (entry) => {
-      if (this.#calls.size > 0) this.#calls.clear()
-      this.#index = entry.index
-      this.#isOpen = true
-      try {
-        return apply(entry)
-      } finally {
-        this.#isOpen = false
-      }
+  /** Applies the entry to the state machine, and notes the calls that it makes. */
+  apply(entry: LogEntry): unknown {
+    if (this.#calls.size > 0) this.#calls.clear()
+    this.#index = entry.index
+    this.#isOpen = true
+    try {
+      return this.#wire.options.stateMachine.applyEntry(entry)
+    } finally {
+      this.#isOpen = false
     }
   }
 

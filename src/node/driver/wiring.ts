@@ -1,17 +1,18 @@
 // The rooms of a running node: makes them, joins them as the one implementation of `Wire`, and ends them together. Each method says
 // which room answers. The order in which an Output reaches the rooms is the Driver's.
 import { currentConfiguration } from '../../core/core.js'
-import type { OutboundMessage } from '../../core/messages.js'
+import type { Envelope, OutboundMessage } from '../../core/messages.js'
 import type { Output } from '../../core/output.js'
 import { RaftCore } from '../../core/raft-core.js'
 import { RULES } from '../../core/rules.js'
 import type { CoreView } from '../../core/state.js'
-import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
+import type { Configuration, LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
 import { NotLeaderError, type RaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { AgreementWire } from '../agreement/agreement.js'
 import type { Divergence } from '../agreement/divergence.js'
 import { Calls } from '../calls/calls.js'
+import type { Reads } from '../calls/reads.js'
 import { NodeLog } from '../log/node-log.js'
 import { jitterSeed } from '../options/seed.js'
 import { coreSettings, type Settings } from '../options/settings.js'
@@ -25,7 +26,7 @@ import { type Internals, nodeRulesOf, type SteppedCore } from '../rules/internal
 import type { NodeRules } from '../rules/node-rules.js'
 import { Sessions } from '../sessions/sessions.js'
 import { Snapshots } from '../snapshots/snapshots.js'
-import type { CallsWire, InboxItem, RefusedHello, Room, RunningOptions, Wire } from '../wire/wire.js'
+import type { CallsWire, InboxItem, LogWire, RefusedHello, Room, RunningOptions, Wire } from '../wire/wire.js'
 import { EventLoop } from './event-loop.js'
 import { Narrator } from './narrator.js'
 import { Notices, type NoticesContext } from './notices.js'
@@ -46,7 +47,7 @@ interface WiringHooks extends DriverHooks {
   readonly explain: () => string | null
 }
 
-export class Wiring implements Wire, CallsWire, AgreementWire {
+export class Wiring implements Wire, CallsWire, AgreementWire, LogWire {
   readonly options: RunningOptions
   readonly clock: Clock
   readonly settings: Settings
@@ -81,7 +82,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire {
     this.narrator = new Narrator(options, options.logger, { throttle, lastIndex: state.log.lastIndex })
     this.notices = new Notices({ emit: hooks.emit, narrator: this.narrator, state, options })
     this.calls = new Calls(this)
-    this.log = this.#makeLog(recovered, internals)
+    this.log = new NodeLog(this, recovered.snapshot?.lastIncludedTimestamp ?? 0, internals.answersWait)
     this.peers = this.#makePeers(recovered)
     this.proposals = new Proposals(this, { calls: this.calls, budget: this.log.budget, peers: this.peers })
     this.sessions = this.#makeSessions(recovered)
@@ -174,25 +175,35 @@ export class Wiring implements Wire, CallsWire, AgreementWire {
     this.notices.onDiverged(divergence)
   }
 
-  #makeLog({ snapshot }: Recovered, { answersWait }: Internals): NodeLog {
-    const { stateMachine } = this.options
-    return new NodeLog({
-      ...{ options: this.options, rules: this.rules, answersWait, state: this.state, news: this.narrator },
-      reads: this.calls.reads,
-      apply: this.calls.inner.madeBy((entry) => stateMachine.applyEntry(entry)),
-      onApplyStalled: () => this.calls.inner.endAll(),
-      appliedTimestamp: snapshot?.lastIncludedTimestamp,
-      checkpoint: () => this.snapshots.checkpoint(),
-      release: (envelopes) => this.peers.send(envelopes),
-      push: (event) => this.loop.push(event),
-      onEntry: (index, term, result) => this.proposals.onApplied(index, term, result),
-      onBatch: (index) => {
-        this.notices.onApplied(index)
-        this.loop.push({ type: 'applied', index })
-      },
-      yieldTurn: () => this.loop.wake(),
-      onFailure: (error) => this.fail(storeError(error)),
-    })
+  // For the log.
+
+  get reads(): Reads {
+    return this.calls.reads
+  }
+
+  sendAll(envelopes: readonly Envelope[]): void {
+    this.peers.send(envelopes)
+  }
+
+  apply(entry: LogEntry): unknown {
+    return this.calls.inner.apply(entry)
+  }
+
+  onApplied(index: LogIndex, term: Term, result: unknown): void {
+    this.proposals.onApplied(index, term, result)
+  }
+
+  onAppliedBatch(index: LogIndex): void {
+    this.notices.onApplied(index)
+    this.loop.push({ type: 'applied', index })
+  }
+
+  onApplyStalled(): void {
+    this.calls.inner.endAll()
+  }
+
+  checkpoint(): Promise<void> | null {
+    return this.snapshots.checkpoint()
   }
 
   #makePeers({ identity }: Recovered): Peers {

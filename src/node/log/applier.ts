@@ -1,58 +1,35 @@
 // Applies committed, durable entries to the state machine, in order and one at a time (H76), and runs reads between two
 // of them (H130). Yields to the event loop within a time budget, so that heartbeats go on under load (H16). No entry is
 // ever skipped: an error in the state machine stops the node (H75).
-import type { LogEntry, LogIndex, Term } from '../../core/types.js'
+import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
-import type { Clock } from '../../interfaces/clock.js'
 import type { ApplyWatch } from './apply-watch.js'
 import type { EntryCache } from './entry-cache.js'
-import { LEAVE_OFF } from '../rules/failures.js'
+import { LEAVE_OFF, storeError } from '../rules/failures.js'
 import type { LogReader } from './log-reader.js'
-import type { ApplierWork, NodeRules } from '../rules/node-rules.js'
+import type { ApplierWork } from '../rules/node-rules.js'
 import { isThenable } from '../platform/promises.js'
+import type { LogWire } from '../wire/wire.js'
+import type { LogBudget } from './log-budget.js'
 
 /** How long one slice of work may block the event loop, ms. */
 export const SLICE_MS = 8
 /** Payload of entries that are read from the store at once, bytes. */
 const PAGE_BYTES: number = 1024 * 1024
 
-/** Queries that wait for an index to be applied. */
-interface DueQueries {
-  isDue(appliedIndex: LogIndex): boolean
-  /** Runs those that are due. Returns the promises of queries that go on after this turn. */
-  runDue(appliedIndex: LogIndex): readonly Promise<unknown>[]
-}
-
-export interface ApplierContext {
-  /** Applies an entry of the application to its state. May return a promise. */
-  readonly apply: (entry: LogEntry) => unknown
-  readonly clock: Clock
+interface ApplierContext {
   readonly cache: EntryCache
   readonly reader: LogReader
-  readonly reads: DueQueries
-  /** Last index that the state machine already holds. */
-  readonly appliedIndex: LogIndex
-  /** Timestamp of the entry at `appliedIndex`. @defaultValue 0 */
-  readonly appliedTimestamp?: number | undefined
+  readonly budget: Pick<LogBudget, 'applied'>
   /** Told of entries that wait while nothing is applied. */
   readonly watch: Pick<ApplyWatch, 'waits' | 'ended'>
-  /** Called between two applies. The next apply waits for the promise that it returns, which never rejects. */
-  readonly checkpoint?: (() => Promise<void> | null) | undefined
-  /** After each entry, no-ops included. */
-  readonly onEntry: (index: LogIndex, term: Term, result: unknown) => void
-  /** At the end of a slice in which something was applied. */
-  readonly onBatch: (index: LogIndex) => void
-  /** Asks for `pump` to be called in a later turn. */
-  readonly yieldTurn: () => void
-  readonly onFailure: (error: unknown) => void
-  readonly rules: NodeRules
 }
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }
 
 export class Applier {
+  readonly #wire: LogWire
   readonly #context: ApplierContext
-  readonly #rules: NodeRules
   #appliedIndex: LogIndex
   #appliedTimestamp: number
   #appliedBytes = 0
@@ -61,7 +38,7 @@ export class Applier {
   #onPaused: (() => void) | null = null
   /** Entries up to here may be applied: min(commitIndex, persistedIndex). */
   #target: LogIndex
-  /** Last index that `onBatch` was called with. */
+  /** Last index that `onAppliedBatch` was called with. */
   #reported: LogIndex
   #page: readonly LogEntry[] = []
   #isInSlice = false
@@ -71,13 +48,15 @@ export class Applier {
   readonly #work: Mutable<ApplierWork> = { isApplying: false, isFetching: false, isHeld: false, queryCount: 0 }
   #isClosed = false
 
-  constructor(context: ApplierContext) {
+  /** @param appliedTimestamp - of the last entry that the state machine holds already */
+  constructor(wire: LogWire, context: ApplierContext, appliedTimestamp: number) {
+    const { lastApplied } = wire.state
+    this.#wire = wire
     this.#context = context
-    this.#rules = context.rules
-    this.#appliedIndex = context.appliedIndex
-    this.#appliedTimestamp = context.appliedTimestamp ?? 0
-    this.#target = context.appliedIndex
-    this.#reported = context.appliedIndex
+    this.#appliedIndex = lastApplied
+    this.#appliedTimestamp = appliedTimestamp
+    this.#target = lastApplied
+    this.#reported = lastApplied
   }
 
   get appliedIndex(): LogIndex {
@@ -105,7 +84,7 @@ export class Applier {
     if (this.#work.isApplying) return this.#runReads()
     // Most turns have nothing to apply, and needn't know the time.
     if (this.#appliedIndex < this.#target || this.#isReadDue()) {
-      this.#sliceEndsAt = this.#context.clock.now() + SLICE_MS
+      this.#sliceEndsAt = this.#wire.clock.now() + SLICE_MS
     }
     this.#runSlice()
   }
@@ -123,7 +102,7 @@ export class Applier {
   /** Goes on with the same state: no snapshot has replaced it. */
   resume(): void {
     this.#isPaused = false
-    this.#context.yieldTurn()
+    this.#wire.wake()
   }
 
   /** The state machine now holds the snapshot of `index`. Goes on with the entries after it. */
@@ -151,7 +130,7 @@ export class Applier {
       this.#checkpoint()
       // The clock is read for each entry, though that may cost as much as a small one: nothing tells beforehand that the next ones are slow,
       // and a few of them in a row would keep a leader from its heartbeats for longer than its followers wait.
-      while (this.#mayApply() && this.#context.clock.now() < this.#sliceEndsAt && this.#step());
+      while (this.#mayApply() && this.#wire.clock.now() < this.#sliceEndsAt && this.#step());
     } catch (error) {
       this.#fail(error)
     }
@@ -161,9 +140,10 @@ export class Applier {
     if (this.#isClosed || this.#work.isApplying) return
     if (this.#appliedIndex !== this.#reported) {
       this.#reported = this.#appliedIndex
-      this.#context.onBatch(this.#appliedIndex)
+      this.#context.budget.applied(this.#appliedIndex)
+      this.#wire.onAppliedBatch(this.#appliedIndex)
     }
-    if (this.#mayApply() || (this.#mayQuery() && this.#isReadDue())) this.#context.yieldTurn()
+    if (this.#mayApply() || (this.#mayQuery() && this.#isReadDue())) this.#wire.wake()
   }
 
   /** An entry that waits for a snapshot of the leader, which replaces the state, isn't late. */
@@ -178,16 +158,16 @@ export class Applier {
 
   /** While queries run, new reads wait for the next apply, if there is one. Otherwise reads could starve it. */
   #mayQuery(): boolean {
-    return !this.#isPaused && this.#rules.mayQuery(this.#work, this.#appliedIndex >= this.#target)
+    return !this.#isPaused && this.#wire.rules.mayQuery(this.#work, this.#appliedIndex >= this.#target)
   }
 
   #mayApply(): boolean {
     const isStopped = this.#isClosed || this.#isPaused
-    return !isStopped && this.#appliedIndex < this.#target && this.#rules.mayApply(this.#work)
+    return !isStopped && this.#appliedIndex < this.#target && this.#wire.rules.mayApply(this.#work)
   }
 
   #isReadDue(): boolean {
-    return this.#context.reads.isDue(this.#appliedIndex)
+    return this.#wire.reads.isDue(this.#appliedIndex)
   }
 
   /** Applies the next entry, or asks the store for it. Returns whether another entry may follow in this turn. */
@@ -204,7 +184,7 @@ export class Applier {
     let result: unknown
     let pending: PromiseLike<unknown> | undefined
     try {
-      result = this.#context.apply(entry)
+      result = this.#wire.apply(entry)
       if (isThenable(result)) pending = result
     } catch (error) {
       throw stateMachineError(entry, error)
@@ -241,33 +221,33 @@ export class Applier {
     this.#appliedIndex = entry.index
     this.#appliedTimestamp = entry.timestamp
     this.#appliedBytes += entry.data.length
-    this.#context.onEntry(entry.index, entry.term, result)
+    this.#wire.onApplied(entry.index, entry.term, result)
     if (this.#isReadDue()) this.#runReads()
     this.#checkpoint()
   }
 
-  /** Calls `checkpoint`, at a moment when no entry is half applied. */
+  /** Lets a snapshot begin, at a moment when no entry is half applied. */
   #checkpoint(): void {
     if (this.#isClosed || this.#work.isHeld || this.#isPaused) return
-    const held = this.#context.checkpoint?.() ?? null
+    const held = this.#wire.checkpoint()
     if (held === null) return
     this.#work.isHeld = true
     void held.then(() => {
       this.#work.isHeld = false
       this.#tellPaused()
-      if (!this.#isClosed) this.#context.yieldTurn()
+      if (!this.#isClosed) this.#wire.wake()
     })
   }
 
   /** Between two applies: runs every read whose index is applied. */
   #runReads(): void {
     if (!this.#mayQuery() || !this.#isReadDue()) return
-    for (const query of this.#context.reads.runDue(this.#appliedIndex)) {
+    for (const query of this.#wire.reads.runDue(this.#appliedIndex)) {
       this.#work.queryCount += 1
       void query.then(() => {
         this.#work.queryCount -= 1
         this.#tellPaused()
-        if (this.#work.queryCount === 0) this.#context.yieldTurn()
+        if (this.#work.queryCount === 0) this.#wire.wake()
       })
     }
   }
@@ -298,7 +278,7 @@ export class Applier {
   #fail(error: unknown): void {
     if (this.#isClosed) return
     this.close()
-    this.#context.onFailure(error)
+    this.#wire.fail(storeError(error))
   }
 }
 

@@ -1,19 +1,9 @@
 // Notices that an entry waits to be applied for too long, while it still waits, and says what for. Looks at the end of each turn of the
 // node, so it needs no timer and costs nothing while entries are applied in time. What follows is decided by the core.
 import type { LogIndex } from '../../core/types.js'
-import type { Clock } from '../../interfaces/clock.js'
-import type { Settings } from '../options/settings.js'
 import { AwakeWait } from '../platform/awake-wait.js'
 import type { ApplierWork } from '../rules/node-rules.js'
-
-interface ApplyWatchContext {
-  readonly clock: Clock
-  readonly settings: Pick<Settings, 'applyStallMs' | 'electionTimeoutMs'>
-  /** Called once for each entry that waits longer than `limitMs`, as soon as it does. */
-  readonly onStalled: (stall: { readonly tookMs: number; readonly limitMs: number }) => void
-  /** Called when a stall that was reported has ended. */
-  readonly onEnded: () => void
-}
+import type { LogWire } from '../wire/wire.js'
 
 /** The entry that is next, and what the applier does meanwhile. */
 interface Wait {
@@ -24,11 +14,11 @@ interface Wait {
 }
 
 export class ApplyWatch {
-  readonly #context: ApplyWatchContext
+  readonly #wire: LogWire
   #wait: Wait | null = null
 
-  constructor(context: ApplyWatchContext) {
-    this.#context = context
+  constructor(wire: LogWire) {
+    this.#wire = wire
   }
 
   /** What has taken too long until now, in words; null if nothing does. */
@@ -38,14 +28,14 @@ export class ApplyWatch {
 
   /** What has taken an election timeout until now, in words; null if nothing does. A call that ends earlier than a stall is told this. */
   get delay(): string | null {
-    const { clock, settings } = this.#context
+    const { clock, settings } = this.#wire
     if (this.#wait === null || this.#wait.time.tookMs(clock.now()) < settings.electionTimeoutMs) return null
     return this.#describe(this.#wait)
   }
 
   /** Entry `index` waits from now on. The entry before it was applied, or it just became due. */
   waits(index: LogIndex, work: ApplierWork): void {
-    this.#replace({ index, work, time: new AwakeWait(this.#context.clock.now()), isReported: false })
+    this.#replace({ index, work, time: new AwakeWait(this.#wire.clock.now()), isReported: false })
   }
 
   /** No entry waits. */
@@ -57,16 +47,18 @@ export class ApplyWatch {
   reportIfStalled(): void {
     const wait = this.#wait
     if (wait === null || wait.isReported) return
-    const { clock, settings, onStalled } = this.#context
+    const { clock, settings, narrator } = this.#wire
     const tookMs = wait.time.measure(clock.now(), settings.electionTimeoutMs)
     const limitMs = settings.applyStallMs
     if (tookMs < limitMs) return
     wait.isReported = true
-    onStalled({ tookMs, limitMs })
+    narrator.onApplyStall(this.#describe(wait))
+    this.#wire.push({ type: 'applyStalled', tookMs, limitMs })
+    this.#wire.onApplyStalled()
   }
 
   #describe({ index, time, work }: Wait): string {
-    const tookMs = Math.round(time.tookMs(this.#context.clock.now()))
+    const tookMs = Math.round(time.tookMs(this.#wire.clock.now()))
     if (work.isApplying) return `the state machine has been applying entry ${index} for ${tookMs} ms`
     if (work.isHeld)
       return `the state machine has been preparing a snapshot for ${tookMs} ms, and entry ${index} waits for that`
@@ -78,6 +70,7 @@ export class ApplyWatch {
   #replace(wait: Wait | null): void {
     const wasReported = this.#wait?.isReported === true
     this.#wait = wait
-    if (wasReported) this.#context.onEnded()
+    // The core hears of what was applied only when no apply is under way, and the next one may have begun already.
+    if (wasReported) this.#wire.push({ type: 'applied', index: this.#wire.appliedIndex })
   }
 }

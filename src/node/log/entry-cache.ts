@@ -1,6 +1,7 @@
 // The newest entries in memory: all that are not durable yet, which exist nowhere else, a bounded number of older ones for
 // applying and for followers that keep up, and few of those that nobody waits for: the garbage collector would copy and
 // mark them again and again. Truncation drops entries here as it does in the store.
+import type { CoreView } from '../../core/state.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { Queue } from '../platform/queue.js'
 
@@ -99,4 +100,46 @@ export class EntryCache {
 
 function costOf(entry: LogEntry | undefined): number {
   return entry === undefined ? 0 : entry.data.length + ENTRY_COST_BYTES
+}
+
+/**
+ * The last entry that is applied here and, on the leader, held by each peer that gets its entries from memory; 0 while a peer catches
+ * up with entries from the store. Such a peer would hardly ever meet the few that are kept of those that others hold, so the memory
+ * fills up to its bound until it does. A peer that doesn't answer, or is sent a snapshot, is not waited for.
+ */
+export function settledIndex(state: CoreView, appliedIndex: LogIndex, firstCached: LogIndex): LogIndex {
+  if (state.role !== 'leader') return appliedIndex
+  let settled = appliedIndex
+  for (const { matchIndex, state: mode } of state.progress.values()) {
+    if (matchIndex >= settled) continue
+    if (matchIndex + 1 >= firstCached) settled = matchIndex
+    else if (mode === 'replicate') return 0
+  }
+  return settled
+}
+
+/** How many entries `payloadFrom` looks at, at most: a peer may lack a million, and a status is asked for often. */
+const LOOKS = 128
+
+interface StoredLog {
+  readonly firstIndex: LogIndex
+  readonly lastIndex: LogIndex
+  /** Null if its store doesn't know. */
+  readonly sizeBytes: number | null
+}
+
+/** Payload of the entries from `first` on, bytes. Those that aren't in memory count as much as the average on the disk. */
+export function payloadFrom(first: LogIndex, cache: Pick<EntryCache, 'firstIndex' | 'get'>, log: StoredLog): number {
+  const isCached = cache.get(log.lastIndex) !== undefined
+  const cached = isCached ? Math.max(first, cache.firstIndex) : log.lastIndex + 1
+  const stride = Math.max(1, Math.ceil((log.lastIndex + 1 - cached) / LOOKS))
+  let [looks, bytes] = [0, 0]
+  for (let index = cached; index <= log.lastIndex; index += stride) {
+    looks += 1
+    bytes += cache.get(index)?.data.length ?? 0
+  }
+  const average = looks === 0 ? 0 : bytes / looks
+  const stored = Math.max(0, cached - first)
+  const averageStored = log.sizeBytes === null ? average : log.sizeBytes / (log.lastIndex + 1 - log.firstIndex)
+  return Math.round(average * Math.max(0, log.lastIndex + 1 - cached) + (stored === 0 ? 0 : averageStored * stored))
 }

@@ -3,36 +3,17 @@
 // Output that writes nothing (H111). A failed write is never repeated (H78).
 import type { Envelope } from '../../core/messages.js'
 import type { Output } from '../../core/output.js'
-import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
-import type { Clock } from '../../interfaces/clock.js'
-import type { LogStore, LogWrite, StoreIdentity } from '../../interfaces/log-store.js'
-import type { WriterPosition } from '../rules/internals.js'
+import type { HardState, LogEntry } from '../../core/types.js'
+import type { LogWrite, StoreIdentity } from '../../interfaces/log-store.js'
+import { storeError } from '../rules/failures.js'
+import type { Internals, WriterPosition } from '../rules/internals.js'
+import type { LogWire } from '../wire/wire.js'
+import type { StorageWatch } from './storage-watch.js'
 
 /** Answers that may wait for one write. More are dropped, which Raft tolerates, so that a disk that hangs can't fill the memory. */
 export const MAX_WAITING_ANSWERS = 16_384
 
-/** What one write made durable. */
-export interface DurableWrite {
-  readonly hardState: HardState | null
-  /** Last entry in the write; 0 when it held none. */
-  readonly index: LogIndex
-  readonly epoch: number
-  /** The promise in the identity that was written; undefined when none was. */
-  readonly leasePromiseMs: number | undefined
-}
-
-export interface LogWriterHooks {
-  readonly clock: Clock
-  /** Sends the messages that waited, in the order in which they were handed over. */
-  readonly release: (envelopes: readonly Envelope[]) => void
-  /** A write begins, at `atMs` of the clock. `onDurable` or `onFailure` ends it. */
-  readonly onBegin?: ((atMs: number) => void) | undefined
-  /** `nowMs` of the clock. */
-  readonly onDurable: (write: DurableWrite, tookMs: number, nowMs: number) => void
-  /** The store failed: nothing more will be written. */
-  readonly onFailure: (error: unknown) => void
-  readonly answersWait?: ((position: WriterPosition) => boolean) | undefined
-}
+type Watch = Pick<StorageWatch, 'began' | 'ended'>
 
 /**
  * A write that has reached this size takes nothing more, bytes. A node that catches up receives more than that at once. A store
@@ -90,8 +71,8 @@ class Batch {
 }
 
 export class LogWriter {
-  readonly #store: LogStore
-  readonly #hooks: LogWriterHooks
+  readonly #wire: LogWire
+  readonly #watch: Watch
   readonly #answersWait: (position: WriterPosition) => boolean
   #running: Batch | null = null
   /** Batches that haven't begun, in the order in which they will be written. */
@@ -103,10 +84,10 @@ export class LogWriter {
   #idleWaiters: (() => void)[] = []
   #isClosed = false
 
-  constructor(store: LogStore, hooks: LogWriterHooks) {
-    this.#store = store
-    this.#hooks = hooks
-    this.#answersWait = hooks.answersWait ?? (({ writes, hasEarlierWrites }) => writes || hasEarlierWrites)
+  constructor(wire: LogWire, watch: Watch, answersWait?: Internals['answersWait']) {
+    this.#wire = wire
+    this.#watch = watch
+    this.#answersWait = answersWait ?? (({ writes, hasEarlierWrites }) => writes || hasEarlierWrites)
   }
 
   /** Takes what an Output wants written, and the messages that wait for it. The write begins now unless another is under way. */
@@ -118,7 +99,7 @@ export class LogWriter {
     if (output.messagesAfterPersist.length > 0) {
       const behind = this.#waiting.at(-1) ?? this.#running
       if (behind === null || !this.#answersWait({ writes, hasEarlierWrites })) {
-        this.#hooks.release(output.messagesAfterPersist)
+        this.#wire.sendAll(output.messagesAfterPersist)
       } else {
         const room = MAX_WAITING_ANSWERS - behind.envelopes.length
         for (const envelope of output.messagesAfterPersist.slice(0, room)) behind.envelopes.push(envelope)
@@ -179,9 +160,9 @@ export class LogWriter {
     }
     this.#running = batch
     try {
-      this.#beganAt = this.#hooks.clock.now()
-      this.#hooks.onBegin?.(this.#beganAt)
-      Promise.resolve(this.#store.write(batch.toLogWrite())).then(this.#onWritten, this.#onRejected)
+      this.#beganAt = this.#wire.clock.now()
+      this.#watch.began(this.#beganAt)
+      Promise.resolve(this.#wire.options.logStore.write(batch.toLogWrite())).then(this.#onWritten, this.#onRejected)
     } catch (error) {
       this.#onRejected(error)
     }
@@ -196,12 +177,12 @@ export class LogWriter {
     }
     this.#isReporting = true
     try {
-      this.#hooks.release(batch.envelopes)
+      this.#wire.sendAll(batch.envelopes)
       const { hardState = null, epoch, identity, entries } = batch
       const index = entries[entries.length - 1]?.index ?? 0
-      const now = this.#hooks.clock.now()
-      const durable = { hardState, index, epoch, leasePromiseMs: identity?.leasePromiseMs }
-      this.#hooks.onDurable(durable, now - this.#beganAt, now)
+      const now = this.#wire.clock.now()
+      this.#watch.ended(now, now - this.#beganAt)
+      this.#wire.push({ type: 'persisted', hardState, index, epoch, leasePromiseMs: identity?.leasePromiseMs })
     } catch (error) {
       this.#fail(error)
       return
@@ -217,7 +198,7 @@ export class LogWriter {
 
   #fail(error: unknown): void {
     this.close()
-    this.#hooks.onFailure(error)
+    this.#wire.fail(storeError(error))
     this.#rest()
   }
 

@@ -1,70 +1,19 @@
 // The door of this room: entries go from an Output to the disk, and from there into the state machine, in order. Makes the parts
-// of the room and wires them to each other. Doesn't decide what is committed, and doesn't know who proposed it.
-import type {
-  AppliedEvent,
-  ApplyStalledEvent,
-  PersistedEvent,
-  StorageStalledEvent,
-  Timeless,
-} from '../../core/event.js'
+// of the room. Doesn't decide what is committed, and doesn't know who proposed it.
 import type { Output } from '../../core/output.js'
-import type { CoreView } from '../../core/state.js'
 import type { LogEntry, LogIndex, SnapshotMeta } from '../../core/types.js'
-import type { Clock } from '../../interfaces/clock.js'
-import type { LogStore, LogWrite, StoreIdentity } from '../../interfaces/log-store.js'
-import type { Meter } from '../options/meter.js'
-import type { Settings } from '../options/settings.js'
-import type { Room } from '../wire/wire.js'
+import type { LogWrite, StoreIdentity } from '../../interfaces/log-store.js'
+import { storeError } from '../rules/failures.js'
 import type { Internals } from '../rules/internals.js'
-import type { NodeRules } from '../rules/node-rules.js'
-import { Applier, type ApplierContext } from './applier.js'
+import { Applier } from './applier.js'
 import { ApplyWatch } from './apply-watch.js'
-import { CommitPace } from './commit-pace.js'
-import { CommitTimes } from './commit-times.js'
-import { EntryCache } from './entry-cache.js'
+import { EntryCache, payloadFrom, settledIndex } from './entry-cache.js'
 import { LogBudget } from './log-budget.js'
 import { LogReader } from './log-reader.js'
-import { LogWriter, type LogWriterHooks } from './log-writer.js'
-import { payloadFrom } from './payload-from.js'
-import { settledIndex } from './settled-index.js'
+import { LogWriter } from './log-writer.js'
+import { CommitPace, CommitTimes } from './pace.js'
 import { StorageWatch } from './storage-watch.js'
-import { WritePace } from './write-pace.js'
-
-/** Told how long writes take, for the log lines. */
-interface WriteNews {
-  onWrite(tookMs: number): void
-  /** The write under way takes too long. */
-  onStall(tookMs: number, state: CoreView): void
-  /** Nothing was applied for too long; `stall` says what takes so long. */
-  onApplyStall(stall: string): void
-}
-
-interface NodeLogContext
-  extends Pick<
-      ApplierContext,
-      'apply' | 'appliedTimestamp' | 'reads' | 'checkpoint' | 'onEntry' | 'onBatch' | 'yieldTurn'
-    >,
-    Pick<LogWriterHooks, 'release'> {
-  readonly options: {
-    readonly logStore: LogStore
-    readonly clock: Clock
-    readonly settings: Settings
-    readonly meter: Meter | null
-    /** Throws where the state machine can't apply what comes behind the configuration. */
-    readonly stateMachine: { checkVersion(held: NonNullable<Output['configuration']>): void }
-  }
-  readonly rules: NodeRules
-  readonly answersWait: Internals['answersWait']
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  readonly news: WriteNews
-  /** Into the inbox. */
-  readonly push: (event: Timeless<PersistedEvent | StorageStalledEvent | AppliedEvent | ApplyStalledEvent>) => void
-  /** Nothing was applied for too long. */
-  readonly onApplyStalled: () => void
-  /** The store or the state machine failed: nothing more is written or applied. */
-  readonly onFailure: (error: unknown) => void
-}
+import type { LogWire, Room } from '../wire/wire.js'
 
 /** What `status()` says about the log. */
 export interface LogFacts {
@@ -90,43 +39,26 @@ export class NodeLog implements Room {
   readonly reader: LogReader
   /** How much was taken in and not finished yet. */
   readonly budget: LogBudget
-  readonly #context: NodeLogContext
+  readonly #wire: LogWire
   readonly #writer: LogWriter
   readonly #watch: StorageWatch
   readonly #applyWatch: ApplyWatch
   readonly #applier: Applier
   readonly #commits = new CommitTimes()
   readonly #commitPace = new CommitPace()
-  readonly #pace = new WritePace()
 
-  constructor(context: NodeLogContext) {
-    this.#context = context
-    const { options, state, rules, onFailure } = context
-    const { logStore, clock, settings } = options
+  /** @param appliedTimestamp - of the last entry that the state machine holds already */
+  constructor(wire: LogWire, appliedTimestamp: number, answersWait: Internals['answersWait']) {
+    this.#wire = wire
+    const { logStore } = wire.options
     this.reader = new LogReader(logStore)
-    void logStore.storePlace?.lost.then(onFailure)
-    this.budget = new LogBudget(settings)
-    this.#watch = new StorageWatch({ clock, settings, onStalled: (stall) => this.#onStalled(stall) })
-    this.#applyWatch = new ApplyWatch({
-      ...{ clock, settings },
-      onStalled: (stall) => this.#onApplyStalled(stall),
-      // The core hears of what was applied only when no apply is under way, and the next one may have begun already.
-      onEnded: () => context.push({ type: 'applied', index: this.appliedIndex }),
-    })
-    this.#writer = this.#makeWriter()
-    const { apply, reads, checkpoint, appliedTimestamp, onEntry, onBatch, yieldTurn } = context
-    this.#applier = new Applier({
-      ...{ apply, clock, reads, checkpoint, onEntry, yieldTurn, onFailure, rules },
-      watch: this.#applyWatch,
-      cache: this.cache,
-      reader: this.reader,
-      appliedIndex: state.lastApplied,
-      appliedTimestamp,
-      onBatch: (index) => {
-        this.budget.applied(index)
-        onBatch(index)
-      },
-    })
+    void logStore.storePlace?.lost.then((error) => wire.fail(storeError(error)))
+    this.budget = new LogBudget(wire.settings)
+    this.#watch = new StorageWatch(wire)
+    this.#applyWatch = new ApplyWatch(wire)
+    this.#writer = new LogWriter(wire, this.#watch, answersWait)
+    const { cache, reader, budget } = this
+    this.#applier = new Applier(wire, { cache, reader, budget, watch: this.#applyWatch }, appliedTimestamp)
   }
 
   get appliedIndex(): LogIndex {
@@ -134,18 +66,18 @@ export class NodeLog implements Room {
   }
 
   get facts(): LogFacts {
-    const { clock, logStore } = this.#context.options
+    const { clock, logStore } = this.#wire.options
     const now = clock.now()
     const sizeBytes = logStore.sizeBytes ?? null
     return {
       appliedIndex: this.appliedIndex,
       applyStall: this.applyStall,
       logBytes: sizeBytes,
-      slowestWriteMs: this.#pace.slowestMs(now),
+      slowestWriteMs: this.#watch.slowestMs(now),
       committedForMs: (index) => this.#commits.ageMs(index, now),
       commitMs: this.#commitPace.typicalMs(now),
       payloadFrom: (index) => {
-        const { baseIndex, lastIndex } = this.#context.state.log
+        const { baseIndex, lastIndex } = this.#wire.state.log
         return payloadFrom(index, this.cache, { firstIndex: baseIndex + 1, lastIndex, sizeBytes })
       },
     }
@@ -175,7 +107,7 @@ export class NodeLog implements Room {
   append(entries: readonly LogEntry[]): void {
     this.cache.append(entries)
     this.budget.append(entries)
-    const { role, now } = this.#context.state
+    const { role, now } = this.#wire.state
     const last = entries.at(-1)
     if (role === 'leader' && last !== undefined) this.#commitPace.appended(last.index, now)
   }
@@ -185,7 +117,7 @@ export class NodeLog implements Room {
    * @throws RaftError RAFT_VERSION when this program could never apply it: a node that acknowledged it would be counted on, and stop
    */
   write(output: Output): void {
-    if (output.configuration !== undefined) this.#context.options.stateMachine.checkVersion(output.configuration)
+    if (output.configuration !== undefined) this.#wire.options.stateMachine.checkVersion(output.configuration)
     this.#writer.write(output)
   }
 
@@ -196,12 +128,12 @@ export class NodeLog implements Room {
 
   /** Forgets the entries up to `index`. */
   compact(index: LogIndex): void {
-    this.reader.compact(index).catch((error: unknown) => this.#context.onFailure(error))
+    this.reader.compact(index).catch((error: unknown) => this.#wire.fail(storeError(error)))
   }
 
   /** At the end of a turn: more entries may have become durable and committed. `apply` applies them. */
   advance(): void {
-    const { state, rules } = this.#context
+    const { state, rules } = this.#wire
     this.budget.persisted(state.persistedIndex)
     this.budget.committed(state.commitIndex)
     this.#commits.committed(state.commitIndex, state.now)
@@ -214,7 +146,7 @@ export class NodeLog implements Room {
   apply(): void {
     this.#applier.pump()
     this.#applyWatch.reportIfStalled()
-    const { state } = this.#context
+    const { state } = this.#wire
     if (!this.cache.isTrim) {
       this.cache.trim(state.persistedIndex, settledIndex(state, this.appliedIndex, this.cache.firstIndex))
     }
@@ -255,37 +187,5 @@ export class NodeLog implements Room {
 
   async idle(): Promise<void> {
     await Promise.all([this.#writer.idle(), this.reader.idle()])
-  }
-
-  #makeWriter(): LogWriter {
-    const { options, release, news, push, onFailure, answersWait } = this.#context
-    const { logStore, clock } = options
-    return new LogWriter(logStore, {
-      ...{ clock, release, onFailure, answersWait },
-      onBegin: (atMs) => {
-        this.#watch.began(atMs)
-        this.#pace.began(atMs)
-      },
-      onDurable: ({ hardState, index, epoch, leasePromiseMs }, tookMs, nowMs) => {
-        this.#watch.ended()
-        this.#pace.ended(nowMs, tookMs)
-        news.onWrite(tookMs)
-        options.meter?.observe('raft_log_write_seconds', tookMs / 1_000)
-        push({ type: 'persisted', hardState, index, epoch, leasePromiseMs })
-      },
-    })
-  }
-
-  #onStalled(stall: { readonly tookMs: number; readonly limitMs: number }): void {
-    const { news, push, state } = this.#context
-    news.onStall(stall.tookMs, state)
-    push({ type: 'storageStalled', ...stall })
-  }
-
-  #onApplyStalled(stall: { readonly tookMs: number; readonly limitMs: number }): void {
-    const { news, push, onApplyStalled } = this.#context
-    news.onApplyStall(this.applyStall ?? '')
-    push({ type: 'applyStalled', ...stall })
-    onApplyStalled()
   }
 }

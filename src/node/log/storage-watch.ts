@@ -1,38 +1,40 @@
-// Notices a write of the log that takes too long, while it is still under way (H87). All writes share one timer, and on a healthy
-// disk it never reports anything. What follows from a stall is decided by the core.
-import type { Clock } from '../../interfaces/clock.js'
-import type { Settings } from '../options/settings.js'
+// Times the writes of the log, and notices one that takes too long while it is still under way (H87). All writes share one timer,
+// and on a healthy disk it never reports anything. What follows from a stall is decided by the core.
 import { TickTimer } from '../platform/tick-timer.js'
-
-interface StorageWatchContext {
-  readonly clock: Clock
-  readonly settings: Pick<Settings, 'storageStallMs' | 'heartbeatIntervalMs'>
-  /** Called once for each write that takes longer than `limitMs`, as soon as it does. */
-  readonly onStalled: (stall: { readonly tookMs: number; readonly limitMs: number }) => void
-}
+import type { LogWire } from '../wire/wire.js'
+import { WritePace } from './pace.js'
 
 export class StorageWatch {
-  readonly #context: StorageWatchContext
+  readonly #wire: LogWire
+  readonly #pace = new WritePace()
   /** When the process stood still, the timer fires late and lets other events go first: the write may have ended meanwhile. */
   readonly #timer: TickTimer
   /** When the write under way began. Null while nothing is being written, and after a stall was reported. */
   #beganAt: number | null = null
 
-  constructor(context: StorageWatchContext) {
-    this.#context = context
-    const { clock, settings } = context
-    this.#timer = new TickTimer({ clock, settings, onTick: () => this.#onLate() })
+  constructor(wire: LogWire) {
+    this.#wire = wire
+    this.#timer = new TickTimer({ clock: wire.clock, settings: wire.settings, onTick: () => this.#onLate() })
   }
 
   /** A write began, at `atMs` of the clock. */
   began(atMs: number): void {
     this.#beganAt = atMs
-    this.#timer.arm(atMs + this.#context.settings.storageStallMs)
+    this.#pace.began(atMs)
+    this.#timer.arm(atMs + this.#wire.settings.storageStallMs)
   }
 
   /** The write is durable. */
-  ended(): void {
+  ended(nowMs: number, tookMs: number): void {
     this.#beganAt = null
+    this.#pace.ended(nowMs, tookMs)
+    this.#wire.narrator.onWrite(tookMs)
+    this.#wire.options.meter?.observe('raft_log_write_seconds', tookMs / 1_000)
+  }
+
+  /** How long the slowest write of the last minute took, ms. */
+  slowestMs(nowMs: number): number {
+    return this.#pace.slowestMs(nowMs)
   }
 
   /** The new limit also applies to the write under way. */
@@ -47,9 +49,11 @@ export class StorageWatch {
 
   #onLate(): void {
     if (this.#beganAt === null) return
-    const { clock, settings, onStalled } = this.#context
+    const { clock, settings, narrator, state } = this.#wire
     const tookMs = clock.now() - this.#beganAt
     this.#beganAt = null
-    onStalled({ tookMs, limitMs: settings.storageStallMs })
+    const limitMs = settings.storageStallMs
+    narrator.onStall(tookMs, state)
+    this.#wire.push({ type: 'storageStalled', tookMs, limitMs })
   }
 }

@@ -1,9 +1,9 @@
 // What joins the rooms of a running node: all that a room may ask of the node, or tell it, without knowing the rooms above it.
 // Only declared here. `Wiring` in driver/wiring.ts is the one class that implements it.
 import type { CoreEvent, ProposeEvent, ReadEvent, Timeless } from '../../core/event.js'
-import type { OutboundMessage } from '../../core/messages.js'
+import type { Envelope, OutboundMessage } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
-import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
+import type { Configuration, LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { NotLeaderError, RaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { FixedOptions } from '../options/options.js'
@@ -52,6 +52,40 @@ export interface CallsWire extends Wire {
   onReadDue(): void
   /** A transfer of leadership has ended: proposals that waited may go on. */
   onTransferEnded(): void
+}
+
+/** What `log` needs besides. */
+export interface LogWire extends Wire {
+  readonly narrator: LogNews
+  readonly reads: DueQueries
+  /** Sends the messages that waited for a write, in their order. */
+  sendAll(envelopes: readonly Envelope[]): void
+  /** Applies an entry to the state machine. May return a promise. */
+  apply(entry: LogEntry): unknown
+  /** After each entry, no-ops included. */
+  onApplied(index: LogIndex, term: Term, result: unknown): void
+  /** At the end of a slice in which entries up to `index` were applied. */
+  onAppliedBatch(index: LogIndex): void
+  /** Nothing was applied for too long. */
+  onApplyStalled(): void
+  /** Called between two applies. The next apply waits for the promise, which never rejects; null where it needn't. */
+  checkpoint(): Promise<void> | null
+}
+
+/** Queries that wait for an index to be applied. */
+interface DueQueries {
+  isDue(appliedIndex: LogIndex): boolean
+  /** Runs those that are due. Returns the promises of queries that go on after this turn. */
+  runDue(appliedIndex: LogIndex): readonly Promise<unknown>[]
+}
+
+/** For the log lines about slow writes and applies. */
+export interface LogNews {
+  onWrite(tookMs: number): void
+  /** The write under way takes too long. */
+  onStall(tookMs: number, state: CoreView): void
+  /** Nothing was applied for too long; `stall` says what takes so long. */
+  onApplyStall(stall: string): void
 }
 
 /** Why a peer was refused, and what it came with. */

@@ -10,6 +10,7 @@ import { LogBudget, MAX_UNAPPLIED_ENTRIES } from '../../../src/node/log/log-budg
 import { ProposalCall, type ProposalOwner } from '../../../src/node/proposals/proposal-call.js'
 import { LogReader } from '../../../src/node/log/log-reader.js'
 import { LogWriter, MAX_WAITING_ANSWERS } from '../../../src/node/log/log-writer.js'
+import { StorageWatch } from '../../../src/node/log/storage-watch.js'
 import { DEFAULTS } from '../../../src/node/options/options.js'
 import { Outbound } from '../../../src/node/peers/outbound.js'
 import { PendingCall, PendingCalls } from '../../../src/node/calls/pending-call.js'
@@ -48,19 +49,14 @@ describe('answers that wait for a disk that hangs', () => {
     const store = new TestLogStore()
     await store.open()
     store.isHeld = true
-    let released = 0
-    const writer = new LogWriter(store, {
-      clock: new ManualClock(),
-      release: (envelopes) => void (released += envelopes.length),
-      onDurable: () => undefined,
-      onFailure: () => undefined,
-    })
+    const wire = new FakeWire({ logStore: store })
+    const writer = new LogWriter(wire, new StorageWatch(wire))
     const nothing = { append: undefined, hardState: undefined }
     writer.write({ ...nothing, hardState: { currentTerm: 1, votedFor: null }, messagesAfterPersist: [] })
     for (let sent = 0; sent < count; sent++) writer.write({ ...nothing, messagesAfterPersist: [answer] })
     store.release()
     await settle()
-    return released
+    return wire.sent.length
   }
 
   test.each([-1, 0, 1])('are kept up to the bound and lost beyond it, at the bound %d (H87)', async (beside) => {

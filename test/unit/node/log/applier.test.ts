@@ -1,6 +1,8 @@
 import type { LogEntry } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { Applier, SLICE_MS } from '../../../../src/node/log/applier.js'
+import { ApplyWatch } from '../../../../src/node/log/apply-watch.js'
+import { LogBudget } from '../../../../src/node/log/log-budget.js'
 import { EntryCache } from '../../../../src/node/log/entry-cache.js'
 import { LogReader } from '../../../../src/node/log/log-reader.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
@@ -23,26 +25,17 @@ async function makeApplier(apply: (value: number) => unknown, cachedFrom = 1, ap
   const log: string[] = []
   const wire = new FakeWire({ clock })
   const reads = new Reads(wire, new PendingCalls(clock, NODE_RULES))
-  const failures: Error[] = []
-  /** What the watch over applies was told: the entry that waits, or 0. */
-  const waits: number[] = []
-  const applier: Applier = new Applier({
-    apply: ({ index, timestamp, data }) => {
-      log.push(`apply ${index}@${timestamp}`)
-      return apply(data[0] as number)
-    },
-    clock,
-    cache,
-    reader: new LogReader(store),
-    reads,
-    watch: { waits: (index) => waits.push(index), ended: () => waits.push(0) },
-    appliedIndex,
-    onEntry: (index, term, result) => log.push(`entry ${index}/${term} ${String(result)}`),
-    onBatch: (index) => log.push(`batch ${index}`),
-    yieldTurn: () => log.push('yield'),
-    onFailure: (error) => failures.push(error as Error),
-    rules: NODE_RULES,
-  })
+  wire.state.lastApplied = appliedIndex
+  wire.reads = reads
+  wire.apply = ({ index, timestamp, data }) => {
+    log.push(`apply ${index}@${timestamp}`)
+    return apply(data[0] as number)
+  }
+  wire.onApplied = (index, term, result) => log.push(`entry ${index}/${term} ${String(result)}`)
+  wire.onAppliedBatch = (index) => log.push(`batch ${index}`)
+  wire.wake = () => log.push('yield')
+  const [budget, watch] = [new LogBudget(wire.settings), new ApplyWatch(wire)]
+  const applier = new Applier(wire, { cache, reader: new LogReader(store), budget, watch }, 0)
   const read = (name: string, query: () => unknown = () => undefined, minIndex = 0) => {
     const common = {
       consistency: 'local',
@@ -60,7 +53,7 @@ async function makeApplier(apply: (value: number) => unknown, cachedFrom = 1, ap
     call.promise.catch(() => undefined)
     return call
   }
-  return { applier, clock, store, log, failures, read }
+  return { applier, clock, store, log, failures: wire.failures, read }
 }
 
 describe('Applier', () => {

@@ -3,8 +3,13 @@ import type { LogEntry } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import type { Envelope } from '../../../../src/core/messages.js'
 import type { Append } from '../../../../src/core/output.js'
-import { type DurableWrite, LogWriter } from '../../../../src/node/log/log-writer.js'
-import { ManualClock, settle, TestLogStore } from '../harness.js'
+import { LogWriter } from '../../../../src/node/log/log-writer.js'
+import { settle, TestLogStore } from '../harness.js'
+import { StorageWatch } from '../../../../src/node/log/storage-watch.js'
+import type { InboxItem } from '../../../../src/node/wire/wire.js'
+import { FakeWire } from '../../../support/fake-wire.js'
+
+type Persisted = Extract<InboxItem, { type: 'persisted' }>
 
 const run = (first: number, last: number, term = 1): LogEntry[] =>
   Array.from({ length: last - first + 1 }, (_, at) => {
@@ -17,21 +22,20 @@ const output = (parts: { append?: Append; vote?: string; answers?: string[] }) =
   messagesAfterPersist: (parts.answers ?? []).map(answer),
 })
 
-async function makeWriter(answersWait?: ConstructorParameters<typeof LogWriter>[1]['answersWait']) {
+async function makeWriter(answersWait?: ConstructorParameters<typeof LogWriter>[2]) {
   const store = new TestLogStore()
   await store.open()
   store.isHeld = true
   const released: string[] = []
-  const durable: DurableWrite[] = []
-  const failures: unknown[] = []
-  const writer = new LogWriter(store, {
-    clock: new ManualClock(),
-    release: (envelopes) => released.push(...envelopes.map(({ to }) => to)),
-    onDurable: (write) => durable.push(write),
-    onFailure: (error) => failures.push(error),
-    answersWait,
-  })
-  return { store, writer, released, durable, failures }
+  const durable: Omit<Persisted, 'type'>[] = []
+  const wire = new FakeWire({ logStore: store })
+  wire.sendAll = (envelopes) => released.push(...envelopes.map(({ to }) => to))
+  wire.push = (item) => {
+    const { type, ...write } = item as Persisted
+    if (type === 'persisted') durable.push(write)
+  }
+  const writer = new LogWriter(wire, new StorageWatch(wire), answersWait)
+  return { store, wire, writer, released, durable, failures: wire.failures }
 }
 
 describe('LogWriter', () => {
@@ -170,7 +174,7 @@ describe('LogWriter', () => {
     await settle()
     writer.write(output({ vote: 'c', answers: ['d'] }))
     await settle()
-    expect(failures).toMatchObject([{ message: 'EIO' }])
+    expect(failures).toMatchObject([{ code: 'RAFT_STORAGE', cause: { message: 'EIO' } }])
     expect([store.writes.length, released, durable]).toEqual([1, [], []])
   })
 
@@ -187,19 +191,12 @@ describe('LogWriter', () => {
   })
 
   test('begins the next write once the one before was reported, with all that came of the reports', async () => {
-    const store = new TestLogStore()
-    await store.open()
-    store.isHeld = true
-    const writer: LogWriter = new LogWriter(store, {
-      clock: new ManualClock(),
-      release: () => undefined,
-      onDurable: ({ index }) => {
-        if (index !== 1) return
-        writer.write(output({ append: { entries: run(2, 2), epoch: 0 } }))
-        writer.write(output({ append: { entries: run(3, 3), epoch: 0 } }))
-      },
-      onFailure: () => undefined,
-    })
+    const { store, wire, writer } = await makeWriter()
+    wire.push = (item) => {
+      if (item.type !== 'persisted' || item.index !== 1) return
+      writer.write(output({ append: { entries: run(2, 2), epoch: 0 } }))
+      writer.write(output({ append: { entries: run(3, 3), epoch: 0 } }))
+    }
     writer.write(output({ append: { entries: run(1, 1), epoch: 0 } }))
     store.release()
     await settle()

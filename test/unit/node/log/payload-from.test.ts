@@ -1,7 +1,6 @@
 import type { LogEntry } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { EntryCache } from '../../../../src/node/log/entry-cache.js'
-import { payloadFrom } from '../../../../src/node/log/payload-from.js'
+import { EntryCache, payloadFrom } from '../../../../src/node/log/entry-cache.js'
 
 const run = (first: number, last: number): readonly LogEntry[] =>
   Array.from({ length: last - first + 1 }, (_, at) => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { CoreView } from '../../../../src/core/state.js'
-import { settledIndex } from '../../../../src/node/log/settled-index.js'
+import { settledIndex } from '../../../../src/node/log/entry-cache.js'
 
 const state = (role: string, ...matches: number[]): CoreView => withPeers(role, 'replicate', matches)
 

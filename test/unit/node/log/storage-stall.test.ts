@@ -2,6 +2,7 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import { StorageWatch } from '../../../../src/node/log/storage-watch.js'
 import { bytes, errorOf, ManualClock, TestCluster, type TestClusterOptions, type TestNode } from '../harness.js'
+import { FakeWire } from '../../../support/fake-wire.js'
 
 interface Line {
   readonly fields: Readonly<Record<string, unknown>>
@@ -117,10 +118,8 @@ describe('storageStallMs', () => {
 describe('the watch over writes', () => {
   function watched() {
     const clock = new ManualClock()
-    const settings = { storageStallMs: 100, heartbeatIntervalMs: 50 }
-    const stalled: unknown[] = []
-    const watch = new StorageWatch({ clock, settings, onStalled: (stall) => stalled.push(stall) })
-    return { clock, watch, stalled }
+    const wire = new FakeWire({ clock, storageStallMs: 100, heartbeatIntervalMs: 50 })
+    return { clock, watch: new StorageWatch(wire), stalled: wire.pushed }
   }
 
   test('tells of each write that takes too long once, and keeps one timer for all of them', async () => {
@@ -129,12 +128,12 @@ describe('the watch over writes', () => {
       watch.began(clock.now())
       await clock.run(99)
       expect(clock.timerCount).toBe(1)
-      watch.ended()
+      watch.ended(clock.now(), 99)
     }
     expect(stalled).toEqual([])
     watch.began(clock.now())
     await clock.run(1_000)
-    expect(stalled).toEqual([{ tookMs: 100, limitMs: 100 }])
+    expect(stalled).toEqual([{ type: 'storageStalled', tookMs: 100, limitMs: 100 }])
     watch.close()
     expect(clock.timerCount).toBe(0)
   })
@@ -143,7 +142,7 @@ describe('the watch over writes', () => {
     const { clock, watch, stalled } = watched()
     watch.began(clock.now())
     clock.jump(3_000)
-    clock.schedule(0, () => watch.ended())
+    clock.schedule(0, () => watch.ended(clock.now(), 3_000))
     await clock.run(10)
     expect(stalled).toEqual([])
   })

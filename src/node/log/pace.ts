@@ -1,0 +1,110 @@
+// How fast the log is, in the few numbers that `status()` shows. None of them costs anything per entry.
+import type { LogIndex } from '../../core/types.js'
+
+/** The slowest write is forgotten after one to two of these, ms. */
+const PERIOD_MS = 30_000
+
+/** How long the slowest write of the last minute took: one number that shows a slow disk to whoever looks only now and then. */
+export class WritePace {
+  #beganAt: number | null = null
+  #periodEndsAt = Number.NEGATIVE_INFINITY
+  #slowestMs = 0
+  #slowestBeforeMs = 0
+
+  /** A write began. */
+  began(atMs: number): void {
+    this.#beganAt = atMs
+  }
+
+  /** It is durable. */
+  ended(nowMs: number, tookMs: number): void {
+    this.#beganAt = null
+    this.#turn(nowMs)
+    this.#slowestMs = Math.max(this.#slowestMs, tookMs)
+  }
+
+  /** The one under way counts, too, ms. */
+  slowestMs(nowMs: number): number {
+    this.#turn(nowMs)
+    const underWayMs = this.#beganAt === null ? 0 : nowMs - this.#beganAt
+    return Math.max(this.#slowestMs, this.#slowestBeforeMs, underWayMs)
+  }
+
+  #turn(nowMs: number): void {
+    if (nowMs < this.#periodEndsAt) return
+    this.#slowestBeforeMs = nowMs < this.#periodEndsAt + PERIOD_MS ? this.#slowestMs : 0
+    this.#slowestMs = 0
+    this.#periodEndsAt = nowMs + PERIOD_MS
+  }
+}
+
+/** Between the beginnings of two measurements, ms. */
+const MEASURE_EVERY_MS = 50
+/** Older measurements say nothing about the present, ms. */
+const WINDOW_MS = 10_000
+const MOST_MEASUREMENTS = 64
+
+/**
+ * How long entries take from the leader's log to a majority: one number that shows how fast writes are to whoever looks only now
+ * and then. Follows one entry at a time, so that it costs nothing per entry.
+ */
+export class CommitPace {
+  #followed: { readonly index: LogIndex; readonly atMs: number } | null = null
+  #samples: { readonly atMs: number; readonly tookMs: number }[] = []
+
+  /** The leader's log has grown up to `index`. */
+  appended(index: LogIndex, nowMs: number): void {
+    if (this.#followed !== null || nowMs < (this.#samples.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY) + MEASURE_EVERY_MS)
+      return
+    this.#followed = { index, atMs: nowMs }
+  }
+
+  /** Up to `index` everything is committed. */
+  committed(index: LogIndex, nowMs: number): void {
+    if (this.#followed === null || index < this.#followed.index) return
+    this.#samples.push({ atMs: nowMs, tookMs: Math.max(0, nowMs - this.#followed.atMs) })
+    if (this.#samples.length > MOST_MEASUREMENTS) this.#samples.shift()
+    this.#followed = null
+  }
+
+  /** This node doesn't lead: when an entry is committed, it hears later. */
+  reset(): void {
+    if (this.#followed === null && this.#samples.length === 0) return
+    this.#followed = null
+    this.#samples = []
+  }
+
+  /** The median of the last seconds, ms; null when nothing was committed. */
+  typicalMs(nowMs: number): number | null {
+    const recent = this.#samples.filter(({ atMs }) => nowMs - atMs < WINDOW_MS).map(({ tookMs }) => tookMs)
+    return recent.sort((a, b) => a - b)[Math.floor(recent.length / 2)] ?? null
+  }
+}
+
+/** Between two samples, ms. */
+const SAMPLE_EVERY_MS = 1_000
+/** When there are more, every other one is forgotten: what is long ago is then known less exactly. */
+const MOST_SAMPLES = 128
+
+/**
+ * Since when entries have been committed, as far as this node saw it: how far behind a peer is, in time. Looks at most once a second,
+ * and remembers the distant past less exactly, so that it costs nothing per entry and holds little.
+ */
+export class CommitTimes {
+  /** Up to `index` everything was committed at `atMs`. Both rise. */
+  #samples: { readonly index: LogIndex; readonly atMs: number }[] = []
+
+  /** Up to `index` everything is committed. */
+  committed(index: LogIndex, nowMs: number): void {
+    const newest = this.#samples.at(-1)
+    if (newest !== undefined && (index <= newest.index || nowMs - newest.atMs < SAMPLE_EVERY_MS)) return
+    this.#samples.push({ index, atMs: nowMs })
+    if (this.#samples.length > MOST_SAMPLES) this.#samples = this.#samples.filter((_, number) => number % 2 === 0)
+  }
+
+  /** For how long the entry has been committed at least, ms; 0 for one that isn't. */
+  ageMs(index: LogIndex, nowMs: number): number {
+    const sample = this.#samples.find((each) => each.index >= index)
+    return sample === undefined ? 0 : Math.max(0, nowMs - sample.atMs)
+  }
+}
