@@ -10,7 +10,7 @@ import { type NodeOptions, resolveOptions } from '../../src/node/options/options
 import { Settings } from '../../src/node/options/settings.js'
 import { ReplicatedState } from '../../src/node/replicated/replicated-state.js'
 import { NODE_RULES, type NodeRules } from '../../src/node/rules/node-rules.js'
-import type { CallsWire, InboxItem, LogWire, RunningOptions } from '../../src/node/wire/wire.js'
+import type { CallsWire, InboxItem, LogWire, PeersWire, RunningOptions } from '../../src/node/wire/wire.js'
 import { CORE_OPTIONS, EMPTY_STORES, ManualClock } from '../unit/node/harness.js'
 import { memoryStorage } from '../../src/index.js'
 
@@ -25,7 +25,7 @@ export const SILENT = { debug: nothing, info: nothing, warn: nothing, error: not
 export const NO_TRANSPORT = { maxMessageBytes: 8 << 20, start: async () => {}, stop: async () => {}, send: nothing }
 
 /** Of node 'a', with empty stores. A test sets the fields that its part reads, and replaces the methods that it wants to watch. */
-export class FakeWire implements CallsWire, LogWire {
+export class FakeWire implements CallsWire, LogWire, PeersWire {
   options: RunningOptions
   readonly clock: Clock
   readonly settings: Settings
@@ -36,7 +36,10 @@ export class FakeWire implements CallsWire, LogWire {
   isClosed = false
   isFounding = false
   reads: LogWire['reads'] = { isDue: () => false, runDue: () => [] }
-  narrator = { onWrite: nothing, onStall: nothing, onApplyStall: nothing }
+  narrator = {
+    ...{ onWrite: nothing, onStall: nothing, onApplyStall: nothing },
+    ...{ onAdopted: nothing, onPeerStatus: nothing, onRefusal: nothing, onImplausibleTerm: nothing },
+  }
   readonly pushed: InboxItem[] = []
   readonly sent: Envelope[] = []
   readonly failures: RaftError[] = []
@@ -78,4 +81,5 @@ export class FakeWire implements CallsWire, LogWire {
   onAppliedBatch: LogWire['onAppliedBatch'] = nothing
   onApplyStalled = nothing
   checkpoint = (): null => null
+  intercepts = (): boolean => false
 }

@@ -1,7 +1,7 @@
 // The rooms of a running node: makes them, joins them as the one implementation of `Wire`, and ends them together. Each method says
 // which room answers. The order in which an Output reaches the rooms is the Driver's.
 import { currentConfiguration } from '../../core/core.js'
-import type { Envelope, OutboundMessage } from '../../core/messages.js'
+import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
 import type { Output } from '../../core/output.js'
 import { RaftCore } from '../../core/raft-core.js'
 import { RULES } from '../../core/rules.js'
@@ -21,12 +21,21 @@ import { bootNumber } from '../peers/store-identity.js'
 import { LogThrottle } from '../platform/logger.js'
 import { Proposals } from '../proposals/proposals.js'
 import type { Recovered } from '../recovery/recovery.js'
-import { invariantError, storeError } from '../rules/failures.js'
+import { invariantError } from '../rules/failures.js'
 import { type Internals, nodeRulesOf, type SteppedCore } from '../rules/internals.js'
 import type { NodeRules } from '../rules/node-rules.js'
 import { Sessions } from '../sessions/sessions.js'
 import { Snapshots } from '../snapshots/snapshots.js'
-import type { CallsWire, InboxItem, LogWire, RefusedHello, Room, RunningOptions, Wire } from '../wire/wire.js'
+import type {
+  CallsWire,
+  InboxItem,
+  LogWire,
+  PeersWire,
+  RefusedHello,
+  Room,
+  RunningOptions,
+  Wire,
+} from '../wire/wire.js'
 import { EventLoop } from './event-loop.js'
 import { Narrator } from './narrator.js'
 import { Notices, type NoticesContext } from './notices.js'
@@ -47,7 +56,7 @@ interface WiringHooks extends DriverHooks {
   readonly explain: () => string | null
 }
 
-export class Wiring implements Wire, CallsWire, AgreementWire, LogWire {
+export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWire {
   readonly options: RunningOptions
   readonly clock: Clock
   readonly settings: Settings
@@ -83,7 +92,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire {
     this.notices = new Notices({ emit: hooks.emit, narrator: this.narrator, state, options })
     this.calls = new Calls(this)
     this.log = new NodeLog(this, recovered.snapshot?.lastIncludedTimestamp ?? 0, internals.answersWait)
-    this.peers = this.#makePeers(recovered)
+    this.peers = new Peers(this, recovered.identity, this.log)
     this.proposals = new Proposals(this, { calls: this.calls, budget: this.log.budget, peers: this.peers })
     this.sessions = this.#makeSessions(recovered)
     this.snapshots = this.#makeSnapshots(recovered)
@@ -206,17 +215,10 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire {
     return this.snapshots.checkpoint()
   }
 
-  #makePeers({ identity }: Recovered): Peers {
-    const { state } = this.#core
-    return new Peers({
-      ...{ options: this.options, identity, rules: this.rules, state, log: this.log, news: this.narrator },
-      configuration: () => currentConfiguration(state),
-      isClosed: () => this.#isClosed,
-      intercepts: (from, message) =>
-        this.calls.agreement.intercepts(from, message) || this.proposals.intercepts(from, message),
-      push: (event) => this.loop.push(event),
-      onFailure: (error) => this.fail(storeError(error)),
-    })
+  // For peers.
+
+  intercepts(from: NodeId, message: Message): boolean {
+    return this.calls.agreement.intercepts(from, message) || this.proposals.intercepts(from, message)
   }
 
   #makeSessions({ identity: { storeId, bootCount } }: Recovered): Sessions {

@@ -4,21 +4,11 @@ import type { Message } from '../../core/messages.js'
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { Destination } from '../../interfaces/transport.js'
 import { isUnspecified } from '../options/member-spec.js'
-import type { FixedOptions } from '../options/options.js'
-import { isAnswer } from './inbound.js'
+import { isAnswer } from './identity.js'
+import type { Wire } from '../wire/wire.js'
 
 /** How long the first place is tried without an answer before the next one is named first, ms. */
 const TURN_MS = 2_000
-
-interface AddressBookContext {
-  readonly options: Pick<FixedOptions, 'id' | 'addresses' | 'bootstrap' | 'transport' | 'clock' | 'logger'>
-  /** The configuration in force, whenever it is asked for. */
-  readonly configuration: () => Configuration | null
-  /** Number of this start. */
-  readonly boot: number
-  /** Whether this node follows a leader: then it answers, and few answer it. */
-  readonly isFollowing: () => boolean
-}
 
 interface Entry {
   to: Destination
@@ -27,7 +17,9 @@ interface Entry {
 }
 
 export class AddressBook {
-  readonly #context: AddressBookContext
+  readonly #wire: Wire
+  /** Number of this start. */
+  readonly #boot: number
   readonly #entries = new Map<NodeId, Entry>()
   /** Addresses that were warned of. */
   readonly #reported = new Set<string>()
@@ -35,23 +27,24 @@ export class AddressBook {
   /** Some member may be at more than one place. */
   #hasChoice = false
 
-  constructor(context: AddressBookContext) {
-    this.#context = context
+  constructor(wire: Wire, boot: number) {
+    this.#wire = wire
+    this.#boot = boot
   }
 
   /** Where a message for `id` goes. Who is no member is answered on the connection by which it spoke. */
   destination(id: NodeId): Destination {
-    const configuration = this.#context.configuration()
+    const { configuration } = this.#wire
     if (configuration !== this.#configuration) this.#read(configuration)
     const entry = this.#entries.get(id)
     if (entry === undefined) return { id }
-    if (this.#hasChoice && !this.#context.isFollowing()) this.#tryNext(entry)
+    if (this.#hasChoice && !this.#isFollowing) this.#tryNext(entry)
     return entry.to
   }
 
   /** Everywhere where that member may be, the likeliest first. */
   placesOf({ id, address: configured }: Pick<Member, 'id' | 'address'>): Destination {
-    const { addresses, bootstrap } = this.#context.options
+    const { addresses, bootstrap } = this.#wire.options
     const told = [addresses.get(id), bootstrap?.members.find((member) => member.id === id)?.address]
     const all = [...new Set([configured, ...told.filter((address) => address !== undefined)])]
     const named = all.filter((address) => !isUnspecified(address))
@@ -69,8 +62,14 @@ export class AddressBook {
   heard(peer: NodeId, message: Message): void {
     const entry = this.#entries.get(peer)
     if (entry === undefined || entry.triedSince === null) return
-    const isEcho = message.type === 'heartbeat' && message.echoBoot === this.#context.boot
+    const isEcho = message.type === 'heartbeat' && message.echoBoot === this.#boot
     if (isAnswer(message) || (isEcho && message.echoMs >= entry.triedSince)) entry.triedSince = null
+  }
+
+  /** A node that follows a leader answers, and few answer it. */
+  get #isFollowing(): boolean {
+    const { role, leaderId } = this.#wire.state
+    return role === 'follower' && leaderId !== null
   }
 
   /** A transport that knows only `address` comes to each place in turn. */
@@ -78,7 +77,7 @@ export class AddressBook {
     const { id, address, otherAddresses = [] } = entry.to
     const [next, ...others] = otherAddresses
     if (address === undefined || next === undefined) return
-    const now = this.#context.options.clock.now()
+    const now = this.#wire.clock.now()
     entry.triedSince ??= now
     if (now - entry.triedSince < TURN_MS) return
     entry.triedSince = now
@@ -98,14 +97,14 @@ export class AddressBook {
   }
 
   get #ownPort(): string | null {
-    const { address } = this.#context.options.transport
+    const { address } = this.#wire.options.transport
     return typeof address === 'string' ? portOf(address) : null
   }
 
   #warnOfUnspecified({ id, address }: Member): void {
     if (!isUnspecified(address) || this.#reported.has(`${id} ${address}`)) return
     this.#reported.add(`${id} ${address}`)
-    const { id: node, logger } = this.#context.options
+    const { id: node, logger } = this.#wire.options
     logger.warn(
       { node },
       `The members have ${address} as the address of '${id}', which names no machine, so it counts as unknown: give the address at which they reach '${id}' with updateMember`,

@@ -4,53 +4,43 @@
 // A node that asks to be added has to be reached where it says that it is. The connection by which it asks would carry the log as well, and
 // make a voter of it that no other member finds: with the leader its cluster would lose the majority.
 import { findMember } from '../../core/configuration.js'
-import type { MembershipRequest, MembershipResponse, Message } from '../../core/messages.js'
-import type { CoreView } from '../../core/state.js'
-import type { Configuration, Member, NodeId } from '../../core/types.js'
-import type { Transport } from '../../interfaces/transport.js'
-
-interface AddressClaimsContext {
-  readonly transport: Pick<Transport, 'answersAt'>
-  readonly state: CoreView
-  /** The configuration in force, whenever it is asked for. */
-  readonly configuration: () => Configuration | null
-  /** Into the inbox. */
-  readonly receive: (from: NodeId, message: MembershipRequest) => void
-  readonly send: (to: NodeId, message: MembershipResponse) => void
-}
+import type { MembershipRequest, Message } from '../../core/messages.js'
+import type { Member, NodeId } from '../../core/types.js'
+import type { Wire } from '../wire/wire.js'
 
 export class AddressClaims {
-  readonly #context: AddressClaimsContext
+  readonly #wire: Wire
   /** The request of each node that is being looked into. */
   readonly #open = new Map<NodeId, string>()
 
-  constructor(context: AddressClaimsContext) {
-    this.#context = context
+  constructor(wire: Wire) {
+    this.#wire = wire
   }
 
   /** Whether the message is such a request. It is received when the answer is known. */
   intercepts(from: NodeId, message: Message): boolean {
-    const { transport, state, configuration } = this.#context
-    if (message.type !== 'membershipRequest' || state.role !== 'leader' || transport.answersAt === undefined)
+    const { options, state, configuration } = this.#wire
+    if (message.type !== 'membershipRequest' || state.role !== 'leader' || options.transport.answersAt === undefined)
       return false
-    const held = findMember(configuration(), from)
+    const held = findMember(configuration, from)
     if (held === null) return this.#interceptsNewcomer(from, message)
     const asked = claimIn(from, message)
     if (asked === null || asked.address === held.address) return false
     this.#begin(from, message, async () => {
       const change = { type: 'update', members: [asked] } as const
-      this.#context.receive(from, (await this.#hasMoved(asked, held)) ? { ...message, change } : message)
+      const hasMoved = await this.#hasMoved(asked, held)
+      this.#wire.push({ type: 'receive', from, message: hasMoved ? { ...message, change } : message })
     })
     return true
   }
 
   #interceptsNewcomer(from: NodeId, message: MembershipRequest): boolean {
-    const { state, receive } = this.#context
+    const { state } = this.#wire
     const [asked, ...others] = message.change?.type === 'add' ? message.change.members : []
     // To a request of another term the core says who leads.
     if (asked?.id !== from || others.length > 0 || message.term !== state.currentTerm) return false
     const isNew = this.#begin(from, message, async () => {
-      if (await this.#answersAt(from, asked.address)) receive(from, message)
+      if (await this.#answersAt(from, asked.address)) this.#wire.push({ type: 'receive', from, message })
       else this.#answer(from, message, 'unreachable')
     })
     // It would take a long silence for a leader that is gone.
@@ -70,9 +60,9 @@ export class AddressClaims {
   }
 
   #answer(to: NodeId, { boot, number }: MembershipRequest, outcome: 'progress' | 'unreachable'): void {
-    const { currentTerm: term, log } = this.#context.state
+    const { currentTerm: term, log } = this.#wire.state
     const about = { problem: '', member: to, index: 0, lastIndex: log.lastIndex, configuration: null }
-    this.#context.send(to, { type: 'membershipResponse', term, boot, number, outcome, ...about })
+    this.#wire.send(to, { type: 'membershipResponse', term, boot, number, outcome, ...about })
   }
 
   async #hasMoved({ id, address }: Member, held: Member): Promise<boolean> {
@@ -86,7 +76,7 @@ export class AddressClaims {
   /** @param unknown - what counts if the transport throws, which the contract forbids */
   async #answersAt(id: NodeId, address: string, unknown: boolean = false): Promise<boolean> {
     try {
-      return (await this.#context.transport.answersAt?.(id, address)) ?? unknown
+      return (await this.#wire.options.transport.answersAt?.(id, address)) ?? unknown
     } catch {
       return unknown
     }

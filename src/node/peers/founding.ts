@@ -5,34 +5,22 @@ import { votersOf } from '../../core/membership-change.js'
 import type { Message } from '../../core/messages.js'
 import type { Output, RoleChange } from '../../core/output.js'
 import type { CoreView } from '../../core/state.js'
-import type { Configuration, Member, NodeId } from '../../core/types.js'
-import type { Clock, Timer } from '../../interfaces/clock.js'
-import type { Logger } from '../../interfaces/logger.js'
-import { type Identity } from './identity.js'
-import type { SettingValues } from '../options/settings.js'
-import type { NodeRules } from '../rules/node-rules.js'
+import type { Member, NodeId } from '../../core/types.js'
+import type { Timer } from '../../interfaces/clock.js'
+import type { AddressBook } from './address-book.js'
+import type { Identity } from './identity.js'
 import { founderOf } from './store-identity.js'
+import type { Wire } from '../wire/wire.js'
 
-interface FoundingContext {
-  readonly id: NodeId
-  readonly bootstrap: Configuration | null
-  readonly settings: Pick<SettingValues, 'heartbeatIntervalMs'>
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly identity: Identity
-  readonly rules: Pick<NodeRules, 'isEmptyStore'>
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  readonly send: (to: Pick<Member, 'id' | 'address'>, message: Message) => void
-  /** All listed nodes are there. */
-  readonly found: (members: readonly Member[]) => void
-}
+type Places = Pick<AddressBook, 'placesOf'>
 
 /** Means nothing to the peer that receives it, but makes the transport dial. */
 const KNOCK: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
 
 export class Founding {
-  readonly #context: FoundingContext
+  readonly #wire: Wire
+  readonly #identity: Identity
+  readonly #addresses: Places
   readonly #connected = new Set<NodeId>()
   #timer: Timer | undefined
   #hasFounded = false
@@ -41,9 +29,11 @@ export class Founding {
   #isOver: boolean
   #lastSaid: string | null = null
 
-  constructor(context: FoundingContext) {
-    this.#context = context
-    this.#isOver = wasOver(context)
+  constructor(wire: Wire, identity: Identity, addresses: Places) {
+    this.#wire = wire
+    this.#identity = identity
+    this.#addresses = addresses
+    this.#isOver = wasOver(wire.options.id, wire.state)
   }
 
   begin(): void {
@@ -64,14 +54,14 @@ export class Founding {
     if (this.isUnderWay)
       return 'The cluster is being founded: its first members are being added, and one of them then becomes the leader. Nothing is accepted yet: if one of them lost its disk meanwhile, wipe them all and start again'
     if (list === null) return null
-    const { foundedPeers: founded } = this.#context.identity
+    const { foundedPeers: founded } = this.#identity
     if (founded.length > 0) {
       const belong = founded.length === 1 ? 'belongs' : 'belong'
-      return `Waiting to be added: the cluster was founded without this node's store, and ${founded.join(', ')} ${belong} to it. ${addAgain(this.#context.id)}`
+      return `Waiting to be added: the cluster was founded without this node's store, and ${founded.join(', ')} ${belong} to it. ${addAgain(this.#wire.options.id)}`
     }
     const missing = list.filter(({ id }) => !this.#isPresent(id)).map(({ id }) => id)
     const founder = founderOf({ members: list })
-    if (missing.length === 0 && this.#context.identity.heardOf(founder)?.hasList === false) {
+    if (missing.length === 0 && this.#identity.heardOf(founder)?.hasList === false) {
       return `Waiting for ${founder} to found the cluster: it was started without the bootstrap list, start it again with that list`
     }
     const waitedFor = missing.length > 0 ? missing.join(', ') : founder
@@ -83,7 +73,8 @@ export class Founding {
    * which an operator might stop.
    */
   get isUnderWay(): boolean {
-    const { bootstrap, state } = this.#context
+    const { state } = this.#wire
+    const { bootstrap } = this.#wire.options
     if (this.#isOver || bootstrap === null) return false
     const [first, ...later] = state.log.configurations
     if (first === undefined) return false
@@ -97,12 +88,12 @@ export class Founding {
 
   /** Whether nobody is told of a leader: the cluster is being founded, or this node does not know its members yet. */
   get hidesLeader(): boolean {
-    return this.isUnderWay || this.#context.state.log.configurations.length === 0
+    return this.isUnderWay || this.#wire.state.log.configurations.length === 0
   }
 
   /** What listeners are told: nothing while the leader is hidden, and afterwards all that they have missed. */
   newsOf({ roles, leader }: Output): Pick<Output, 'roles' | 'leader'> {
-    const { state } = this.#context
+    const { state } = this.#wire
     const wasHidden = this.#wasHidden
     this.#wasHidden = this.hidesLeader
     if (this.#wasHidden) return { roles: [], leader: undefined }
@@ -119,28 +110,31 @@ export class Founding {
 
   /** The listed nodes that this one waits for; null when it does not wait. */
   get #waitsBy(): readonly Member[] | null {
-    const { bootstrap, identity, state } = this.#context
-    const isMember = state.log.configurations.length > 0 || identity.isFounded
+    const { bootstrap } = this.#wire.options
+    const isMember = this.#wire.state.log.configurations.length > 0 || this.#identity.isFounded
     return bootstrap === null || isMember ? null : bootstrap.members
   }
 
   /** Connected, with a store that belongs to no cluster yet. */
   #isPresent(id: NodeId): boolean {
-    if (id === this.#context.id) return true
-    const heard = this.#context.identity.heardOf(id)
-    return this.#connected.has(id) && heard !== null && this.#context.rules.isEmptyStore(heard.nonce)
+    if (id === this.#wire.options.id) return true
+    const heard = this.#identity.heardOf(id)
+    return this.#connected.has(id) && heard !== null && this.#wire.rules.isEmptyStore(heard.nonce)
   }
 
   #knock(): void {
-    const { id: own, clock, settings, send } = this.#context
+    const { id: own, clock, settings, transport } = this.#wire.options
     const list = this.#waitsBy
     if (list === null || this.#isClosed) return
-    for (const { id, address } of list) if (id !== own && !this.#connected.has(id)) send({ id, address }, KNOCK)
+    for (const member of list) {
+      if (member.id !== own && !this.#connected.has(member.id)) transport.send(this.#addresses.placesOf(member), KNOCK)
+    }
     this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => this.#knock())
   }
 
   #foundOrWait(): void {
-    const { id: own, logger, identity, found } = this.#context
+    const { id: own, logger } = this.#wire.options
+    const identity = this.#identity
     const list = this.#waitsBy
     if (list === null || this.#hasFounded) return
     const isFounder = founderOf({ members: list }) === own
@@ -148,7 +142,8 @@ export class Founding {
     const isFree = identity.foundedPeers.length === 0
     if (isFounder && isFree && list.every(({ id }) => this.#isPresent(id))) {
       this.#hasFounded = true
-      found(list.map((member) => ({ ...member, storeId: identity.heardOf(member.id)?.storeId ?? identity.storeId })))
+      const storeOf = (id: NodeId): string => identity.heardOf(id)?.storeId ?? identity.storeId
+      this.#wire.push({ type: 'found', members: list.map((member) => ({ ...member, storeId: storeOf(member.id) })) })
       return
     }
     const text = this.explanation
@@ -166,7 +161,7 @@ export function addAgain(id: NodeId): string {
  * Whether the founding was over before this start: a configuration after the first was in force, or the only voter had nobody to
  * bring in. What another list says now changes nothing.
  */
-function wasOver({ id, state: { log, founding } }: FoundingContext): boolean {
+function wasOver(id: NodeId, { log, founding }: CoreView): boolean {
   const held = log.configurations.at(-1)
   if (held === undefined) return false
   return held.index > 1 || (founding === null && findMember(held.configuration, id)?.suffrage === 'voter')

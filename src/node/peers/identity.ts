@@ -2,16 +2,16 @@
 // others, and the checks of a peer's hello before any message is taken (H47, H49, H113).
 import { decodeHello, encodeHello, type Hello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
+import type { Message } from '../../core/messages.js'
 import { stateVersionOf } from '../../core/state-version.js'
-import type { Configuration, NodeId } from '../../core/types.js'
+import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { excessOf } from '../options/limits.js'
 import { BoundedMap } from '../platform/bounded-map.js'
-import type { NodeRules } from '../rules/node-rules.js'
 import type { FixedOptions } from '../options/options.js'
 import { madeAt, founderOf, nonceOf, identityError } from './store-identity.js'
-import type { SettingValues } from '../options/settings.js'
+import type { Wire } from '../wire/wire.js'
 
 /** Versions of the wire format that this version of the library speaks. */
 const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 3 })
@@ -36,35 +36,20 @@ export interface Heard {
 /** Peers that a node remembers, those heard last. More than a cluster has members. */
 const MAX_REMEMBERED_PEERS = 1_024
 
-/** The options of the node whose identity this is. */
-interface IdentityOptions extends FixedOptions {
-  readonly settings: Pick<SettingValues, 'limits'>
-}
-
 /** The hello of a node, and its judgement of other nodes' hellos. */
 export class Identity {
-  readonly #options: IdentityOptions
-  readonly #configuration: () => Configuration | null
-  readonly #rules: NodeRules
+  readonly #wire: Wire
   /** The founding that the hello named when the node started. Connections of that time still say so. */
   readonly #offeredNonce: string
   #identity: StoreIdentity
   #hello: Uint8Array<ArrayBuffer>
   readonly #heard = new BoundedMap<NodeId, Heard>(MAX_REMEMBERED_PEERS)
 
-  /** @param configuration - in force, whenever it is asked */
-  constructor(
-    options: IdentityOptions,
-    identity: StoreIdentity,
-    configuration: () => Configuration | null,
-    rules: NodeRules,
-  ) {
-    this.#rules = rules
-    this.#options = options
-    this.#configuration = configuration
+  constructor(wire: Wire, identity: StoreIdentity) {
+    this.#wire = wire
     this.#identity = identity
     this.#offeredNonce = identity.nonce
-    this.#hello = helloOf(options, identity)
+    this.#hello = helloOf(wire.options, identity)
   }
 
   /** This node belongs to a founding, and can never adopt another one. */
@@ -74,13 +59,13 @@ export class Identity {
 
   /** The founding that this node belongs to or is making: a founder keeps its list until that is in force. */
   get foundingId(): string {
-    return this.#configuration() === null ? nonceOf(this.#identity) : this.#identity.nonce
+    return this.#wire.configuration === null ? nonceOf(this.#identity) : this.#identity.nonce
   }
 
   /** Peers that belong to a founding of this cluster, whether they are listed or not. */
   get foundedPeers(): readonly NodeId[] {
     const belongs = ({ clusterId, nonce }: Heard): boolean =>
-      clusterId === this.#identity.clusterId && !this.#rules.isEmptyStore(nonce)
+      clusterId === this.#identity.clusterId && !this.#wire.rules.isEmptyStore(nonce)
     return [...this.#heard].filter(([, each]) => belongs(each)).map(([id]) => id)
   }
 
@@ -119,7 +104,7 @@ export class Identity {
     for (const each of this.#heard.values()) if (each.nonce !== '' && each.clusterId === clusterId) made.add(each.nonce)
     const [known = ''] = made
     if (made.size > 0) return made.size === 1 ? known : ''
-    const { bootstrap } = this.#options
+    const { bootstrap } = this.#wire.options
     const founder = bootstrap === null ? undefined : this.#heard.get(founderOf(bootstrap))
     return offeredNonce || founder?.offeredNonce || ''
   }
@@ -127,15 +112,16 @@ export class Identity {
   /**
    * Whether a peer that connected before one of us had a cluster belongs to another cluster. A peer that offered a founding of its own
    * may have made it by now: it then leads another cluster of the same name, unless it is the member that we know (H49).
+   * @param counts - its message is a vote or an acknowledgement
    */
-  isStranger(peer: NodeId, isAnswer: boolean): boolean {
+  isStranger(peer: NodeId, counts: boolean): boolean {
     const said = this.#heard.get(peer)
     if (said === undefined) return false
     const [own, { clusterId }] = [this.foundingId, this.#identity]
     if (differ(said.clusterId, clusterId) || differ(said.nonce, own)) return true
     // Only the member itself answers in the session in which it was added, and its answer tells us its store.
     return (
-      !isAnswer && differ(said.offeredNonce, own) && findMember(this.#configuration(), peer)?.storeId !== said.storeId
+      !counts && differ(said.offeredNonce, own) && findMember(this.#wire.configuration, peer)?.storeId !== said.storeId
     )
   }
 
@@ -145,7 +131,7 @@ export class Identity {
    */
   get isTakenForStranger(): boolean {
     if (!differ(this.#offeredNonce, this.foundingId)) return false
-    return findMember(this.#configuration(), this.#options.id)?.storeId !== this.storeId
+    return findMember(this.#wire.configuration, this.#wire.options.id)?.storeId !== this.storeId
   }
 
   /**
@@ -154,8 +140,8 @@ export class Identity {
    * heard, but its votes and acknowledgements don't count as the member's.
    */
   hasOtherStore(peer: NodeId): boolean {
-    const [expected, said] = [findMember(this.#configuration(), peer)?.storeId, this.#heard.get(peer)]
-    return expected !== undefined && said !== undefined && !this.#rules.isMembersStore(expected, said.storeId)
+    const [expected, said] = [findMember(this.#wire.configuration, peer)?.storeId, this.#heard.get(peer)]
+    return expected !== undefined && said !== undefined && !this.#wire.rules.isMembersStore(expected, said.storeId)
   }
 
   get clusterId(): string {
@@ -174,7 +160,7 @@ export class Identity {
   /** Returns the id of a peer. @throws RaftError RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION when the peer can't be trusted */
   accept(bytes: Uint8Array): NodeId {
     const peer = decodeHello(bytes)
-    const { id } = this.#options
+    const { id } = this.#wire.options
     const own = this.#identity
     if (peer.minVersion > PROTOCOL_VERSIONS.max || peer.maxVersion < PROTOCOL_VERSIONS.min) {
       throw new RaftError(
@@ -183,7 +169,7 @@ export class Identity {
           `${PROTOCOL_VERSIONS.min} to ${PROTOCOL_VERSIONS.max}: upgrade the older of the two`,
       )
     }
-    const stateVersion = stateVersionOf(this.#configuration())
+    const stateVersion = stateVersionOf(this.#wire.configuration)
     if (stateVersion > 1 && peer.maxVersion < 2) {
       throw new RaftError(
         'RAFT_VERSION',
@@ -191,7 +177,7 @@ export class Identity {
           `${stateVersion}: upgrade '${peer.nodeId}'`,
       )
     }
-    const cluster = own.clusterId === '' ? (this.#options.clusterId ?? '') : own.clusterId
+    const cluster = own.clusterId === '' ? (this.#wire.options.clusterId ?? '') : own.clusterId
     if (differ(peer.clusterId, cluster)) {
       const [theirs, ours] = [nonceOf(peer), this.foundingId]
       const waiting = theirs === '' && ours !== '' ? peer.nodeId : ours === '' && theirs !== '' ? id : null
@@ -212,7 +198,7 @@ export class Identity {
 
   /** While neither node has a cluster their lists must be equal, afterwards their foundings (H113, H120). */
   #checkFounding(peer: Hello): void {
-    const { id } = this.#options
+    const { id } = this.#wire.options
     const own = this.#identity
     const [theirs, ours] = [nonceOf(peer), this.foundingId]
     if (differ(theirs, ours)) {
@@ -232,9 +218,9 @@ export class Identity {
 
   /** A member comes with the store that it was added with, or one that replaced it, and never with an earlier one (H19). */
   #checkStore(peer: Hello): void {
-    const storeId = findMember(this.#configuration(), peer.nodeId)?.storeId
+    const storeId = findMember(this.#wire.configuration, peer.nodeId)?.storeId
     const heard = this.#heard.get(peer.nodeId)
-    const isOther = storeId !== undefined && !this.#rules.isMembersStore(storeId, peer.storeId)
+    const isOther = storeId !== undefined && !this.#wire.rules.isMembersStore(storeId, peer.storeId)
     if (isOther && nonceOf(peer) === '') {
       throw identityError(
         `member '${peer.nodeId}' was added with store '${storeId}' and comes with an empty one, '${peer.storeId}': its disk was wiped ` +
@@ -256,7 +242,7 @@ export class Identity {
   }
 
   #checkCapacity({ nodeId, maxMessageBytes }: Pick<Hello, 'nodeId' | 'maxMessageBytes'>): void {
-    const { id, settings } = this.#options
+    const { id, settings } = this.#wire.options
     const excess = excessOf(settings.limits, maxMessageBytes)
     if (excess === null) return
     const { name, neededBytes } = excess
@@ -283,19 +269,33 @@ export class Identity {
 
   #become(changes: Partial<StoreIdentity>): StoreIdentity {
     this.#identity = { ...this.#identity, ...changes }
-    this.#hello = helloOf(this.#options, this.#identity)
+    this.#hello = helloOf(this.#wire.options, this.#identity)
     return this.#identity
   }
 
   #checkOther({ nodeId, storeId }: { readonly nodeId: NodeId; readonly storeId: string }): void {
-    if (nodeId === this.#options.id) {
+    if (nodeId === this.#wire.options.id) {
       throw identityError(`a peer calls itself '${nodeId}', as this node does: every node needs an id of its own`)
     }
     if (storeId === this.#identity.storeId) {
       throw identityError(
-        `peer '${nodeId}' has the store of '${this.#options.id}' (${storeId}): one of the two directories is a copy: stop the node that uses the copy`,
+        `peer '${nodeId}' has the store of '${this.#wire.options.id}' (${storeId}): one of the two directories is a copy: stop the node that uses the copy`,
       )
     }
+  }
+}
+
+/** Whether the message counts as a vote or as an acknowledgement. */
+export function isAnswer({ type }: Message): boolean {
+  switch (type) {
+    case 'preVoteResponse':
+    case 'requestVoteResponse':
+    case 'appendEntriesResponse':
+    case 'heartbeatResponse':
+    case 'installSnapshotResponse':
+      return true
+    default:
+      return false
   }
 }
 

@@ -4,15 +4,14 @@
 // whether it still is a member.
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { MembershipRequest, MembershipResponse, Message } from '../../core/messages.js'
-import type { CoreView } from '../../core/state.js'
 import type { Member, NodeId, Term } from '../../core/types.js'
 import { findMember } from '../../core/configuration.js'
 import { textOf } from '../../errors.js'
-import type { Clock, Timer } from '../../interfaces/clock.js'
+import type { Timer } from '../../interfaces/clock.js'
 import { isUnspecified } from '../options/member-spec.js'
-import type { FixedOptions } from '../options/options.js'
-import type { SettingValues } from '../options/settings.js'
 import { addAgain } from './founding.js'
+import type { Wire } from '../wire/wire.js'
+import type { Identity } from './identity.js'
 
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
@@ -25,18 +24,6 @@ const MAX_HOPS = 5
 
 type Place = Pick<Member, 'id' | 'address'>
 
-export interface JoiningContext {
-  readonly options: Pick<FixedOptions, 'id' | 'join' | 'ownAddress' | 'transport' | 'logger'>
-  readonly clock: Clock
-  readonly settings: Pick<SettingValues, 'electionTimeoutMs'>
-  /** The number of this run of the node. */
-  readonly boot: number
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  /** Whether the cluster may still be founded with this node. */
-  readonly awaitsFounding: () => boolean
-}
-
 interface OpenRequest {
   readonly number: number
   readonly onAnswer: (answer: MembershipResponse) => void
@@ -46,28 +33,33 @@ interface OpenRequest {
 type Outcome = string | null
 
 export class Joining {
-  readonly #context: JoiningContext
+  readonly #wire: Wire
+  readonly #identity: Identity
+  /** The number of this run of the node. */
+  readonly #boot: number
   readonly #timers = new Set<{ readonly timer: Timer; readonly end: () => void }>()
   #lastNumber = 0
   #open: OpenRequest | null = null
   #isUnderWay = false
   #problem: string | null = null
 
-  constructor(context: JoiningContext) {
-    this.#context = context
+  constructor(wire: Wire, identity: Identity, boot: number) {
+    this.#wire = wire
+    this.#identity = identity
+    this.#boot = boot
   }
 
   /** What this node is told by those whom it asks, in words; null when it asks nobody, or has become a member. */
   get explanation(): string | null {
-    const { state, awaitsFounding } = this.#context
-    if (!this.#isUnderWay || state.log.configurations.length > 0 || awaitsFounding()) return null
-    const places = this.#context.options.join.join(', ')
+    const { state } = this.#wire
+    if (!this.#isUnderWay || state.log.configurations.length > 0 || this.#awaitsFounding()) return null
+    const places = this.#wire.options.join.join(', ')
     const problem = this.#problem === null ? '' : `: ${this.#problem}`
     return `This node asks to be added to the cluster of ${places}, again and again${problem}`
   }
 
   begin(): void {
-    const { options, state } = this.#context
+    const { options, state } = this.#wire
     if (options.join.length === 0 || (state.log.configurations.length > 0 && !this.#isHalfway)) return
     this.#isUnderWay = true
     void this.#run()
@@ -75,7 +67,7 @@ export class Joining {
 
   /** Whether the message answers a request of this room. */
   intercepts(message: Message): boolean {
-    if (message.type !== 'membershipResponse' || message.boot !== this.#context.boot) return false
+    if (message.type !== 'membershipResponse' || message.boot !== this.#boot) return false
     if (this.#open?.number !== message.number) return false
     this.#open.onAnswer(message)
     return true
@@ -92,13 +84,13 @@ export class Joining {
 
   /** Whether the log shows that this node came in as a learner, and never voted. One that was asked to vote no longer stays as it is. */
   get #isHalfway(): boolean {
-    const { options, state } = this.#context
+    const { options, state } = this.#wire
     const parts = state.log.configurations.map(({ configuration }) => findMember(configuration, options.id)?.suffrage)
     return parts.at(-1) === 'learner' && parts.includes(undefined) && !parts.includes('voter')
   }
 
   async #run(): Promise<void> {
-    const { id: node, join, logger } = this.#context.options
+    const { id: node, join, logger } = this.#wire.options
     let pauseMs = FIRST_PAUSE_MS
     await this.#founding()
     for (let attempt = 0; this.#isUnderWay; attempt++) {
@@ -115,31 +107,35 @@ export class Joining {
     this.#isUnderWay = false
   }
 
+  /** Whether the cluster may still be founded with this node. */
+  #awaitsFounding(): boolean {
+    return this.#wire.options.bootstrap !== null && this.#identity.foundedPeers.length === 0
+  }
+
   /** A node that founds its cluster with others is brought in by the founder, and asks only if that doesn't happen. */
   async #founding(): Promise<void> {
-    const { awaitsFounding, state } = this.#context
-    if (!awaitsFounding()) return
-    while (this.#isUnderWay && awaitsFounding()) await this.#pause(FIRST_PAUSE_MS)
+    if (!this.#awaitsFounding()) return
+    while (this.#isUnderWay && this.#awaitsFounding()) await this.#pause(FIRST_PAUSE_MS)
     await this.#pause(FOUNDING_MS)
-    if (state.log.configurations.length > 0) this.#isUnderWay = false
+    if (this.#wire.state.log.configurations.length > 0) this.#isUnderWay = false
   }
 
   async #ask(address: string): Promise<Outcome> {
     const own = this.#ownAddress
     if (own === null) {
-      return `this node listens on all interfaces, and the others have to know where: give it addresses: { '${this.#context.options.id}': 'host:port' }`
+      return `this node listens on all interfaces, and the others have to know where: give it addresses: { '${this.#wire.options.id}': 'host:port' }`
     }
     let place = this.#leader
     if (place === null) {
       try {
-        place = { id: (await this.#context.options.transport.whoIsAt?.(address)) ?? '', address }
+        place = { id: (await this.#wire.options.transport.whoIsAt?.(address)) ?? '', address }
       } catch (error) {
         return this.#refusedAt(address, textOf(error))
       }
     }
     let term: Term = 0
     // A member is told nothing: it finds the leader by itself.
-    let knowsWay = this.#context.state.log.configurations.length > 0
+    let knowsWay = this.#wire.state.log.configurations.length > 0
     for (let hop = 0; hop < MAX_HOPS && this.#isUnderWay; hop++) {
       const answer = await this.#request(place, term, own)
       if (answer === null) return `'${place.id}' at ${place.address} does not answer`
@@ -155,7 +151,8 @@ export class Joining {
 
   /** Sends the request until it is answered, and resolves with how it ended; null when nobody answers. */
   #request({ id, address }: Place, term: Term, own: string): Promise<MembershipResponse | null> {
-    const { options, settings, boot, clock } = this.#context
+    const { options, settings, clock } = this.#wire
+    const boot = this.#boot
     this.#lastNumber += 1
     const number = this.#lastNumber
     const change: MembershipChange = { type: 'add', members: [{ id: options.id, address: own, suffrage: 'voter' }] }
@@ -185,7 +182,7 @@ export class Joining {
 
   #send(to: Place, message: Message): void {
     try {
-      this.#context.options.transport.send(to, message)
+      this.#wire.options.transport.send(to, message)
     } catch {
       // The contract forbids exceptions. The request is repeated.
     }
@@ -213,18 +210,18 @@ export class Joining {
   /** What a refusal means depends on the member that gave it, and only its code is told to strangers. */
   #refusedAt(address: string, reason: string): string {
     const isRefused = reason.includes('RAFT_IDENTITY')
-    return `${address}: ${reason}${isRefused ? `. ${addAgain(this.#context.options.id)}` : ''}`
+    return `${address}: ${reason}${isRefused ? `. ${addAgain(this.#wire.options.id)}` : ''}`
   }
 
   /** Once the leader has written to this node, that is how to find it. */
   get #leader(): Place | null {
-    const { leaderId, log } = this.#context.state
-    return leaderId === null ? null : findMember(log.configurations.at(-1)?.configuration ?? null, leaderId)
+    const { leaderId } = this.#wire.state
+    return leaderId === null ? null : findMember(this.#wire.configuration, leaderId)
   }
 
   /** Where the others will reach this node; null when nobody can know. */
   get #ownAddress(): string | null {
-    const { id, ownAddress, transport } = this.#context.options
+    const { id, ownAddress, transport } = this.#wire.options
     if (ownAddress !== null) return ownAddress
     if (typeof transport.address === 'string') return isUnspecified(transport.address) ? null : transport.address
     // Such a transport finds nodes by their ids.
@@ -233,7 +230,7 @@ export class Joining {
 
   /** Ends early when the node stops. */
   #pause(ms: number): Promise<void> {
-    const { clock } = this.#context
+    const { clock } = this.#wire
     return new Promise((resolve) => {
       const held = { timer: clock.schedule(clock.now() + ms, () => over()), end: resolve }
       const over = (): void => {

@@ -4,34 +4,23 @@
 import { entryOverheadBytes } from '../../codec/entries-field.js'
 import { messageOverheadBytes, protocolOf } from '../../codec/message-codec.js'
 import type { AppendEntries, AppendRange, Envelope, InstallSnapshot, Message } from '../../core/messages.js'
-import type { CoreView } from '../../core/state.js'
 import type { LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
-import type { Clock } from '../../interfaces/clock.js'
-import type { Destination, Transport } from '../../interfaces/transport.js'
 import type { MessageSpans } from './message-spans.js'
 import { RoundTrip } from './round-trip.js'
 import type { EntryCache } from '../log/entry-cache.js'
 import type { LogReader } from '../log/log-reader.js'
-import type { NodeRules } from '../rules/node-rules.js'
-import type { SettingValues } from '../options/settings.js'
+import { storeError } from '../rules/failures.js'
+import type { Wire } from '../wire/wire.js'
+import type { AddressBook } from './address-book.js'
+import type { Identity } from './identity.js'
 
 interface OutboundContext {
-  readonly transport: Transport
-  readonly destination: (peer: NodeId) => Destination
-  /** Whether that peer speaks that version of the protocol, as far as it is known. */
-  readonly speaks: (peer: NodeId, version: number) => boolean
-  readonly clock: Pick<Clock, 'now'>
-  readonly settings: Pick<SettingValues, 'limits'>
+  readonly identity: Pick<Identity, 'heardOf'>
+  readonly addresses: Pick<AddressBook, 'destination'>
   readonly cache: EntryCache
   readonly reader: LogReader
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  /** Entries from `index` on were not sent to `peer`, and won't be unless the core asks again. */
-  readonly onDropped: (peer: NodeId, index: LogIndex) => void
-  readonly onFailure: (error: unknown) => void
-  readonly rules: NodeRules
   /** Null where nobody traces single messages. */
-  readonly traced?: Pick<MessageSpans, 'sent'> | null
+  readonly traced: MessageSpans | null
 }
 
 /** One replication session with one peer. */
@@ -49,18 +38,18 @@ interface Lane {
 }
 
 export class Outbound {
+  readonly #wire: Wire
   readonly #context: OutboundContext
-  readonly #rules: NodeRules
   readonly #lanes = new Map<NodeId, Lane>()
   #isClosed = false
 
-  constructor(context: OutboundContext) {
+  constructor(wire: Wire, context: OutboundContext) {
+    this.#wire = wire
     this.#context = context
-    this.#rules = context.rules
   }
 
   get #appendBytes(): number {
-    const { settings, transport } = this.#context
+    const { settings, transport } = this.#wire.options
     return Math.min(settings.limits.appendBytes, transport.maxMessageBytes - messageOverheadBytes)
   }
 
@@ -119,7 +108,7 @@ export class Outbound {
     while (!this.#isClosed && !lane.isReading) {
       const range = lane.queue[0]
       if (range === undefined) return
-      if (!this.#rules.maySendRange(this.#isCurrent(lane))) {
+      if (!this.#wire.rules.maySendRange(this.#isCurrent(lane))) {
         this.#forget(lane)
         return
       }
@@ -132,8 +121,8 @@ export class Outbound {
       if (range.first < this.#context.cache.firstIndex) {
         if (!this.#mayRead(lane)) return
         const joined = this.#joinFirst(lane.queue, range)
-        const { cache, state } = this.#context
-        void this.#fill(lane, joined, joined === range ? cache.firstIndex - 1 : state.persistedIndex)
+        const { cache } = this.#context
+        void this.#fill(lane, joined, joined === range ? cache.firstIndex - 1 : this.#wire.state.persistedIndex)
         return
       }
       const entries = this.#context.cache.slice(range, this.#appendBytes)
@@ -146,8 +135,8 @@ export class Outbound {
    * adds a range of what it wrote. In messages of their own these would reach the peer no faster than the next turns write more.
    */
   #joinFirst(queue: AppendRange[], range: AppendRange): AppendRange {
-    const { cache, settings } = this.#context
-    const end = range.first + settings.limits.appendEntries
+    const { cache } = this.#context
+    const end = range.first + this.#wire.settings.limits.appendEntries
     let { last } = range
     let count = 1
     for (const next of queue.slice(1)) {
@@ -171,14 +160,14 @@ export class Outbound {
       if (this.#isClosed || this.#lanes.get(lane.peer) !== lane) return
       // Meanwhile the node may lead another term or none (H98, H128). Or the core has started over with the same entries, because the
       // read took longer than the core waits for an answer: then these entries will do.
-      const maySend = this.#rules.maySendRange(this.#isCurrent(lane))
+      const maySend = this.#wire.rules.maySendRange(this.#isCurrent(lane))
       const wanted = lane.queue[0]
       const isOfUse = wanted?.first === range.first && wanted.last >= wanted.first && maySend
       if (isOfUse && !this.#take(lane, wanted, entries.slice(0, wanted.last - wanted.first + 1))) return
       this.#pumpLane(lane)
     } catch (error) {
       lane.isReading = false
-      this.#context.onFailure(error)
+      this.#wire.fail(storeError(error))
     }
   }
 
@@ -190,7 +179,7 @@ export class Outbound {
     if (tail === undefined) {
       // Gone from the log meanwhile: the core decides what the peer gets instead.
       lane.queue.length = 0
-      this.#context.onDropped(lane.peer, range.first)
+      this.#wire.push({ type: 'outboundDropped', peer: lane.peer, index: range.first })
       return false
     }
     if (tail.index < range.last) {
@@ -201,7 +190,7 @@ export class Outbound {
   }
 
   #cut(entries: readonly LogEntry[]): readonly LogEntry[] {
-    const { settings, transport } = this.#context
+    const { settings, transport } = this.#wire.options
     const appendBytes = this.#appendBytes
     let frameBytes = messageOverheadBytes
     let bytes = 0
@@ -212,7 +201,7 @@ export class Outbound {
       const isFull =
         count >= settings.limits.appendEntries || bytes > appendBytes || frameBytes > transport.maxMessageBytes
       // A single entry always goes: the options ensure that the largest command fits a message.
-      if (this.#rules.endsMessage(count, isFull)) return entries.slice(0, count)
+      if (this.#wire.rules.endsMessage(count, isFull)) return entries.slice(0, count)
     }
     return entries
   }
@@ -227,12 +216,12 @@ export class Outbound {
       lane.inflight.push({ last: tail.index, bytes })
       lane.inflightBytes += bytes
       // A range that serves as a probe is sent again and again: nobody knows which copy an answer is about.
-      const nowMs = this.#context.clock.now()
+      const nowMs = this.#wire.clock.now()
       if (this.#isReplicating(lane)) lane.roundTrip.sent(tail.index, { nowMs, isAlone })
       else lane.roundTrip.forget()
     }
     // The newest commitIndex of the same leadership: a range that was held need not bring old news.
-    const leaderCommit = Math.max(range.leaderCommit, this.#context.state.commitIndex)
+    const leaderCommit = Math.max(range.leaderCommit, this.#wire.state.commitIndex)
     const message: AppendEntries = {
       type: 'appendEntries',
       term,
@@ -248,7 +237,7 @@ export class Outbound {
   /** Whether the byte window has room. An empty one takes a message of any size. */
   #hasRoom(lane: Lane): boolean {
     this.#noteAcknowledged(lane)
-    return lane.inflight.length === 0 || lane.inflightBytes < this.#context.settings.limits.inflightBytes
+    return lane.inflight.length === 0 || lane.inflightBytes < this.#wire.settings.limits.inflightBytes
   }
 
   /**
@@ -256,15 +245,15 @@ export class Outbound {
    * time, and what is in flight in front of that may be lost for good.
    */
   #mayRead(lane: Lane): boolean {
-    return !this.#isReplicating(lane) || lane.inflight.length < lane.roundTrip.window(this.#context.clock.now())
+    return !this.#isReplicating(lane) || lane.inflight.length < lane.roundTrip.window(this.#wire.clock.now())
   }
 
   #isReplicating({ peer }: Lane): boolean {
-    return this.#context.state.progress.get(peer)?.state === 'replicate'
+    return this.#wire.state.progress.get(peer)?.state === 'replicate'
   }
 
   #noteAcknowledged(lane: Lane): void {
-    const { state, clock } = this.#context
+    const { state, clock } = this.#wire
     const matchIndex = state.progress.get(lane.peer)?.matchIndex ?? 0
     let acknowledged = 0
     for (const { last, bytes } of lane.inflight) {
@@ -279,7 +268,7 @@ export class Outbound {
 
   /** Whether the node still leads the term of the lane, in the same replication session. */
   #isCurrent({ peer, term, addedAt }: Lane): boolean {
-    const { state } = this.#context
+    const { state } = this.#wire
     return state.role === 'leader' && state.currentTerm === term && state.progress.get(peer)?.session === addedAt
   }
 
@@ -290,12 +279,12 @@ export class Outbound {
 
   #transmit(to: NodeId, message: Message): void {
     if (this.#isClosed) return
-    const { transport, destination, speaks, traced } = this.#context
+    const { identity, addresses, traced } = this.#context
     const version = protocolOf(message)
-    if (version > 1 && !speaks(to, version)) return
+    if (version > 1 && version > (identity.heardOf(to)?.maxVersion ?? 1)) return
     traced?.sent(to, message)
     try {
-      transport.send(destination(to), message)
+      this.#wire.options.transport.send(addresses.destination(to), message)
     } catch {
       // The contract forbids exceptions. A message that the transport could not take is lost, which Raft tolerates.
     }

@@ -1,49 +1,26 @@
-// The door of this room: who this node is, whom it hears, and what it sends. Makes the parts of the room and wires them to each
-// other. No rule of the protocol is decided here.
-import type { FoundEvent, OutboundDroppedEvent, PeerStatusEvent, ReceiveEvent, Timeless } from '../../core/event.js'
-import type { Envelope, InstallSnapshot, Message } from '../../core/messages.js'
+// The door of this room: who this node is, whom it hears, and what it sends. Makes the parts of the room.
+// No rule of the protocol is decided here.
+import type { Envelope, InstallSnapshot } from '../../core/messages.js'
 import type { Output } from '../../core/output.js'
-import type { CoreView } from '../../core/state.js'
-import type { Configuration, NodeId } from '../../core/types.js'
+import type { NodeId } from '../../core/types.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import type { TransportLocal } from '../../interfaces/transport.js'
 import type { NodeLog } from '../log/node-log.js'
-import type { FixedOptions } from '../options/options.js'
-import type { Settings } from '../options/settings.js'
-import type { RefusedHello, Room } from '../wire/wire.js'
-import type { NodeRules } from '../rules/node-rules.js'
 import { AddressClaims } from './address-claims.js'
 import { AddressBook } from './address-book.js'
 import { Founding } from './founding.js'
 import { Identity } from './identity.js'
 import { Joining } from './joining.js'
-import { Inbound, type PeerNews } from './inbound.js'
+import { Inbound } from './inbound.js'
 import { MessageSpans } from './message-spans.js'
 import { Outbound } from './outbound.js'
 import { bootNumber } from './store-identity.js'
+import type { PeersWire, RefusedHello, Room } from '../wire/wire.js'
 
 /** Election timeouts after which a voter that can be reached should have answered a candidate. */
 const DEAF_TIMEOUTS = 5
 
-interface PeersContext {
-  readonly options: FixedOptions & { readonly settings: Settings }
-  /** The identity that the store of this node holds. */
-  readonly identity: StoreIdentity
-  readonly rules: NodeRules
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  /** The configuration in force, whenever it is asked for. */
-  readonly configuration: () => Configuration | null
-  readonly log: Pick<NodeLog, 'cache' | 'reader' | 'writeIdentity'>
-  readonly news: PeerNews
-  /** The node has ended: nothing is heard any more. */
-  readonly isClosed: () => boolean
-  /** Whether another room took the message, so that the core doesn't get it. */
-  readonly intercepts: (from: NodeId, message: Message) => boolean
-  /** Into the inbox. */
-  readonly push: (event: Timeless<ReceiveEvent | PeerStatusEvent | FoundEvent | OutboundDroppedEvent>) => void
-  readonly onFailure: (error: unknown) => void
-}
+type Log = Pick<NodeLog, 'cache' | 'reader' | 'writeIdentity'>
 
 /** What `status()` needs of a refusal. */
 interface RefusalFacts extends Pick<RefusedHello, 'storeId' | 'isEmpty'> {
@@ -72,9 +49,9 @@ export interface PeerFacts {
 }
 
 export class Peers implements Room {
-  readonly #context: PeersContext
+  readonly #wire: PeersWire
+  readonly #log: Log
   readonly #identity: Identity
-  readonly #addresses: AddressBook
   readonly #founding: Founding
   readonly #joining: Joining
   readonly #inbound: Inbound
@@ -82,30 +59,23 @@ export class Peers implements Room {
   /** Null where nobody traces single messages. */
   readonly #traced: MessageSpans | null
 
-  constructor(context: PeersContext) {
-    this.#context = context
-    const { options, identity, rules, state, configuration, log, onFailure, push } = context
-    const { clock, settings, transport, messageSpans } = options
-    this.#traced = messageSpans === null ? null : new MessageSpans(messageSpans)
-    this.#identity = new Identity(options, identity, configuration, rules)
-    this.#addresses = new AddressBook({
-      ...{ options, configuration, boot: identity.bootCount },
-      isFollowing: () => state.role === 'follower' && state.leaderId !== null,
-    })
-    this.#founding = this.#makeFounding()
-    this.#joining = new Joining({
-      ...{ options, settings, clock, state, boot: bootNumber(identity) },
-      awaitsFounding: () => options.bootstrap !== null && this.#identity.foundedPeers.length === 0,
-    })
-    this.#inbound = this.#makeInbound()
-    this.#outbound = new Outbound({
-      ...{ transport, clock, settings, state, rules, onFailure, traced: this.#traced },
-      destination: (peer) => this.#addresses.destination(peer),
-      speaks: (peer, version) => version <= (this.#identity.heardOf(peer)?.maxVersion ?? 1),
-      cache: log.cache,
-      reader: log.reader,
-      onDropped: (peer, index) => push({ type: 'outboundDropped', peer, index }),
-    })
+  /** @param stored - the identity that the store of this node holds */
+  constructor(wire: PeersWire, stored: StoreIdentity, log: Log) {
+    const { messageSpans } = wire.options
+    const traced = messageSpans === null ? null : new MessageSpans(messageSpans)
+    const identity = new Identity(wire, stored)
+    const addresses = new AddressBook(wire, stored.bootCount)
+    const founding = new Founding(wire, identity, addresses)
+    const joining = new Joining(wire, identity, bootNumber(stored))
+    const claims = new AddressClaims(wire)
+    this.#wire = wire
+    this.#log = log
+    this.#traced = traced
+    this.#identity = identity
+    this.#founding = founding
+    this.#joining = joining
+    this.#inbound = new Inbound(wire, { identity, addresses, founding, joining, claims, log, traced })
+    this.#outbound = new Outbound(wire, { identity, addresses, cache: log.cache, reader: log.reader, traced })
   }
 
   /** What the transport is given. */
@@ -138,7 +108,7 @@ export class Peers implements Room {
   }
 
   get facts(): PeerFacts {
-    const { settings } = this.#context.options
+    const { settings } = this.#wire
     return {
       clusterId: this.clusterId,
       foundingId: this.#identity.foundingId,
@@ -174,12 +144,12 @@ export class Peers implements Room {
 
   /** This voter is about to promise a lease of that length: stores the promise first. */
   promise(leasePromiseMs: number): void {
-    this.#context.log.writeIdentity(this.#identity.promised(leasePromiseMs))
+    this.#log.writeIdentity(this.#identity.promised(leasePromiseMs))
   }
 
   /** The cluster that this node founded holds its first members. */
   founded(): void {
-    this.#context.log.writeIdentity(this.#identity.founded())
+    this.#log.writeIdentity(this.#identity.founded())
   }
 
   /** Which news of the core may be told while the cluster is being founded. */
@@ -206,37 +176,4 @@ export class Peers implements Room {
 
   /** The log reads the entries for peers, and waits for its own reads. */
   async idle(): Promise<void> {}
-
-  #makeFounding(): Founding {
-    const { options, rules, state, push } = this.#context
-    const { id, bootstrap, settings, clock, logger, transport } = options
-    return new Founding({
-      ...{ id, bootstrap, settings, clock, logger, rules, state },
-      identity: this.#identity,
-      send: (to, message) => transport.send(this.#addresses.placesOf(to), message),
-      found: (members) => push({ type: 'found', members }),
-    })
-  }
-
-  #makeInbound(): Inbound {
-    const { options, state, news, isClosed, push, intercepts, log, configuration } = this.#context
-    const claims = new AddressClaims({
-      ...{ transport: options.transport, state, configuration },
-      receive: (from, message) => push({ type: 'receive', from, message }),
-      send: (to, message) => this.#outbound.send([{ to, message }]),
-    })
-    return new Inbound({
-      ...{ id: options.id, clock: options.clock, state, isClosed, push },
-      identity: this.#identity,
-      narrator: news,
-      adopt: (identity) => log.writeIdentity(identity),
-      holdsBack: (from, message) =>
-        this.#joining.intercepts(message) || intercepts(from, message) || claims.intercepts(from, message),
-      onHeard: (peer, message) => {
-        this.#addresses.heard(peer, message)
-        this.#traced?.received(peer, message)
-      },
-      onPeerStatus: (peer, status) => this.#founding.onPeerStatus(peer, status),
-    })
-  }
 }

@@ -1,6 +1,7 @@
-// How far away a peer is, by the shortest time that it lately took to answer, and so how many messages may be under way to a peer
-// that has to catch up. Over a long distance more of them cost nothing. Over a short one they would only keep the peer, its disk and
-// the reader of the store busier, and peers that keep up would have to wait.
+// How far away a peer is, by the shortest time that it lately took to answer: `RoundTrip` for the pace of a peer that catches up,
+// `AnswerTimes` for the status.
+import type { NodeId } from '../../core/types.js'
+import { BoundedMap } from '../platform/bounded-map.js'
 
 /** One more message may be under way for each so many ms that the shortest answer took. */
 const MS_PER_MESSAGE = 25
@@ -8,6 +9,10 @@ const MS_PER_MESSAGE = 25
 /** After this time the answers are measured anew, ms: the way can become longer. */
 const MEMORY_MS = 10_000
 
+/**
+ * How many messages may be under way to a peer that has to catch up. Over a long distance more of them cost nothing. Over a short one
+ * they would only keep the peer, its disk and the reader of the store busier, and peers that keep up would have to wait.
+ */
 export class RoundTrip {
   /** The message whose answer is timed: where it ends, when it was sent, and whether nothing was under way in front of it. */
   #timed: { readonly end: number; readonly atMs: number; readonly isAlone: boolean } | null = null
@@ -48,5 +53,44 @@ export class RoundTrip {
 
   #isOld(nowMs: number): boolean {
     return nowMs - this.#measuredAtMs >= MEMORY_MS
+  }
+}
+
+/** The shortest time of two such spans counts, the one under way and the one before it, ms. */
+const SPAN_MS = 5_000
+/** More than a cluster has members. */
+const MAX_PEERS = 128
+
+interface Times {
+  readonly since: number
+  readonly shortestBefore: number
+  shortest: number
+}
+
+/**
+ * How long each peer takes to answer a heartbeat. An answer may have to wait for a write of the peer, so the shortest time of the last
+ * seconds counts.
+ */
+export class AnswerTimes {
+  readonly #times = new BoundedMap<NodeId, Times>(MAX_PEERS)
+
+  /** The peer answered, at `now`, a heartbeat that left at `sentAt`. Of an earlier run of this node that time means nothing. */
+  answered(peer: NodeId, sentAt: number, now: number): void {
+    if (sentAt < 0 || sentAt > now) return
+    const held = this.#times.get(peer)
+    const age = held === undefined ? Number.POSITIVE_INFINITY : now - held.since
+    if (held !== undefined && age < SPAN_MS) {
+      held.shortest = Math.min(held.shortest, now - sentAt)
+      return
+    }
+    const shortestBefore = held === undefined || age >= 2 * SPAN_MS ? Number.POSITIVE_INFINITY : held.shortest
+    this.#times.set(peer, { since: now, shortestBefore, shortest: now - sentAt })
+  }
+
+  /** Null for a peer that has not answered lately. */
+  shortestMs(peer: NodeId, now: number): number | null {
+    const held = this.#times.get(peer)
+    if (held === undefined || now - held.since >= 2 * SPAN_MS) return null
+    return Math.min(held.shortest, held.shortestBefore)
   }
 }

@@ -1,7 +1,7 @@
 // What joins the rooms of a running node: all that a room may ask of the node, or tell it, without knowing the rooms above it.
 // Only declared here. `Wiring` in driver/wiring.ts is the one class that implements it.
 import type { CoreEvent, ProposeEvent, ReadEvent, Timeless } from '../../core/event.js'
-import type { Envelope, OutboundMessage } from '../../core/messages.js'
+import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { NotLeaderError, RaftError } from '../../errors.js'
@@ -86,6 +86,21 @@ export interface LogNews {
   onStall(tookMs: number, state: CoreView): void
   /** Nothing was applied for too long; `stall` says what takes so long. */
   onApplyStall(stall: string): void
+}
+
+/** What `peers` needs besides. */
+export interface PeersWire extends Wire {
+  readonly narrator: PeerNews
+  /** Whether another room took the message, so that the core doesn't get it. */
+  intercepts(from: NodeId, message: Message): boolean
+}
+
+/** For the log lines about peers. */
+export interface PeerNews {
+  onAdopted(clusterId: string, leader: NodeId): void
+  onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void
+  onRefusal(code: string, text: string): void
+  onImplausibleTerm(peer: NodeId, term: Term): void
 }
 
 /** Why a peer was refused, and what it came with. */

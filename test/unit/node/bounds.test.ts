@@ -11,14 +11,13 @@ import { ProposalCall, type ProposalOwner } from '../../../src/node/proposals/pr
 import { LogReader } from '../../../src/node/log/log-reader.js'
 import { LogWriter, MAX_WAITING_ANSWERS } from '../../../src/node/log/log-writer.js'
 import { StorageWatch } from '../../../src/node/log/storage-watch.js'
-import { DEFAULTS } from '../../../src/node/options/options.js'
 import { Outbound } from '../../../src/node/peers/outbound.js'
 import { PendingCall, PendingCalls } from '../../../src/node/calls/pending-call.js'
 import { NODE_RULES } from '../../../src/node/rules/node-rules.js'
 import { MAX_PENDING_PROPOSALS } from '../../../src/node/proposals/proposal-admission.js'
 import { proposeRequest, SoloCore } from '../../support/solo-core.js'
 import { ManualClock, settle, TestLogStore } from './harness.js'
-import { FakeWire } from '../../support/fake-wire.js'
+import { FakeWire, NO_TRANSPORT } from '../../support/fake-wire.js'
 
 const TIMEOUT = new RaftError('RAFT_TIMEOUT', 'the deadline passed')
 
@@ -170,23 +169,11 @@ async function outboundOf20() {
   const cache = new EntryCache()
   cache.append(store.entries.slice(19))
   const sent: Record<string, unknown>[] = []
-  const outbound = new Outbound({
-    transport: {
-      maxMessageBytes: 1e6,
-      start: async () => undefined,
-      stop: async () => undefined,
-      send: (_, message) => void sent.push({ ...message }),
-    },
-    destination: (id) => ({ id }),
-    speaks: () => true,
-    clock: { now: () => 0 },
-    settings: { limits: DEFAULTS.limits },
-    cache,
-    reader: new LogReader(store),
-    state,
-    onDropped: () => undefined,
-    onFailure: () => undefined,
-    rules: NODE_RULES,
+  const wire = new FakeWire({ transport: { ...NO_TRANSPORT, send: (_, message) => void sent.push({ ...message }) } })
+  wire.state = state
+  const outbound = new Outbound(wire, {
+    ...{ cache, reader: new LogReader(store), traced: null },
+    ...{ identity: { heardOf: () => null }, addresses: { destination: (id) => ({ id }) } },
   })
   return { outbound, store, sent }
 }

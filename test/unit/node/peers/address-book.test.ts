@@ -3,6 +3,8 @@ import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import type { Heartbeat } from '../../../../src/core/messages.js'
 import type { Configuration } from '../../../../src/core/types.js'
 import { AddressBook } from '../../../../src/node/peers/address-book.js'
+import { FakeWire, NO_TRANSPORT, SILENT } from '../../../support/fake-wire.js'
+import { ManualClock } from '../harness.js'
 
 const listOf = (addresses: Record<string, string>): Configuration =>
   bootstrapConfiguration(Object.entries(addresses).map(([id, address]) => ({ id, address })))
@@ -20,26 +22,15 @@ function open(
 ) {
   const clock = { now: 0 }
   const warnings: string[] = []
-  const force: { configuration: Configuration | null; isFollowing: boolean } = {
-    configuration: listOf(configured),
-    isFollowing: false,
-  }
-  const transport = { maxMessageBytes: 1e6, address: '0.0.0.0:7000', send: () => undefined }
-  const logger = { debug: () => undefined, info: () => undefined, error: () => undefined }
-  const book = new AddressBook({
-    options: {
-      id: 'a',
-      addresses: new Map(Object.entries(told)),
-      bootstrap: listed === undefined ? null : listOf(listed),
-      transport: { ...transport, start: async () => undefined, stop: async () => undefined },
-      clock: { now: () => clock.now, wallTime: () => 0, schedule: () => ({ cancel: () => undefined }) },
-      logger: { ...logger, warn: (_, text) => void warnings.push(text) },
-    },
-    configuration: () => force.configuration,
-    boot: 7,
-    isFollowing: () => force.isFollowing,
+  const wire = new FakeWire({
+    addresses: told,
+    transport: { ...NO_TRANSPORT, address: '0.0.0.0:7000' },
+    clock: Object.assign(new ManualClock(), { now: () => clock.now }),
+    logger: { ...SILENT, warn: (_, text) => void warnings.push(text) },
   })
-  return { book, clock, warnings, force }
+  wire.options = { ...wire.options, bootstrap: listed === undefined ? null : listOf(listed) }
+  wire.configuration = listOf(configured)
+  return { book: new AddressBook(wire, 7), clock, warnings, wire }
 }
 
 describe('AddressBook', () => {
@@ -50,22 +41,22 @@ describe('AddressBook', () => {
   })
 
   test('answers who is no member on the connection by which it spoke, wherever it is said to be', () => {
-    const { book, force } = open({ b: 'b:1' }, { told: { z: 'z:1' }, listed: { z: 'z:1' } })
+    const { book, wire } = open({ b: 'b:1' }, { told: { z: 'z:1' }, listed: { z: 'z:1' } })
     expect(book.destination('z')).toEqual({ id: 'z' })
-    force.configuration = null
+    wire.configuration = null
     expect(book.destination('b')).toEqual({ id: 'b' })
   })
 
   test('follows the configuration, and knows where outgoing voters are', () => {
-    const { book, force } = open({ b: 'b:1' })
+    const { book, wire } = open({ b: 'b:1' })
     expect(book.destination('b')).toEqual({ id: 'b', address: 'b:1' })
-    force.configuration = { ...listOf({ b: 'b:2' }), votersOutgoing: listOf({ b: 'b:1', c: 'c:1' }).members }
+    wire.configuration = { ...listOf({ b: 'b:2' }), votersOutgoing: listOf({ b: 'b:1', c: 'c:1' }).members }
     expect(book.destination('b')).toEqual({ id: 'b', address: 'b:2' })
     expect(book.destination('c')).toEqual({ id: 'c', address: 'c:1' })
   })
 
   test('names another place first when nobody answers, for transports that know only one', () => {
-    const { book, clock, force } = open({ b: 'old:1' }, { told: { b: 'new:1' } })
+    const { book, clock, wire } = open({ b: 'old:1' }, { told: { b: 'new:1' } })
     const addressAt = (ms: number) => {
       clock.now = ms
       return book.destination('b').address
@@ -84,18 +75,18 @@ describe('AddressBook', () => {
     expect(addressAt(22_000)).toBe('new:1')
     book.heard('b', heartbeat({ echoMs: 22_000, echoBoot: 7 }))
     expect([30_000, 31_999].map(addressAt)).toEqual(['new:1', 'new:1'])
-    force.isFollowing = true
+    wire.state.leaderId = 'b'
     expect([32_000, 40_000].map(addressAt)).toEqual(['new:1', 'new:1'])
   })
 
   test('takes an address without a machine for unknown, and says so once', () => {
     const configured = { a: '0.0.0.0:7000', b: '0.0.0.0:7000', c: '[::]:7000', d: '0.0.0.0:7001' }
-    const { book, warnings, force } = open(configured, { told: { b: 'b:1' } })
+    const { book, warnings, wire } = open(configured, { told: { b: 'b:1' } })
     expect(book.destination('b')).toEqual({ id: 'b', address: 'b:1' })
     expect(book.destination('c')).toEqual({ id: 'c' })
     // Another port of this machine may be that of another node.
     expect(book.destination('d')).toEqual({ id: 'd', address: '0.0.0.0:7001' })
-    force.configuration = listOf(configured)
+    wire.configuration = listOf(configured)
     book.destination('b')
     expect(warnings).toHaveLength(4)
     expect(warnings[2]).toMatch(/\[::\]:7000 as the address of 'c'.* unknown: .* updateMember/)

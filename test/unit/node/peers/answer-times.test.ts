@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { AnswerTimes } from '../../../../src/node/peers/answer-times.js'
+import { AnswerTimes } from '../../../../src/node/peers/round-trip.js'
 
 test('the shortest time of the last seconds counts, and an old one is forgotten', () => {
   const times = new AnswerTimes()

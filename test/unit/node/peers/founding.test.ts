@@ -1,24 +1,28 @@
 // Founding with fakes: whom a listed node waits for and says so, how it makes itself heard, and what listeners are told.
-import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
-import type { StoreIdentity } from 'helios-raft'
 import { type CoreState, type Message, Output } from 'helios-raft/core'
 import { describe, expect, test } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
-import { initialState } from '../../../../src/core/initial-state.js'
+import { AddressBook } from '../../../../src/node/peers/address-book.js'
 import { Founding } from '../../../../src/node/peers/founding.js'
 import type { Heard, Identity } from '../../../../src/node/peers/identity.js'
-import { CORE_OPTIONS, EMPTY_STORES, ManualClock } from '../harness.js'
+import { ManualClock } from '../harness.js'
+import { FakeWire, NO_TRANSPORT, SILENT } from '../../../support/fake-wire.js'
 
 const LIST = bootstrapConfiguration(['a', 'b', 'c'].map((id) => ({ id, address: `${id}:1` })))
-const SILENT = { debug: () => undefined, warn: () => undefined, error: () => undefined }
 
 /** A founding whose peers a test lets come and go. */
 function stage(id: string, bootstrap: typeof LIST | null = LIST) {
   const clock = new ManualClock()
   const heard = new Map<string, Pick<Heard, 'nonce' | 'storeId' | 'hasList'>>()
   const [said, founded]: [string[], (readonly { id: string; storeId?: string | undefined }[])[]] = [[], []]
-  const sent: { to: string; address: string; message: Message }[] = []
-  const state: CoreState = initialState({ ...CORE_OPTIONS, id }, EMPTY_STORES, 0)
+  const sent: { to: string; address: string | undefined; message: Message }[] = []
+  const wire = new FakeWire({
+    ...{ id, clock, heartbeatIntervalMs: 50 },
+    logger: { ...SILENT, info: (_fields, message) => void said.push(message) },
+    transport: { ...NO_TRANSPORT, send: (to, message) => void sent.push({ to: to.id, address: to.address, message }) },
+  })
+  wire.options = { ...wire.options, bootstrap }
+  wire.push = (item) => void (item.type === 'found' && founded.push(item.members))
   const identity = {
     isFounded: false,
     storeId: `store-${id}`,
@@ -27,23 +31,12 @@ function stage(id: string, bootstrap: typeof LIST | null = LIST) {
       return [...heard].filter(([, { nonce }]) => nonce !== '').map(([peer]) => peer)
     },
   }
-  const founding = new Founding({
-    rules: NODE_RULES,
-    id,
-    bootstrap,
-    settings: { heartbeatIntervalMs: 50 },
-    clock,
-    logger: { ...SILENT, info: (_fields, message) => void said.push(message) },
-    identity: identity as unknown as Identity & StoreIdentity,
-    state,
-    send: (to, message) => void sent.push({ to: to.id, address: to.address, message }),
-    found: (members) => void founded.push(members),
-  })
+  const founding = new Founding(wire, identity as unknown as Identity, new AddressBook(wire, 1))
   const up = (peer: string, nonce = '', hasList = nonce === '') => {
     heard.set(peer, { nonce, storeId: `store-${peer}`, hasList })
     founding.onPeerStatus(peer, 'up')
   }
-  return { clock, founding, founded, identity, said, sent, state, up }
+  return { clock, founding, founded, identity, said, sent, state: wire.state, up }
 }
 
 describe('explanation', () => {

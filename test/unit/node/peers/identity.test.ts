@@ -4,9 +4,8 @@ import { describe, expect, test } from 'vitest'
 import { decodeHello, encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import { Identity } from '../../../../src/node/peers/identity.js'
-import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 
-import { list, digestOf, options, voters, waiting, founder, founded } from './store-identities.js'
+import { list, digestOf, wireOf, voters, waiting, founder, founded } from './store-identities.js'
 
 const hello: Hello = {
   minVersion: 1,
@@ -29,7 +28,9 @@ function identityOf(
     ...changes
   }: { inForce?: Configuration | null; bootstrap?: readonly MemberSpec[] | undefined } = {},
 ) {
-  return new Identity(options(changes), identity, () => inForce, NODE_RULES)
+  const wire = wireOf(changes)
+  wire.configuration = inForce
+  return new Identity(wire, identity)
 }
 const hears = (own: Identity, said: Hello) => own.accept(encodeHello(said))
 const refusal = (own: Identity, said: Hello) => {
@@ -70,12 +71,11 @@ describe('accept (H47, H49)', () => {
   })
 
   test('without a cluster takes who names the one that the options expect, and nobody else', () => {
-    const joiner = new Identity(
-      options({ bootstrap: undefined, clusterId: 'blue' }),
-      { ...waiting, clusterId: '', bootstrapDigest: '' },
-      () => null,
-      NODE_RULES,
-    )
+    const joiner = new Identity(wireOf({ bootstrap: undefined, clusterId: 'blue' }), {
+      ...waiting,
+      clusterId: '',
+      bootstrapDigest: '',
+    })
     expect(hears(joiner, member)).toBe('b')
     expect(refusal(joiner, { ...member, clusterId: 'red' })?.message).toMatch(/'red' and 'a' to 'blue'/)
   })
@@ -235,12 +235,12 @@ describe('isStranger, of who offers a founding of its own (H49)', () => {
 describe('isTakenForStranger', () => {
   /** A node with an empty log that `b` adds to its cluster, whose members then know these stores. */
   const joins = (identity: StoreIdentity, ...known: string[]) => {
-    let inForce: Configuration | null = null
-    const own = new Identity(options(), identity, () => inForce, NODE_RULES)
+    const wire = wireOf()
+    const own = new Identity(wire, identity)
     hears(own, member)
     const before = own.isTakenForStranger
     own.adoptFrom('b')
-    inForce = voters(...known)
+    wire.configuration = voters(...known)
     return [before, own.isTakenForStranger]
   }
 

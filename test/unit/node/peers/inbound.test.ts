@@ -2,28 +2,23 @@
 import type { Message } from 'helios-raft/core'
 import { describe, expect, test } from 'vitest'
 import type { Identity } from '../../../../src/node/peers/identity.js'
-import { Inbound, type InboundContext } from '../../../../src/node/peers/inbound.js'
-import { initialState } from '../../../../src/core/initial-state.js'
-import { CORE_OPTIONS, EMPTY_STORES, ManualClock } from '../harness.js'
+import { Inbound } from '../../../../src/node/peers/inbound.js'
+import { FakeWire } from '../../../support/fake-wire.js'
 
 const heartbeat = { type: 'heartbeat', term: 1 } as Message
 
 function stage(identity: Partial<Identity>) {
   const [pushed, adopted]: [string[], unknown[]] = [[], []]
   const told = { isFounded: true, isStranger: () => false, hasOtherStore: () => false, adoptFrom: () => null }
-  const context: Partial<InboundContext> = {
-    id: 'a',
-    clock: new ManualClock(),
+  const wire = new FakeWire()
+  wire.push = (item) => void pushed.push(item.type === 'receive' ? item.message.type : item.type)
+  const nobody = { heard: () => undefined, onPeerStatus: () => undefined, intercepts: () => false }
+  const { local } = new Inbound(wire, {
+    ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
     identity: { ...told, ...identity } as Identity,
-    narrator: { onAdopted: () => undefined } as unknown as InboundContext['narrator'],
-    state: initialState(CORE_OPTIONS, EMPTY_STORES, 0),
-    isClosed: () => false,
-    adopt: (each) => void adopted.push(each),
-    onHeard: () => undefined,
-    holdsBack: () => false,
-    push: (item) => void pushed.push(item.type === 'receive' ? item.message.type : item.type),
-  }
-  return { local: new Inbound(context as InboundContext).local, pushed, adopted }
+    log: { writeIdentity: (each) => void adopted.push(each) },
+  })
+  return { local, pushed, adopted }
 }
 
 describe('receive', () => {

@@ -8,10 +8,10 @@ import type { CoreState } from '../../../../src/core/state.js'
 import { EntryCache } from '../../../../src/node/log/entry-cache.js'
 import { LogReader } from '../../../../src/node/log/log-reader.js'
 import { DEFAULTS } from '../../../../src/node/options/options.js'
-import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { Outbound } from '../../../../src/node/peers/outbound.js'
-import { CORE_OPTIONS, TestLogStore } from '../harness.js'
+import { CORE_OPTIONS, ManualClock, TestLogStore } from '../harness.js'
 import type { ResolvedLimits } from '../../../../src/node/options/limits.js'
+import { FakeWire, NO_TRANSPORT } from '../../../support/fake-wire.js'
 
 export const entry = (index: number, term: number, sizeBytes: number): LogEntry => {
   return { index, term, type: 'command', timestamp: 0, data: new Uint8Array(sizeBytes) }
@@ -55,25 +55,19 @@ export async function leader(limits: Partial<ResolvedLimits> = {}, cachedFrom = 
   cache.append(store.entries.slice(cachedFrom - 1))
   const sent: { to: object; message: Message }[] = []
   const dropped: [string, number][] = []
-  const failures: unknown[] = []
   const clock = { nowMs: 0 }
-  const outbound = new Outbound({
-    transport: {
-      maxMessageBytes,
-      start: async () => undefined,
-      stop: async () => undefined,
-      send: (to, message) => void sent.push({ to, message }),
-    },
-    destination: (id) => (id === 'b' ? { id, address: 'b:1' } : { id }),
-    speaks: () => true,
-    clock: { now: () => clock.nowMs },
-    settings: { limits: { ...DEFAULTS.limits, ...limits } },
-    cache,
-    reader: new LogReader(store),
-    state,
-    onDropped: (peer, index) => dropped.push([peer, index]),
-    onFailure: (error) => failures.push(error),
-    rules: NODE_RULES,
+  const wire = new FakeWire({ clock: Object.assign(new ManualClock(), { now: () => clock.nowMs }) })
+  wire.state = state
+  wire.push = (item) => void (item.type === 'outboundDropped' && dropped.push([item.peer, item.index]))
+  // Smaller than the options would allow.
+  wire.settings.replace({ ...wire.settings.values, limits: { ...DEFAULTS.limits, ...limits } })
+  const send = (to: object, message: Message) => void sent.push({ to, message })
+  wire.options = { ...wire.options, transport: { ...NO_TRANSPORT, maxMessageBytes, send } }
+  const { failures } = wire
+  const outbound = new Outbound(wire, {
+    ...{ cache, reader: new LogReader(store), traced: null },
+    identity: { heardOf: () => null },
+    addresses: { destination: (id) => (id === 'b' ? { id, address: 'b:1' } : { id }) },
   })
   const appends = () => sent.map(({ message }) => message as AppendEntries)
   const spans = () =>

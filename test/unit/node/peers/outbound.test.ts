@@ -257,7 +257,7 @@ describe('Outbound', () => {
     failing.store.readFailure = new Error('EIO')
     failing.outbound.send([{ to: 'b', message: range(1, 4) }])
     await settle()
-    expect(failing.failures).toMatchObject([{ message: 'EIO' }])
+    expect(failing.failures).toMatchObject([{ code: 'RAFT_STORAGE', cause: { message: 'EIO' } }])
     const lying = await leader({}, 11)
     lying.store.read = async () => [entry(2, 5, 1)]
     lying.outbound.send([{ to: 'b', message: range(1, 4) }])

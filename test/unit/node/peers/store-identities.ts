@@ -1,26 +1,14 @@
 // Bootstrap lists, configurations and identities of stores, for the tests of who belongs to whom.
-import { MemoryNetwork, memoryStorage, type MemberSpec, type StoreIdentity } from 'helios-raft'
+import type { MemberSpec, StoreIdentity } from 'helios-raft'
 import type { Configuration } from 'helios-raft/core'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import { bootstrapDigest } from '../../../../src/node/peers/store-identity.js'
-import { resolveOptions } from '../../../../src/node/options/options.js'
-import { Settings } from '../../../../src/node/options/settings.js'
+import { FakeWire } from '../../../support/fake-wire.js'
 
 export const list = (...ids: string[]): MemberSpec[] => ids.map((id) => ({ id, address: `${id}:1` }))
 export const digestOf = (...ids: string[]) => bootstrapDigest(bootstrapConfiguration(list(...ids)))
-export const options = (changes: object = {}) => {
-  const stateMachine = { apply: () => undefined, async *snapshot() {}, restore: async () => undefined }
-  const transport = new MemoryNetwork().transport('a')
-  const resolved = resolveOptions({
-    id: 'a',
-    bootstrap: list('a', 'b'),
-    ...memoryStorage(),
-    transport,
-    stateMachine,
-    ...changes,
-  })
-  return { ...resolved, settings: new Settings(resolved) } as never
-}
+export const wireOf = (changes: object = {}) => new FakeWire({ bootstrap: list('a', 'b'), ...changes })
+export const options = (changes: object = {}) => wireOf(changes).options
 
 /** Voters with the stores that they were added with: `store-a` of `a`. */
 export const voters = (...ids: string[]): Configuration => ({
