@@ -6,11 +6,19 @@ import type { CoreState } from '../../src/core/state.js'
 import type { Configuration, NodeId } from '../../src/core/types.js'
 import { NotLeaderError, type RaftError } from '../../src/errors.js'
 import type { Clock } from '../../src/interfaces/clock.js'
+import type { Narrator } from '../../src/node/driver/narrator.js'
 import { type NodeOptions, resolveOptions } from '../../src/node/options/options.js'
 import { Settings } from '../../src/node/options/settings.js'
 import { ReplicatedState } from '../../src/node/replicated/replicated-state.js'
 import { NODE_RULES, type NodeRules } from '../../src/node/rules/node-rules.js'
-import type { CallsWire, InboxItem, LogWire, PeersWire, RunningOptions } from '../../src/node/wire/wire.js'
+import type {
+  CallsWire,
+  InboxItem,
+  LogWire,
+  PeersWire,
+  RunningOptions,
+  SnapshotsWire,
+} from '../../src/node/wire/wire.js'
 import { CORE_OPTIONS, EMPTY_STORES, ManualClock } from '../unit/node/harness.js'
 import { memoryStorage } from '../../src/index.js'
 
@@ -25,7 +33,7 @@ export const SILENT = { debug: nothing, info: nothing, warn: nothing, error: not
 export const NO_TRANSPORT = { maxMessageBytes: 8 << 20, start: async () => {}, stop: async () => {}, send: nothing }
 
 /** Of node 'a', with empty stores. A test sets the fields that its part reads, and replaces the methods that it wants to watch. */
-export class FakeWire implements CallsWire, LogWire, PeersWire {
+export class FakeWire implements CallsWire, LogWire, PeersWire, SnapshotsWire {
   options: RunningOptions
   readonly clock: Clock
   readonly settings: Settings
@@ -36,10 +44,8 @@ export class FakeWire implements CallsWire, LogWire, PeersWire {
   isClosed = false
   isFounding = false
   reads: LogWire['reads'] = { isDue: () => false, runDue: () => [] }
-  narrator = {
-    ...{ onWrite: nothing, onStall: nothing, onApplyStall: nothing },
-    ...{ onAdopted: nothing, onPeerStatus: nothing, onRefusal: nothing, onImplausibleTerm: nothing },
-  }
+  /** Says nothing, whatever it is told. */
+  narrator = new Proxy({} as Narrator, { get: (own, name) => own[name as keyof Narrator] ?? nothing })
   readonly pushed: InboxItem[] = []
   readonly sent: Envelope[] = []
   readonly failures: RaftError[] = []
@@ -81,5 +87,6 @@ export class FakeWire implements CallsWire, LogWire, PeersWire {
   onAppliedBatch: LogWire['onAppliedBatch'] = nothing
   onApplyStalled = nothing
   checkpoint = (): null => null
+  onSnapshotTaken = nothing
   intercepts = (): boolean => false
 }

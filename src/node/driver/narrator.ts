@@ -15,7 +15,7 @@ import { type Standstill, standstillText } from './standstill.js'
 import { nobodyTakesOver } from './status.js'
 import type { SettingValues } from '../options/settings.js'
 import { WorkLines } from './work-lines.js'
-import type { LogNews, PeerNews } from '../wire/wire.js'
+import type { LogNews, PeerNews, SnapshotNews } from '../wire/wire.js'
 
 /** How far the wall clock may lag behind log time before that is worth a line, ms. */
 const CLOCK_LAG_MS = 1_000
@@ -25,7 +25,7 @@ interface NarratorOptions extends FixedOptions {
   readonly settings: Pick<SettingValues, 'electionTimeoutMs'>
 }
 
-export class Narrator implements LogNews, PeerNews {
+export class Narrator implements LogNews, PeerNews, SnapshotNews {
   readonly #options: NarratorOptions
   readonly #logger: Logger
   readonly #throttle: LogThrottle

@@ -6,7 +6,7 @@ import type { Output } from '../../core/output.js'
 import { RaftCore } from '../../core/raft-core.js'
 import { RULES } from '../../core/rules.js'
 import type { CoreView } from '../../core/state.js'
-import type { Configuration, LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
+import type { Configuration, LogEntry, LogIndex, NodeId, SnapshotMeta, Term } from '../../core/types.js'
 import { NotLeaderError, type RaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { AgreementWire } from '../agreement/agreement.js'
@@ -34,6 +34,7 @@ import type {
   RefusedHello,
   Room,
   RunningOptions,
+  SnapshotsWire,
   Wire,
 } from '../wire/wire.js'
 import { EventLoop } from './event-loop.js'
@@ -56,7 +57,7 @@ interface WiringHooks extends DriverHooks {
   readonly explain: () => string | null
 }
 
-export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWire {
+export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWire, SnapshotsWire {
   readonly options: RunningOptions
   readonly clock: Clock
   readonly settings: Settings
@@ -95,7 +96,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
     this.peers = new Peers(this, recovered.identity, this.log)
     this.proposals = new Proposals(this, { calls: this.calls, budget: this.log.budget, peers: this.peers })
     this.sessions = this.#makeSessions(recovered)
-    this.snapshots = this.#makeSnapshots(recovered)
+    this.snapshots = new Snapshots(this, { log: this.log, calls: this.calls, peers: this.peers, latest: recovered })
     this.loop = this.#makeLoop(internals)
     this.#rooms = [this.loop, this.peers, this.log, this.proposals, this.snapshots, this.calls]
     internals.observe?.(this.state, null, null)
@@ -221,6 +222,12 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
     return this.calls.agreement.intercepts(from, message) || this.proposals.intercepts(from, message)
   }
 
+  // For snapshots.
+
+  onSnapshotTaken(meta: SnapshotMeta, settle: () => void): void {
+    this.notices.onSnapshot(meta, 'local', settle)
+  }
+
   #makeSessions({ identity: { storeId, bootCount } }: Recovered): Sessions {
     const { clock, settings, forwardProposals, resultCodec, spans } = this.options
     return new Sessions({
@@ -229,20 +236,6 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
       submit: (proposal, options) => this.proposals.propose(proposal, options),
       reserve: (sizeBytes, isHeld) => this.proposals.reserve(sizeBytes, isHeld),
       unreserve: (sizeBytes) => this.proposals.unreserve(sizeBytes),
-    })
-  }
-
-  #makeSnapshots(latest: Recovered): Snapshots {
-    return new Snapshots({
-      ...{ options: this.options, rules: this.rules, state: this.state },
-      ...{ log: this.log, calls: this.calls, latest, news: this.narrator },
-      clusterId: () => this.peers.clusterId,
-      send: (to, message) => this.peers.sendSnapshot(to, message),
-      push: (event) => this.loop.push(event),
-      wake: () => this.loop.wake(),
-      isClosed: () => this.#isClosed,
-      onTaken: (meta, settle) => this.notices.onSnapshot(meta, 'local', settle),
-      onFatal: (error) => this.fail(error),
     })
   }
 

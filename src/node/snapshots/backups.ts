@@ -1,10 +1,8 @@
 // The backups that a node is giving at this moment, each at its caller's pace. Limits their number, and keeps the stores open for
 // those that still read when the node stops.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
-import type { SnapshotStore } from '../../interfaces/snapshot-store.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
-import type { Reads } from '../calls/reads.js'
 import type { Snapshotter } from './snapshotter.js'
 import { BackupEncoder } from '../../codec/backup-format.js'
 import type { LogIndex } from '../../core/types.js'
@@ -12,25 +10,26 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { ChunkReader } from './chunk-reader.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { ignore } from '../platform/promises.js'
+import type { Calls } from '../calls/calls.js'
+import type { Peers } from '../peers/peers.js'
+import type { SnapshotsWire } from '../wire/wire.js'
 
 /** Backups that may be under way at once: each holds a snapshot of the store. */
 export const MAX_BACKUPS = 16
 
 interface BackupsContext {
-  readonly calls: PendingCalls
-  readonly store: SnapshotStore
-  readonly clusterId: () => string
-  readonly hasLeader: () => boolean
-  readonly reads: Pick<Reads, 'read'>
-  readonly snapshotter: Pick<Snapshotter, 'take' | 'replace'>
-  readonly onFailed: (error: RaftError) => void
+  readonly calls: Calls
+  readonly peers: Peers
+  readonly snapshotter: Snapshotter
 }
 
 export class Backups {
+  readonly #wire: SnapshotsWire
   readonly #context: BackupsContext
   readonly #running = new Set<Promise<void>>()
 
-  constructor(context: BackupsContext) {
+  constructor(wire: SnapshotsWire, context: BackupsContext) {
+    this.#wire = wire
     this.#context = context
   }
 
@@ -42,22 +41,7 @@ export class Backups {
         `${MAX_BACKUPS} backups of this node are under way: end one, or back up another node`,
       )
     }
-    const { calls, store, clusterId, hasLeader, reads, snapshotter } = this.#context
-    // The deadline is that of the backup's own call.
-    const timeoutMs = Number.POSITIVE_INFINITY
-    const read = { consistency: 'linearizable', minIndex: 0, maxStalenessMs: timeoutMs, timeoutMs } as const
-    const backup = new Backup(
-      {
-        calls,
-        store,
-        clusterId,
-        hasLeader,
-        readIndex: async (signal) => (await reads.read(() => undefined, { ...read, signal }).promise).index,
-        takeSnapshot: (index, signal) => snapshotter.take({ signal, timeoutMs }, index),
-        onFailed: (error) => this.#onFailed(error),
-      },
-      options,
-    )
+    const backup = new Backup(this.#wire, this.#context, options)
     const running = backup.idle.then(() => void this.#running.delete(running))
     this.#running.add(running)
     return backup
@@ -67,31 +51,14 @@ export class Backups {
   async idle(): Promise<void> {
     await Promise.all(this.#running)
   }
-
-  #onFailed(error: RaftError): void {
-    // The newest snapshot can't be read: only a new one helps.
-    if (isRaftError(error, 'RAFT_CORRUPTION')) this.#context.snapshotter.replace()
-    this.#context.onFailed(error)
-  }
 }
 
 /** Bytes of the state in one chunk. Small, because the digest of a chunk is computed within one turn. */
 const BACKUP_CHUNK_BYTES: number = 256 * 1024
 /** A newer snapshot may replace the newest one just before it is read. Then the newer one is opened, at most this many times. */
 const OPEN_ATTEMPTS = 8
-
-interface BackupContext {
-  readonly calls: PendingCalls
-  readonly store: SnapshotStore
-  readonly clusterId: () => string
-  readonly hasLeader: () => boolean
-  /** Resolves with an index that holds all that was acknowledged before, applied here. */
-  readonly readIndex: (signal: AbortSignal) => Promise<LogIndex>
-  /** Resolves when this node has a durable snapshot of that index or a later one. */
-  readonly takeSnapshot: (index: LogIndex, signal: AbortSignal) => Promise<unknown>
-  /** The backup failed with this error, and was not just ended by its call. */
-  readonly onFailed: (error: RaftError) => void
-}
+/** For the steps of a backup: the deadline is that of its own call. */
+const NO_DEADLINE: number = Number.POSITIVE_INFINITY
 
 /** What the backup is waiting for, for the message of an early end. */
 type Stage = 'read' | 'snapshot' | 'chunks'
@@ -106,7 +73,8 @@ const DONE: IteratorResult<Uint8Array, undefined> = { done: true, value: undefin
 class Backup implements AsyncIterator<Uint8Array, undefined> {
   /** Resolves when the backup no longer reads the store. Never rejects. */
   readonly idle: Promise<void>
-  readonly #context: BackupContext
+  readonly #wire: SnapshotsWire
+  readonly #context: BackupsContext
   readonly #abort = new AbortController()
   readonly #call: BackupCall
   readonly #bytes: AsyncGenerator<Uint8Array, undefined>
@@ -120,13 +88,14 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
   #isEnded = false
   #release: () => void = ignore
 
-  constructor(context: BackupContext, options: ResolvedCallOptions) {
+  constructor(wire: SnapshotsWire, context: BackupsContext, options: ResolvedCallOptions) {
+    this.#wire = wire
     this.#context = context
     this.idle = new Promise((resolve) => {
       this.#release = resolve
     })
     this.#bytes = this.#produce()
-    this.#call = new BackupCall(context.calls, options, (reason, cause) => this.#endError(reason, cause))
+    this.#call = new BackupCall(context.calls.pending, options, (reason, cause) => this.#endError(reason, cause))
     this.#call.promise.then(
       () => this.#end(null),
       (error: unknown) => this.#end({ error }),
@@ -176,7 +145,9 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
   #failed(error: unknown): void {
     if (this.#call.isSettled) return
     const failure = isRaftError(error) ? error : storeFailure(error)
-    this.#context.onFailed(failure)
+    // The newest snapshot can't be read: only a new one helps.
+    if (failure.code === 'RAFT_CORRUPTION') this.#context.snapshotter.replace()
+    this.#wire.narrator.onBackupFailed(failure)
     this.#call.reject(failure)
   }
 
@@ -193,16 +164,16 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
   }
 
   async *#produce(): AsyncGenerator<Uint8Array, undefined> {
-    const { readIndex, takeSnapshot, clusterId } = this.#context
+    const { snapshotter, peers } = this.#context
     const { signal } = this.#abort
-    const index = await readIndex(signal)
+    const index = await this.#readIndex(signal)
     this.#stage = 'snapshot'
-    await takeSnapshot(index, signal)
+    await snapshotter.take({ signal, timeoutMs: NO_DEADLINE }, index)
     this.#stage = 'chunks'
     const { reader, meta } = await this.#open(index)
     try {
       const encoder = new BackupEncoder()
-      yield encoder.begin({ clusterId: clusterId(), meta })
+      yield encoder.begin({ clusterId: peers.clusterId, meta })
       for (;;) {
         const chunk = await reader.next(BACKUP_CHUNK_BYTES)
         if (chunk.length === 0) break
@@ -214,10 +185,17 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
     }
   }
 
+  /** Resolves with an index that holds all that was acknowledged before, applied here. */
+  async #readIndex(signal: AbortSignal): Promise<LogIndex> {
+    const read = { consistency: 'linearizable', minIndex: 0, maxStalenessMs: Number.POSITIVE_INFINITY } as const
+    const call = this.#context.calls.reads.read(() => undefined, { ...read, signal, timeoutMs: NO_DEADLINE })
+    return (await call.promise).index
+  }
+
   /** Begins to read the newest snapshot, so that the store keeps it. */
   async #open(index: LogIndex): Promise<{ readonly reader: ChunkReader; readonly meta: SnapshotMeta }> {
     for (let attempt = 1; ; attempt++) {
-      const snapshot = await this.#context.store.latest()
+      const snapshot = await this.#wire.options.snapshotStore.latest()
       const held = snapshot?.meta.lastIncludedIndex ?? 0
       if (snapshot === null || held < index) {
         const text = `the snapshot store holds index ${held} after a snapshot of index ${index} was taken`
@@ -235,12 +213,12 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
   }
 
   #endError(reason: EndReason, cause: unknown): RaftError {
-    const isLeaderless = this.#stage === 'read' && !this.#context.hasLeader()
+    const isLeaderless = this.#stage === 'read' && this.#wire.state.leaderId === null
     const { code, how } = earlyEnd(reason, isLeaderless)
     const what = { read: 'a linearizable read', snapshot: 'a snapshot of this node', chunks: 'the last chunk' }[
       this.#stage
     ]
-    const why = isLeaderless ? `. ${this.#context.calls.whyLeaderless()}` : ''
+    const why = isLeaderless ? `. ${this.#context.calls.pending.whyLeaderless()}` : ''
     // Before the snapshot is read no chunk was handed out.
     const fate = this.#stage === 'chunks' ? 'the backup is incomplete, delete what was written' : 'no backup was begun'
     const advice = reason === 'stopped' ? '; back up another node' : ''

@@ -4,31 +4,27 @@
 // (recovery/recovery.ts). A snapshot whose content fails its digest replaces nothing.
 import type { SnapshotSource } from '../../core/state.js'
 import type { NodeId, SnapshotMeta } from '../../core/types.js'
-import type { RaftError } from '../../errors.js'
 import type { SnapshotSink, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { NodeLog } from '../log/node-log.js'
-import type { FixedOptions } from '../options/options.js'
 import { NO_PARENT } from '../options/spans.js'
 import { storeError } from '../rules/failures.js'
 import { restore } from './restore-state.js'
 import { commitNewest } from './snapshot-writing.js'
 import type { Snapshotter } from './snapshotter.js'
+import type { SnapshotsWire } from '../wire/wire.js'
 
-interface InstallSnapshotContext {
-  readonly options: Pick<FixedOptions, 'id' | 'stateMachine' | 'snapshotStore' | 'clock' | 'logger' | 'spans'>
-  readonly log: Pick<NodeLog, 'pause' | 'resume' | 'idle' | 'reset' | 'beginBehind'>
-  readonly snapshotter: Pick<Snapshotter, 'pause' | 'resume' | 'received' | 'installed'>
-  readonly isClosed: () => boolean
-  readonly onFailed: (from: NodeId, error: RaftError) => void
-  /** The log is reset and the state is not there: the node can't go on. */
-  readonly onFatal: (error: RaftError) => void
-}
+type Log = Pick<NodeLog, 'pause' | 'resume' | 'idle' | 'reset' | 'beginBehind'>
+type OwnSnapshots = Pick<Snapshotter, 'pause' | 'resume' | 'received' | 'installed'>
 
 export class InstallSnapshot {
-  readonly #context: InstallSnapshotContext
+  readonly #wire: SnapshotsWire
+  readonly #log: Log
+  readonly #snapshotter: OwnSnapshots
 
-  constructor(context: InstallSnapshotContext) {
-    this.#context = context
+  constructor(wire: SnapshotsWire, log: Log, snapshotter: OwnSnapshots) {
+    this.#wire = wire
+    this.#log = log
+    this.#snapshotter = snapshotter
   }
 
   /**
@@ -36,7 +32,7 @@ export class InstallSnapshot {
    * Never rejects.
    */
   async begin(sink: SnapshotSink, { from }: SnapshotSource): Promise<'installed' | 'failed' | 'stopped'> {
-    const span = this.#context.options.spans?.begin('raft.snapshot.install', { 'raft.peer': from }, NO_PARENT)
+    const span = this.#wire.options.spans?.begin('raft.snapshot.install', { 'raft.peer': from }, NO_PARENT)
     const end = await this.#install(sink, from, (error) => span?.end(error))
     span?.end()
     return end
@@ -47,44 +43,44 @@ export class InstallSnapshot {
     from: NodeId,
     onError: (error: unknown) => void,
   ): Promise<'installed' | 'failed' | 'stopped'> {
-    const { options, log, snapshotter, isClosed, onFailed, onFatal } = this.#context
+    const [wire, log, snapshotter] = [this.#wire, this.#log, this.#snapshotter]
     // The term of the snapshot must be durable before it, and no entry that was handed out earlier may be written after the reset.
     await Promise.all([log.pause(), snapshotter.pause()])
     await log.idle()
-    if (isClosed()) return 'stopped'
+    if (wire.isClosed) return 'stopped'
     let snapshot: StoredSnapshot
     try {
-      snapshot = await commitNewest(options.snapshotStore, sink)
+      snapshot = await commitNewest(wire.options.snapshotStore, sink)
     } catch (error) {
       onError(error)
-      if (isClosed()) return 'stopped'
+      if (wire.isClosed) return 'stopped'
       // The store may still reserve a place for this snapshot, and would refuse the next one.
       await sink.abort().catch(() => undefined)
-      if (isClosed()) return 'stopped'
-      onFailed(from, storeError(error))
+      if (wire.isClosed) return 'stopped'
+      wire.narrator.onSnapshotRefused(from, storeError(error))
       log.resume()
       snapshotter.resume()
       return 'failed'
     }
     snapshotter.received(snapshot.sizeBytes)
-    if (isClosed()) return 'stopped'
+    if (wire.isClosed) return 'stopped'
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot.meta
     await log.reset({ index, term })
-    if (isClosed()) return 'stopped'
+    if (wire.isClosed) return 'stopped'
     try {
-      await restore(options, snapshot, 'this node stops')
+      await restore(wire.options, snapshot, 'this node stops')
     } catch (error) {
       onError(error)
-      if (!isClosed()) onFatal(storeError(error))
+      // The log is reset and the state is not there.
+      if (!wire.isClosed) wire.fail(storeError(error))
       return 'stopped'
     }
-    return isClosed() ? 'stopped' : 'installed'
+    return wire.isClosed ? 'stopped' : 'installed'
   }
 
   /** The core has taken over the snapshot: log and state begin after it, and go on. */
   finish(meta: SnapshotMeta): void {
-    const { log, snapshotter } = this.#context
-    log.beginBehind(meta)
-    snapshotter.installed(meta)
+    this.#log.beginBehind(meta)
+    this.#snapshotter.installed(meta)
   }
 }

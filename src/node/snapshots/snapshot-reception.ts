@@ -2,27 +2,20 @@
 // is visible before the core has decided and the store has verified it. What a broken transfer leaves stays in the store, for any
 // peer that sends the same snapshot again.
 import { portableCrc32 } from '../../codec/portable-crc32.js'
-import type { SnapshotInstalledEvent, SnapshotReceivedEvent, SnapshotWrittenEvent, Timeless } from '../../core/event.js'
 import type { InstallSnapshot } from '../../core/messages.js'
 import type { ReceivedChunk, SnapshotDecision } from '../../core/output.js'
 import type { SnapshotSource } from '../../core/state.js'
-import type { NodeId, SnapshotMeta } from '../../core/types.js'
-import type { RaftError } from '../../errors.js'
-import type { SnapshotSink, SnapshotStore } from '../../interfaces/snapshot-store.js'
+import type { SnapshotMeta } from '../../core/types.js'
+import type { SnapshotSink } from '../../interfaces/snapshot-store.js'
 import { storeError } from '../rules/failures.js'
 import { ignore } from '../platform/promises.js'
+import type { SnapshotsWire } from '../wire/wire.js'
+import type { InstallSnapshot as SnapshotInstallation } from './install-snapshot.js'
 
 /** Chunks that may wait for the disk. A sender has fewer in flight, and sends a dropped one again. */
 export const MAX_WAITING_CHUNKS = 8
 
-interface SnapshotReceptionContext {
-  readonly store: Pick<SnapshotStore, 'create'>
-  readonly push: (event: Timeless<SnapshotWrittenEvent | SnapshotReceivedEvent | SnapshotInstalledEvent>) => void
-  /** Replaces log and state by the snapshot. Never rejects; `failed` when the store did not accept its content. */
-  readonly install: (sink: SnapshotSink, source: SnapshotSource) => Promise<'installed' | 'failed' | 'stopped'>
-  readonly onDamaged: (from: NodeId, offset: number) => void
-  readonly onFailed: (from: NodeId, error: RaftError) => void
-}
+type Installation = Pick<SnapshotInstallation, 'begin'>
 
 /** The snapshot that is being received. */
 interface Transfer {
@@ -34,7 +27,8 @@ interface Transfer {
 }
 
 export class SnapshotReception {
-  readonly #context: SnapshotReceptionContext
+  readonly #wire: SnapshotsWire
+  readonly #installation: Installation
   #waiting: ReceivedChunk[] = []
   #transfer: Transfer | null = null
   /** The core is deciding, or an installation is under way: no chunk is taken. */
@@ -42,8 +36,9 @@ export class SnapshotReception {
   #working: Promise<void> | null = null
   #isClosed = false
 
-  constructor(context: SnapshotReceptionContext) {
-    this.#context = context
+  constructor(wire: SnapshotsWire, installation: Installation) {
+    this.#wire = wire
+    this.#installation = installation
   }
 
   /** Takes chunks in the order in which they came. */
@@ -96,7 +91,6 @@ export class SnapshotReception {
   }
 
   async #handle({ from, message }: ReceivedChunk): Promise<void> {
-    const { push, onFailed } = this.#context
     const { term, addedAt, transfer: number } = message
     const source = { from, term, addedAt, transfer: number }
     if (this.#transfer !== null && isOlder(source, this.#transfer.source)) return
@@ -106,16 +100,16 @@ export class SnapshotReception {
       if (this.#isClosed) return
       const { writtenBytes } = transfer.sink
       if (writtenBytes < message.sizeBytes) {
-        push({ type: 'snapshotWritten', source, outcome: 'continue', offset: writtenBytes })
+        this.#wire.push({ type: 'snapshotWritten', source, outcome: 'continue', offset: writtenBytes })
       } else {
         this.#isDeciding = true
-        push({ type: 'snapshotReceived', source, meta: transfer.meta })
+        this.#wire.push({ type: 'snapshotReceived', source, meta: transfer.meta })
       }
     } catch (error) {
       await this.#giveUp()
       if (this.#isClosed) return
-      onFailed(from, storeError(error))
-      push({ type: 'snapshotWritten', source, outcome: 'refused', offset: 0 })
+      this.#wire.narrator.onSnapshotRefused(from, storeError(error))
+      this.#wire.push({ type: 'snapshotWritten', source, outcome: 'refused', offset: 0 })
     }
   }
 
@@ -128,7 +122,7 @@ export class SnapshotReception {
     }
     await this.#giveUp()
     const { meta, digest, sizeBytes } = message
-    const sink = await this.#context.store.create(meta, { digest, sizeBytes })
+    const sink = await this.#wire.options.snapshotStore.create(meta, { digest, sizeBytes })
     const transfer: Transfer = { source, meta, digest, sizeBytes, sink }
     this.#transfer = transfer
     return transfer
@@ -139,12 +133,12 @@ export class SnapshotReception {
     if (this.#isClosed || chunk.length === 0 || offset !== sink.writtenBytes) return
     const { source } = this.#transfer ?? {}
     if (portableCrc32(chunk) === chunkCrc) await sink.write(chunk)
-    else if (source !== undefined) this.#context.onDamaged(source.from, offset)
+    else if (source !== undefined) this.#wire.narrator.onDamagedChunk(source.from, offset)
   }
 
   async #install({ sink, source }: Transfer): Promise<void> {
-    const outcome = await this.#context.install(sink, source)
-    if (outcome !== 'stopped' && !this.#isClosed) this.#context.push({ type: 'snapshotInstalled', outcome })
+    const outcome = await this.#installation.begin(sink, source)
+    if (outcome !== 'stopped' && !this.#isClosed) this.#wire.push({ type: 'snapshotInstalled', outcome })
   }
 
   async #giveUp(): Promise<void> {

@@ -2,52 +2,45 @@
 // for streams that are still reading when they are ended.
 import type { InstallSnapshot } from '../../core/messages.js'
 import type { Output, SendSnapshot, SnapshotAnswer } from '../../core/output.js'
-import type { CoreView } from '../../core/state.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import type { Clock, Timer } from '../../interfaces/clock.js'
-import type { SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
-import type { SettingValues } from '../options/settings.js'
-import { NO_PARENT, type Span, type Spans } from '../options/spans.js'
+import type { Timer } from '../../interfaces/clock.js'
+import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
+import { NO_PARENT, type Span } from '../options/spans.js'
 import { encodedSize, messageOverheadBytes } from '../../codec/message-codec.js'
 import { portableCrc32 } from '../../codec/portable-crc32.js'
 import { RoundTrip } from '../peers/round-trip.js'
 import { ChunkReader } from './chunk-reader.js'
 import { storeError } from '../rules/failures.js'
-
-interface SnapshotStreamsContext {
-  readonly store: SnapshotStore
-  /** Null where nobody traces. */
-  readonly spans: Spans | null
-  readonly clock: Clock
-  readonly settings: Pick<SettingValues, 'limits' | 'heartbeatIntervalMs'>
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  readonly send: (to: NodeId, message: InstallSnapshot) => void
-  readonly onOpened: (to: NodeId, snapshot: StoredSnapshot) => void
-  /** The peer refused the snapshot. Another one is sent in `retryMs`. */
-  readonly onRefused: (to: NodeId, retryMs: number) => void
-  readonly onUnsent: (asked: SendSnapshot, error: RaftError) => void
-}
+import type { Peers } from '../peers/peers.js'
+import type { SnapshotsWire } from '../wire/wire.js'
+import type { Snapshotter } from './snapshotter.js'
 
 export class SnapshotStreams {
-  readonly #context: SnapshotStreamsContext
+  readonly #wire: SnapshotsWire
+  readonly #peers: Peers
+  readonly #snapshotter: Snapshotter
   readonly #streams = new Map<NodeId, SnapshotStream>()
   /** All streams that may still read, including those that were ended and haven't noticed yet. */
   readonly #running = new Set<Promise<void>>()
   #isClosed = false
 
-  constructor(context: SnapshotStreamsContext) {
-    this.#context = context
+  constructor(wire: SnapshotsWire, peers: Peers, snapshotter: Snapshotter) {
+    this.#wire = wire
+    this.#peers = peers
+    this.#snapshotter = snapshotter
   }
 
   /** Begins what the core asks for, and passes on what peers say. */
   onOutput({ sendSnapshots, snapshotAnswers }: Output): void {
     for (const asked of sendSnapshots) this.#begin(asked)
-    const { state, onRefused } = this.#context
+    const { state, narrator } = this.#wire
     for (const answer of snapshotAnswers) {
       if (answer.outcome === 'refused') {
-        onRefused(answer.from, Math.max(0, (state.progress.get(answer.from)?.transferAt ?? 0) - state.now))
+        narrator.onRefusedSnapshot(
+          answer.from,
+          Math.max(0, (state.progress.get(answer.from)?.transferAt ?? 0) - state.now),
+        )
         this.#streams
           .get(answer.from)
           ?.span?.end(new RaftError('RAFT_STORAGE', `'${answer.from}' refused the snapshot`))
@@ -79,31 +72,24 @@ export class SnapshotStreams {
 
   #begin(asked: SendSnapshot): void {
     if (this.#isClosed) return
-    const { store, clock, settings, send, onOpened, onUnsent, spans } = this.#context
     const { to } = asked
-    const span = spans?.begin('raft.snapshot.send', { 'raft.peer': to }, NO_PARENT) ?? null
+    const span = this.#wire.options.spans?.begin('raft.snapshot.send', { 'raft.peer': to }, NO_PARENT) ?? null
     this.#streams.get(to)?.end()
-    const stream = new SnapshotStream(asked, span, {
-      store,
-      clock,
-      settings,
-      isCurrent: () => this.#isCurrent(asked),
-      send: (message) => send(to, message),
-      onOpened: (snapshot) => onOpened(to, snapshot),
-      onFailed: (error) => {
-        span?.end(error)
-        onUnsent(asked, error)
-      },
-    })
+    const onFailed = (error: RaftError): void => {
+      span?.end(error)
+      this.#onUnsent(asked, error)
+    }
+    const stream = new SnapshotStream(this.#wire, asked, { peers: this.#peers, span, onFailed })
     this.#streams.set(to, stream)
     const running = stream.run().then(() => void this.#running.delete(running))
     this.#running.add(running)
   }
 
-  #isCurrent({ to, term, addedAt, transfer }: SendSnapshot): boolean {
-    const { role, currentTerm, progress } = this.#context.state
-    const held = progress.get(to)
-    return role === 'leader' && currentTerm === term && held?.session === addedAt && held.transfer === transfer
+  #onUnsent({ to: peer, transfer }: SendSnapshot, error: RaftError): void {
+    if (this.#wire.isClosed) return
+    this.#wire.narrator.onSnapshotUnsent(peer, error)
+    if (error.code === 'RAFT_CORRUPTION') this.#snapshotter.replace()
+    this.#wire.push({ type: 'snapshotUnsent', peer, transfer })
   }
 }
 
@@ -116,14 +102,9 @@ const MAX_QUESTIONS = 16
 const NOTHING = new Uint8Array(0)
 
 interface SnapshotStreamContext {
-  readonly store: Pick<SnapshotStore, 'latest'>
-  readonly clock: Clock
-  /** May change during the transfer: chunks are told apart by where they begin, not by their size. */
-  readonly settings: Pick<SettingValues, 'limits' | 'heartbeatIntervalMs'>
-  /** Whether the node still leads the term of the transfer, and the core still wants it. */
-  readonly isCurrent: () => boolean
-  readonly send: (message: InstallSnapshot) => void
-  readonly onOpened: (snapshot: StoredSnapshot) => void
+  readonly peers: Peers
+  /** Null where nobody traces. */
+  readonly span: Span | null
   /** The snapshot can't be sent, and the stream has ended. */
   readonly onFailed: (error: RaftError) => void
 }
@@ -137,6 +118,7 @@ class SnapshotStream {
   readonly asked: SendSnapshot
   /** Null where nobody traces. */
   readonly span: Span | null
+  readonly #wire: SnapshotsWire
   readonly #context: SnapshotStreamContext
   /** Everything in a message except its chunk. */
   #head: Omit<InstallSnapshot, 'offset' | 'chunk' | 'chunkCrc'> | null = null
@@ -158,21 +140,27 @@ class SnapshotStream {
   #wake: (() => void) | null = null
   #timer: Timer | null = null
 
-  constructor(asked: SendSnapshot, span: Span | null, context: SnapshotStreamContext) {
+  constructor(wire: SnapshotsWire, asked: SendSnapshot, context: SnapshotStreamContext) {
     this.asked = asked
-    this.span = span
+    this.span = context.span
+    this.#wire = wire
     this.#context = context
   }
 
+  /** Whether the node still leads the term of the transfer, and the core still wants it. */
   get isCurrent(): boolean {
-    return !this.#isEnded && this.#context.isCurrent()
+    const { to, term, addedAt, transfer } = this.asked
+    const { role, currentTerm, progress } = this.#wire.state
+    if (this.#isEnded || role !== 'leader' || currentTerm !== term) return false
+    const held = progress.get(to)
+    return held?.session === addedAt && held.transfer === transfer
   }
 
   /** Sends until it is ended or fails. Never rejects. */
   async run(): Promise<void> {
     let reader: ChunkReader | null = null
     try {
-      const snapshot = await this.#context.store.latest()
+      const snapshot = await this.#wire.options.snapshotStore.latest()
       if (!this.isCurrent) return
       if (snapshot === null) throw new RaftError('RAFT_CORRUPTION', 'the snapshot store holds no snapshot')
       this.#open(snapshot)
@@ -195,7 +183,7 @@ class SnapshotStream {
       this.#asked = []
       return
     }
-    this.#roundTrip.answered(offset, this.#context.clock.now())
+    this.#roundTrip.answered(offset, this.#wire.clock.now())
     if (this.#isWaiting || offset > this.#sent) this.#goBack(offset)
     else if (offset > this.#acknowledged) this.#acknowledged = offset
     else if (this.#isLost(offset)) this.#goBack(offset)
@@ -219,12 +207,15 @@ class SnapshotStream {
     this.#head = { type: 'installSnapshot', term, addedAt, transfer, meta, digest, sizeBytes }
     const headBytes = encodedSize({ ...this.#head, offset: 0, chunk: NOTHING, chunkCrc: 0 })
     this.#extraBytes = Math.max(0, headBytes - messageOverheadBytes)
-    this.#context.onOpened(snapshot)
+    this.#wire.narrator.onSendingSnapshot(this.asked.to, meta, sizeBytes)
   }
 
-  /** Size of a chunk, so that its whole message stays within the limit, which every peer accepts. */
+  /**
+   * Size of a chunk, so that its whole message stays within the limit, which every peer accepts. It may change during the transfer:
+   * chunks are told apart by where they begin.
+   */
   get #chunkBytes(): number {
-    return Math.max(1, this.#context.settings.limits.snapshotChunkBytes - this.#extraBytes)
+    return Math.max(1, this.#wire.settings.limits.snapshotChunkBytes - this.#extraBytes)
   }
 
   /** Waits until a chunk may leave. Returns false when none will. */
@@ -241,7 +232,7 @@ class SnapshotStream {
   #hasRoom(): boolean {
     if (this.#isWaiting) return false
     if (this.#goTo !== null) return true
-    const window = Math.min(WINDOW_CHUNKS, this.#roundTrip.window(this.#context.clock.now()))
+    const window = Math.min(WINDOW_CHUNKS, this.#roundTrip.window(this.#wire.clock.now()))
     const isWithinWindow = this.#sent - this.#acknowledged < window * this.#chunkBytes
     return this.#sent < (this.#head?.sizeBytes ?? 0) && isWithinWindow
   }
@@ -254,7 +245,7 @@ class SnapshotStream {
     // Meanwhile the node may lead another term or none (H98), or the peer may want another offset.
     if (this.#goTo !== null || this.#isWaiting || !this.isCurrent) return
     if (chunk.length > 0) {
-      const nowMs = this.#context.clock.now()
+      const nowMs = this.#wire.clock.now()
       this.#roundTrip.sent(reader.offset, { nowMs, isAlone: this.#sent === this.#acknowledged })
       this.#send(reader.offset - chunk.length, chunk)
     }
@@ -282,7 +273,9 @@ class SnapshotStream {
   }
 
   #send(offset: number, chunk: Uint8Array): void {
-    if (this.#head !== null) this.#context.send({ ...this.#head, offset, chunk, chunkCrc: portableCrc32(chunk) })
+    if (this.#head !== null) {
+      this.#context.peers.sendSnapshot(this.asked.to, { ...this.#head, offset, chunk, chunkCrc: portableCrc32(chunk) })
+    }
     this.#listen()
   }
 
@@ -293,7 +286,7 @@ class SnapshotStream {
 
   /** Asks the peer if it stays silent from now on. */
   #listen(): void {
-    const { clock, settings } = this.#context
+    const { clock, settings } = this.#wire
     this.#timer?.cancel()
     if (this.#isEnded) return
     this.#timer = clock.schedule(clock.now() + 2 * settings.heartbeatIntervalMs, () => {

@@ -6,20 +6,19 @@ import type { CoreView } from '../../core/state.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import type { Applier } from '../log/applier.js'
+import type { NodeLog } from '../log/node-log.js'
 import { jitterSeed } from '../options/seed.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { PendingCalls } from '../calls/pending-call.js'
-import type { FixedOptions } from '../options/options.js'
 import { isDueAtOnce, isDueBySize, type ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
 import { SnapshotCalls } from './snapshot-calls.js'
 import { SnapshotWriting } from './snapshot-writing.js'
-import type { SettingValues } from '../options/settings.js'
 import { NO_PARENT } from '../options/spans.js'
 import { assert } from '../../core/assert.js'
 import { termAt } from '../../core/log-trail.js'
 import type { Timer } from '../../interfaces/clock.js'
-import type { NodeRules } from '../rules/node-rules.js'
+import type { SnapshotsWire } from '../wire/wire.js'
+import { LogRetention } from './log-retention.js'
 
 /** Wait before the next attempt after a failed one, ms. It doubles with each further failure, up to the maximum. */
 export const SNAPSHOT_RETRY_MS = 5_000
@@ -34,29 +33,18 @@ const MAX_CHUNK_PATIENCE_MS = 3_600_000
 /** While entries follow each other, so many lie between two questions whether the default policy wants a snapshot: each looks at the clock. */
 const DEFAULTS_ASKED_EVERY = 16
 
-interface SnapshotterContext {
-  readonly options: Pick<FixedOptions, 'id' | 'seed' | 'stateMachine' | 'snapshotStore' | 'clock' | 'spans'> & {
-    readonly settings: Pick<SettingValues, 'snapshot' | 'electionTimeoutMs'>
-  }
-  readonly rules: Pick<NodeRules, 'isSnapshotHung'>
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  readonly applier: Pick<Applier, 'appliedIndex' | 'appliedTimestamp' | 'appliedBytes'>
-  readonly calls: PendingCalls
-  /** The snapshot that the node began with; null for none. */
-  readonly latest: SnapshotMeta | null
-  /** Size of that snapshot; 0 for none. */
-  readonly latestBytes: number
-  /** Asks for the applier to call `checkpoint` in a later turn. */
-  readonly wake: () => void
-  /** A snapshot is durable, and the newest. `settle` must be called when the core knows. */
-  readonly onTaken: (meta: SnapshotMeta, sizeBytes: number, settle: () => void) => void
-  /** A snapshot failed. The policy may ask for another one after `retryMs`. */
-  readonly onFailed: (error: RaftError, retryMs: number) => void
+/** The snapshot that the node began with, and its size; null and 0 for none. */
+export interface LatestSnapshot {
+  readonly snapshot: SnapshotMeta | null
+  readonly snapshotBytes: number
 }
 
+type Applied = Pick<NodeLog, 'appliedIndex' | 'appliedTimestamp' | 'appliedBytes'>
+
 export class Snapshotter {
-  readonly #context: SnapshotterContext
+  readonly #wire: SnapshotsWire
+  readonly #log: Applied
+  readonly #retention: LogRetention
   readonly #calls: SnapshotCalls
   readonly #random: { prng: number }
   #latest: SnapshotMeta | null
@@ -84,12 +72,14 @@ export class Snapshotter {
   #isReplacing = false
   #isClosed = false
 
-  constructor(context: SnapshotterContext) {
-    this.#context = context
-    this.#latest = context.latest
-    this.#latestBytes = context.latestBytes
-    this.#random = { prng: jitterSeed(context.options.id, context.options.seed) }
-    this.#calls = new SnapshotCalls(context.calls)
+  constructor(wire: SnapshotsWire, log: Applied, calls: PendingCalls, latest: LatestSnapshot) {
+    this.#wire = wire
+    this.#log = log
+    this.#latest = latest.snapshot
+    this.#latestBytes = latest.snapshotBytes
+    this.#random = { prng: jitterSeed(wire.options.id, wire.options.seed) }
+    this.#calls = new SnapshotCalls(calls)
+    this.#retention = new LogRetention(wire.settings)
   }
 
   /** Index of the newest snapshot that was taken here or restored; 0 for none. */
@@ -111,13 +101,13 @@ export class Snapshotter {
    * Resolves with a snapshot that holds at least `index`, by default what is applied now; waits until something is.
    * @throws RaftError RAFT_OVERLOADED
    */
-  take(options: ResolvedCallOptions, index: LogIndex = this.#context.applier.appliedIndex): Promise<SnapshotMeta> {
+  take(options: ResolvedCallOptions, index: LogIndex = this.#log.appliedIndex): Promise<SnapshotMeta> {
     const wanted = Math.max(1, index)
     const call = this.#calls.add(options, wanted)
     // A snapshot that is about to be replaced can't be read.
     const held = this.#isReplacing ? null : this.#latest
     if (held !== null && held.lastIncludedIndex >= wanted) call.resolve(structuredClone(held))
-    else this.#context.wake()
+    else this.#wire.wake()
     return call.promise
   }
 
@@ -132,8 +122,8 @@ export class Snapshotter {
   /** At the end of each turn: gives the snapshot under way up when no chunk has come for too long. */
   giveUpIfHung(): void {
     if (this.#writing === null) return
-    const waitedMs = this.#writing.waitedMs(this.#context.options.settings.electionTimeoutMs)
-    if (!this.#context.rules.isSnapshotHung(waitedMs, this.#patienceMs)) return
+    const waitedMs = this.#writing.waitedMs(this.#wire.settings.electionTimeoutMs)
+    if (!this.#wire.rules.isSnapshotHung(waitedMs, this.#patienceMs)) return
     this.#patienceMs = Math.min(2 * this.#patienceMs, MAX_CHUNK_PATIENCE_MS)
     this.#writing.giveUp(hungError(waitedMs, this.#patienceMs))
   }
@@ -148,12 +138,12 @@ export class Snapshotter {
   /** Goes on: no snapshot was installed. */
   resume(): void {
     this.#isPaused = false
-    this.#context.wake()
+    this.#wire.wake()
   }
 
   /** The policy was changed from `before`. If its interval is another one, that begins now. The next turn sees what is due. */
   onPolicy(before: ResolvedSnapshotPolicy): void {
-    if (before.everyMs !== this.#context.options.settings.snapshot.everyMs) this.#armInterval()
+    if (before.everyMs !== this.#wire.settings.snapshot.everyMs) this.#armInterval()
   }
 
   /** A snapshot of that size, which the leader sent, is in the store. */
@@ -164,7 +154,7 @@ export class Snapshotter {
   /** A snapshot from the leader is the newest now. It also answers the calls that wait for one of its index. */
   installed(meta: SnapshotMeta): void {
     this.#latest = meta
-    this.#bytesAtLatest = this.#context.applier.appliedBytes
+    this.#bytesAtLatest = this.#log.appliedBytes
     this.#armInterval()
     for (const call of this.#calls.take(meta.lastIncludedIndex)) call.resolve(structuredClone(meta))
     this.resume()
@@ -173,7 +163,7 @@ export class Snapshotter {
   /** The newest snapshot can't be read: takes another one, even if nothing was applied since. */
   replace(): void {
     this.#isReplacing = true
-    this.#context.wake()
+    this.#wire.wake()
   }
 
   /** Gives up the snapshot under way, and takes no other. */
@@ -191,13 +181,13 @@ export class Snapshotter {
 
   #isDue(): boolean {
     if (this.#isClosed || this.#isPaused || this.#writing !== null) return false
-    return this.#isAskedFor() && isConfigurationKnownAt(this.#context.state, this.#context.applier.appliedIndex)
+    return this.#isAskedFor() && isConfigurationKnownAt(this.#wire.state, this.#log.appliedIndex)
   }
 
   /** Called after each entry, and when a turn begins. */
   #isAskedFor(): boolean {
-    const { settings, clock } = this.#context.options
-    const { appliedIndex: applied, appliedBytes } = this.#context.applier
+    const { settings, clock } = this.#wire
+    const { appliedIndex: applied, appliedBytes } = this.#log
     if (this.#isReplacing) return applied >= this.snapshotIndex && clock.now() >= this.#notBefore
     if (applied <= this.snapshotIndex) return false
     if (this.#calls.isWanted(applied)) return true
@@ -218,11 +208,10 @@ export class Snapshotter {
   }
 
   #begin(): Promise<void> | null {
-    const { applier, state } = this.#context
-    const { stateMachine, snapshotStore: store, clock, spans } = this.#context.options
-    const meta = snapshotMeta(state, applier)
-    const bytes = applier.appliedBytes
-    const writing = new SnapshotWriting({ stateMachine, store, meta, clock, applied: applier })
+    const { stateMachine, snapshotStore: store, clock, spans } = this.#wire.options
+    const meta = snapshotMeta(this.#wire.state, this.#log)
+    const bytes = this.#log.appliedBytes
+    const writing = new SnapshotWriting({ stateMachine, store, meta, clock, applied: this.#log })
     this.#writing = writing
     const beganAt = clock.now()
     const span = spans?.begin('raft.snapshot.take', { 'raft.index': meta.lastIncludedIndex }, NO_PARENT)
@@ -251,32 +240,36 @@ export class Snapshotter {
     this.#latestBytes = sizeBytes
     this.#beganAt = beganAt
     this.#armInterval()
-    const answered = this.#calls.take(meta.lastIncludedIndex)
-    this.#context.onTaken(meta, sizeBytes, () => {
+    const { lastIncludedIndex } = meta
+    const answered = this.#calls.take(lastIncludedIndex)
+    this.#wire.narrator.onSnapshot(meta, sizeBytes)
+    this.#wire.onSnapshotTaken(meta, () => {
       for (const call of answered) call.resolve(structuredClone(meta))
     })
+    const forgettable = this.#retention.onTaken({ lastIncludedIndex, sizeBytes, appliedBytes: this.#log.appliedBytes })
+    this.#wire.push({ type: 'snapshotTaken', ...forgettable })
     // Other calls may want another snapshot.
-    this.#context.wake()
+    this.#wire.wake()
   }
 
   #onFailed(error: RaftError, { lastIncludedIndex }: SnapshotMeta): void {
     this.#writing = null
     // Given up for a snapshot from the leader, which will answer the calls that wait.
     if (this.#isClosed || this.#isPaused) return
-    const { clock } = this.#context.options
+    const { clock } = this.#wire
     const retryMs = Math.min(MAX_SNAPSHOT_RETRY_MS, SNAPSHOT_RETRY_MS * 2 ** Math.min(this.#failures, 16))
     this.#failures += 1
     this.#notBefore = clock.now() + retryMs
     this.#retry?.cancel()
-    this.#retry = clock.schedule(this.#notBefore, () => this.#context.wake())
-    this.#context.onFailed(error, retryMs)
+    this.#retry = clock.schedule(this.#notBefore, () => this.#wire.wake())
+    this.#wire.narrator.onSnapshotFailed(error, retryMs)
     for (const call of this.#calls.take(lastIncludedIndex)) call.reject(error)
-    this.#context.wake()
+    this.#wire.wake()
   }
 
   /** Begins a new interval, of random length each time, so that the nodes of a cluster don't take their snapshots at once. */
   #armInterval(): void {
-    const { settings, clock } = this.#context.options
+    const { settings, clock } = this.#wire
     const { everyMs } = settings.snapshot
     this.#isIntervalOver = false
     this.#interval?.cancel()
@@ -284,7 +277,7 @@ export class Snapshotter {
     const waitMs = everyMs * (0.75 + nextRandom(this.#random) / 2)
     this.#interval = clock.schedule(clock.now() + waitMs, () => {
       this.#isIntervalOver = true
-      this.#context.wake()
+      this.#wire.wake()
     })
   }
 }
@@ -309,10 +302,7 @@ function isConfigurationKnownAt({ log }: CoreView, lastIncludedIndex: LogIndex):
  * The meta of a snapshot of what is applied. It holds the configuration as of that index, never that of a later entry, which may
  * still be truncated (H59).
  */
-function snapshotMeta(
-  { log }: CoreView,
-  applied: { readonly appliedIndex: LogIndex; readonly appliedTimestamp: number },
-): SnapshotMeta {
+function snapshotMeta({ log }: CoreView, applied: Applied): SnapshotMeta {
   const { appliedIndex: lastIncludedIndex, appliedTimestamp: lastIncludedTimestamp } = applied
   const lastIncludedTerm = termAt(log, lastIncludedIndex)
   assert(lastIncludedTerm !== null, 'entry % is applied, and so in the log', lastIncludedIndex)

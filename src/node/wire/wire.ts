@@ -3,7 +3,7 @@
 import type { CoreEvent, ProposeEvent, ReadEvent, Timeless } from '../../core/event.js'
 import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
-import type { Configuration, LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
+import type { Configuration, LogEntry, LogIndex, NodeId, SnapshotMeta, Term } from '../../core/types.js'
 import type { NotLeaderError, RaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { FixedOptions } from '../options/options.js'
@@ -101,6 +101,25 @@ export interface PeerNews {
   onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void
   onRefusal(code: string, text: string): void
   onImplausibleTerm(peer: NodeId, term: Term): void
+}
+
+/** What `snapshots` needs besides. */
+export interface SnapshotsWire extends Wire {
+  readonly narrator: SnapshotNews
+  /** A snapshot of this node's own is durable. `settle` is called when the core and the listeners know. */
+  onSnapshotTaken(meta: SnapshotMeta, settle: () => void): void
+}
+
+/** For the log lines about snapshots. */
+export interface SnapshotNews {
+  onSnapshot(meta: SnapshotMeta, sizeBytes: number): void
+  onSnapshotFailed(error: RaftError, retryMs: number): void
+  onSendingSnapshot(to: NodeId, meta: SnapshotMeta, sizeBytes: number): void
+  onSnapshotUnsent(to: NodeId, error: RaftError): void
+  onRefusedSnapshot(peer: NodeId, retryMs: number): void
+  onSnapshotRefused(from: NodeId, error: RaftError): void
+  onDamagedChunk(from: NodeId, offset: number): void
+  onBackupFailed(error: RaftError): void
 }
 
 /** Why a peer was refused, and what it came with. */

@@ -1,11 +1,12 @@
 // The order in which a received snapshot takes the place of log and state: each step begins when the one before is over, so
 // that a crash between any two leaves what a start can put right (H55).
-import { consoleLogger, RaftError } from 'helios-raft'
+import { MemorySnapshotStore, RaftError } from 'helios-raft'
 import type { StoredSnapshot } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { InstallSnapshot } from '../../../../src/node/snapshots/install-snapshot.js'
 import { configurationOf } from '../../../support/core-cluster.js'
-import { ManualClock, settle } from '../harness.js'
+import { settle } from '../harness.js'
+import { FakeWire } from '../../../support/fake-wire.js'
 
 const meta = { lastIncludedIndex: 5, lastIncludedTerm: 2, lastIncludedTimestamp: 0, configurationIndex: 0 }
 const SNAPSHOT: StoredSnapshot = {
@@ -47,22 +48,15 @@ class Steps {
       await this.step('restore')
       if (this.restoreError !== null) throw this.restoreError
     }
-    const stateMachine = { apply: () => null, snapshot: () => SNAPSHOT.read(), restore }
-    return new InstallSnapshot({
-      options: {
-        ...{ id: 'a', clock: new ManualClock(), logger: consoleLogger('silent'), spans: null },
-        ...{ stateMachine, snapshotStore: { latest: async () => SNAPSHOT } as never },
-      },
-      log: {
-        ...part('log'),
-        reset: ({ index, term }) => this.step(`reset ${index}/${term}`),
-        beginBehind: say('begin behind'),
-      },
-      snapshotter: { ...part('snapshotter'), installed: say('installed') },
-      isClosed: () => this.closesAt !== '' && this.begun.includes(this.closesAt),
-      onFailed: (from) => this.failed.push(`from ${from}`),
-      onFatal: ({ code }) => this.failed.push(code),
-    })
+    const snapshotStore = Object.assign(new MemorySnapshotStore(), { latest: async () => SNAPSHOT })
+    const wire = new FakeWire()
+    wire.options = { ...wire.options, snapshotStore, stateMachine: { restore } as never }
+    Object.defineProperty(wire, 'isClosed', { get: () => this.closesAt !== '' && this.begun.includes(this.closesAt) })
+    wire.narrator.onSnapshotRefused = (from) => this.failed.push(`from ${from}`)
+    wire.fail = ({ code }) => this.failed.push(code)
+    const reset = ({ index, term }: { index: number; term: number }) => this.step(`reset ${index}/${term}`)
+    const log = { ...part('log'), reset, beginBehind: say('begin behind') }
+    return new InstallSnapshot(wire, log, { ...part('snapshotter'), installed: say('installed') })
   }
 
   run(): Promise<string> {

@@ -4,10 +4,10 @@ import { MemorySnapshotStore, type SnapshotSink } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { portableCrc32 } from '../../../../src/codec/portable-crc32.js'
 import { sha256 } from '../../../../src/codec/sha256.js'
-import type { InboxItem } from '../../../../src/node/wire/wire.js'
 import { MAX_WAITING_CHUNKS, SnapshotReception } from '../../../../src/node/snapshots/snapshot-reception.js'
 import { configurationOf } from '../../../support/core-cluster.js'
 import { settle } from '../harness.js'
+import { FakeWire } from '../../../support/fake-wire.js'
 
 const CONTENTS = { 5: Uint8Array.of(1, 2, 3, 4), 9: Uint8Array.of(6, 7, 8) } as const
 
@@ -33,21 +33,19 @@ function chunk(index: 5 | 9, transfer: number, offset: number): ReceivedChunk {
 
 class Stage {
   readonly store = new MemorySnapshotStore()
-  readonly pushed: InboxItem[] = []
+  readonly #wire = new FakeWire({ snapshotStore: this.store })
+  readonly pushed = this.#wire.pushed
   readonly reception: SnapshotReception
   constructor() {
-    this.reception = new SnapshotReception({
-      store: this.store,
-      push: (item) => this.pushed.push(item),
-      install: (sink: SnapshotSink) =>
+    this.#wire.narrator.onSnapshotRefused = (_, error) => {
+      throw error
+    }
+    this.reception = new SnapshotReception(this.#wire, {
+      begin: (sink: SnapshotSink) =>
         sink.commit().then(
           () => 'installed' as const,
           () => 'failed' as const,
         ),
-      onDamaged: () => {},
-      onFailed: (_, error) => {
-        throw error
-      },
     })
   }
 
