@@ -5,38 +5,37 @@ import type { CoreEvent } from '../../core/event.js'
 import type { Message } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
 import type { NodeId } from '../../core/types.js'
-import type { Clock } from '../../interfaces/clock.js'
-import type { Internals, SteppedCore } from '../rules/internals.js'
+import { invariantError } from '../rules/failures.js'
+import type { CoreObserver, SteppedCore } from '../rules/internals.js'
 import type { LogBudget } from '../log/log-budget.js'
-import type { SettingValues } from '../options/settings.js'
 import type { Proposals } from '../proposals/proposals.js'
 import type { Reads } from '../calls/reads.js'
 import { turnScheduler } from '../platform/system-clock.js'
 import { TickTimer } from '../platform/tick-timer.js'
-import type { InboxItem, Room } from '../wire/wire.js'
+import type { InboxItem, Room, Wire } from '../wire/wire.js'
 
 /** Messages that may wait for the next turn. Further ones are lost, which Raft tolerates. */
 const MAX_INBOX_MESSAGES = 65_536
 
-interface EventLoopContext {
-  readonly core: SteppedCore
-  readonly clock: Clock
-  readonly settings: Pick<SettingValues, 'heartbeatIntervalMs'>
-  readonly budget: LogBudget
-  readonly proposals: Proposals
-  readonly reads: Reads
-  readonly observe: Internals['observe']
-  readonly observeHandOut: Internals['observeHandOut']
-  readonly observeFailure: Internals['observeFailure']
+/** What the driver does with a turn. If either throws, the node fails. */
+export interface Turns {
   /** Carries an Output out. */
   readonly handOut: (output: Output) => void
   /** Called at the end of each turn, for everything outside the core. */
   readonly afterTurn: () => void
-  /** The core failed, or an Output could not be carried out: the loop stops. */
-  readonly onFailure: (error: unknown) => void
+}
+
+interface EventLoopContext {
+  readonly core: SteppedCore
+  readonly observer: CoreObserver
+  readonly turns: Turns
+  readonly budget: LogBudget
+  readonly proposals: Proposals
+  readonly reads: Reads
 }
 
 export class EventLoop implements Room {
+  readonly #wire: Wire
   readonly #context: EventLoopContext
   readonly #scheduleTurn: (turn: () => void) => void
   readonly #timer: TickTimer
@@ -59,11 +58,12 @@ export class EventLoop implements Room {
   #isInTurn = false
   #isDraining = false
 
-  constructor(context: EventLoopContext) {
+  constructor(wire: Wire, context: EventLoopContext) {
+    this.#wire = wire
     this.#context = context
-    this.#scheduleTurn = turnScheduler(context.clock)
+    this.#scheduleTurn = turnScheduler(wire.clock)
     const onTick = () => this.push({ type: 'tick' })
-    this.#timer = new TickTimer({ clock: context.clock, settings: context.settings, onTick })
+    this.#timer = new TickTimer({ clock: wire.clock, settings: wire.settings, onTick })
   }
 
   /** Events are being stepped, and `afterTurn` of this turn is still to come. */
@@ -123,9 +123,9 @@ export class EventLoop implements Room {
       this.#isDraining = true
       this.#drain()
       this.#isDraining = false
-      if (this.#isRunning) this.#context.afterTurn()
+      if (this.#isRunning) this.#context.turns.afterTurn()
     } catch (error) {
-      this.#context.onFailure(error)
+      this.#wire.fail(invariantError(error))
     } finally {
       this.#isDraining = false
       this.#isInTurn = false
@@ -156,8 +156,8 @@ export class EventLoop implements Room {
 
   /** Reads the monotonic clock first, and never lets it go back: the core relies on that. */
   #readClocks(): void {
-    const { core, clock } = this.#context
-    this.#now = Math.max(clock.now(), core.state.now)
+    const { state, clock } = this.#wire
+    this.#now = Math.max(clock.now(), state.now)
     this.#wallTime = clock.wallTime()
   }
 
@@ -215,23 +215,23 @@ export class EventLoop implements Room {
   }
 
   #step(event: CoreEvent): void {
-    const { core, observe } = this.#context
+    const { core, observer } = this.#context
     // Hands the Output out before the step, while the state is the one that it was made in: a part that carries it out must not see
     // a later term, role or log (H128).
     if (!this.#output.isEmpty && core.standsAlone(event)) this.#flush()
     if (!this.#isRunning) return
     const output = this.#stepCore(event)
     this.#deadline = output.deadline
-    observe?.(core.state, event, output)
+    observer.observe?.(core.state, event, output)
     if (output.endsBatch) this.#flush()
   }
 
   #stepCore(event: CoreEvent): Output {
-    const { core, observeFailure } = this.#context
+    const { core, observer } = this.#context
     try {
       return core.step(event, this.#output)
     } catch (error) {
-      observeFailure?.(event, this.#output)
+      observer.observeFailure?.(event, this.#output)
       throw error
     }
   }
@@ -240,9 +240,9 @@ export class EventLoop implements Room {
     const output = this.#output
     const { isEmpty } = output
     if (!isEmpty || output.endsBatch) this.#output = new Output()
-    const { core, observeHandOut } = this.#context
-    observeHandOut?.(core.state)
+    const { core, observer } = this.#context
+    observer.observeHandOut?.(core.state)
     this.#unaccountedBytes = 0
-    if (!isEmpty && this.#isRunning) this.#context.handOut(output)
+    if (!isEmpty && this.#isRunning) this.#context.turns.handOut(output)
   }
 }

@@ -9,24 +9,18 @@ import type { RaftError } from '../../errors.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../agreement/divergence.js'
-import type { LogThrottle } from '../platform/logger.js'
-import type { FixedOptions } from '../options/options.js'
+import { LogThrottle } from '../platform/logger.js'
 import { type Standstill, standstillText } from './standstill.js'
 import { nobodyTakesOver } from './status.js'
 import type { SettingValues } from '../options/settings.js'
 import { WorkLines } from './work-lines.js'
-import type { LogNews, PeerNews, SnapshotNews } from '../wire/wire.js'
+import type { LogNews, PeerNews, RunningOptions, SnapshotNews, Wire } from '../wire/wire.js'
 
 /** How far the wall clock may lag behind log time before that is worth a line, ms. */
 const CLOCK_LAG_MS = 1_000
 
-/** Options of the node that the lines are about. */
-interface NarratorOptions extends FixedOptions {
-  readonly settings: Pick<SettingValues, 'electionTimeoutMs'>
-}
-
 export class Narrator implements LogNews, PeerNews, SnapshotNews {
-  readonly #options: NarratorOptions
+  readonly #options: RunningOptions
   readonly #logger: Logger
   readonly #throttle: LogThrottle
   readonly #work: WorkLines
@@ -35,12 +29,12 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
   #hasSaidRole = false
   #lastIndex: LogIndex
 
-  constructor(options: NarratorOptions, logger: Logger, about: { throttle: LogThrottle; lastIndex: LogIndex }) {
+  constructor({ options, clock, state }: Wire) {
     this.#options = options
-    this.#logger = logger
-    this.#throttle = about.throttle
-    this.#lastIndex = about.lastIndex
-    this.#work = new WorkLines(options.id, logger, about.throttle)
+    this.#logger = options.logger
+    this.#throttle = new LogThrottle(clock)
+    this.#lastIndex = state.log.lastIndex
+    this.#work = new WorkLines(options.id, options.logger, this.#throttle)
   }
 
   /** At the end of each turn. */

@@ -3,43 +3,40 @@
 // (H45); the one that a node starts with is told by the caller.
 import type { LogView } from '../../core/log-trail.js'
 import type { Output, RoleChange } from '../../core/output.js'
-import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../agreement/divergence.js'
-import { ElectionMeter } from './election-meter.js'
+import { ElectionMeter, RoleSpans } from './elections.js'
 import type { Narrator } from './narrator.js'
 import type { RaftNodeEvents } from './node-events.js'
-import { RoleSpans } from './role-spans.js'
-import type { RunningOptions } from '../wire/wire.js'
 import { type Standstill, StandstillWatch } from './standstill.js'
 import { memberOf } from './status.js'
+import type { Wire } from '../wire/wire.js'
 
 type Held = { readonly index: LogIndex; readonly configuration: Configuration }
 
-export interface NoticesContext {
-  /** Tells the listeners. Never throws. */
-  readonly emit: <Name extends keyof RaftNodeEvents>(event: Name, ...args: RaftNodeEvents[Name]) => void
-  readonly narrator: Narrator
-  /** The state of the core, as it is at each moment. */
-  readonly state: CoreView
-  readonly options: Pick<RunningOptions, 'id' | 'meter' | 'spans' | 'settings'>
-}
+/** Tells the listeners. Never throws. */
+export type Emit = <Name extends keyof RaftNodeEvents>(event: Name, ...args: RaftNodeEvents[Name]) => void
 
 export class Notices {
-  readonly #context: NoticesContext
+  readonly #wire: Wire
+  readonly #narrator: Narrator
+  readonly #emit: Emit
   readonly #configurations: ConfigurationNews
   readonly #roleSpans: RoleSpans | null
   readonly #elections: ElectionMeter
   readonly #standstill: StandstillWatch
   #waiting: (() => void)[] = []
 
-  constructor(context: NoticesContext) {
-    this.#context = context
-    this.#elections = new ElectionMeter(context.options)
-    this.#standstill = new StandstillWatch(context.options, (standstill) => context.narrator.onStandstill(standstill))
-    this.#configurations = new ConfigurationNews(context.state.log.configurations.at(-1) ?? null)
-    this.#roleSpans = context.options.spans === null ? null : new RoleSpans(context.options.spans)
+  constructor(wire: Wire, narrator: Narrator, emit: Emit) {
+    const { options, state } = wire
+    this.#wire = wire
+    this.#narrator = narrator
+    this.#emit = emit
+    this.#elections = new ElectionMeter(options)
+    this.#standstill = new StandstillWatch(options, (standstill) => narrator.onStandstill(standstill))
+    this.#configurations = new ConfigurationNews(state.log.configurations.at(-1) ?? null)
+    this.#roleSpans = options.spans === null ? null : new RoleSpans(options.spans)
   }
 
   get standstill(): Standstill | null {
@@ -49,13 +46,13 @@ export class Notices {
   /** At the end of a turn: tells everything that has waited. What is added meanwhile waits for the next turn. */
   tell(): void {
     // First, because a listener may ask for the status.
-    this.#standstill.update(this.#context.state)
+    this.#standstill.update(this.#wire.state)
     const notices = this.#waiting
     if (notices.length > 0) {
       this.#waiting = []
       for (const notice of notices) notice()
     }
-    this.#context.narrator.onTurn(this.#context.state)
+    this.#narrator.onTurn(this.#wire.state)
   }
 
   clear(): void {
@@ -64,40 +61,40 @@ export class Notices {
   }
 
   onOutput(output: Output): void {
-    const { narrator, state, options } = this.#context
-    narrator.onOutput(output, state)
+    const { state, options } = this.#wire
+    this.#narrator.onOutput(output, state)
     if (output.repairs === undefined) return
     for (const repair of output.repairs) {
-      narrator.onRepair(repair)
+      this.#narrator.onRepair(repair)
       if (!repair.isRepaired) options.meter?.count('raft_peer_rollbacks_total', 1, { peer: repair.peer })
     }
   }
 
   onApplied(index: LogIndex): void {
-    this.#add(() => this.#context.emit('applied', index))
+    this.#add(() => this.#emit('applied', index))
   }
 
   /**
    * @param origin - whether this node took the snapshot, or its leader sent it
-   * @param settle - called behind the listeners
+   * @param settle - called after the listeners
    */
   onSnapshot(meta: SnapshotMeta, origin: RaftNodeEvents['snapshot'][1], settle?: () => void): void {
-    this.#add(() => this.#context.emit('snapshot', structuredClone(meta), origin))
+    this.#add(() => this.#emit('snapshot', structuredClone(meta), origin))
     if (settle !== undefined) this.#add(settle)
   }
 
   onDiverged(divergence: Divergence): void {
-    this.#context.narrator.onDiverged(divergence)
-    this.#add(() => this.#context.emit('diverged', structuredClone(divergence)))
+    this.#narrator.onDiverged(divergence)
+    this.#add(() => this.#emit('diverged', structuredClone(divergence)))
   }
 
   /** Makes news of a configuration that was committed since the last call. */
   noteConfiguration(): void {
-    const { state, narrator, emit } = this.#context
+    const { state } = this.#wire
     const held = this.#configurations.next(state.log, state.commitIndex)
     if (held === null) return
-    narrator.onConfiguration(held.configuration, held.index)
-    this.#add(() => emit('configuration', structuredClone(held.configuration), held.index))
+    this.#narrator.onConfiguration(held.configuration, held.index)
+    this.#add(() => this.#emit('configuration', structuredClone(held.configuration), held.index))
   }
 
   /** @param connected - peers whose connection is up */
@@ -107,18 +104,17 @@ export class Notices {
   }
 
   #onRole(change: RoleChange, connected: readonly NodeId[]): void {
-    const { narrator, state, emit } = this.#context
-    narrator.onRole(change, state, connected)
+    this.#narrator.onRole(change, this.#wire.state, connected)
     this.#roleSpans?.onRole(change)
-    this.#add(() => emit('role', { ...change }))
+    this.#add(() => this.#emit('role', { ...change }))
   }
 
   #onLeader({ id, term }: NonNullable<Output['leader']>): void {
-    const { narrator, state, emit } = this.#context
+    const { state } = this.#wire
     const leader = id === null ? null : memberOf(state, id)
-    narrator.onLeader(id, term)
+    this.#narrator.onLeader(id, term)
     this.#elections.onLeader(id, state.now)
-    this.#add(() => emit('leader', leader, term))
+    this.#add(() => this.#emit('leader', leader, term))
   }
 
   #add(notice: () => void): void {

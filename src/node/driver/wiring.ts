@@ -2,7 +2,6 @@
 // which room answers. The order in which an Output reaches the rooms is the Driver's.
 import { currentConfiguration } from '../../core/core.js'
 import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
-import type { Output } from '../../core/output.js'
 import { RaftCore } from '../../core/raft-core.js'
 import { RULES } from '../../core/rules.js'
 import type { CoreView } from '../../core/state.js'
@@ -18,10 +17,8 @@ import { jitterSeed } from '../options/seed.js'
 import { coreSettings, type Settings } from '../options/settings.js'
 import { Peers } from '../peers/peers.js'
 import { bootNumber } from '../peers/store-identity.js'
-import { LogThrottle } from '../platform/logger.js'
 import { Proposals } from '../proposals/proposals.js'
 import type { Recovered } from '../recovery/recovery.js'
-import { invariantError } from '../rules/failures.js'
 import { type Internals, nodeRulesOf, type SteppedCore } from '../rules/internals.js'
 import type { NodeRules } from '../rules/node-rules.js'
 import { Sessions } from '../sessions/sessions.js'
@@ -37,22 +34,21 @@ import type {
   SnapshotsWire,
   Wire,
 } from '../wire/wire.js'
-import { EventLoop } from './event-loop.js'
+import { EventLoop, type Turns } from './event-loop.js'
 import { Narrator } from './narrator.js'
-import { Notices, type NoticesContext } from './notices.js'
+import { type Emit, Notices } from './notices.js'
 import { leaderOf } from './status.js'
 
 /** What a driver tells its owner. */
-export interface DriverHooks extends Pick<NoticesContext, 'emit'> {
+export interface DriverHooks {
+  readonly emit: Emit
   /** After each turn: the term that this node leads and whose first entry it has applied; null for none. Never throws. */
   readonly onLeading: (term: Term | null) => void
   /** The driver failed and has closed itself. */
   readonly onFailure: (error: RaftError) => void
 }
 
-interface WiringHooks extends DriverHooks {
-  readonly handOut: (output: Output) => void
-  readonly afterTurn: () => void
+interface WiringHooks extends DriverHooks, Turns {
   /** What this node waits for, as `status()` has it. */
   readonly explain: () => string | null
 }
@@ -72,7 +68,6 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
   readonly sessions: Sessions
   readonly snapshots: Snapshots
   readonly loop: EventLoop
-  readonly #core: SteppedCore
   readonly #hooks: WiringHooks
   /** Closed, in this order, and waited for at the end. */
   readonly #rooms: readonly Room[]
@@ -80,25 +75,26 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
 
   constructor(options: RunningOptions, recovered: Recovered, internals: Internals, hooks: WiringHooks) {
     const core = makeCore(options, recovered, internals)
-    this.#core = core
     this.options = options
     this.clock = options.clock
     this.settings = options.settings
     this.rules = nodeRulesOf(internals)
     this.state = core.state
     this.#hooks = hooks
-    const { state } = this
-    const throttle = new LogThrottle(options.clock)
-    this.narrator = new Narrator(options, options.logger, { throttle, lastIndex: state.log.lastIndex })
-    this.notices = new Notices({ emit: hooks.emit, narrator: this.narrator, state, options })
+    this.narrator = new Narrator(this)
+    this.notices = new Notices(this, this.narrator, hooks.emit)
     this.calls = new Calls(this)
     this.log = new NodeLog(this, recovered.snapshot?.lastIncludedTimestamp ?? 0, internals.answersWait)
     this.peers = new Peers(this, recovered.identity, this.log)
-    this.proposals = new Proposals(this, { calls: this.calls, budget: this.log.budget, peers: this.peers })
+    const { calls, log, peers } = this
+    this.proposals = new Proposals(this, { calls, budget: log.budget, peers })
     this.sessions = this.#makeSessions(recovered)
-    this.snapshots = new Snapshots(this, { log: this.log, calls: this.calls, peers: this.peers, latest: recovered })
-    this.loop = this.#makeLoop(internals)
-    this.#rooms = [this.loop, this.peers, this.log, this.proposals, this.snapshots, this.calls]
+    this.snapshots = new Snapshots(this, { log, calls, peers, latest: recovered })
+    this.loop = new EventLoop(this, {
+      ...{ core, observer: internals, turns: hooks },
+      ...{ budget: log.budget, proposals: this.proposals, reads: calls.reads },
+    })
+    this.#rooms = [this.loop, peers, log, this.proposals, this.snapshots, calls]
     internals.observe?.(this.state, null, null)
   }
 
@@ -236,17 +232,6 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
       submit: (proposal, options) => this.proposals.propose(proposal, options),
       reserve: (sizeBytes, isHeld) => this.proposals.reserve(sizeBytes, isHeld),
       unreserve: (sizeBytes) => this.proposals.unreserve(sizeBytes),
-    })
-  }
-
-  #makeLoop({ observe, observeHandOut, observeFailure }: Internals): EventLoop {
-    const { clock, settings } = this.options
-    return new EventLoop({
-      ...{ core: this.#core, clock, settings, observe, observeHandOut, observeFailure },
-      ...{ budget: this.log.budget, proposals: this.proposals, reads: this.calls.reads },
-      handOut: (output) => this.#hooks.handOut(output),
-      afterTurn: () => this.#hooks.afterTurn(),
-      onFailure: (error) => this.fail(invariantError(error)),
     })
   }
 }

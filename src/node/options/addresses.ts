@@ -1,4 +1,4 @@
-// Where members may be, besides what the configuration says: what this node was told at its start.
+// Where members may be, besides what the configuration says: what this node was told at its start, and where it asks to join.
 import { findMember, isNodeId } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { Transport } from '../../interfaces/transport.js'
@@ -34,4 +34,27 @@ export function ownAddressIn(
 ): string | null {
   const own = addresses.get(id) ?? findMember(bootstrap, id)?.address ?? null
   return own === null || isUnspecified(own) ? null : own
+}
+
+/** Where to ask for a place in a cluster that runs already; empty if none is given. @throws RaftError RAFT_INVALID_OPTION */
+export function resolveJoin(
+  join: string | readonly string[] | undefined,
+  transport: Pick<Transport, 'addressProblem' | 'whoIsAt'>,
+): readonly string[] {
+  if (join === undefined) return []
+  const places: readonly unknown[] = Array.isArray(join) ? join : [join]
+  if (places.length === 0) refuse('join is an empty list: give the address of a member, or leave it out')
+  if (transport.whoIsAt === undefined) {
+    refuse('join needs a transport with the method whoIsAt, as TcpTransport: let a member add this node with addMember')
+  }
+  return Object.freeze(
+    places.map((address) => {
+      checkAddress(address, 'join')
+      const problem = transport.addressProblem?.(address) ?? null
+      if (problem !== null) refuse(`join: the address ${show(address)} ${problem}`)
+      if (isUnspecified(address))
+        refuse(`join: ${address} names no machine: give an address at which a member is reached`)
+      return address
+    }),
+  )
 }

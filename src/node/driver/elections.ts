@@ -1,0 +1,57 @@
+// What instruments are told about elections: how long they take, and their spans.
+import type { RoleChange } from '../../core/output.js'
+import type { NodeId } from '../../core/types.js'
+import type { FixedOptions } from '../options/options.js'
+import { NO_PARENT, type Span, type Spans } from '../options/spans.js'
+
+/**
+ * Times elections: from when a node knew no leader any more until it won. Only the winner tells, so that each election counts once, and
+ * a node that was cut off for an hour isn't an election of an hour.
+ */
+export class ElectionMeter {
+  readonly #options: FixedOptions
+  /** Null while a leader is known, and until the first one is. */
+  #lostAt: number | null = null
+
+  constructor(options: FixedOptions) {
+    this.#options = options
+  }
+
+  /** Another leader is known, or none. */
+  onLeader(leader: NodeId | null, nowMs: number): void {
+    const { id, meter } = this.#options
+    if (leader === null) {
+      this.#lostAt ??= nowMs
+      return
+    }
+    if (leader === id && this.#lostAt !== null) meter?.observe('raft_election_seconds', (nowMs - this.#lostAt) / 1_000)
+    this.#lostAt = null
+  }
+}
+
+/** Elections and changes of role as spans. An election takes from the moment in which a node asks for votes until it leads or follows. */
+export class RoleSpans {
+  readonly #spans: Spans
+  #election: Span | null = null
+
+  constructor(spans: Spans) {
+    this.#spans = spans
+  }
+
+  onRole({ role, previous, term, reason }: RoleChange): void {
+    const isElection = role === 'preCandidate' || role === 'candidate'
+    if (isElection && this.#election === null) {
+      // Who asks for pre-votes asks about the next term.
+      const attributes = { 'raft.term': role === 'candidate' ? term : term + 1, 'raft.reason': reason }
+      this.#election = this.#spans.begin('raft.election', attributes, NO_PARENT)
+    }
+    const attributes = { 'raft.role': role, 'raft.previous_role': previous, 'raft.term': term, 'raft.reason': reason }
+    this.#spans.begin('raft.role', attributes, this.#election ?? NO_PARENT).end()
+    if (!isElection) this.close()
+  }
+
+  close(): void {
+    this.#election?.end()
+    this.#election = null
+  }
+}
