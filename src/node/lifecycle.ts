@@ -1,6 +1,6 @@
 // The life of a node, from `new` to its end. Opens the stores, then the transport, and closes them in the opposite order,
 // whatever happens in between and whenever `stop` is called (H109). Owns the phase; the Driver owns everything that runs.
-import type { Configuration, Member, Term } from '../core/types.js'
+import type { Term } from '../core/types.js'
 import { RaftError, textOf } from '../errors.js'
 import type { Clock } from '../interfaces/clock.js'
 import { Driver } from './driver/driver.js'
@@ -14,6 +14,7 @@ import { ReplicatedState } from './replicated/replicated-state.js'
 import { type Recovered, recover } from './recovery/recovery.js'
 import { encoderOf } from './proposals/encoder.js'
 import { changedValues, type SettingChanges, Settings } from './options/settings.js'
+import { sayHowItStarts } from './driver/start-lines.js'
 import { idleStatus, type RaftStatus } from './driver/status.js'
 import { closeStores } from './recovery/stored-log.js'
 import type { RunningOptions } from './wire/wire.js'
@@ -192,62 +193,12 @@ export class Lifecycle {
     this.#throwIfStopping()
   }
 
-  /** Says how the node starts. Listeners are told of the configuration before anything else happens. */
+  /** Listeners are told of the configuration before anything else happens. */
   #announce(): void {
-    const { id, bootstrap, logger } = this.#options
     const inForce = this.#driver?.configuration ?? null
-    const members = (inForce?.configuration ?? bootstrap)?.members
-    const own = members?.find((member) => member.id === id)
-    if (members === undefined) {
-      logger.warn({ node: id }, 'No configuration: waiting to be added to a cluster')
-    } else {
-      logger.info({ members: members.length }, `Node ${id} started on ${this.#placeOf(own)}`)
-    }
-    if (inForce !== null) {
-      if (own !== undefined) this.#warnOfOtherPort(own.address)
-      this.#warnOfOtherList(inForce.configuration)
-      this.#hooks.emit('configuration', inForce.configuration, inForce.index)
-    }
+    sayHowItStarts(this.#options, inForce?.configuration ?? null)
+    if (inForce !== null) this.#hooks.emit('configuration', inForce.configuration, inForce.index)
     this.#driver?.begin()
-  }
-
-  #placeOf(own: Member | undefined): string {
-    const { ownAddress } = this.#options
-    if (own === undefined) return ownAddress ?? 'an unknown address'
-    if (ownAddress === null || ownAddress === own.address) return `${own.address}, the address that the members dial`
-    return `${ownAddress}, and the members know it at ${own.address}`
-  }
-
-  /** The members dial the address in the configuration. They may not find a node that moved to another port. */
-  #warnOfOtherPort(dialled: string): void {
-    const { id, transport, logger, ownAddress } = this.#options
-    const { address } = transport
-    if (ownAddress !== null && ownAddress !== dialled && transport.answersAt !== undefined) {
-      const moved = `The members know this node at ${dialled}, and it was told that it is at ${ownAddress}`
-      logger.info(
-        { node: id },
-        `${moved}: that is changed when the leader reaches it there, and no longer at the old address`,
-      )
-      return
-    }
-    // In another transport `address` may mean anything.
-    if (typeof address !== 'string' || portOf(address) === portOf(dialled)) return
-    logger.warn(
-      { node: id },
-      `The members dial ${dialled} and this node listens on ${address}: change its address with updateMember, unless something forwards one to the other`,
-    )
-  }
-
-  /** The stored configuration is in force. Somebody who edits the bootstrap list must learn that it is ignored. */
-  #warnOfOtherList({ members }: Configuration): void {
-    const { id, bootstrap, logger } = this.#options
-    if (bootstrap === null) return
-    const [listed, held] = [idsOf(bootstrap.members), idsOf(members)]
-    if (listed === held) return
-    logger.warn(
-      { node: id },
-      `The bootstrap list (${listed}) is ignored: the members of this cluster are ${held}; change them with addMember and removeMember`,
-    )
   }
 
   async #startFailed(failure: RaftError): Promise<RaftError> {
@@ -372,15 +323,6 @@ export class Lifecycle {
         return `The node failed: ${this.#failure?.message ?? 'unknown'}`
     }
   }
-}
-
-function portOf(address: string): string {
-  return address.slice(address.lastIndexOf(':') + 1)
-}
-
-function idsOf(members: readonly Member[]): string {
-  const ids = members.map((member) => member.id)
-  return ids.sort().join(', ')
 }
 
 /** Whether the promise, which never rejects, settles in time. Leaves no timer behind. */

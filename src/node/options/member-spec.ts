@@ -106,3 +106,8 @@ function resolveMetadata(given: MemberSpec['metadata'], what: string): Pick<Memb
     refuse(`${what} has ${length} characters: at most ${MAX_METADATA_LENGTH} are allowed`)
   return { metadata: Object.freeze({ ...given }) }
 }
+
+/** What follows the last colon. */
+export function portOf(address: string): string {
+  return address.slice(address.lastIndexOf(':') + 1)
+}

@@ -3,7 +3,7 @@
 import type { Message } from '../../core/messages.js'
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { Destination } from '../../interfaces/transport.js'
-import { isUnspecified } from '../options/member-spec.js'
+import { isUnspecified, portOf } from '../options/member-spec.js'
 import { isAnswer } from './identity.js'
 import type { Wire } from '../wire/wire.js'
 
@@ -110,8 +110,4 @@ export class AddressBook {
       `The members have ${address} as the address of '${id}', which names no machine, so it counts as unknown: give the address at which they reach '${id}' with updateMember`,
     )
   }
-}
-
-function portOf(address: string): string {
-  return address.slice(address.lastIndexOf(':') + 1)
 }
