@@ -1,10 +1,10 @@
 // What a disk that went back in time leaves to be seen (H131): a member that is repaired, or voters that elect nobody.
 import type { PeerStatus } from '../driver/peer-status.js'
+import { entriesText, forgottenText, OLD_DISK, standstillAdvice } from '../driver/standstill.js'
 import type { RaftStatus } from '../driver/status.js'
 import type { Evidence } from './evidence.js'
 import { type Finding, finding, named } from './finding.js'
 
-const WHY = 'its disk was put back to an earlier state or loses writes'
 const CHECK_THE_DISK =
   'If nobody restored its machine or its directory, replace its disk: it loses writes that it has confirmed.'
 
@@ -14,17 +14,15 @@ export function lostEntriesAmong({ leader }: Evidence): readonly Finding[] {
   return leader.peers.flatMap(({ id, lostEntries: lost }) => {
     if (!lost) return []
     const members = [id]
-    const { firstIndex, lastIndex, isRepaired } = lost
-    const entries = firstIndex === lastIndex ? `entry ${firstIndex}` : `entries ${firstIndex} to ${lastIndex}`
-    if (isRepaired) {
+    if (lost.isRepaired) {
       return finding('lostEntries', 'advice', {
-        cause: `'${id}' had forgotten ${entries} and is repaired: ${WHY}.`,
+        cause: `'${id}' had forgotten ${entriesText(lost)} and is repaired: ${OLD_DISK}.`,
         mend: `${CHECK_THE_DISK} This note stays as long as '${leader.id}' leads.`,
         members,
       })
     }
     return finding('lostEntries', 'warning', {
-      cause: `'${id}' has forgotten ${entries}, which it had acknowledged: ${WHY}.`,
+      cause: forgottenText(id, lost),
       mend: `Keep all members running while '${leader.id}' repairs it; if that doesn't end, the logs of both say why. ${CHECK_THE_DISK}`,
       members,
     })
@@ -53,9 +51,7 @@ export function standstillAmong(running: readonly RaftStatus[]): StandstillFindi
   const lack = `${named(lacking.map(({ id }) => id))} ${lacking.length === 1 ? 'lacks' : 'lack'}`
   const found = finding('standstill', 'error', {
     cause: `There is no leader: entries up to ${commitIndex} were committed, ${lack} some of them, and nobody is elected without them.`,
-    mend:
-      `Start or reconnect '${toldBy}', or another voter that has them. Only if all of those are lost for good, accept the loss ` +
-      `with recoverCluster. Don't restart ${named(members)} meanwhile: a restart forgets that they were committed.`,
+    mend: `${standstillAdvice(toldBy)} Don't restart ${named(members)} meanwhile: a restart forgets that they were committed.`,
     members,
   })
   return { found, isCertain: lacking.length === running.length }

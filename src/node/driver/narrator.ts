@@ -10,7 +10,7 @@ import type { Logger } from '../../interfaces/logger.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../agreement/divergence.js'
 import { LogThrottle } from '../platform/logger.js'
-import { type Standstill, standstillText } from './standstill.js'
+import { entriesText, forgottenText, type Standstill, standstillText } from './standstill.js'
 import { nobodyTakesOver } from './status.js'
 import type { SettingValues } from '../options/settings.js'
 import { WorkLines } from './work-lines.js'
@@ -113,14 +113,8 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
   onRepair({ peer, firstIndex, lastIndex, isRepaired }: Repair): void {
     if (!this.#throttle.allows(`${isRepaired ? 'repaired' : 'lost entries'} ${peer}`)) return
     const fields = { node: this.#options.id, peer, firstIndex, lastIndex }
-    const entries = firstIndex === lastIndex ? `entry ${firstIndex}` : `entries ${firstIndex} to ${lastIndex}`
-    const why = 'its disk was put back to an earlier state or loses writes'
-    if (isRepaired) this.#logger.info(fields, `'${peer}' is repaired: it has ${entries} again`)
-    else
-      this.#logger.warn(
-        fields,
-        `'${peer}' has forgotten ${entries}, which it had acknowledged: ${why}. It is being repaired`,
-      )
+    if (isRepaired) this.#logger.info(fields, `'${peer}' is repaired: it has ${entriesText(fields)} again`)
+    else this.#logger.warn(fields, `${forgottenText(peer, fields)} It is being repaired`)
   }
 
   onStandstill(standstill: Standstill): void {

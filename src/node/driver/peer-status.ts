@@ -1,5 +1,6 @@
 // What a leader says about each of its peers: how far it is, whether it is heard, and what it has lost.
 import { findMember } from '../../core/configuration.js'
+import { currentConfiguration } from '../../core/core.js'
 import { heardAt, type LostEntries } from '../../core/progress.js'
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, Member, NodeId } from '../../core/types.js'
@@ -56,7 +57,7 @@ export interface PeerStatusFacts extends PeerFacts, LogFacts {
 
 export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerStatus[] {
   const { now, settings, committedForMs, refusalOf, roundTripMs } = facts
-  const configuration = state.log.configurations.at(-1)?.configuration ?? null
+  const configuration = currentConfiguration(state)
   return [...state.progress].map(([id, progress]) => ({
     id,
     state: progress.state,

@@ -1,5 +1,6 @@
 // What a node says about itself: its state at one moment and, when it can't serve, what it waits for in words.
 import { findMember } from '../../core/configuration.js'
+import { currentConfiguration } from '../../core/core.js'
 import { leaseEnd } from '../../core/lease.js'
 import { hasQuorum } from '../../core/quorum.js'
 import type { CoreView } from '../../core/state.js'
@@ -112,7 +113,7 @@ interface StatusFacts extends PeerStatusFacts {
 /** The status of a node that runs. */
 export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
   const { options, now } = facts
-  const configuration = state.log.configurations.at(-1)?.configuration ?? null
+  const configuration = currentConfiguration(state)
   const contactMs = state.role === 'leader' ? 0 : Math.max(0, now - state.leaderContactAt)
   return {
     id: options.id,
@@ -201,7 +202,7 @@ export function leaderOf(state: CoreView): Member | null {
 
 /** A leader by its id; one that the configuration does not hold has no address. */
 export function memberOf(state: CoreView, id: NodeId): Member {
-  const configuration = state.log.configurations.at(-1)?.configuration ?? null
+  const configuration = currentConfiguration(state)
   return findMember(configuration, id) ?? { id, address: '', suffrage: 'voter' }
 }
 
