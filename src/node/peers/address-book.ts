@@ -18,7 +18,7 @@ interface Entry {
 
 export class AddressBook {
   readonly #wire: Wire
-  /** Number of this start. */
+  /** The number of this run of the node, as the core sends it and a leader echoes it. */
   readonly #boot: number
   readonly #entries = new Map<NodeId, Entry>()
   /** Addresses that were warned of. */

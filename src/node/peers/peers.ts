@@ -63,10 +63,11 @@ export class Peers implements Room {
   constructor(wire: PeersWire, stored: StoreIdentity, log: Log) {
     const { messageSpans } = wire.options
     const traced = messageSpans === null ? null : new MessageSpans(messageSpans)
+    const boot = bootNumber(stored)
     const identity = new Identity(wire, stored)
-    const addresses = new AddressBook(wire, stored.bootCount)
+    const addresses = new AddressBook(wire, boot)
     const founding = new Founding(wire, identity, addresses)
-    const joining = new Joining(wire, identity, bootNumber(stored))
+    const joining = new Joining(wire, identity, boot)
     const claims = new AddressClaims(wire)
     this.#wire = wire
     this.#log = log

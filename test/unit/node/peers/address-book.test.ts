@@ -2,9 +2,14 @@ import { describe, expect, test } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import type { Heartbeat } from '../../../../src/core/messages.js'
 import type { Configuration } from '../../../../src/core/types.js'
+import type { Destination } from '../../../../src/interfaces/transport.js'
 import { AddressBook } from '../../../../src/node/peers/address-book.js'
+import { NodeLog } from '../../../../src/node/log/node-log.js'
+import { Peers } from '../../../../src/node/peers/peers.js'
+import { bootNumber, makeStoreId } from '../../../../src/node/peers/store-identity.js'
 import { FakeWire, NO_TRANSPORT, SILENT } from '../../../support/fake-wire.js'
 import { ManualClock } from '../harness.js'
+import { founded } from './store-identities.js'
 
 const listOf = (addresses: Record<string, string>): Configuration =>
   bootstrapConfiguration(Object.entries(addresses).map(([id, address]) => ({ id, address })))
@@ -77,6 +82,23 @@ describe('AddressBook', () => {
     expect([30_000, 31_999].map(addressAt)).toEqual(['new:1', 'new:1'])
     wire.state.leaderId = 'b'
     expect([32_000, 40_000].map(addressAt)).toEqual(['new:1', 'new:1'])
+  })
+
+  test("stays at the place where its leader has heard it: the echo names the core's boot number, not the store's count", () => {
+    const clock = new ManualClock()
+    const dialled: (string | undefined)[] = []
+    const transport = { ...NO_TRANSPORT, send: (to: Destination) => void dialled.push(to.address) }
+    const wire = new FakeWire({ clock, transport, addresses: { b: 'other:1' } })
+    wire.configuration = listOf({ a: 'a:1', b: 'right:1' })
+    const stored = { ...founded, storeId: makeStoreId(clock.wallTime(), 'f'.repeat(32)) }
+    const peers = new Peers(wire, stored, new NodeLog(wire, 0, undefined))
+    const askForVote = () =>
+      peers.send([{ to: 'b', message: { type: 'preVote', term: 1, round: 1, lastLogIndex: 0, lastLogTerm: 0 } }])
+    askForVote()
+    peers.local.receive('b', heartbeat({ echoMs: clock.now(), echoBoot: bootNumber(stored) }))
+    clock.jump(60_000)
+    askForVote()
+    expect(dialled).toEqual(['right:1', 'right:1'])
   })
 
   test('takes an address without a machine for unknown, and says so once', () => {
