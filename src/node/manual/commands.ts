@@ -59,7 +59,8 @@ export interface Commands<Command, Result> {
    * one, whichever client or node opened it. A session ends when nobody has used it for `ttlMs`.
    *
    * Each command takes about 30 bytes and the length of the id more than with `propose`. The cluster keeps its result until it is
-   * acknowledged, which the session does by itself.
+   * acknowledged, which the session does by itself. After a call whose outcome is unknown it waits for your retry, and the cluster keeps
+   * all later results, up to 1,024. If you never retry, pass `forgetAbandonedCalls: true`.
    * @throws RaftError as `propose`; RAFT_OVERLOADED also when the cluster has no room for another session; RAFT_SESSION_EXPIRED when the
    *   session of `openedAt` has ended
    * @example

@@ -47,6 +47,13 @@ export interface SessionOptions extends CallOptions {
    * it is resumed. @defaultValue 3,600,000, an hour
    */
   ttlMs?: number | undefined
+  /**
+   * For a client that never retries with `sequence`. The session also acknowledges a call that ends with `outcome: 'unknown'`, so
+   * the cluster doesn't keep that answer and all later ones. Its commands run before those of later calls, or never. A retry still
+   * never runs them twice, but may be refused with RAFT_SESSION_EXPIRED. Applies only to the `Session` object that this call
+   * returns. @defaultValue false
+   */
+  forgetAbandonedCalls?: boolean | undefined
 }
 
 /**
@@ -192,19 +199,24 @@ export interface ResolvedSessionOptions extends ResolvedCallOptions {
   /** 0 to resume any session of that id, or open one. */
   readonly openedAt: LogIndex
   readonly ttlMs: number
+  readonly forgetAbandonedCalls: boolean
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION */
 export function resolveSessionOptions(options: SessionOptions): ResolvedSessionOptions {
-  checkKeys(options, [...CALL_KEYS, 'id', 'openedAt', 'ttlMs'], 'option of the call')
-  const { id, openedAt, ttlMs = DEFAULT_TTL_MS } = options
+  checkKeys(options, [...CALL_KEYS, 'id', 'openedAt', 'ttlMs', 'forgetAbandonedCalls'], 'option of the call')
+  const { id, openedAt, ttlMs = DEFAULT_TTL_MS, forgetAbandonedCalls = false } = options
   if (openedAt !== undefined && !(Number.isSafeInteger(openedAt) && openedAt >= 1 && id !== undefined)) {
     refuse(`openedAt is ${show(openedAt)}: use the openedAt of a session, together with its id`)
   }
   if (!(typeof ttlMs === 'number' && Number.isFinite(ttlMs) && ttlMs > 0)) {
     refuse(`ttlMs is ${show(ttlMs)}: use a number of milliseconds above 0`)
   }
-  return { ...resolveCommon(options, DEFAULT_CALL_TIMEOUT_MS), id, openedAt: openedAt ?? 0, ttlMs }
+  if (typeof forgetAbandonedCalls !== 'boolean') {
+    refuse(`forgetAbandonedCalls is ${show(forgetAbandonedCalls)}: use true or false`)
+  }
+  const call = resolveCommon(options, DEFAULT_CALL_TIMEOUT_MS)
+  return { ...call, id, openedAt: openedAt ?? 0, ttlMs, forgetAbandonedCalls }
 }
 
 export interface ResolvedReadOptions extends ResolvedCallOptions {

@@ -28,6 +28,8 @@ export interface SessionStepPlan {
   readonly count: number
   readonly sizeBytes: number
   readonly ifTerm?: Term | undefined
+  /** Its answer isn't kept for a retry, so errors don't advise one. @defaultValue false */
+  readonly isForgotten?: boolean
   /** Encoded anew for each attempt, with what is acknowledged by then. */
   entries(attempt: number): readonly Uint8Array[]
   /** Whether more is acknowledged now than the last entries said. */
@@ -148,8 +150,8 @@ export class SessionStep extends PendingCall<unknown> {
       this.resolve(result)
     } catch (error) {
       const isKnown = isRaftError(error, 'RAFT_INVALID_OPTION')
-      // The command was applied, and this error is all the answer that there is.
-      if (isKnown) this.plan.onEnd('answered')
+      // A result that wasn't kept is lost, and this error is the answer. One that can't be decoded may be asked for again.
+      this.plan.onEnd(isKnown ? 'answered' : 'unknown')
       const text = `${this.plan.what} was applied, but the resultCodec can't decode its result: ${textOf(error)}`
       super.reject(isKnown ? error : this.#errorOf('RAFT_INVALID_OPTION', text, { isInDoubt: true, cause: error }))
     }
@@ -160,8 +162,8 @@ export class SessionStep extends PendingCall<unknown> {
   }
 
   #errorOf(code: RaftErrorCode, message: string, { isInDoubt, cause, retryable }: Fate): RaftError {
-    const { sequence } = this.plan
-    const isRepeatable = isInDoubt && sequence !== null && code !== 'RAFT_SESSION_EXPIRED'
+    const { sequence, isForgotten = false } = this.plan
+    const isRepeatable = isInDoubt && sequence !== null && code !== 'RAFT_SESSION_EXPIRED' && !isForgotten
     const repeat = isRepeatable ? `; to learn its outcome, propose it again with sequence ${sequence}` : ''
     const outcome = isInDoubt ? 'unknown' : 'rejected'
     return new RaftError(code, message + repeat, {

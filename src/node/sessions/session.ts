@@ -26,7 +26,8 @@ const MAX_SETTLED_SEQUENCES = 65_536
 /**
  * Exactly-once writes. Each command has a sequence. Proposed again with the same one, from any node and after any restart, the
  * command isn't applied again but answered with its first result. `propose` retries by itself until its deadline. If it then
- * rejects with `outcome: 'unknown'`, call it again with the `sequence` of the error.
+ * rejects with `outcome: 'unknown'`, call it again with the `sequence` of the error. If you never do, open the session with
+ * `forgetAbandonedCalls`.
  *
  * A session is one queue: commands take effect in the order of their sequences. RAFT_SESSION_EXPIRED means that the session has
  * ended or the sequence was acknowledged; the command did not run a second time.
@@ -68,13 +69,14 @@ interface ClientSessionParts<Command, Result> {
   readonly rules: NodeRules
   readonly encode: (commands: readonly Command[]) => Uint8Array[]
   readonly resultCodec: Codec<Result>
+  readonly forgetAbandonedCalls: boolean
 }
 
 export class ClientSession<Command, Result> implements Session<Command, Result> {
   readonly id: string
   readonly openedAt: LogIndex
   readonly #parts: ClientSessionParts<Command, Result>
-  /** Sequences above `#acknowledged` that this object has an answer for, or knows never to run. */
+  /** Sequences above `#acknowledged` that this object has an answer for, knows never to run, or has forgotten. */
   readonly #settled = new Set<number>()
   #lastSequence: number
   #acknowledged: number
@@ -176,7 +178,7 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
     }: { readonly call: ResolvedSessionProposeOptions; readonly first: number; readonly what: string },
   ): Promise<unknown> {
     const sequences = encoded.map((_, at) => first + at)
-    const { rules, queue } = this.#parts
+    const { rules, queue, forgetAbandonedCalls } = this.#parts
     let told = 0
     const encodeAt = (command: Uint8Array, at: number, attempt: number): Uint8Array => {
       const sequence = rules.sequenceOfAttempt(first + at, attempt)
@@ -194,11 +196,12 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
         count: encoded.length,
         sizeBytes: sizeOf(encoded),
         ifTerm: call.ifTerm,
+        isForgotten: forgetAbandonedCalls,
         entries: (attempt) => encoded.map((command, at) => encodeAt(command, at, attempt)),
         hasNews: () => Math.min(this.#acknowledged, first - 1) > told,
         resultOf: (replies) => replies.map((reply) => this.#proposedOf(reply)),
         onEnd: (end) => {
-          if (end === 'unknown') return
+          if (end === 'unknown' && !forgetAbandonedCalls) return
           for (const sequence of sequences) this.#settled.add(sequence)
           this.#raise()
         },

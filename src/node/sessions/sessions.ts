@@ -43,7 +43,7 @@ export class Sessions {
 
   /** @throws RaftError */
   async open(
-    { id: wanted, openedAt, ttlMs, ...call }: ResolvedSessionOptions,
+    { id: wanted, openedAt, ttlMs, forgetAbandonedCalls, ...call }: ResolvedSessionOptions,
     encode: (commands: readonly unknown[]) => Uint8Array[],
   ): Promise<Session<unknown, unknown>> {
     this.#opened += 1
@@ -68,7 +68,7 @@ export class Sessions {
     )
     const { rules, resultCodec } = this.#context
     return new ClientSession({
-      ...{ id, queue, encode, resultCodec, rules },
+      ...{ id, queue, encode, resultCodec, rules, forgetAbandonedCalls },
       opened: opened as Extract<SessionReply, { readonly type: 'opened' }>,
     })
   }

@@ -235,6 +235,8 @@ describe('propose in a session', () => {
     for (const options of [{ id: '' }, { id: 'x'.repeat(129) }, { id: '\ud800' }, { ttlMs: 0 }, { ttlMs: Infinity }]) {
       expect(await errorOf(cluster.leader.openSession(options))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
     }
+    const error = await errorOf(cluster.leader.openSession({ forgetAbandonedCalls: 'yes' as never }))
+    expect(error.message).toMatch(/forgetAbandonedCalls is .*yes.*: use true or false/)
     expect(() => session.acknowledge(1)).toThrow(/from 0 to the last one, 0/)
     await expectTotal(0)
   })
