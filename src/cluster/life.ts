@@ -3,13 +3,14 @@
 import { isRaftError, RaftError, textOf } from '../errors.js'
 import type { Clock, Timer } from '../interfaces/clock.js'
 import type { Logger } from '../interfaces/logger.js'
+import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
+import type { Session } from '../node/sessions/session.js'
 import { Lease } from './lease.js'
-import { OwnSession } from './own-session.js'
 import type { ClusterRules } from './rules.js'
 import type { ClusterCommand, ClusterState } from './state/cluster-state.js'
 import type { ProcessKey } from './state/part.js'
-import type { ProcessAnswer, ProcessCommand } from './state/processes.js'
+import type { ProcessAnswer } from './state/processes.js'
 import { Waits, type WaitOptions } from './waits.js'
 
 /** In `aliveMs` this process looks that often whether a sign of life is due, which is at every second look, or at each while none is answered. */
@@ -31,7 +32,7 @@ export interface LifeOptions {
 
 /** What a command needs. */
 export interface Link {
-  readonly session: OwnSession
+  readonly session: Session<unknown, unknown>
   readonly process: ProcessKey
 }
 
@@ -40,7 +41,7 @@ export class Life {
   readonly waits: Waits
   readonly #options: LifeOptions
   readonly #over = new AbortController()
-  #session: OwnSession | null = null
+  #session: Link['session'] | null = null
   #process: ProcessKey | null = null
   /** Both of them, when they are known to be good. */
   #link: Link | null = null
@@ -131,21 +132,23 @@ export class Life {
   async #takePlace(): Promise<void> {
     const { node, state } = this.#options
     const call = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#over.signal }
-    this.#session ??= new OwnSession(await node.openSession(call))
+    // Nobody here asks again for the answer of a call that was given up.
+    this.#session ??= await node.openSession({ ...call, forgetAbandonedCalls: true })
     const session = this.#session
-    this.#process ??= await this.#sayHello(session)
+    this.#process ??= await this.#sayHello(session, call)
     // It may have ended before its answer was heard.
     if (state.processes.get(this.#process) === undefined) this.#process = null
     else this.#link = { session, process: this.#process }
   }
 
-  async #sayHello(session: OwnSession): Promise<ProcessKey> {
-    const { node, clock, state, aliveMs } = this.#options
+  async #sayHello(session: Link['session'], call: CallOptions): Promise<ProcessKey> {
+    const { node, clock, state, aliveMs, wrap } = this.#options
     let after = state.processes.of(node.id)?.process ?? 0
     for (;;) {
       const saidAt = clock.now()
       const { foundingId } = node.status()
-      const answer = await this.#say(session, { type: 'hello', id: node.id, after, aliveMs, foundingId })
+      const hello = wrap(['processes', { type: 'hello', id: node.id, after, aliveMs, foundingId }])
+      const answer = (await session.propose(hello, call)).result as ProcessAnswer
       if (answer.type === 'alive') {
         this.#onAnswered(saidAt)
         return answer.process
@@ -153,11 +156,6 @@ export class Life {
       if (answer.type !== 'other') throw new RaftError('RAFT_OVERLOADED', 'the cluster has no room for another process')
       after = answer.process
     }
-  }
-
-  async #say(session: OwnSession, command: ProcessCommand): Promise<ProcessAnswer> {
-    const call = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#over.signal }
-    return (await session.propose(this.#options.wrap(['processes', command]), call)).result as ProcessAnswer
   }
 
   async #onFailure(error: unknown): Promise<void> {
