@@ -30,8 +30,6 @@ interface ForwardedWrite {
 interface Lane {
   readonly session: Promise<Session<KvCommand, KvResult>>
   users: number
-  /** Takes no more writes; closed when the last one is answered. */
-  isRetired: boolean
 }
 
 interface Turn {
@@ -42,6 +40,7 @@ interface Turn {
 
 export class ForwardSessions {
   readonly #node: SessionNode
+  /** Those that take writes. One that was removed is closed when its last write has ended. */
   readonly #lanes = new Set<Lane>()
   /** Where writes begin in this turn, and what has begun there. */
   #current: Turn | null = null
@@ -63,7 +62,7 @@ export class ForwardSessions {
         const isForgotten = isRaftError(error, 'RAFT_SESSION_EXPIRED') && error.outcome === 'rejected'
         if (!isForgotten || timeLeftMs() === 0) throw error
         // Unused sessions are at least as old, so they have expired, too.
-        for (const lane of this.#lanes) if (lane.users === 0) this.#retire(lane)
+        for (const lane of this.#lanes) if (lane.users === 0) this.#lanes.delete(lane)
       }
     }
   }
@@ -77,16 +76,16 @@ export class ForwardSessions {
     try {
       const session = await lane.session
       const proposed = await session.proposeMany(commands, { timeoutMs: timeLeftMs() })
-      if (proposed.reduce((sum, { result }) => sum + bytesIn(result), 0) > MAX_KEPT_BYTES) this.#retire(lane)
+      if (proposed.reduce((sum, { result }) => sum + bytesIn(result), 0) > MAX_KEPT_BYTES) this.#lanes.delete(lane)
       return proposed
     } catch (error) {
-      // Nobody repeats a command whose outcome is unknown. Its number would stay open, and all later answers be kept.
-      const isIntact = isRaftError(error) && error.outcome === 'rejected' && error.code !== 'RAFT_SESSION_EXPIRED'
-      if (!isIntact) this.#retire(lane)
+      // An answer that never arrived may be larger than MAX_KEPT_BYTES, too.
+      const mayKeepValue = isRaftError(error) && error.outcome === 'unknown' && commands.some(answersWithValue)
+      if (mayKeepValue || isRaftError(error, 'RAFT_SESSION_EXPIRED')) this.#lanes.delete(lane)
       throw error
     } finally {
       lane.users -= 1
-      if (lane.isRetired && lane.users === 0) close(lane)
+      if (lane.users === 0 && !this.#lanes.has(lane)) close(lane)
     }
   }
 
@@ -98,7 +97,7 @@ export class ForwardSessions {
     let current = this.#current
     const hasRoom =
       current !== null &&
-      !current.lane.isRetired &&
+      this.#lanes.has(current.lane) &&
       current.count + commands.length <= TURN_COMMANDS &&
       current.sizeBytes + sizeBytes <= TURN_BYTES
     if (current === null || !hasRoom) current = { lane: this.#take(timeLeftMs), count: 0, sizeBytes: 0 }
@@ -119,18 +118,14 @@ export class ForwardSessions {
   }
 
   #open(timeLeftMs: number): Lane {
-    const session = this.#node.openSession({ ttlMs: SESSION_TTL_MS, timeoutMs: timeLeftMs }).catch((error: unknown) => {
-      this.#retire(lane)
+    const options = { ttlMs: SESSION_TTL_MS, timeoutMs: timeLeftMs, forgetAbandonedCalls: true }
+    const session = this.#node.openSession(options).catch((error: unknown) => {
+      this.#lanes.delete(lane)
       throw unsent(error)
     })
-    const lane: Lane = { session, users: 0, isRetired: false }
+    const lane: Lane = { session, users: 0 }
     this.#lanes.add(lane)
     return lane
-  }
-
-  #retire(lane: Lane): void {
-    lane.isRetired = true
-    this.#lanes.delete(lane)
   }
 }
 

@@ -127,12 +127,12 @@ export class Writer {
   async #write(write: Write, timeLeftMs: () => number): Promise<Results> {
     const { node } = this.#options
     const { commands } = write
-    const mayPassOn = isForSession(commands)
-    if (node.isLeader || !mayPassOn) {
+    if (!isForSession(commands)) return node.proposeMany(commands)
+    if (node.isLeader) {
       try {
-        return await (mayPassOn ? this.#turns.run(() => this.#append(commands)) : node.proposeMany(commands))
+        return await this.#turns.run(() => this.#append(commands))
       } catch (error) {
-        if (!isLost(error) || !mayPassOn) throw error
+        if (!isLost(error)) throw error
       }
     }
     return this.#passOn(write, timeLeftMs)

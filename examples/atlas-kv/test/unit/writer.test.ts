@@ -1,5 +1,5 @@
 // How a write gets into the log: as it is on a leader, else in one of a few sessions that all connections share.
-import { RaftError } from 'helios-raft'
+import { RaftError, type SessionOptions } from 'helios-raft'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { MAX_FORWARD_SESSIONS, MAX_KEPT_BYTES, TURN_BYTES, TURN_COMMANDS } from '../../src/node/forward-sessions.js'
 import { WRITE_MS, Writer } from '../../src/node/writer.js'
@@ -20,6 +20,8 @@ class FakeNode {
   readonly openErrors: unknown[] = []
   readonly sessionErrors: unknown[] = []
   readonly proposeErrors: unknown[] = []
+  /** As the last session was opened. */
+  forgetsAbandonedCalls: boolean | undefined
   result: KvResult = 1
   onProposed = (): void => {}
   gate: Promise<void> = Promise.resolve()
@@ -36,7 +38,8 @@ class FakeNode {
     return this.#answer(commands, this.proposeErrors)
   }
 
-  async openSession({ timeoutMs }: { timeoutMs: number }): Promise<unknown> {
+  async openSession({ timeoutMs, forgetAbandonedCalls }: SessionOptions): Promise<unknown> {
+    this.forgetsAbandonedCalls = forgetAbandonedCalls
     this.#opened += 1
     const number = this.#opened
     this.log.push(`open ${number}`)
@@ -136,7 +139,6 @@ describe('Writer', () => {
       '1: increment',
       '1: increment increment',
       '1: increment',
-      'close 1',
     ])
   })
 
@@ -159,19 +161,27 @@ describe('Writer', () => {
     expect(node.log.filter((line) => line === `${MAX_FORWARD_SESSIONS}: set`)).toHaveLength(1)
   })
 
-  it('gives a session up with a number in doubt, and tells the client', async () => {
+  it('tells the client of a write in doubt, and goes on in the session, which forgets that write', async () => {
     const error = unknown('RAFT_TIMEOUT')
     node.sessionErrors.push(error)
     await expect(writer.write([INCR])).rejects.toBe(error)
     await writer.write([INCR])
-    expect(node.log).toEqual(['open 1', '1: increment', 'close 1', 'open 2', '2: increment'])
+    expect(node.log).toEqual(['open 1', '1: increment', '1: increment'])
+    expect(node.forgetsAbandonedCalls).toBe(true)
+  })
+
+  it('closes a session that may keep a value as the answer to a write in doubt', async () => {
+    node.sessionErrors.push(unknown('RAFT_TIMEOUT'))
+    await expect(writer.write([GETSET])).rejects.toMatchObject({ outcome: 'unknown' })
+    await writer.write([INCR])
+    expect(node.log).toEqual(['open 1', '1: set', 'close 1', 'open 2', '2: increment'])
   })
 
   it('keeps a session in which nothing is in doubt', async () => {
     node.sessionErrors.push(new RaftError('RAFT_TIMEOUT', 'x'))
-    await expect(writer.write([INCR])).rejects.toMatchObject({ outcome: 'rejected' })
+    await expect(writer.write([GETSET])).rejects.toMatchObject({ outcome: 'rejected' })
     await writer.write([INCR])
-    expect(node.log).toEqual(['open 1', '1: increment', '1: increment'])
+    expect(node.log).toEqual(['open 1', '1: set', '1: increment'])
   })
 
   it('opens another session where one was forgotten and nothing ran, and drops the unused ones, as old as that', async () => {
