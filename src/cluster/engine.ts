@@ -117,27 +117,28 @@ export class Engine {
    */
   async insist<Name extends PartName>(life: ProcessKey, part: Name, command: CommandOf<Name>): Promise<void> {
     const { waits } = this.life
-    const topic = {}
-    let isDone = false
     const tell = async (): Promise<void> => {
-      while (!isDone && !this.life.isOver) {
+      while (!this.life.isOver) {
         try {
           await this.proposeIn(life, part, command, { timeoutMs: Number.POSITIVE_INFINITY })
-          isDone = true
+          return
         } catch {
           await waits.pause(RETRY_MS)
         }
       }
-      waits.changed(topic)
     }
-    void tell()
-    const wait = { what: 'the cluster to hear of it', timeoutMs: CALL_TIMEOUT_MS, topic }
-    await waits.until(() => isDone || undefined, wait).catch(ignore)
+    await waits.settled(tell(), { timeoutMs: CALL_TIMEOUT_MS })
   }
 
   /** For another state machine of the same node. @param command - as that of the node takes it. @throws RaftError as `propose` of a session */
   async proposeElsewhere(command: unknown, options: CallOptions = {}): Promise<unknown> {
     return this.#send(() => command, options)
+  }
+
+  /** One deadline for a call of several steps: the function gives the options for the next step, with the time that is left. */
+  deadline({ timeoutMs = CALL_TIMEOUT_MS, signal }: CallOptions): () => CallOptions {
+    const until = this.clock.now() + timeoutMs
+    return () => ({ timeoutMs: Math.max(0, until - this.clock.now()), signal })
   }
 
   /** Runs a task of the application. Closing waits for it, though not for long. */
@@ -177,14 +178,15 @@ export class Engine {
     })
   }
 
-  /** The command is made for the life and the session that it goes through; null ends the call. */
+  /**
+   * The session retries through changes of the leader. This loop only moves a command on to the next session or the next life of the
+   * process. The command is made for those that it goes through; null ends the call.
+   */
   async #send(
     commandFor: (link: Link) => unknown,
-    { timeoutMs = CALL_TIMEOUT_MS, signal, isOfCluster = false, isRepeatable = false }: SendOptions,
+    { isOfCluster = false, isRepeatable = false, ...call }: SendOptions,
   ): Promise<unknown> {
-    const until = this.clock.now() + timeoutMs
-    const left = (): CallOptions => ({ timeoutMs: Math.max(0, until - this.clock.now()), signal })
-    this.begin()
+    const left = this.deadline(call)
     for (;;) {
       const link = await this.life.linked(left())
       const command = commandFor(link)

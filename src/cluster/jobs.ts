@@ -69,10 +69,8 @@ export class Jobs {
 
   /** Null when another one has it. */
   async #claim(key: string, forMs: number): Promise<Claim | null> {
-    const { life, clock, node } = this.#engine
-    const until = clock.now() + Math.max(CALL_TIMEOUT_MS, Math.min(forMs, LONGEST_WAIT_MS))
-    const left = (): { timeoutMs: number } => ({ timeoutMs: until - clock.now() })
-    life.begin()
+    const { life, node } = this.#engine
+    const left = this.#engine.deadline({ timeoutMs: Math.max(CALL_TIMEOUT_MS, Math.min(forMs, LONGEST_WAIT_MS)) })
     for (;;) {
       const { process } = await life.linked(left())
       this.#lastTicket += 1

@@ -11,7 +11,7 @@ import type { ClusterRules } from './rules.js'
 import type { ClusterCommand, ClusterState } from './state/cluster-state.js'
 import type { ProcessKey } from './state/part.js'
 import type { ProcessAnswer } from './state/processes.js'
-import { Waits, type WaitOptions } from './waits.js'
+import { Waits } from './waits.js'
 
 /** In `aliveMs` this process looks that often whether a sign of life is due, which is at every second look, or at each while none is answered. */
 const LOOKS = 6
@@ -81,8 +81,9 @@ export class Life {
     this.#lookLater()
   }
 
-  /** Resolves when this process is part of the cluster. @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED */
-  linked(options: Omit<WaitOptions, 'what'>): Promise<Link> {
+  /** Begins, if need be, and resolves when this process is part of the cluster. @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED */
+  linked(options: CallOptions): Promise<Link> {
+    this.begin()
     const what = (): string => {
       const { explanation } = this.#options.node.status()
       return `the cluster to answer this process${explanation === null ? '' : `: ${explanation}`}`

@@ -21,7 +21,7 @@ export class RoleTurns {
       end = resolve
     })
     this.#last = before.then(() => ended)
-    await this.#engine.life.waits.settled(before, signal)
+    await this.#engine.life.waits.settled(before, { signal })
     let isOver = false
     return (isFree) => {
       if (isOver) return

@@ -1,5 +1,6 @@
 // The waiting for a lock or a role, from asking to giving back. A grant is heard by this node's own apply: nobody asks twice.
 import { RaftError } from '../errors.js'
+import type { CallOptions } from '../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
 import type { Engine } from './engine.js'
 import type { ProcessKey } from './state/part.js'
@@ -41,15 +42,10 @@ export class Tickets {
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_OVERLOADED, RAFT_STOPPED
    */
   async take(name: string, { waits, timeoutMs, signal, onAsked }: TakeOptions): Promise<Holding | null> {
-    const { life, clock } = this.#engine
-    const until = clock.now() + timeoutMs
-    life.begin()
-    const left = (): { timeoutMs: number; signal: AbortSignal | undefined } => ({
-      timeoutMs: until - clock.now(),
-      signal,
-    })
+    const left = this.#engine.deadline({ timeoutMs, signal })
     for (;;) {
-      const { process } = await life.linked(left())
+      // A ticket belongs to one life of the process. If asking fails, it has to leave in that same life.
+      const { process } = await this.#engine.life.linked(left())
       this.#last += 1
       const mine = { process, ticket: this.#last }
       const ask = { type: 'ask', lock: name, ticket: mine.ticket, waits } as const
@@ -61,7 +57,7 @@ export class Tickets {
         const held = answer === null ? null : await this.#granted(mine, left())
         if (held !== null && !held.signal.aborted) return held
         await held?.giveBack()
-        // This life of the process is over, and with it the place among those who wait: it asks anew.
+        // This life of the process is over, and with it the place among those who wait: it asks again.
       } catch (error) {
         // It may stand among them all the same.
         void this.#leave(mine)
@@ -71,7 +67,7 @@ export class Tickets {
   }
 
   /** Null when the life of the process has ended. */
-  #granted(mine: Ticket, options: { timeoutMs: number; signal: AbortSignal | undefined }): Promise<Holding | null> {
+  #granted(mine: Ticket, options: CallOptions): Promise<Holding | null> {
     const { life, state } = this.#engine
     const look = (): Holding | null | undefined => {
       const token = state.parts[this.#part].tokenOf(mine.process, mine.ticket)

@@ -2,6 +2,7 @@
 // and leaves neither a timer nor a listener behind. All time is that of the node's clock.
 import { RaftError } from '../errors.js'
 import type { Clock } from '../interfaces/clock.js'
+import type { CallOptions } from '../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
 
 export interface WaitOptions {
@@ -74,8 +75,8 @@ export class Waits {
     await this.until(() => undefined, { what: 'a pause', timeoutMs: ms, signal }).catch(() => {})
   }
 
-  /** Resolves when the promise has settled, or the signal aborts. */
-  async settled(promise: Promise<unknown>, signal: AbortSignal): Promise<void> {
+  /** Resolves when the promise has settled, the time is over, or the signal aborts. */
+  async settled(promise: Promise<unknown>, options: CallOptions): Promise<void> {
     const topic = {}
     let isSettled = false
     const onSettled = (): void => {
@@ -83,7 +84,7 @@ export class Waits {
       this.changed(topic)
     }
     promise.then(onSettled, onSettled)
-    await this.until(() => isSettled || undefined, { what: 'a turn', signal, topic }).catch(() => {})
+    await this.until(() => isSettled || undefined, { ...options, what: 'a promise', topic }).catch(() => {})
   }
 
   /** Something has changed: only what belongs to `topic`, if one is given. */
