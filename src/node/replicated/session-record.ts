@@ -1,4 +1,4 @@
-// What every node knows about one session.
+// What every node knows about one session: the record that snapshots hold, the live form of it that commands change, and their sizes.
 import type { LogIndex, Term } from '../../core/types.js'
 
 /** The result of one command, kept until the client acknowledges it. */
@@ -32,6 +32,52 @@ export interface SessionRecord {
   readonly answersBytes: number
 }
 
+/** Commands change it in place, because a copy for each of them would cost more than most commands. */
+export class LiveSession implements SessionRecord {
+  readonly id: string
+  readonly openedAt: LogIndex
+  readonly ttlMs: number
+  activeAt: number
+  acknowledged: number
+  lastSequence: number
+  answers: SessionAnswer[]
+  answersBytes: number
+
+  constructor(record: SessionRecord) {
+    this.id = record.id
+    this.openedAt = record.openedAt
+    this.ttlMs = record.ttlMs
+    this.activeAt = record.activeAt
+    this.acknowledged = record.acknowledged
+    this.lastSequence = record.lastSequence
+    this.answers = [...record.answers]
+    this.answersBytes = record.answersBytes
+  }
+
+  touch(timestamp: number): void {
+    this.activeAt = Math.max(this.activeAt, timestamp)
+  }
+
+  /** Returns how many bytes of answers that frees. A client may acknowledge sequences that never ran: they won't any more. */
+  acknowledge(upTo: number): number {
+    if (upTo <= this.acknowledged) return 0
+    const before = this.answersBytes
+    this.acknowledged = upTo
+    this.lastSequence = Math.max(this.lastSequence, upTo)
+    this.answers = this.answers.filter(({ sequence }) => sequence > upTo)
+    this.answersBytes = answersBytes(this.answers)
+    return before - this.answersBytes
+  }
+
+  /** Returns how many bytes it takes. */
+  keep(answer: SessionAnswer): number {
+    const bytes = answerBytes(answer)
+    this.answers.push(answer)
+    this.answersBytes += bytes
+    return bytes
+  }
+}
+
 /** Rough size of a session in memory without its answers, bytes. */
 const RECORD_BYTES = 256
 /** Rough size of an answer without its data, bytes. */
@@ -49,6 +95,6 @@ export function answersBytes(answers: readonly SessionAnswer[]): number {
   return bytes
 }
 
-export function answerBytes({ data }: SessionAnswer): number {
+function answerBytes({ data }: SessionAnswer): number {
   return ANSWER_BYTES + data.length
 }

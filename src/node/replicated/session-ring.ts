@@ -1,9 +1,12 @@
 // Sessions by id, in a ring. The ring is the order in which they are checked for expiry. It is the same on every node, and is part of
-// snapshots. Each step takes constant time; a Map alone would step over deleted entries.
-import type { LiveSession } from './live-session.js'
+// snapshots. Each step takes constant time; a Map alone would step over deleted entries. What a snapshot has captured must stay as it
+// was, so the first change after that is made to a copy.
+import { LiveSession, type SessionRecord } from './session-record.js'
 
 interface Link {
   session: LiveSession
+  /** A snapshot may still be reading `session`. */
+  isCaptured: boolean
   previous: Link
   next: Link
 }
@@ -21,26 +24,28 @@ export class SessionRing {
     return this.#links.get(id)?.session
   }
 
-  /** Replaces the session with this id, or adds one at the end. */
-  set(session: LiveSession): void {
+  /** Returns the session to change: itself, or a copy that takes its place if a snapshot has captured it. */
+  editable(session: LiveSession): LiveSession {
+    return this.#links.get(session.id)?.isCaptured === true ? this.set(session) : session
+  }
+
+  /** Puts a copy of the record in place of the session with its id, or at the end, and returns that copy. */
+  set(record: SessionRecord): LiveSession {
+    const session = new LiveSession(record)
     const held = this.#links.get(session.id)
     if (held !== undefined) {
       held.session = session
-      return
+      held.isCaptured = false
+      return session
     }
-    const link = { session } as Link
+    const link = { session, isCaptured: false } as Link
     this.#links.set(session.id, link)
-    const first = this.#first
-    if (first === null) {
-      link.previous = link
-      link.next = link
-      this.#first = link
-      return
-    }
-    link.previous = first.previous
-    link.next = first
-    first.previous.next = link
-    first.previous = link
+    this.#first ??= link
+    link.next = this.#first
+    link.previous = link === this.#first ? link : this.#first.previous
+    link.previous.next = link
+    link.next.previous = link
+    return session
   }
 
   delete(id: string): void {
@@ -60,12 +65,13 @@ export class SessionRing {
     return first.session
   }
 
-  /** All sessions in the order of the ring. */
-  toArray(): readonly LiveSession[] {
-    const sessions: LiveSession[] = []
+  /** All sessions as they are now, in the order of the ring. Later changes don't reach them. */
+  capture(): readonly SessionRecord[] {
+    const sessions: SessionRecord[] = []
     let link = this.#first
     for (let count = 0; link !== null && count < this.#links.size; count++) {
       sessions.push(link.session)
+      link.isCaptured = true
       link = link.next
     }
     return sessions

@@ -3,9 +3,8 @@
 // of the format, and its only clock is log time.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { NodeRules } from '../rules/node-rules.js'
-import { LiveSession } from './live-session.js'
 import type { SessionEntry } from './session-entry.js'
-import { recordBytes, type SessionAnswer, type SessionRecord } from './session-record.js'
+import { type LiveSession, recordBytes, type SessionAnswer, type SessionRecord } from './session-record.js'
 import { SessionRing } from './session-ring.js'
 
 /** Most answers kept for one session. After that, commands are refused until some are acknowledged. */
@@ -52,8 +51,6 @@ export class SessionTable {
   readonly #rules: SessionTableRules
   #sessions = new SessionRing()
   #bytes = 0
-  /** How many snapshots were taken. */
-  #snapshots = 0
 
   constructor(rules: SessionTableRules) {
     this.#rules = rules
@@ -75,7 +72,7 @@ export class SessionTable {
     const held = this.#living(id, timestamp)
     if (openedAt !== 0 && held?.openedAt !== openedAt) return { type: 'refused', reason: 'expired' }
     if (held !== null) {
-      this.#own(held).touch(timestamp)
+      this.#sessions.editable(held).touch(timestamp)
       return openedOf(held)
     }
     if (!this.#hasRoom(timestamp)) return { type: 'refused', reason: 'tableFull' }
@@ -95,7 +92,7 @@ export class SessionTable {
     this.#sweep(timestamp)
     const held = this.#living(id, timestamp)
     if (held === null || held.openedAt !== openedAt) return { type: 'refused', reason: 'expired' }
-    const session = this.#own(held)
+    const session = this.#sessions.editable(held)
     session.touch(timestamp)
     this.#bytes -= session.acknowledge(command.acknowledged)
     if (sequence <= session.acknowledged) return { type: 'refused', reason: 'acknowledged' }
@@ -110,16 +107,15 @@ export class SessionTable {
 
   /** Keeps the result of a command that ran. */
   answered(session: LiveSession, answer: SessionAnswer): SessionReply {
-    const owned = this.#own(session)
-    owned.lastSequence = answer.sequence
-    if (this.#rules.isSessionAnswerKept()) this.#bytes += owned.keep(answer)
+    const editable = this.#sessions.editable(session)
+    editable.lastSequence = answer.sequence
+    if (this.#rules.isSessionAnswerKept()) this.#bytes += editable.keep(answer)
     return { type: 'answered', answer }
   }
 
   /** All sessions as they are now, in the order of the ring. */
   capture(): readonly SessionRecord[] {
-    this.#snapshots += 1
-    return this.#sessions.toArray()
+    return this.#sessions.capture()
   }
 
   /** Replaces all sessions. */
@@ -154,22 +150,12 @@ export class SessionTable {
     if (record !== undefined && this.#isExpired(record, timestamp)) this.#delete(record.id)
   }
 
-  /** Returns the session to change: itself, or in its place a copy if a snapshot has it. */
-  #own(session: LiveSession): LiveSession {
-    if (!session.isTaken(this.#snapshots)) return session
-    const copy = new LiveSession(session, this.#snapshots)
-    this.#sessions.set(copy)
-    return copy
-  }
-
   /** One that has expired and is still here gives its place in the ring to the new one of the same id. */
   #add(record: SessionRecord): LiveSession {
-    const session = new LiveSession(record, this.#snapshots)
-    const before = this.#sessions.get(session.id)
+    const before = this.#sessions.get(record.id)
     if (before !== undefined) this.#bytes -= recordBytes(before)
-    this.#sessions.set(session)
-    this.#bytes += recordBytes(session)
-    return session
+    this.#bytes += recordBytes(record)
+    return this.#sessions.set(record)
   }
 
   #delete(id: string): void {
