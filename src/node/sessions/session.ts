@@ -202,7 +202,8 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
         resultOf: (replies) => replies.map((reply) => this.#proposedOf(reply)),
         onEnd: (end) => {
           if (end === 'unknown' && !forgetAbandonedCalls) return
-          for (const sequence of sequences) this.#settled.add(sequence)
+          // A retry may name sequences that are acknowledged already, and nothing would remove those again.
+          for (const sequence of sequences) if (sequence > this.#acknowledged) this.#settled.add(sequence)
           this.#raise()
         },
       },

@@ -127,6 +127,19 @@ describe('a session that forgets abandoned calls', () => {
     expect(await refusalsOf(MAX_ANSWERS + 1)).toEqual([])
   })
 
+  it('does not fill up with retries of sequences that it has acknowledged', async () => {
+    await openOnFollower(FORGETTING)
+    const commands = Array.from({ length: MAX_ANSWERS }, () => bytes(1))
+    // As many sequences as a session remembers at most, each of them tried twice.
+    for (let sequence = 1; sequence <= 65_536; sequence += MAX_ANSWERS) {
+      const abort = new AbortController()
+      const calls = [1, 2].map(() => errorOf(session.proposeMany(commands, { sequence, signal: abort.signal })))
+      abort.abort()
+      await Promise.all(calls)
+    }
+    expect(await refusalsOf(1)).toEqual([])
+  })
+
   it('runs nothing twice or out of order under faults, and tells the truth about each call', async () => {
     const seen = new Set<string>()
     await fc.assert(
