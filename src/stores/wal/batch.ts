@@ -29,11 +29,13 @@ export interface Batch {
   readonly endOffset: number
 }
 
-/** Size of the encoded entries, bytes. */
-function sizeOfEntries(entries: readonly LogEntry[]): number {
-  let size = 0
-  for (const { data } of entries) size += entryOverheadBytes + data.byteLength
-  return size
+/** Exact size of the batch that holds them, bytes. Throws RAFT_TOO_LARGE for more than a start could read. */
+export function encodedSize(note: Uint8Array, entries: readonly LogEntry[]): number {
+  let contentBytes = note.byteLength
+  for (const { data } of entries) contentBytes += entryOverheadBytes + data.byteLength
+  if (contentBytes <= MAX_CONTENT_BYTES) return BATCH_HEADER_BYTES + contentBytes
+  const text = `A write of ${contentBytes} bytes was refused and nothing was stored`
+  throw new RaftError('RAFT_TOO_LARGE', `${text}: write at most ${MAX_CONTENT_BYTES} at once.`)
 }
 
 /** Encodes one batch after the other into the same memory: each is written before the next one is encoded. */
@@ -45,13 +47,9 @@ export class BatchEncoder {
    * that can't be stored, RAFT_TOO_LARGE for more than a start could read.
    */
   encode(note: Uint8Array, entries: readonly LogEntry[]): Uint8Array<ArrayBuffer> {
-    const contentBytes = note.byteLength + sizeOfEntries(entries)
-    if (contentBytes > MAX_CONTENT_BYTES) {
-      const text = `A write of ${contentBytes} bytes was refused and nothing was stored`
-      throw new RaftError('RAFT_TOO_LARGE', `${text}: write at most ${MAX_CONTENT_BYTES} at once.`)
-    }
-    const writer = new ByteWriter(this.#room(BATCH_HEADER_BYTES + contentBytes), 4)
-    writer.uint32(contentBytes)
+    const sizeBytes = encodedSize(note, entries)
+    const writer = new ByteWriter(this.#room(sizeBytes), 4)
+    writer.uint32(sizeBytes - BATCH_HEADER_BYTES)
     writer.offset = NOTE_SIZE_OFFSET
     writer.uint32(note.byteLength)
     writer.offset = BATCH_HEADER_BYTES

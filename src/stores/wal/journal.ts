@@ -120,7 +120,7 @@ export class Journal {
     return this.#end.offset + sizeBytes + this.#seal.byteLength <= this.#end.segment.sizeBytes
   }
 
-  /** Goes on in a new segment with room for a batch of that size. Its first batch must say what came before. */
+  /** Goes on in `segment + 1`, with room for a batch of that size. Its first batch must say what came before. */
   async advance(sizeBytes: number): Promise<void> {
     const next = await this.#takeNext(SEGMENT_HEADER_BYTES + sizeBytes + this.#seal.byteLength)
     // Only now that the next segment's name is durable: if the log is said to go on there and the segment is missing,

@@ -33,13 +33,22 @@ export const NEW_STATE: LogState = Object.freeze({
   pieces: Object.freeze([]),
 })
 
-/**
- * The state after a change whose entries went to `segment`. Throws RAFT_INVARIANT for a change that doesn't fit the
- * log. Shares no memory with the change.
- */
-export function stateAfter(state: LogState, change: Change, segment: number): LogState {
+/** What is known of a change that will be stored. */
+interface Accepted {
+  /** From `checkedShape`. */
+  readonly shape: LogShape
+  /** Where its entries go. */
+  readonly segment: number
+}
+
+/** The shape of the log after a change. Throws RAFT_INVARIANT for a change that doesn't fit the log. */
+export function checkedShape(state: LogState, change: Change): LogShape {
   const written = shapeAfter(state.shape, change)
-  const shape = change.compactTo === undefined ? written : shapeCompacted(written, change.compactTo)
+  return change.compactTo === undefined ? written : shapeCompacted(written, change.compactTo)
+}
+
+/** The state after a change. Shares no memory with the change. */
+export function stateAfter(state: LogState, change: Change, { shape, segment }: Accepted): LogState {
   return {
     shape,
     hardState: change.hardState === undefined ? state.hardState : { ...change.hardState },
@@ -72,7 +81,7 @@ function configurationsAfter(state: LogState, change: Change, shape: LogShape): 
 function piecesAfter(
   state: LogState,
   { entries = [], resetTo }: Change,
-  { shape, segment }: { readonly shape: LogShape; readonly segment: number },
+  { shape, segment }: Accepted,
 ): readonly Piece[] {
   const [first] = entries
   const before = resetTo === undefined ? state.pieces : []

@@ -6,7 +6,7 @@ import { damaged } from '../files/failures.js'
 import type { Batch } from './batch.js'
 import { Journal, type JournalEnd, segmentName, segmentNumber, type Spare, UNFINISHED } from './journal.js'
 import type { LogFile, LogFiles } from './log-files.js'
-import { type LogState, NEW_STATE, stateAfter } from './log-state.js'
+import { checkedShape, type LogState, NEW_STATE, stateAfter } from './log-state.js'
 import { type Reached, readReached } from './reached.js'
 import { Segment } from './segment.js'
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES, type SegmentHeader, WAL_VERSION } from './segment-header.js'
@@ -188,8 +188,9 @@ function stateBehind(
   const before = note.checkpoint ?? state
   if (before === null) throw damage('it begins the segment and does not say what came before')
   try {
-    const entries = segment.noteBatch(batch, place)
-    return { state: stateAfter(before, { ...note, entries }, segment.header.segment), isSealed: note.isSealed ?? false }
+    const change = { ...note, entries: segment.noteBatch(batch, place) }
+    const accepted = { shape: checkedShape(before, change), segment: segment.header.segment }
+    return { state: stateAfter(before, change, accepted), isSealed: note.isSealed ?? false }
   } catch (error) {
     throw damage(textOf(error))
   }

@@ -6,11 +6,13 @@ import { isRaftError, RaftError } from '../../errors.js'
 import type { LogStore, LogWrite, RestoredLog, StorePlace } from '../../interfaces/log-store.js'
 import { directoryOption, fileFailure } from '../files/directory.js'
 import { refused } from '../files/failures.js'
+import { shapeCompacted } from '../log-shape.js'
 import { Serial } from '../serial.js'
+import { encodedSize } from './batch.js'
 import { DirectoryFiles } from './directory-files.js'
 import type { Journal } from './journal.js'
 import type { LogFiles } from './log-files.js'
-import { type Change, type LogState, NEW_STATE, restoredLog, stateAfter } from './log-state.js'
+import { type Change, checkedShape, type LogState, NEW_STATE, restoredLog, stateAfter } from './log-state.js'
 import { encodeNote } from './note.js'
 import { recover } from './recovery.js'
 
@@ -117,7 +119,7 @@ export class WalLogStore implements LogStore {
     this.#usable('compact')
     await this.#serial.run(async () => {
       const { shape } = this.#state
-      if (stateAfter(this.#state, { compactTo: index }, 0).shape !== shape) await this.#commit({ compactTo: index })
+      if (shapeCompacted(shape, index) !== shape) await this.#commit({ compactTo: index })
       await this.#fatal('Removing a file', async () => await this.#journal?.tidy())
     })
   }
@@ -139,25 +141,37 @@ export class WalLogStore implements LogStore {
     })
   }
 
+  /**
+   * Stores a change as one batch. Nearly always that is one durable write where the last one ended. A batch that doesn't
+   * fit there begins the next segment, and then also carries the state before it, so that a start reads only that segment.
+   *
+   * - The change doesn't fit the log or can't be encoded: it is refused before anything is touched, and the store goes on.
+   * - The disk fails, or another process has the directory: the store refuses every call from then on (H78).
+   * - The machine crashes: the next start finds the whole batch, or cuts off what there is of it (H81).
+   */
   async #commit(change: Change): Promise<void> {
     const journal = this.#usable('write')
     const { entries = [] } = change
-    // Before anything is touched, because a change that doesn't fit the log or can't be stored is the caller's mistake.
-    let next = stateAfter(this.#state, change, journal.segment)
-    let batch = journal.encode(encodeNote(change), entries)
-    const isFirst = !journal.hasRoom(batch.byteLength)
-    if (isFirst) batch = journal.encode(encodeNote({ ...change, checkpoint: this.#state }), entries)
+    const shape = checkedShape(this.#state, change)
+
+    const note = encodeNote(change)
+    const beginsSegment = !journal.hasRoom(encodedSize(note, entries))
+    const segment = beginsSegment ? journal.segment + 1 : journal.segment
+
+    const batch = journal.encode(beginsSegment ? encodeNote({ ...change, checkpoint: this.#state }) : note, entries)
+    const next = stateAfter(this.#state, change, { shape, segment })
+
     const place = await this.#fatal('A write', async () => {
-      if (isFirst) await journal.advance(batch.byteLength)
+      if (beginsSegment) await journal.advance(batch.byteLength)
       return await journal.append(batch)
     })
-    if (isFirst) next = stateAfter(this.#state, change, journal.segment)
+
     // All at once, so that a read sees the log before the write or after it.
     const [first] = entries
     if (first !== undefined) {
       place.segment.note({ first: first.index, last: first.index + entries.length - 1, offset: place.offset })
     }
-    if (isFirst || next.pieces !== this.#state.pieces) journal.retire(next.pieces)
+    if (beginsSegment || next.pieces !== this.#state.pieces) journal.retire(next.pieces)
     this.#state = next
     this.#noteEndSoon()
   }
