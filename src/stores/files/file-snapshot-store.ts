@@ -2,15 +2,21 @@
 // committed and which is the latest; snapshot-sink.ts writes them and snapshot-file.ts reads them. A damaged file is
 // reported and left alone. No older snapshot replaces it, because the log may begin after that one (H60).
 import { randomUUID } from 'node:crypto'
-import { readdir, rm } from 'node:fs/promises'
+import { open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogIndex } from '../../core/types.js'
+import { isRaftError, RaftError } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { checkMeta, checkSource, hex, openSink, type SnapshotSource } from '../snapshot-rules.js'
 import { type DirectoryGuard, directoryOption, ensureDirectory, fileFailure } from './directory.js'
-import { isSpentPartial } from './received-partial.js'
-import { parseSnapshotFileName, SnapshotFile, type SnapshotPosition, snapshotFileName } from './snapshot-file.js'
+import {
+  parseSnapshotFileName,
+  readHeader,
+  SnapshotFile,
+  type SnapshotPosition,
+  snapshotFileName,
+} from './snapshot-file.js'
 import { whenFree } from './shortage.js'
 import { FileSink } from './snapshot-sink.js'
 
@@ -174,6 +180,22 @@ export class FileSnapshotStore implements SnapshotStore {
     } catch (error) {
       throw fileFailure(`The snapshots in '${this.#directory}' can't be listed or cleaned up`, error)
     }
+  }
+}
+
+/**
+ * Whether no transfer will continue the partial at `path`: a leader never sends a snapshot that is no newer than the
+ * node's own, and a partial with a torn header is begun again. A partial that a newer release wrote, or that can't be
+ * read now, is left alone.
+ */
+async function isSpentPartial(path: string, newestIndex: LogIndex): Promise<boolean> {
+  const damage = (reason: string) => new RaftError('RAFT_CORRUPTION', `The partial '${path}' is torn: ${reason}`)
+  try {
+    const handle = await open(path, 'r')
+    const { header } = await readHeader(handle, damage).finally(() => handle.close())
+    return header.meta.lastIncludedIndex <= newestIndex
+  } catch (error) {
+    return isRaftError(error, 'RAFT_CORRUPTION')
   }
 }
 
