@@ -1,37 +1,50 @@
 // Lets one process at a time use a directory (H85). Node has no file locks, and a file with a process id proves nothing
-// once ids are reused, as in containers. Among machines a sign of life in the directory decides. On one machine a socket
-// beside it tells at once, and so do releases that know nothing else.
+// once ids are reused, as in containers. So each process that wants the directory makes a sign of life there, a file
+// under a name of its own that it rewrites all the time. It owns the directory as soon as it finds no other sign.
+//
+// Why there is at most one owner: of two processes, the later one to make its sign finds the other's. It only gets past
+// that one when its own machine knows that the process has ended, or after SILENCE_MS without a change. By then the
+// other has stopped writing: FRESH_MS after its last renewal began. No step needs a file system with locks, only that a
+// file that one machine has closed reads the same elsewhere from the next `open` on, as NFS and SMB promise.
 import { randomUUID } from 'node:crypto'
-import { unlink } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
 import type { StorePlace } from '../../interfaces/log-store.js'
 import { hasCode } from '../../values.js'
 import { warningsAbout } from './file-system.js'
-import { MachineNote } from './machine-note.js'
-import { OwnerFiles } from './owner-files.js'
-import { listenerIn, OwnerSocket, socketName } from './owner-socket.js'
-import { type OtherOwner, ownerIn, type SignClock, SignOfLife } from './sign-of-life.js'
+import { type Machine, MachineNote, THIS_MACHINE } from './machine.js'
+import { idsAmong, OwnerFiles, SERVES, SIGN, SOCKET, STARTS } from './owner-files.js'
+import { OwnerSocket } from './owner-socket.js'
 
-interface Holding {
-  readonly id: string
-  readonly socket: OwnerSocket
-  readonly sign: SignOfLife
-  readonly note: MachineNote
-}
+/** Time between two renewals. */
+export const BEAT_MS = 1_000
+/** Without a change for so long, an owner counts as ended. */
+export const SILENCE_MS = 4_000
+/** So long after a renewal nobody else can have the directory. What is left to SILENCE_MS is for a write under way. */
+const FRESH_MS = 2_500
+/** So long after a renewal nobody else has had the directory. The rest is for clocks that differ. */
+const ALONE_MS = 3_500
+/** Pause between two glances at another sign. The first ones are shorter, since two that start at once part quickly. */
+const GLANCE_MS = 250
+const FIRST_GLANCE_MS = 10
+/**
+ * Most of the silence that one more glance proves. When the server of the directory stands still for a while, a living
+ * owner is silent, too; it needs less than so many glances to come back.
+ */
+const PROVEN_MS = 500
+const SIGN_LOST = 'the file by which this process shows that it lives was removed or changed'
 
+/** What a store holds. It can be taken again after it was released, each time by a new `Claim`. */
 export class DirectoryLock implements StorePlace {
   warnings: readonly string[] = []
   lost: Promise<Error> = new Promise(() => undefined)
   readonly #directory: string
-  readonly #files: OwnerFiles
-  #holding: Holding | null = null
+  #claim: Claim | null = null
 
   /** `directory` is an absolute path and must exist. */
   constructor(directory: string) {
     this.#directory = directory
-    this.#files = new OwnerFiles(directory)
   }
 
   /**
@@ -39,137 +52,298 @@ export class DirectoryLock implements StorePlace {
    * an owner that ended without a word on another machine, or before this machine was started.
    */
   async take(): Promise<void> {
-    if (this.#holding !== null) throw this.#inUse('this process')
-    const holding = await this.#prepare()
-    this.#holding = holding
-    const { id, sign, socket } = holding
+    const directory = this.#directory
+    if (this.#claim !== null) throw inUse(directory, 'this process')
+    const claim = new Claim(directory, `${process.pid}-${randomUUID().slice(0, 8)}`, {
+      files: new OwnerFiles(directory),
+      socket: new OwnerSocket(directory),
+      note: await MachineNote.about(directory),
+      machine: THIS_MACHINE,
+    })
+    this.#claim = claim
+    this.lost = claim.lost
     try {
-      await sign.appear()
-      const hasSocket = await socket.listen()
-      await this.#askOlderReleases(id, socket)
-      await sign.take()
-      // A process of an older release that connected before we listened took our socket for an abandoned one.
-      if (hasSocket && process.platform !== 'win32' && !(await this.#files.names()).includes(socketName(id))) {
-        throw this.#inUse('another process')
-      }
-      this.warnings = await warningsAbout(this.#directory)
+      await claim.take()
+      this.warnings = await warningsAbout(directory)
     } catch (error) {
       await this.release()
-      throw hasCode(error, 'EADDRINUSE') ? this.#inUse('another process') : error
+      throw hasCode(error, 'EADDRINUSE') ? inUse(directory) : error
     }
   }
 
-  /**
-   * Writes into the directory. Looks first whether it is still this owner's, if the process stood still meanwhile, and
-   * looks again before it tells that the write is done. Rejects with RAFT_LOCKED if another process has the directory.
-   */
-  async guard<T>(write: () => Promise<T>): Promise<T> {
-    const sign = this.#holding?.sign
-    if (sign?.isFresh === false) await sign.confirm()
-    const result = await write()
-    if (sign?.wasAlone === false) await sign.confirm()
-    return result
+  /** Writes into the directory. Rejects with RAFT_LOCKED if another process has it. */
+  guard<T>(write: () => Promise<T>): Promise<T> {
+    return this.#claim === null ? write() : this.#claim.guard(write)
   }
 
   /** Idempotent. */
   async release(): Promise<void> {
-    const holding = this.#holding
-    this.#holding = null
-    if (holding === null) return
-    await holding.socket.close()
-    await holding.sign.leave()
-    this.#files.close()
-    await holding.note.remove()
-  }
-
-  async #prepare(): Promise<Holding> {
-    const id = `${process.pid}-${randomUUID().slice(0, 8)}`
-    const socket = new OwnerSocket(this.#directory, id)
-    const note = await MachineNote.about(this.#directory)
-    let tellLost: (error: Error) => void = () => undefined
-    this.lost = new Promise((resolve) => {
-      tellLost = resolve
-    })
-    const sign = new SignOfLife({
-      files: this.#files,
-      clock: CLOCK,
-      id,
-      owner: { pid: process.pid, host: hostname() },
-      ask: async (other) => {
-        const answer = await socket.ask(other.id)
-        if (answer !== 'refused') return answer
-        return !isRunning(pidOf(other.id)) && (await note.holds(other.text)) ? 'ended' : 'unknown'
-      },
-      inUse: (other) => this.#inUse(other === null ? 'another process' : described(other)),
-      lost: (reason) => this.#lost(reason),
-      onLost: tellLost,
-      onRenewal: (texts) => note.write(texts.join('')),
-    })
-    return { id, socket, sign, note }
-  }
-
-  /** They have a socket, and no sign of life. */
-  async #askOlderReleases(id: string, socket: OwnerSocket): Promise<void> {
-    const names = await this.#files.names()
-    const signed = new Set(names.map(ownerIn))
-    for (const name of names) {
-      const other = listenerIn(name)
-      if (other === null || other === id || signed.has(other)) continue
-      const answer = await socket.ask(other)
-      if (answer === 'lives') throw this.#inUse(`process ${pidOf(other)}`)
-      if (answer === 'unknown' && (await this.#files.names()).includes(name)) throw this.#undecided(name, pidOf(other))
-      // Each name is used once, so nobody can listen there again.
-      await unlink(join(this.#directory, name)).catch(() => undefined)
-    }
-  }
-
-  #undecided(name: string, pid: number): RaftError {
-    const path = join(this.#directory, name)
-    const text = `Can't tell whether process ${pid} still uses the directory '${this.#directory}': '${path}' belongs to another user`
-    return new RaftError('RAFT_LOCKED', `${text}. Stop that process if it runs. If it doesn't, remove that file.`)
-  }
-
-  #inUse(owner: string): RaftError {
-    const advice = 'Stop the other node, or give this one a directory of its own'
-    return new RaftError('RAFT_LOCKED', `The directory '${this.#directory}' is in use by ${owner}. ${advice}.`)
-  }
-
-  #lost(reason: string): RaftError {
-    const text = `The directory '${this.#directory}' may belong to another process now, so nothing more is written there: ${reason}`
-    const advice =
-      'That happens when this process stood still for some seconds and another node was started on the directory, or when somebody removed the file. See that only one node runs there, and start it again'
-    return new RaftError('RAFT_LOCKED', `${text}. ${advice}.`, { outcome: 'unknown' })
+    const claim = this.#claim
+    this.#claim = null
+    await claim?.release()
   }
 }
 
-const CLOCK: SignClock = {
-  now: () => performance.now(),
-  wallTime: () => Date.now(),
-  sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
-  every: (ms, tick) => {
-    // The lock must not keep the process alive.
-    const timer = setInterval(tick, ms).unref()
-    return () => clearInterval(timer)
-  },
+/** All that a claim touches, so that a test can put a model of several machines in its place. */
+export interface Surroundings {
+  readonly files: Pick<OwnerFiles, keyof OwnerFiles>
+  readonly socket: Pick<OwnerSocket, keyof OwnerSocket>
+  readonly note: Pick<MachineNote, keyof MachineNote>
+  readonly machine: Machine
+}
+
+/** What was seen of another process. */
+interface Sight {
+  /** Content of its sign. */
+  readonly text: string
+  readonly seenAt: number
+  /** How long the sign has had this text, as far as proven. */
+  readonly silentMs: number
+  /** Once it was seen to live, it `lives` until it has `ended`. */
+  readonly state: 'lives' | 'ended' | 'unknown'
+}
+
+interface Moment {
+  readonly now: number
+  readonly wallTime: number
+}
+
+const NEVER: Moment = { now: Number.NEGATIVE_INFINITY, wallTime: 0 }
+
+/** One process's claim to a directory, from its first sign of life until it gives up, loses or releases the directory. */
+export class Claim {
+  #tellLost: (error: Error) => void = () => undefined
+  /** Resolves when an owner finds that it lost the directory, even if nobody writes. */
+  readonly lost: Promise<Error> = new Promise((resolve) => {
+    this.#tellLost = resolve
+  })
+  readonly #directory: string
+  readonly #id: string
+  readonly #around: Surroundings
+  readonly #host = hostname()
+  /** What the sign may hold: the last renewal, and one whose write failed or is under way. */
+  #texts: readonly string[] = []
+  #isOwner = false
+  /** When the last renewal began. */
+  #renewedAt: Moment = NEVER
+  /** When the last renewal began by which everybody else is kept out. */
+  #safeFrom: Moment = NEVER
+  #looking: Promise<void> | null = null
+  /** Why nothing more may be written. */
+  #end: Error | null = null
+  #stopBeat: (() => void) | null = null
+
+  /** `id` begins with the id of the process, and is used once. */
+  constructor(directory: string, id: string, around: Surroundings) {
+    this.#directory = directory
+    this.#id = id
+    this.#around = around
+  }
+
+  /** Resolves as soon as no other process has the directory. Rejects with RAFT_LOCKED, and as the system does. */
+  async take(): Promise<void> {
+    const { files, socket, machine } = this.#around
+    const text = this.#nextText()
+    this.#texts = [text]
+    await files.create(SIGN + this.#id, text)
+    const hasSocketFile = await socket.listen(SOCKET + this.#id)
+    await this.#giveWayToOlderReleases()
+    await this.#confirm()
+    this.#isOwner = true
+    // Others that start now see by the new state that they are late.
+    await this.#look()
+    // If the sign can't be renewed, the next write tries it again and reports why.
+    this.#stopBeat = machine.every(BEAT_MS, () => void this.#look().catch(() => undefined))
+    // A process of an older release that connected before we listened took our socket for an abandoned one.
+    if (hasSocketFile && !(await files.names()).includes(SOCKET + this.#id)) throw inUse(this.#directory)
+  }
+
+  /**
+   * A process that stood still may have been taken for dead. It then looks at the directory before it writes, and again
+   * before it tells that the write is done.
+   */
+  async guard<T>(write: () => Promise<T>): Promise<T> {
+    if (!this.#isSafeFor(FRESH_MS)) await this.#confirm()
+    const result = await write()
+    if (!this.#isSafeFor(ALONE_MS)) await this.#confirm()
+    return result
+  }
+
+  /** Called once, also after `take` failed. */
+  async release(): Promise<void> {
+    const { files, socket, note } = this.#around
+    await socket.close()
+    this.#stopBeat?.()
+    const isOwnSign = this.#end === null
+    this.#end ??= noLongerOwned(this.#directory, 'it was given back')
+    await this.#looking?.catch(() => undefined)
+    // After a loss the sign may be that of a copy of this process, as on a cloned machine. A sign that stays costs the
+    // next owner some seconds.
+    if (isOwnSign) await this.#removeFilesOf(this.#id).catch(() => undefined)
+    files.close()
+    await note.remove()
+  }
+
+  /** Releases up to 0.1 have a socket, and no sign. */
+  async #giveWayToOlderReleases(): Promise<void> {
+    const { files, socket } = this.#around
+    const names = await files.names()
+    for (const id of idsAmong(names, SOCKET)) {
+      if (id === this.#id || names.includes(SIGN + id)) continue
+      const answer = await socket.ask(SOCKET + id)
+      if (answer === 'lives') throw inUse(this.#directory, described(id))
+      if (answer === 'unknown' && (await files.names()).includes(SOCKET + id)) throw undecided(this.#directory, id)
+      // Each name is used once, so nobody can listen there again.
+      await files.remove(SOCKET + id).catch(() => undefined)
+    }
+  }
+
+  /** Resolves when nobody else can have the directory, also while a write takes that begins now. */
+  async #confirm(): Promise<void> {
+    while (!this.#isSafeFor(FRESH_MS)) await this.#look()
+  }
+
+  /** Beats and writes share the look that is under way. */
+  #look(): Promise<void> {
+    this.#looking ??= this.#lookOnce().finally(() => {
+      this.#looking = null
+    })
+    return this.#looking
+  }
+
+  async #lookOnce(): Promise<void> {
+    await this.#renew()
+    // After a longer silence another process may have taken this one for dead before it saw the renewal.
+    if (!this.#isSafeFor(ALONE_MS)) await this.#becomeAlone()
+    this.#safeFrom = this.#renewedAt
+  }
+
+  /** Who else wants the directory? Resolves when there is no sign but this one, which has just been renewed. */
+  async #becomeAlone(): Promise<void> {
+    const { files, machine } = this.#around
+    const sights = new Map<string, Sight>()
+    /** A list of names may be older than the files. */
+    const gone = new Set<string>()
+    for (let pauseMs = FIRST_GLANCE_MS; ; pauseMs = Math.min(GLANCE_MS, pauseMs * 2)) {
+      const ids = idsAmong(await files.names(), SIGN)
+      if (!ids.includes(this.#id)) throw this.#lose(SIGN_LOST)
+      const others = ids.filter((id) => id !== this.#id && !gone.has(id))
+      if (others.length === 0) return
+      for (const id of others) {
+        const sight = await this.#glanceAt(id, sights.get(id))
+        if (sight !== null && (await this.#waitsFor(id, sight))) sights.set(id, sight)
+        else gone.add(id)
+      }
+      if (others.some((id) => !gone.has(id))) await machine.sleep(pauseMs)
+      await this.#renew()
+    }
+  }
+
+  /** Does that process live? Null when its sign is gone. */
+  async #glanceAt(id: string, before: Sight | undefined): Promise<Sight | null> {
+    const { files, socket, note, machine } = this.#around
+    const askedAt = machine.now()
+    const text = await files.read(SIGN + id)
+    if (text === null) return null
+    const answer = await socket.ask(SOCKET + id)
+    // The socket of another machine refuses, too, and its process isn't seen here. Only the note tells them apart.
+    const endedHere = answer === 'refused' && !machine.isRunning(pidOf(id)) && (await note.holds(text))
+    const silentMs = before?.text === text ? before.silentMs + Math.min(PROVEN_MS, askedAt - before.seenAt) : 0
+    const sight = { text, silentMs, seenAt: machine.now() }
+    if (endedHere || silentMs >= SILENCE_MS) return { ...sight, state: 'ended' }
+    const lives = answer === 'lives' || (before !== undefined && (before.text !== text || before.state === 'lives'))
+    return { ...sight, state: lives ? 'lives' : 'unknown' }
+  }
+
+  /**
+   * Who gets the directory? A process that has ended is cleared away. This one gives way, and rejects, to a living owner,
+   * and among several that start at once to the one with the lowest id. For any other it waits.
+   */
+  async #waitsFor(id: string, { text, state }: Sight): Promise<boolean> {
+    // If this process stood still since it looked, the other one may have come back and have the directory.
+    if (state === 'ended' && this.#isRecent(this.#renewedAt, FRESH_MS)) {
+      await this.#removeFilesOf(id)
+      return false
+    }
+    const hasPrecedence = text.includes(SERVES) || (!this.#isOwner && id < this.#id)
+    if (state === 'lives' && hasPrecedence) throw this.#lose('another process has the directory', described(id, text))
+    return true
+  }
+
+  async #removeFilesOf(id: string): Promise<void> {
+    await this.#around.files.remove(SOCKET + id)
+    await this.#around.files.remove(SIGN + id)
+  }
+
+  /** Gives the sign a new text, unless somebody else removed or changed it. */
+  async #renew(): Promise<void> {
+    if (this.#end !== null) throw this.#end
+    const { files, note, machine } = this.#around
+    const text = this.#nextText()
+    // Before the sign, so that the note holds whatever a kill leaves there.
+    if (this.#isOwner) await note.write([...this.#texts, text].join(''))
+    let began = NEVER
+    const isOwnSign = await files.renew(SIGN + this.#id, text, (found) => {
+      if (!this.#texts.includes(found)) return false
+      // Nobody sees the new text earlier. What it took to get here must not count: a busy machine would never be fresh.
+      began = { now: machine.now(), wallTime: machine.wallTime() }
+      this.#texts = [found, text]
+      return true
+    })
+    if (!isOwnSign) throw this.#lose(SIGN_LOST)
+    this.#texts = [text]
+    this.#renewedAt = began
+  }
+
+  #nextText(): string {
+    const rest = JSON.stringify({ pid: pidOf(this.#id), host: this.#host, beat: randomUUID() })
+    return `{${this.#isOwner ? SERVES : STARTS},${rest.slice(1)}\n`
+  }
+
+  /** The error for a process that doesn't get the directory, or for an owner that doesn't have it any more. */
+  #lose(reason: string, winner?: string): Error {
+    if (!this.#isOwner) return inUse(this.#directory, winner)
+    if (this.#end === null) {
+      this.#end = noLongerOwned(this.#directory, reason)
+      this.#tellLost(this.#end)
+    }
+    return this.#end
+  }
+
+  #isSafeFor(limitMs: number): boolean {
+    return this.#end === null && this.#isRecent(this.#safeFrom, limitMs)
+  }
+
+  /** By two clocks, since each misses some kind of pause. */
+  #isRecent({ now, wallTime }: Moment, limitMs: number): boolean {
+    const { machine } = this.#around
+    return machine.now() - now < limitMs && Math.abs(machine.wallTime() - wallTime) < limitMs
+  }
 }
 
 function pidOf(id: string): number {
   return Number.parseInt(id, 10)
 }
 
-/** Not this process: one that had its id before has ended. */
-function isRunning(pid: number): boolean {
-  if (pid === process.pid) return false
-  try {
-    process.kill(pid, 0)
-    return true
-  } catch (error) {
-    return !hasCode(error, 'ESRCH')
-  }
-}
-
-/** The process behind a sign, and its machine if that is another one. */
-function described({ id, text }: OtherOwner): string {
+/** The process with that id, and its machine if the text of its sign names another one. */
+function described(id: string, text = ''): string {
   const host = /"host":"([^"\\]*)"/.exec(text)?.[1] ?? ''
   return `process ${pidOf(id)}${host === '' || host === hostname() ? '' : ` on the machine '${host}'`}`
+}
+
+function inUse(directory: string, owner = 'another process'): RaftError {
+  const advice = 'Stop the other node, or give this one a directory of its own'
+  return new RaftError('RAFT_LOCKED', `The directory '${directory}' is in use by ${owner}. ${advice}.`)
+}
+
+function undecided(directory: string, id: string): RaftError {
+  const text = `Can't tell whether ${described(id)} still uses the directory '${directory}': '${join(directory, SOCKET + id)}' belongs to another user`
+  return new RaftError('RAFT_LOCKED', `${text}. Stop that process if it runs. If it doesn't, remove that file.`)
+}
+
+function noLongerOwned(directory: string, reason: string): RaftError {
+  const text = `The directory '${directory}' may belong to another process now, so nothing more is written there: ${reason}`
+  const advice =
+    'That happens when this process stood still for some seconds and another node was started on the directory, or when somebody removed the file. See that only one node runs there, and start it again'
+  return new RaftError('RAFT_LOCKED', `${text}. ${advice}.`, { outcome: 'unknown' })
 }

@@ -9,50 +9,37 @@ import { join } from 'node:path'
 import { hasCode } from '../../values.js'
 import { isShortage, lacksDescriptors, whenFree } from './shortage.js'
 
-const PREFIX = 'lock-'
 /** Most bytes in the path of a socket. With the zero at its end, macOS and BSD allow 104, Linux 108. */
 const MAX_PATH_BYTES = 103
-
-/** The id in the name of a socket; null for another file. */
-export function listenerIn(name: string): string | null {
-  return name.startsWith(PREFIX) ? name.slice(PREFIX.length) : null
-}
-
-/** The file of a process with that id. */
-export function socketName(id: string): string {
-  return PREFIX + id
-}
 
 /** `refused`: nobody listens on this machine. `unknown`: it belongs to another user, or there is none. */
 type Answer = 'lives' | 'refused' | 'unknown'
 
 export class OwnerSocket {
   readonly #directory: string
-  readonly #name: string
   #server: Server | null = null
   #handle: FileHandle | null = null
   /** A short link to the directory, if its own path is too long for a socket. */
   #link: string | null = null
   #root = ''
 
-  constructor(directory: string, id: string) {
+  constructor(directory: string) {
     this.#directory = directory
-    this.#name = socketName(id)
   }
 
   /**
-   * Returns whether the directory can hold sockets. On Windows there is a pipe instead, one for each directory: rejects
-   * with EADDRINUSE while another process has it.
+   * Returns whether the socket is a file of that name now; some directories can't hold one. On Windows there is a pipe
+   * instead, one for each directory: rejects with EADDRINUSE while another process has it.
    */
-  async listen(): Promise<boolean> {
+  async listen(name: string): Promise<boolean> {
     if (process.platform === 'win32') {
       const digest = createHash('sha256').update(this.#directory.toLowerCase()).digest('hex')
       this.#server = await listen(`\\\\.\\pipe\\helios-raft-${digest}`)
-      return true
+      return false
     }
     try {
-      this.#root = await this.#shortPath()
-      this.#server = await whenFree(() => listen(`${this.#root}/${this.#name}`))
+      this.#root = await this.#shortPath(name)
+      this.#server = await whenFree(() => listen(`${this.#root}/${name}`))
       return true
     } catch (error) {
       // The directory takes other files, so it is sockets that it doesn't know. Each system has another code for that.
@@ -61,11 +48,11 @@ export class OwnerSocket {
     }
   }
 
-  /** Whether the process with that id listens. Rejects when this process has no descriptor to ask with. */
-  async ask(id: string): Promise<Answer> {
+  /** Whether a process listens at that name. Rejects when this process has no descriptor to ask with. */
+  async ask(name: string): Promise<Answer> {
     // Who has the pipe knows that nobody else had it.
     if (process.platform === 'win32') return 'refused'
-    return await whenFree(() => answerOf(`${this.#root}/${socketName(id)}`))
+    return await whenFree(() => answerOf(`${this.#root}/${name}`))
   }
 
   /** Idempotent. */
@@ -80,12 +67,12 @@ export class OwnerSocket {
   }
 
   /** A path to the directory that is short enough for a socket in it. */
-  async #shortPath(): Promise<string> {
+  async #shortPath(name: string): Promise<string> {
     if (process.platform === 'linux') {
       this.#handle = await whenFree(() => open(this.#directory, 'r'))
       return `/proc/self/fd/${this.#handle.fd}`
     }
-    if (Buffer.byteLength(join(this.#directory, this.#name)) <= MAX_PATH_BYTES) return this.#directory
+    if (Buffer.byteLength(join(this.#directory, name)) <= MAX_PATH_BYTES) return this.#directory
     const link = join(tmpdir(), randomUUID().slice(0, 13))
     await symlink(this.#directory, link)
     this.#link = link

@@ -1,5 +1,7 @@
 // One owner of a directory at a time, also among stores of one process, at once, and where paths are long (H85).
-import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { once } from 'node:events'
+import { link, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
@@ -62,6 +64,19 @@ describe('DirectoryLock', () => {
     }, 100)
     await refusal.finally(() => clearInterval(renewal))
     expect(await readdir(root)).toEqual(['lock-99999999-0', 'owner-99999999-0'])
+  })
+
+  test('gives way to a release that has only a socket, and clears away the one that it left behind', async () => {
+    const older = createServer((socket) => socket.destroy()).listen(join(root, 'socket'))
+    await once(older, 'listening')
+    // A second name stays when the server closes, as its own would after a kill.
+    await link(join(root, 'socket'), join(root, 'lock-99999999-0'))
+    const lock = new DirectoryLock(root)
+    const refusal = { code: 'RAFT_LOCKED', message: expect.stringContaining('in use by process 99999999.') }
+    await expect(lock.take().finally(() => once(older.close(), 'close'))).rejects.toMatchObject(refusal)
+    await lock.take()
+    await lock.release()
+    expect(await readdir(root)).toEqual([])
   })
 
   test.each(['linux', 'darwin'])(

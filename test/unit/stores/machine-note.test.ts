@@ -4,7 +4,7 @@ import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { MachineNote } from '../../../src/stores/files/machine-note.js'
+import { MachineNote } from '../../../src/stores/files/machine.js'
 
 test.runIf(process.platform === 'linux')('a pipe in the place of a note holds up no start', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-note-'))

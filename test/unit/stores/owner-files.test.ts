@@ -3,8 +3,7 @@ import { mkdtemp, open, readFile, rm, utimes } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { OwnerFiles } from '../../../src/stores/files/owner-files.js'
-import { SERVES, STARTS } from '../../../src/stores/files/sign-of-life.js'
+import { OwnerFiles, SERVES, STARTS } from '../../../src/stores/files/owner-files.js'
 
 const NAME = 'owner-1-a'
 const text = (state: string, beat: number): string => `{${state},"pid":1,"beat":"${beat}"}\n`

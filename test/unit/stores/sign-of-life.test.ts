@@ -1,6 +1,6 @@
 // One owner of a directory that several machines share, whatever stands still or dies between any two steps (H85).
 import { describe, expect, test } from 'vitest'
-import { BEAT_MS, SILENCE_MS } from '../../../src/stores/files/sign-of-life.js'
+import { BEAT_MS, SILENCE_MS } from '../../../src/stores/files/directory-lock.js'
 import { type Owner, World } from './sign-world.js'
 
 const SEED = Number(process.env.FAST_CHECK_SEED ?? 1) * 1_000_000
@@ -27,7 +27,7 @@ async function disturb(world: World, endsAt: number): Promise<void> {
 
 const owners = (world: World): Owner[] => world.owners.filter(({ isDead, outcome }) => !isDead && outcome === 'owner')
 
-describe('SignOfLife', () => {
+describe('Claim', () => {
   test('never lets two processes have a directory, and never keeps the next one out', async () => {
     let acknowledged = 0
     for (let seed = SEED; seed < SEED + RUNS; seed++) {
@@ -81,6 +81,20 @@ describe('SignOfLife', () => {
       for (let machine = 1; machine <= MACHINES; machine++) world.start(machine)
       await world.runUntil(2 * BEAT_MS)
       expect(owners(world), `seed ${seed}`).toHaveLength(1)
+    }
+  })
+
+  test('lets the next process of a machine start without a wait, whenever the owner there was killed', async () => {
+    for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
+      const world = new World(seed)
+      const owner = world.start(1)
+      // Around its first beat, so that some are killed between two steps of a renewal.
+      await world.runUntil(BEAT_MS + world.random.integer(0, 400))
+      expect(owner.outcome, `seed ${seed}`).toBe('owner')
+      owner.isDead = true
+      const next = world.start(1)
+      await world.runUntil(world.now + BEAT_MS)
+      expect(next.outcome, `seed ${seed}`).toBe('owner')
     }
   })
 

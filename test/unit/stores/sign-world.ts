@@ -1,7 +1,8 @@
 // Machines that share a directory, as a model: each step of a file operation happens at a moment of its own, and a process
 // may be killed or stand still between any two of them. Time is virtual.
+import { isRaftError } from '../../../src/errors.js'
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
-import { type OtherOwner, type SignFiles, SignOfLife } from '../../../src/stores/files/sign-of-life.js'
+import { Claim, type Surroundings } from '../../../src/stores/files/directory-lock.js'
 
 /** Longest time that a step takes on a healthy directory, ms. */
 const STEP_MS = 30
@@ -19,6 +20,8 @@ export class World {
   readonly random: SimulationRandom
   readonly owners: Owner[] = []
   readonly files = new Map<string, { text: string }>()
+  /** The note of each machine. */
+  readonly notes = new Map<number, string>()
   now = 0
   /** Who took the directory last. */
   heldBy: Owner | null = null
@@ -97,32 +100,40 @@ export class Owner {
   /** Writes that were acknowledged although another process had taken the directory when they reached it. */
   overtaken = 0
   acknowledged = 0
-  readonly sign: SignOfLife
+  readonly #claim: Claim
   readonly #world: World
   readonly #isBrief: boolean
   #sleptMs = 0
   #wallAheadMs = 0
+  #released: Promise<void> | null = null
 
   constructor(world: World, machine: number, isBrief: boolean) {
     this.#world = world
     this.machine = machine
     this.#isBrief = isBrief
     this.id = `${world.random.integer(100, 999)}-${world.owners.length}`
-    this.sign = new SignOfLife({
+    this.#claim = new Claim('/shared', this.id, {
       files: this.#files(),
-      clock: {
+      socket: {
+        listen: async () => false,
+        // On another machine nobody listens at a socket.
+        ask: (name) => world.step(this, () => (this.#sees((id) => name === `lock-${id}`) ? 'lives' : 'refused')),
+        close: async () => undefined,
+      },
+      note: {
+        holds: async (text) => world.notes.get(machine)?.includes(text) === true,
+        write: async (text) => void world.notes.set(machine, text),
+        remove: async () => {
+          if (this.outcome === 'owner' || this.outcome === 'lost') world.notes.delete(machine)
+        },
+      },
+      machine: {
         now: () => world.now - this.#sleptMs,
         wallTime: () => world.now + this.#wallAheadMs,
         sleep: (ms) => new Promise((resolve) => world.at(world.now + ms, this, resolve)),
         every: (ms, tick) => this.#every(ms, tick),
+        isRunning: (pid) => this.#sees((id) => id !== this.id && id.startsWith(`${pid}-`)),
       },
-      id: this.id,
-      owner: { pid: 1, host: `machine-${machine}` },
-      ask: (other) => world.step(this, () => this.#ask(other)),
-      inUse: () => new Error('refused'),
-      lost: () => new Error('lost'),
-      onLost: () => undefined,
-      onRenewal: async () => undefined,
     })
     void this.#live()
   }
@@ -138,37 +149,34 @@ export class Owner {
   }
 
   async stop(): Promise<void> {
-    await this.sign.leave()
+    this.#released ??= this.#claim.release()
+    await this.#released
     this.isDead = true
   }
 
   async #live(): Promise<void> {
     const world = this.#world
     try {
-      await this.sign.appear()
-      await this.sign.take()
+      await this.#claim.take()
       this.outcome = 'owner'
       world.heldBy = this
       for (;;) {
-        if (!this.sign.isFresh) await this.sign.confirm()
-        const isOwn = await world.step(this, () => world.heldBy === this)
-        if (!this.sign.wasAlone) await this.sign.confirm()
+        const isOwn = await this.#claim.guard(() => world.step(this, () => world.heldBy === this))
         this.acknowledged += 1
         if (!isOwn) this.overtaken += 1
         if (this.#isBrief) break
         await new Promise<void>((resolve) => world.at(world.now + world.random.integer(0, 400), this, resolve))
       }
     } catch (error) {
-      this.outcome = (error as Error).message as 'refused' | 'lost'
+      if (!isRaftError(error, 'RAFT_LOCKED')) throw error
+      this.outcome = error.outcome === 'unknown' ? 'lost' : 'refused'
     }
     await this.stop()
   }
 
-  /** What the socket of a process tells: the truth, and only on the same machine. */
-  #ask({ id }: OtherOwner): 'lives' | 'ended' | 'unknown' {
-    const other = this.#world.owners.find((owner) => owner.id === id)
-    if (other === undefined || other.machine !== this.machine) return 'unknown'
-    return other.isDead ? 'ended' : 'lives'
+  /** Whether a process with such an id runs on this machine. */
+  #sees(matches: (id: string) => boolean): boolean {
+    return this.#world.owners.some(({ id, machine, isDead }) => matches(id) && machine === this.machine && !isDead)
   }
 
   #every(ms: number, tick: () => void): () => void {
@@ -184,7 +192,7 @@ export class Owner {
     }
   }
 
-  #files(): SignFiles {
+  #files(): Surroundings['files'] {
     const world = this.#world
     const { files } = world
     const step = <T>(effect: () => T): Promise<T> => world.step(this, effect)
@@ -205,6 +213,7 @@ export class Owner {
         return true
       },
       remove: (name) => step(() => void files.delete(name)),
+      close: () => undefined,
     }
   }
 }

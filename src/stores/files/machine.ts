@@ -1,18 +1,55 @@
-// Remembers on this machine what an owner last wrote into a directory. A machine whose note says the same as the
-// directory knows that the owner ran here and that nobody wrote since, so the silence of its socket is proof that it has
-// ended. Neither a name nor a boot id would do: a cloned machine has both, and this note too, but the note stands still
-// while the owner on the first machine goes on.
+// What a process learns from its own machine: the time, which processes run, and by a note in memory what an owner on
+// this machine last wrote into a directory. All of it serves directory-lock.ts, which decides.
 import { constants } from 'node:fs'
 import { type FileHandle, open, stat, statfs, unlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { hasCode } from '../../values.js'
 import { TMPFS } from './file-system.js'
 
 const SHARED_MEMORY = '/dev/shm'
 const MOST_BYTES = 4096
-/** Everybody may put something under the name of a note: a link, or a pipe, whose `open` would wait for ever. */
+/** Everybody may put something under the name of a note: a link, or a pipe, whose `open` would wait forever. */
 const READ = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0)
 
+/** Clocks, timers and processes. */
+export interface Machine {
+  /** Monotonic, ms. It may stand still while the machine sleeps. */
+  now(): number
+  /** Ms since 1970. Setting the clock costs an owner one look at the directory. */
+  wallTime(): number
+  sleep(ms: number): Promise<void>
+  /** Calls `tick` again and again until the returned function is called. */
+  every(ms: number, tick: () => void): () => void
+  /** False for this process: one that had its id before has ended. */
+  isRunning(pid: number): boolean
+}
+
+export const THIS_MACHINE: Machine = {
+  now: () => performance.now(),
+  wallTime: () => Date.now(),
+  sleep: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+  every: (ms, tick) => {
+    // The lock must not keep the process alive.
+    const timer = setInterval(tick, ms).unref()
+    return () => clearInterval(timer)
+  },
+  isRunning: (pid) => {
+    if (pid === process.pid) return false
+    try {
+      process.kill(pid, 0)
+      return true
+    } catch (error) {
+      return !hasCode(error, 'ESRCH')
+    }
+  },
+}
+
+/**
+ * Spares a start after a kill the wait for silence. A note that says the same as the directory proves that the owner ran
+ * here and that nobody wrote since, so a socket that refuses means that it has ended. Neither a name nor a boot id would
+ * do: a cloned machine has both, and this note too, but the note stands still while the owner on the first machine goes on.
+ */
 export class MachineNote {
   /** Null where this machine has no place of its own. */
   readonly #path: string | null
@@ -40,7 +77,7 @@ export class MachineNote {
   }
 
   /**
-   * Replaces the lines in place: older ones that stay behind them do no harm. Without a note the next start takes some
+   * Replaces the lines in place: older ones that stay after them do no harm. Without a note the next start takes some
    * seconds, so no failure counts.
    */
   async write(text: string): Promise<void> {
