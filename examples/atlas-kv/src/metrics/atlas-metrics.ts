@@ -3,11 +3,11 @@ import { Counter, Gauge, type Registry } from 'prom-client'
 import type { Access } from '../access/access.js'
 import type { ClientFaults } from '../doors/client-faults.js'
 import type { KvStateMachine } from '../state-machine/kv-state-machine.js'
-import type { RespServer } from '../resp/resp-server.js'
+import type { RespHost } from '../resp/session.js'
 import type { CertificateEnds } from '../doors/certificate-ends.js'
 
 interface Sources {
-  readonly resp: Pick<RespServer, 'counters' | 'sessions' | 'room'>
+  readonly resp: Pick<RespHost, 'counters' | 'sessions' | 'room'>
   readonly machine: KvStateMachine
   readonly access: Pick<Access, 'wrongPasswords'>
   readonly doors: { certificateEnds(): CertificateEnds | null }

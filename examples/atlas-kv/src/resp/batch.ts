@@ -1,79 +1,283 @@
-// The steps of a batch: how refusals are added to them, and which of them run together.
-import type { KvResult } from '../state-machine/command.js'
-import { ANSWERS_BYTES } from './limits.js'
-import { type ReadStep, type ReadValue, refusalStep, type Step, type WriteStep } from './step.js'
+// One round of a connection: it takes up the commands that wait in the inbox, runs neighbouring writes as one append and neighbouring
+// reads as one read of the node, and puts the replies into the outbox in the order of the commands. It runs nothing new while the
+// client doesn't read (H93), and answers a command when the node says so, never earlier.
+import type { Socket } from 'node:net'
+import type { Proposed, RaftNode } from 'helios-raft'
+import { endpointOf } from '../node/addresses.js'
+import { overloaded } from '../node/admission.js'
+import { growthOf } from '../node/growth.js'
+import type { TurnBudget } from '../node/turn-budget.js'
+import type { Writer } from '../node/writer.js'
+import { answersWithValue } from '../state-machine/answers.js'
+import type { KvCommand, KvResult } from '../state-machine/command.js'
+import { commandSize } from '../state-machine/command-codec.js'
+import type { Backlog } from './backlog.js'
+import { ACCOUNTED_BYTES } from './client-memory.js'
+import { hashSlot } from './hash-slot.js'
+import type { Inbox, TakenUp } from './inbox.js'
+import { ANSWERS_BYTES, REPLY_BYTES } from './limits.js'
+import type { Outbox } from './outbox.js'
+import { LOADING, NO_LEADER, NO_MEMORY, raftErrorLine } from './raft-errors.js'
+import type { Reader } from './reader.js'
+import type { RespHost, Session } from './session.js'
+import { answerBytes, type CallStep, type ReadStep, type ReadValue, type Step, type WriteStep } from './step.js'
 
-export interface RunLimits {
-  /** How many writes one append may have now. */
-  readonly writeShare: number
-  /** Whether nothing may follow that step in its append. */
-  endsAppend(step: WriteStep): boolean
-  /** What the answer to that step will take, bytes, as far as the state tells now. */
-  expectedBytes(step: WriteStep): number
-  /** The error line if that step can't be run on this node now; null if it can. */
-  refusal(step: ReadStep | WriteStep): string | null
+/** Redis's text. */
+const ABORTED_BY_MEMORY = `EXECABORT Transaction discarded because of: ${NO_MEMORY}`
+
+/** What runs the commands of all clients. */
+export interface Backend {
+  readonly node: Pick<RaftNode, 'isLeader' | 'leader'>
+  readonly writer: Pick<Writer, 'write' | 'endsAppend' | 'room' | 'share'>
+  readonly reader: Reader
+  readonly turns: TurnBudget
 }
 
-export type Outcome =
+/** The parts of a connection, which outlast its batches. */
+export interface Client {
+  readonly socket: Socket
+  readonly session: Session
+  readonly backlog: Backlog
+  readonly inbox: Inbox
+  readonly outbox: Outbox
+  /** The batch holds more memory than before. */
+  readonly onGrown: () => void
+}
+
+type Outcome =
   | { readonly ok: true; readonly value: KvResult | ReadValue }
   | { readonly ok: false; readonly line: string }
 
 /** Neighbouring steps that run together: reads or writes, with the answers between them. */
-export interface Run {
+interface Run {
   readonly steps: readonly Step[]
   /** Undefined for answers. */
   readonly outcomes: (Outcome | undefined)[]
   /** Of the reads or writes that are run. */
   readonly positions: readonly number[]
   readonly reads: readonly ReadStep[]
-  readonly writes: readonly WriteStep[]
+  readonly writes: readonly KvCommand[]
 }
 
-/** Many refusals in a row are one step. @param count - commands that are answered so */
-export function addError(steps: Step[], line: string, count = 1): void {
-  const last = steps.at(-1)
-  if (last?.kind === 'answer' && last.refusals?.line === line) last.refusals.count += count
-  else steps.push(refusalStep(line, count))
-}
+export class Batch {
+  readonly #client: Client
+  readonly #backend: Backend
+  readonly #takenUp: TakenUp
+  /** Of the answers that are not written yet. */
+  #answersBytes = 0
 
-/**
- * Where the steps end that can run together from `from` on: writes or reads, with the answers between them. Writes end
- * early when their answers are large.
- */
-export function endOfRun(steps: readonly Step[], from: number, backend: RunLimits): number {
-  let kind: Step['kind'] = 'answer'
-  let [bytes, writesLeft] = [0, backend.writeShare]
-  for (let at = from; at < steps.length; at++) {
-    const step = steps[at]
-    if (step === undefined || step.kind === 'answer') continue
-    if (step.kind === 'call' || (kind !== 'answer' && step.kind !== kind)) return at
-    kind = step.kind
-    // Nothing follows the last one.
-    if (step.kind !== 'write' || at === steps.length - 1) continue
-    bytes += backend.expectedBytes(step)
-    writesLeft -= 1
-    if (writesLeft <= 0 || bytes > ANSWERS_BYTES || backend.endsAppend(step)) return at + 1
+  constructor(client: Client, backend: Backend) {
+    this.#client = client
+    this.#backend = backend
+    this.#takenUp = client.inbox.takeUp(backend.writer.share)
   }
-  return steps.length
-}
 
-/** Sorts the steps of a run. Those that can't be run now have their outcome already. */
-export function runOf(steps: readonly Step[], limits: Pick<RunLimits, 'refusal'>): Run {
-  const outcomes: (Outcome | undefined)[] = []
-  const positions: number[] = []
-  const reads: ReadStep[] = []
-  const writes: WriteStep[] = []
-  for (const step of steps) {
-    const at = outcomes.push(undefined) - 1
-    if (step.kind === 'answer' || step.kind === 'call') continue
-    const line = limits.refusal(step)
-    if (line !== null) {
-      outcomes[at] = { ok: false, line }
-      continue
+  /** Memory of its commands and answers, about. */
+  get heldBytes(): number {
+    return this.#takenUp.bytes + this.#answersBytes
+  }
+
+  /** Resolves when all replies are in the outbox. Rejects when the stream can't go on, after the commands before the fault are run. */
+  async run(): Promise<void> {
+    const { session, outbox } = this.#client
+    const { reader, turns } = this.#backend
+    const { steps, error } = this.#takenUp
+    if (steps.length > 1 && turns.isSpent) await turns.next()
+    for (let from = 0; from < steps.length; ) {
+      const first = steps[from]
+      if (first?.kind === 'call') {
+        await outbox.send()
+        await this.#call(first)
+        from += 1
+        continue
+      }
+      const end = this.#endOfRun(from)
+      const run = this.#runOf(from === 0 && end === steps.length ? steps : steps.slice(from, end))
+      try {
+        if (run.reads.length > 0) this.#fill(run, await reader.read(run.reads, session))
+        else if (run.writes.length > 0) this.#fill(run, this.#written(await this.#write(run.writes)))
+      } catch (error) {
+        this.#fillWith(run, error)
+      }
+      for (let i = 0; i < run.outcomes.length; i++) {
+        const pause = this.#reply(run.steps[i], run.outcomes[i])
+        if (pause !== undefined) await pause
+        if (session.isClosing) return
+      }
+      from += run.outcomes.length
+      this.#answersBytes = 0
+      if (from < steps.length && outbox.isLate) await outbox.send()
     }
-    positions.push(at)
-    if (step.kind === 'read') reads.push(step)
-    else writes.push(step)
+    if (error !== null) throw error
   }
-  return { steps, outcomes, positions, reads, writes }
+
+  async #call(step: CallStep): Promise<void> {
+    const { socket, inbox, outbox } = this.#client
+    const [ended, closed] = [new AbortController(), new AbortController()]
+    const onEnd = (): void => ended.abort()
+    const onClose = (): void => {
+      ended.abort()
+      closed.abort()
+    }
+    socket.on('end', onEnd)
+    socket.on('close', onClose)
+    if (socket.destroyed) onClose()
+    else if (socket.readableEnded) onEnd()
+    const reply = await step.run({ ended: ended.signal, closed: closed.signal })
+    socket.off('end', onEnd)
+    socket.off('close', onClose)
+    if ('again' in reply) inbox.putBack(reply.again)
+    else reply(outbox.writer)
+  }
+
+  /** Where the steps end that can run together from `from` on. Writes end early when their answers are large. */
+  #endOfRun(from: number): number {
+    const { steps } = this.#takenUp
+    const { writer } = this.#backend
+    let kind: Step['kind'] = 'answer'
+    let [bytes, writesLeft] = [0, writer.share]
+    for (let at = from; at < steps.length; at++) {
+      const step = steps[at]
+      if (step === undefined || step.kind === 'answer') continue
+      if (step.kind === 'call' || (kind !== 'answer' && step.kind !== kind)) return at
+      kind = step.kind
+      // Nothing follows the last one.
+      if (step.kind !== 'write' || at === steps.length - 1) continue
+      bytes += expectedBytes(step.command, this.#client.session.host)
+      writesLeft -= 1
+      // When the memory is full, a write may make room for the next one.
+      if (writesLeft <= 0 || bytes > ANSWERS_BYTES || writer.room.isFull || writer.endsAppend(step.command))
+        return at + 1
+    }
+    return steps.length
+  }
+
+  /** Sorts the steps of a run. Those that can't be run now have their outcome already. */
+  #runOf(steps: readonly Step[]): Run {
+    const outcomes: (Outcome | undefined)[] = []
+    const positions: number[] = []
+    const reads: ReadStep[] = []
+    const writes: KvCommand[] = []
+    for (const step of steps) {
+      const at = outcomes.push(undefined) - 1
+      if (step.kind === 'answer' || step.kind === 'call') continue
+      const line = this.#refusalOf(step)
+      if (line !== null) {
+        outcomes[at] = { ok: false, line }
+        continue
+      }
+      positions.push(at)
+      if (step.kind === 'read') reads.push(step)
+      else writes.push(step.command)
+    }
+    return { steps, outcomes, positions, reads, writes }
+  }
+
+  /** The error line if that step can't be run on this node now; null if it can. */
+  #refusalOf(step: ReadStep | WriteStep): string | null {
+    const { host } = this.#client.session
+    const { node } = this.#backend
+    if (host.isLoading) return LOADING
+    if (step.kind === 'read') return null
+    const { followerWrites } = host.settings
+    if (followerWrites === 'forward' || node.isLeader) return tooMuch(step.command, host)
+    if (followerWrites === 'reject') return "READONLY You can't write against a read only replica."
+    const { leader } = node
+    if (leader === null) return NO_LEADER
+    const address = endpointOf(leader)
+    if (address === null) return `CLUSTERDOWN the RESP address of leader ${leader.id} is not known yet`
+    return `MOVED ${hashSlot(firstKey(step.command))} ${address.host}:${address.port}`
+  }
+
+  #write(commands: readonly KvCommand[]): Promise<readonly Proposed<KvResult>[]> {
+    const { ageMs, isTooLate } = this.#client.backlog
+    if (isTooLate) throw overloaded()
+    return this.#backend.writer.write(commands, ageMs)
+  }
+
+  #written(proposed: readonly Proposed<KvResult>[]): readonly KvResult[] {
+    const { session } = this.#client
+    session.lastWriteIndex = Math.max(session.lastWriteIndex, proposed.at(-1)?.index ?? 0)
+    return proposed.map(({ result }) => result)
+  }
+
+  /** The values are those of its first reads or writes. What comes after them is left for the next run. */
+  #fill({ outcomes, positions }: Run, values: readonly (KvResult | ReadValue)[]): void {
+    for (let i = 0; i < values.length; i++) outcomes[positions[i] ?? 0] = this.#outcome(values[i] ?? null)
+    if (this.#answersBytes > ACCOUNTED_BYTES) this.#client.onGrown()
+    const next = positions[values.length]
+    if (next !== undefined) outcomes.length = next
+  }
+
+  #fillWith({ outcomes, positions }: Run, error: unknown): void {
+    const line = raftErrorLine(error)
+    if (line.startsWith('ERR internal')) this.#client.session.host.report(error)
+    for (const at of positions) outcomes[at] = { ok: false, line }
+  }
+
+  /** Counts the answer before it is made. */
+  #outcome(value: KvResult | ReadValue): Outcome {
+    const bytes = answerBytes(value)
+    if (bytes > REPLY_BYTES)
+      return { ok: false, line: `ERR the answer has ${bytes} bytes and the limit is ${REPLY_BYTES}: ask for less` }
+    this.#answersBytes += bytes
+    return { ok: true, value }
+  }
+
+  /** A promise if the next reply must wait. */
+  #reply(step: Step | undefined, outcome: Outcome | undefined): Promise<void> | undefined {
+    const { outbox } = this.#client
+    const { writer } = outbox
+    let parts: Iterable<unknown> | undefined
+    if (step === undefined || step.kind === 'call') return
+    if (step.kind === 'answer') step.reply(writer)
+    else if (outcome === undefined) writer.error('ERR internal error; see the log of this node')
+    else if (!outcome.ok) writer.error(outcome.line)
+    else if (step.kind === 'read') parts = step.reply(writer, outcome.value as ReadValue)
+    else step.reply(writer, outcome.value as KvResult)
+    if (parts !== undefined) return this.#replyInParts(parts)
+    if (outbox.isFull || this.#backend.turns.isSpent) return this.#pause()
+  }
+
+  async #replyInParts(parts: Iterable<unknown>): Promise<void> {
+    const { socket, outbox } = this.#client
+    for (const _ of parts) {
+      if (socket.destroyed) return
+      if (outbox.isFull || this.#backend.turns.isSpent) await this.#pause()
+    }
+  }
+
+  /** Lets the client take what is there, and others have their turn. */
+  async #pause(): Promise<void> {
+    const { outbox } = this.#client
+    const { turns } = this.#backend
+    if (outbox.isFull) await outbox.send()
+    if (turns.isSpent) await turns.next()
+  }
+}
+
+/** What the answer to a write will take, bytes, as far as the state tells now. */
+function expectedBytes(command: KvCommand, host: RespHost): number {
+  if (!answersWithValue(command)) return 0
+  const bytesAt = (key: string): number => host.state.get(key)?.value.length ?? 0
+  // Most scripts answer with a number, or with a value of one of their keys.
+  if (command.type === 'script') return command.keys.reduce((sum, key) => sum + bytesAt(key), ANSWERS_BYTES / 1024)
+  // Transactions are not looked into: a few of them may have large answers.
+  return 'key' in command ? bytesAt(command.key) : ANSWERS_BYTES / 16
+}
+
+/** A command that the log would refuse must not fail the others of its batch. */
+function tooMuch(command: KvCommand, { room, settings: { commandBytes } }: RespHost): string | null {
+  if (room.isFull && growthOf(command) > 0) return command.type === 'transaction' ? ABORTED_BY_MEMORY : NO_MEMORY
+  const size = commandSize(command)
+  return size > commandBytes ? `ERR command of ${size} bytes is larger than the limit of ${commandBytes}` : null
+}
+
+/** A client of a cluster is sent to the slot of this key. Empty if the command has none. */
+function firstKey(command: KvCommand): string {
+  if (command.type === 'within') return firstKey(command.command)
+  if (command.type === 'transaction') return command.commands.map(firstKey).find((key) => key !== '') ?? ''
+  if ('key' in command) return command.key
+  if (command.type === 'delete' || command.type === 'script') return command.keys[0] ?? ''
+  return command.type === 'setMany' || command.type === 'setManyAbsent' ? (command.pairs[0]?.[0] ?? '') : ''
 }

@@ -3,6 +3,8 @@
 // holds most, and only if there is none, the largest.
 import { CLIENTS_BYTES } from './limits.js'
 
+/** What a connection may hold more or less before that is told: most commands and answers are short. */
+export const ACCOUNTED_BYTES = 1_024
 /** Slower clients are closed first, ms. */
 const SLOW_MS = 1_000
 

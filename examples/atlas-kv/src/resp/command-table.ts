@@ -16,7 +16,7 @@ import { SCRIPT_COMMANDS } from './script-commands.js'
 import { SERVER_COMMANDS } from './server-commands.js'
 import { TRANSACTION_COMMANDS } from './transaction-commands.js'
 import type { Session } from './session.js'
-import type { CallStep, Step } from './step.js'
+import type { Step } from './step.js'
 import { errorStep } from './step.js'
 import { WAIT_COMMAND } from './wait-command.js'
 
@@ -88,7 +88,10 @@ export function commandStep(args: Arguments, session: Session): Step {
     const step = spec.step(args, session)
     return isQueued && !(step.kind === 'call' && step.isPreparation === true) ? transaction.add(step) : step
   } catch (error) {
-    if (error instanceof NotYet) return laterStep(args, session)
+    if (error instanceof NotYet) {
+      const { dataVersion } = session.host
+      return { kind: 'call', isPreparation: true, run: () => dataVersion.rise().then(() => ({ again: args })) }
+    }
     if (!(error instanceof CommandError)) throw error
     const step = errorStep(error.message)
     // Others are errors of that command alone when EXEC runs it.
@@ -109,16 +112,6 @@ function formError({ name, arity, subcommands }: CommandSpec, args: Arguments): 
 
 function fits(arity: number, { length }: Arguments): boolean {
   return arity > 0 ? length === arity : length >= -arity
-}
-
-/** Waits for the version that the command needs. Then the connection takes the command up again. */
-function laterStep(args: Arguments, session: Session): CallStep {
-  const run = async (): Promise<() => void> => {
-    await session.host.dataVersion.rise()
-    session.again = args
-    return () => {}
-  }
-  return { kind: 'call', isPreparation: true, run }
 }
 
 /** Redis's texts for a client that may not do this; null if it may. */

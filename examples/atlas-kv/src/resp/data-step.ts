@@ -6,7 +6,7 @@ import { CommandError } from './arguments.js'
 import type { Session } from './session.js'
 import type { ReadStep, WriteStep } from './step.js'
 
-/** The cluster may come to the version that the command needs within a moment: try again then. */
+/** The cluster may come to the version that the command needs within a moment. `Again` tells what follows. */
 export class NotYet extends Error {}
 
 /** A member can't run the command, or this node can't tell. */

@@ -7,9 +7,8 @@ import { askScript } from '../state-machine/script.js'
 import { argument, type Arguments, CommandError, integerAt, keysFrom, wordAt } from './arguments.js'
 import type { CommandSpec } from './command-spec.js'
 import { placed, requireVersion, writeStep } from './data-step.js'
-import type { ReplyWriter } from './reply-writer.js'
 import type { Session } from './session.js'
-import { errorStep, type ReadStep, type ReadValue, type Step, writeResult } from './step.js'
+import { type CallStep, errorStep, type ReadStep, type ReadValue, type Step, writeResult } from './step.js'
 import { commandOf } from './subcommands.js'
 
 const NO_SCRIPT = 'NOSCRIPT No matching script. Please use EVAL.'
@@ -72,14 +71,11 @@ function evaluateKnown(args: Arguments, session: Session, mayWrite: boolean): St
 }
 
 /** It may have been loaded on another node just now, as seen from here. */
-async function lookAgain(sha: string, args: Arguments, session: Session): Promise<(writer: ReplyWriter) => void> {
+async function lookAgain(sha: string, args: Arguments, session: Session): ReturnType<CallStep['run']> {
   const { host, transaction } = session
   // Without a leader the client sends the text, and learns it then.
   await host.catchUp().catch(() => {})
-  if (host.scripts.find(sha) !== null) {
-    session.again = args
-    return () => {}
-  }
+  if (host.scripts.find(sha) !== null) return { again: args }
   const step = errorStep(NO_SCRIPT)
   const answer = transaction.isOpen ? transaction.add(step) : step
   return (writer) => (answer.kind === 'answer' ? answer.reply(writer) : undefined)

@@ -8,9 +8,7 @@ import type { Gatekeeper } from '../doors/gatekeeper.js'
 import type { DataRoom } from '../node/data-room.js'
 import type { KnownScripts } from '../state-machine/known-scripts.js'
 import type { KvState } from '../state-machine/kv-state.js'
-import type { Arguments } from './arguments.js'
 import type { DataVersion } from './data-version.js'
-import { type ErrorCounts, NO_ERRORS } from './error-counts.js'
 import type { Transaction } from './transaction.js'
 
 export interface Session {
@@ -41,8 +39,6 @@ export interface Session {
   /** That SELECT chose, as of the last command that was taken up. */
   database: number
   readonly transaction: Transaction
-  /** A command that was taken up too early, and is taken up once more. */
-  again: Arguments | null
   readonly host: RespHost
 }
 
@@ -62,7 +58,7 @@ export interface RespHost {
   /** Whether the node is still starting, and serves nothing yet. */
   readonly isLoading: boolean
   /** Ms of a monotonic clock. */
-  now(): number
+  readonly now: () => number
   status(): RaftStatus
   /** Resolves when this node has applied all that was answered anywhere before the call. @throws RaftError */
   catchUp(): Promise<void>
@@ -97,6 +93,21 @@ export interface RespCounters {
   readonly errors: ErrorCounts
 }
 
+/**
+ * How often commands got an error because the cluster or this node couldn't do them then, by its first word. What a client asked wrongly
+ * isn't counted.
+ */
+interface ErrorCounts {
+  /** More writes than can be committed in time. */
+  BUSY: number
+  /** The memory is full. */
+  OOM: number
+  CLUSTERDOWN: number
+  /** The outcome is unknown after these two. */
+  TIMEOUT: number
+  UNKNOWN: number
+}
+
 export const newCounters = (): RespCounters => ({
   connectionsReceived: 0,
   connectionsRejected: 0,
@@ -104,5 +115,11 @@ export const newCounters = (): RespCounters => ({
   clientsEvicted: 0,
   clientsStalled: 0,
   protocolErrors: 0,
-  errors: { ...NO_ERRORS },
+  errors: { BUSY: 0, OOM: 0, CLUSTERDOWN: 0, TIMEOUT: 0, UNKNOWN: 0 },
 })
+
+export function countError({ errors }: RespCounters, text: string, count: number): void {
+  const word = text.slice(0, text.indexOf(' '))
+  // A script may answer with any word.
+  if (Object.hasOwn(errors, word)) errors[word as keyof ErrorCounts] += count
+}

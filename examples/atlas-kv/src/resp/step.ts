@@ -1,6 +1,7 @@
 // What a command of a connection becomes: a write for the log, a read of the state, or an answer that needs neither.
-// The connection runs neighbours of one kind together (one append, one round of reads) and answers in order. A call
+// A batch runs neighbours of one kind together (one append, one round of reads) and answers in order. A call
 // that looks after the cluster runs alone.
+import type { ByteString } from '../state-machine/byte-string.js'
 import {
   isFailure,
   isOnceResult,
@@ -13,7 +14,7 @@ import {
 import type { KvState } from '../state-machine/kv-state.js'
 import type { QueryValue } from '../state-machine/queries.js'
 import { failureText } from '../state-machine/redis/failure-text.js'
-import type { SurveyQuery } from './key-survey.js'
+import type { Arguments } from './arguments.js'
 import type { ReplyWriter } from './reply-writer.js'
 
 export interface WriteStep {
@@ -36,6 +37,12 @@ export interface ReadStep {
   reply(writer: ReplyWriter, value: ReadValue): Iterable<unknown> | undefined
 }
 
+/** Where KEYS looks. */
+export interface SurveyQuery {
+  readonly database: number
+  readonly pattern: ByteString
+}
+
 export type ReadValue = QueryValue
 
 interface AnswerStep {
@@ -50,10 +57,22 @@ interface AnswerStep {
 
 export interface CallStep {
   readonly kind: 'call'
-  /** It is not the command itself, so no transaction queues it. */
+  /** It may end with `Again`. It is not the command itself, so no transaction queues it. */
   readonly isPreparation?: true
   /** Runs in its turn, and later commands wait for it. Never rejects: a failure is a reply, too. */
-  run(client: ClientPresence): Promise<(writer: ReplyWriter) => void>
+  run(client: ClientPresence): Promise<((writer: ReplyWriter) => void) | Again>
+}
+
+/**
+ * A command can come too early to be made into a step. Then its step is a call that only waits, and ends with this instead of a reply.
+ * A call is the last of its batch, so the command goes back into the inbox, and the next batch begins with it as if it had just come.
+ * The client sees nothing of it. There are two cases:
+ * - The command needs a newer version of the data than is in force, just after a start or during a rolling upgrade. `requireVersion`
+ *   throws `NotYet`, and `commandStep` makes the call of that. Once waiting is in vain, it throws `TooOld` instead, which is an error.
+ * - EVALSHA names a script that was loaded on another node a moment ago. The call catches up with the log, and looks again.
+ */
+export interface Again {
+  readonly again: Arguments
 }
 
 /** Whether somebody still waits for the answer. */

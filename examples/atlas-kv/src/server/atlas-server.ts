@@ -103,7 +103,7 @@ export class AtlasServer {
       logTime: () => clock.now(),
       now,
     })
-    const counted = { resp: this.#resp, machine, access, faults }
+    const counted = { resp: this.#resp.host, machine, access, faults }
     addAtlasMetrics(register, { ...counted, doors: this.#doors, version: VERSION })
     const diskRoom = diskRoomOf(options.raftDirectory)
     const page = statusPage(node, { others: otherStatuses(client) })

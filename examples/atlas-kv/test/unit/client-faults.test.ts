@@ -64,7 +64,7 @@ it('HTTP, TLS and nonsense on the port for Redis clients', async () => {
   )
   await speakTls(resp.port)
   await say(resp.port, '*1\r\n:7\r\n')
-  expect(resp.counters.protocolErrors).toBe(3)
+  expect(resp.host.counters.protocolErrors).toBe(3)
   expect(lines).toEqual([
     { fields: { address: '127.0.0.1' }, message: expect.stringMatching(/speaks HTTP .* that of --http$/) },
     { fields: { address: '127.0.0.1' }, message: expect.stringMatching(/speaks TLS .* --tls-cert$/) },

@@ -92,7 +92,6 @@ export class CommandRunner {
       heldBytes: 0,
       database: 0,
       transaction: new Transaction(),
-      again: null,
       host: {
         version: '0.1.0',
         settings: {
@@ -155,7 +154,7 @@ export class CommandRunner {
     )
     if (step.kind !== 'call') return this.send(...args)
     const reply = await step.run(this.client)
-    reply(this.writer)
+    if (!('again' in reply)) reply(this.writer)
     return this.writer.take()
   }
 

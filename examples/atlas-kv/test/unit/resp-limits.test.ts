@@ -42,8 +42,8 @@ describe('the RESP server', () => {
     const client = await connect()
     let [seen, most, isOver] = [0, 0, false]
     const look = (): void => {
-      most = Math.max(most, server.counters.commandsProcessed - seen)
-      seen = server.counters.commandsProcessed
+      most = Math.max(most, server.host.counters.commandsProcessed - seen)
+      seen = server.host.counters.commandsProcessed
       if (!isOver) setImmediate(look)
     }
     look()
@@ -99,9 +99,9 @@ describe('the RESP server', () => {
       for (let rounds = 0; rounds < 50; rounds = vi.getTimerCount() === 0 ? 0 : rounds + 1)
         await other.exchange('PING\n', '\r\n')
       vi.advanceTimersByTime(STALLED_MS - 1)
-      expect(server.counters.clientsStalled).toBe(0)
+      expect(server.host.counters.clientsStalled).toBe(0)
       vi.advanceTimersByTime(1)
-      expect(server.counters.clientsStalled).toBe(1)
+      expect(server.host.counters.clientsStalled).toBe(1)
       expect(await other.exchange('INFO stats\n', '\r\n')).toContain('client_output_buffer_limit_disconnections:1')
     } finally {
       vi.useRealTimers()
@@ -120,6 +120,6 @@ describe('the RESP server', () => {
     expect(await late.exchange('PING\n', '\r\n')).toBe('+PONG\r\n')
     await silent.until(() => false)
     expect(await busy.exchange('PING\n', '\r\n')).toBe('+PONG\r\n')
-    expect(server.counters).toMatchObject({ connectionsRejected: 1, clientsEvicted: 1 })
+    expect(server.host.counters).toMatchObject({ connectionsRejected: 1, clientsEvicted: 1 })
   })
 })

@@ -3,7 +3,9 @@ import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { TurnBudget } from '../../../examples/atlas-kv/src/node/turn-budget.js'
 import { BATCH_COMMANDS, REPLY_BYTES } from '../../src/resp/limits.js'
+import { Reader } from '../../../examples/atlas-kv/src/resp/reader.js'
 import type { RespServer, RespServerOptions } from '../../src/resp/resp-server.js'
 import { set } from './commands.js'
 import { STATUS } from './resp-commands.js'
@@ -68,22 +70,13 @@ describe('RespServer', () => {
     expect(await client.until((text) => text.endsWith('$1\r\n1\r\n'))).toBe('+OK\r\n$1\r\n1\r\n')
   })
 
-  it('reads for many connections in several turns when that takes long', async () => {
-    const node = new SingleNode()
-    let time = 0
-    server = respServerOf(node, { now: () => time })
-    const read = (value: number, ms: number): Promise<unknown> => {
-      const query = (): number => {
-        time += ms
-        return value
-      }
-      return server.read([{ kind: 'read', query, reply: () => undefined }], { readConsistency: null } as never)
-    }
-    // The first one has no company yet, and the others are read together.
-    expect(await Promise.all([1, 2, 3, 4].map((value) => read(value, 0)))).toEqual([[1], [2], [3], [4]])
-    expect(node.calls).toHaveLength(2)
-    expect(await Promise.all([5, 6, 7, 8].map((value) => read(value, 20)))).toEqual([[5], [6], [7], [8]])
-    expect(node.calls).toHaveLength(4)
+  it('runs a command in its place when the version that it has waited for is in force', async () => {
+    await listen()
+    server.serve()
+    const client = await connect()
+    expect(await client.exchange('PING\nAPPEND a x\nGET a\n', '\r\n')).toBe('+PONG\r\n')
+    await node.propose({ type: 'tick' })
+    expect(await client.until((text) => /x\r\n$|-/.test(text))).toBe('+PONG\r\n:1\r\n$1\r\nx\r\n')
   })
 
   it('answers commands that come while it is at work', async () => {
@@ -310,5 +303,29 @@ describe('RespServer', () => {
     const keys = Math.ceil(REPLY_BYTES / size) + 1
     const reply = await client.exchange(`MGET${' big'.repeat(keys)}\nPING\n`, 'PONG\r\n')
     expect(reply).toMatch(/^-ERR the answer has \d+ bytes and the limit is 67108864: ask for less\r\n\+PONG\r\n$/)
+  })
+})
+
+describe('Reader', () => {
+  it('reads for many connections in several turns when that takes long', async () => {
+    const node = new SingleNode()
+    let time = 0
+    const now = (): number => time
+    const turns = new TurnBudget({ now })
+    const reader = new Reader({ node: node as never, machine: node.machine, turns, logTime: () => 0, now })
+    const read = (value: number, ms: number): Promise<unknown> => {
+      const query = (): number => {
+        time += ms
+        return value
+      }
+      return reader.read([{ kind: 'read', query, reply: () => undefined }], {
+        readConsistency: 'linearizable',
+      } as never)
+    }
+    // The first one has no company yet, and the others are read together.
+    expect(await Promise.all([1, 2, 3, 4].map((value) => read(value, 0)))).toEqual([[1], [2], [3], [4]])
+    expect(node.calls).toHaveLength(2)
+    expect(await Promise.all([5, 6, 7, 8].map((value) => read(value, 20)))).toEqual([[5], [6], [7], [8]])
+    expect(node.calls).toHaveLength(4)
   })
 })

@@ -1,0 +1,156 @@
+// The way of the commands from one client: it keeps the bytes that come, and makes steps of them, a batch at a time. It runs none.
+// The socket is paused when the client sends faster than it is served (H93).
+import type { Socket } from 'node:net'
+import type { TurnBudget } from '../node/turn-budget.js'
+import type { Arguments } from './arguments.js'
+import type { Backlog } from './backlog.js'
+import { commandStep, flagsOf, NOT_LOGGED_IN } from './command-table.js'
+import { ARGUMENT_COST, BATCH_BYTES, BATCH_COMMANDS, INPUT_BYTES } from './limits.js'
+import { parserLimits, RefusedCommand, RespParser, STRANGER_LIMITS } from './parser.js'
+import { BUSY, NO_MEMORY } from './raft-errors.js'
+import type { Session } from './session.js'
+import { refusalStep, type Step } from './step.js'
+
+/** Bytes of commands that are refused in one go: less than a millisecond. */
+const REFUSED_BYTES: number = 128 * 1024
+/** What a command that is only refused counts for in a batch. */
+const REFUSAL_COST = 1 / 16
+
+interface InboxOptions {
+  readonly socket: Socket
+  readonly session: Session
+  readonly backlog: Backlog
+  readonly turns: TurnBudget
+}
+
+/** The commands of one batch. */
+export interface TakenUp {
+  readonly steps: readonly Step[]
+  /** Memory of the commands. */
+  readonly bytes: number
+  /** Why the stream can't go on after them; null if it can. */
+  readonly error: unknown
+}
+
+export class Inbox {
+  readonly #options: InboxOptions
+  readonly #parser: RespParser
+  #hasNews = false
+  #again: Arguments | null = null
+  /** Whether a command of the batch that is being taken up writes. */
+  #hasWrites = false
+  /** Whether that batch has waited for too long. */
+  #isLate = false
+
+  constructor(options: InboxOptions) {
+    this.#options = options
+    const { session } = options
+    const refusalOf = (name: Buffer): string | null => this.#refusalOf(name)
+    const usual = { ...parserLimits(session.host.settings.commandBytes), refusalOf }
+    this.#parser = new RespParser(() => (session.identity === null ? STRANGER_LIMITS : usual))
+  }
+
+  /** Whether `takeUp` may find a command. */
+  get hasNews(): boolean {
+    return this.#hasNews
+  }
+
+  get isWithinCommand(): boolean {
+    return this.#parser.isWithinCommand
+  }
+
+  /** Memory of what isn't taken up yet, about. */
+  get heldBytes(): number {
+    return this.#parser.heldBytes
+  }
+
+  /** @param now - ms of a monotonic clock */
+  receive(chunk: Buffer, now: number): void {
+    const { socket, backlog } = this.#options
+    backlog.add(chunk.length, now)
+    this.#parser.push(chunk)
+    this.#hasNews = true
+    if (this.#parser.waitingBytes > INPUT_BYTES) socket.pause()
+  }
+
+  /** Lets a paused socket go on, if there is room. */
+  resume(): void {
+    const { socket, backlog } = this.#options
+    if (this.#parser.waitingBytes > INPUT_BYTES || !socket.isPaused()) return
+    backlog.resume()
+    socket.resume()
+  }
+
+  /** The next batch begins with this command, which was the last of the one before. */
+  putBack(command: Arguments): void {
+    this.#again = command
+    this.#hasNews = true
+  }
+
+  /** @param writeShare - the most writes. More wait unread: they may yet be refused, and that costs less then. */
+  takeUp(writeShare: number): TakenUp {
+    const { session, backlog, turns } = this.#options
+    const steps: Step[] = []
+    let [bytes, writesLeft] = [0, writeShare]
+    this.#hasWrites = false
+    this.#isLate = backlog.beginBatch(this.#parser.waitingBytes)
+    try {
+      for (let taken = 0; taken < BATCH_COMMANDS && bytes < BATCH_BYTES; ) {
+        const command = this.#again ?? this.#parser.next()
+        this.#again = null
+        if (command === null) break
+        session.host.counters.commandsProcessed += 1
+        if (command instanceof RefusedCommand) {
+          taken += REFUSAL_COST * this.#refuse(command, steps)
+          if (turns.isSpent) break
+          continue
+        }
+        taken += 1
+        for (const arg of command) bytes += arg.length + ARGUMENT_COST
+        const step = commandStep(command, session)
+        steps.push(step)
+        this.#hasWrites ||= step.kind === 'write'
+        // What comes after a call is read by the limits that hold then.
+        if (step.kind === 'call' || (step.kind === 'answer' && step.isLast === true)) break
+        if (step.kind === 'write' && (step.isLastOfBatch === true || --writesLeft <= 0)) break
+        // What came later may still be in time when this is not.
+        if (backlog.isLater(this.#parser.waitingBytes)) break
+      }
+      return { steps, bytes, error: null }
+    } catch (error) {
+      return { steps, bytes, error }
+    } finally {
+      this.#hasNews = this.#parser.hasRest || (steps.length > 0 && this.#parser.waitingBytes > 0)
+    }
+  }
+
+  /** Returns how many commands it has refused: that one, and those after it that are refused for the same reason. */
+  #refuse({ line }: RefusedCommand, steps: Step[]): number {
+    const { session, backlog } = this.#options
+    session.transaction.spoil()
+    const lateBytes = this.#isLate && line === BUSY ? backlog.lateBytes(this.#parser.waitingBytes) : 0
+    const more = lateBytes > 0 ? this.#parser.skipAlike(Math.min(lateBytes, REFUSED_BYTES)) : 0
+    session.host.counters.commandsProcessed += more
+    addRefusals(steps, session.identity === null ? NOT_LOGGED_IN : line, 1 + more)
+    // What came later may still be in time.
+    if (this.#isLate) this.#isLate = backlog.beginBatch(this.#parser.waitingBytes)
+    return 1 + more
+  }
+
+  /**
+   * What is refused for certain isn't worth the work of reading it: a server that is busy with refusals does nothing else. When the
+   * memory is full, something before it may free some.
+   */
+  #refusalOf(name: Buffer): string | null {
+    if (this.#isLate && flagsOf(name).includes('write')) return BUSY
+    const isFull = !this.#hasWrites && this.#options.session.host.room.isFull
+    return isFull && flagsOf(name).includes('denyoom') ? NO_MEMORY : null
+  }
+}
+
+/** Many refusals in a row are one step. */
+function addRefusals(steps: Step[], line: string, count: number): void {
+  const last = steps.at(-1)
+  if (last?.kind === 'answer' && last.refusals?.line === line) last.refusals.count += count
+  else steps.push(refusalStep(line, count))
+}
