@@ -3,7 +3,7 @@
 import { may } from '../access/rights.js'
 import { luaProgram } from '../lua/lua-programs.js'
 import { type KvResult, type ScriptCommand, versionOf } from '../state-machine/command.js'
-import { askScript } from '../state-machine/script.js'
+import { askScript } from '../state-machine/execute.js'
 import { argument, type Arguments, CommandError, integerAt, keysFrom, wordAt } from './arguments.js'
 import type { CommandSpec } from './command-spec.js'
 import { placed, requireVersion, writeStep } from './data-step.js'

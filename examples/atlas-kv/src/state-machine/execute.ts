@@ -1,64 +1,135 @@
-// What each command does to the data. The same commands may come alone or in a transaction.
-import type { KvResult, PlainCommand } from './command.js'
+// What each command of the log does to the data, in one table. A command does the same alone, in a transaction and in a script.
+import { sha1 } from '../lua/sha1.js'
+import { ANSWER_BYTES, answersWithValue, bytesIn } from './answers.js'
+import {
+  isFailure,
+  type KvCommand,
+  type KvResult,
+  type OnceCommand,
+  type OnceResult,
+  type ScriptCommand,
+  type TransactionCommand,
+} from './command.js'
+import type { KnownScripts } from './known-scripts.js'
+import { DATABASES, type KvState } from './kv-state.js'
 import { countKeys, getMany, listKeys, setMany, setManyAbsent } from './many-keys.js'
-import { DATABASES } from './kv-state.js'
 import type { Place } from './place.js'
 import { resultOf, shortAnswer } from './query.js'
 import { scan } from './scan.js'
-import type { Work } from './work.js'
+import { runScript } from './script.js'
+import { isWork, Steps, type Work } from './work.js'
 import { append, copy, expire, increment, incrementFloat, persist, rename, renew, set, take } from './writes.js'
 
 /** For an empty database, whose first key makes its table. */
 const FLUSH_STEPS = 250
 
-export function execute(command: PlainCommand, place: Place): KvResult | Work {
-  const { state, database } = place
-  switch (command.type) {
-    case 'set':
-      return set(command, place)
-    case 'delete':
-      return countKeys(command.keys, place, (key) => database.delete(key))
-    case 'increment':
-      return increment(command, place)
-    case 'expire':
-      return expire(command, place)
-    case 'persist':
-      return persist(command, place)
-    case 'setMany':
-      return setMany(command.pairs, place)
-    case 'flush':
-      place.steps.add(FLUSH_STEPS)
-      state.flush(place.number)
-      return 'OK'
-    case 'tick':
-      return 'OK'
-    case 'flushAll':
-      place.steps.add(DATABASES * FLUSH_STEPS)
-      state.flushAll()
-      return 'OK'
-    case 'append':
-      return append(command, place)
-    case 'incrementFloat':
-      return incrementFloat(command, place)
-    case 'take':
-      return take(command, place)
-    case 'renew':
-      return renew(command, place)
-    case 'setManyAbsent':
-      return setManyAbsent(command.pairs, place)
-    case 'rename':
-      return rename(command, place)
-    case 'copy':
-      return copy(command, place)
-    case 'keys':
-      return listKeys(command.pattern, place)
-    case 'getMany':
-      return getMany(command.keys, place)
-    case 'exists':
-      return countKeys(command.keys, place, (key) => database.get(key) !== null)
-    case 'scan':
-      return resultOf(scan(command, database, place.steps))
-    default:
-      return resultOf(shortAnswer(command, database, state.logTime))
+type Type = KvCommand['type']
+type CommandOf<T extends Type> = Extract<KvCommand, { type: T }>
+type Effect<Command> = (command: Command, place: Place) => KvResult | Work
+
+const EFFECTS: { readonly [T in Type]: Effect<CommandOf<T>> } = {
+  set,
+  increment,
+  incrementFloat,
+  append,
+  expire,
+  persist,
+  take,
+  renew,
+  rename,
+  copy,
+  delete: ({ keys }, place) => countKeys(keys, place, (key) => place.database.delete(key)),
+  setMany: ({ pairs }, place) => setMany(pairs, place),
+  setManyAbsent: ({ pairs }, place) => setManyAbsent(pairs, place),
+  flush: (_, { state, number, steps }) => {
+    steps.add(FLUSH_STEPS)
+    state.flush(number)
+    return 'OK'
+  },
+  flushAll: (_, { state, steps }) => {
+    steps.add(DATABASES * FLUSH_STEPS)
+    state.flushAll()
+    return 'OK'
+  },
+  tick: () => 'OK',
+
+  get: ask,
+  length: ask,
+  expiry: ask,
+  size: ask,
+  getMany: ({ keys }, place) => getMany(keys, place),
+  exists: ({ keys }, place) => countKeys(keys, place, (key) => place.database.get(key) !== null),
+  keys: ({ pattern }, place) => listKeys(pattern, place),
+  scan: (query, { database, steps }) => resultOf(scan(query, database, steps)),
+
+  script: (command, place) => runScript(command, place, execute),
+  learnScript: ({ text }, { scripts }) => {
+    scripts.learn(sha1(text), text)
+    return 'OK'
+  },
+  forgetScripts: (_, { scripts }) => {
+    scripts.forget()
+    return 'OK'
+  },
+
+  within: ({ command, database }, place) => execute(command, inDatabase(database, place)),
+  once,
+  transaction,
+}
+
+/** Does it at once, or returns the work if it may take several turns. */
+export function execute(command: KvCommand, place: Place): KvResult | Work {
+  return (EFFECTS[command.type] as Effect<KvCommand>)(command, place)
+}
+
+/** Runs a script that writes nothing beside the log, at once. */
+export function askScript(command: ScriptCommand, state: KvState, number: number, scripts: KnownScripts): KvResult {
+  const place = { state, number, database: state.database(number), index: 0, steps: new Steps(), scripts }
+  const work = runScript({ ...command, mayWrite: false }, place, execute)
+  for (;;) {
+    const step = work.next()
+    if (step.done === true) return step.value
   }
+}
+
+function ask(query: CommandOf<'get' | 'length' | 'expiry' | 'size'>, { state, database }: Place): KvResult {
+  return resultOf(shortAnswer(query, database, state.logTime))
+}
+
+function inDatabase(number: number, place: Place): Place {
+  return { ...place, number, database: place.state.database(number) }
+}
+
+function* once({ digest, command }: OnceCommand, place: Place): Work {
+  const result = execute(command, place)
+  return { digest, result: briefly(isWork(result) ? yield* result : result) }
+}
+
+/** A previous value of up to a megabyte would stay in the session for a day, so it is left out. */
+function briefly(result: KvResult): OnceResult['result'] {
+  return result === null || typeof result === 'number' || isFailure(result) ? result : 'OK'
+}
+
+/** All its commands at one place in the log, or none if a watched key has changed since it was seen. */
+function* transaction({ watched, commands }: TransactionCommand, place: Place): Work {
+  const { state, steps } = place
+  for (const { database, key, index } of watched) {
+    if ((state.database(database).get(key)?.index ?? 0) !== index) return null
+    if (steps.count()) yield
+  }
+  const results: KvResult[] = []
+  let bytes = 0
+  for (const command of commands) {
+    if (bytes > ANSWER_BYTES && answersWithValue(command)) {
+      results.push({ failure: 'answersTooLong' })
+      continue
+    }
+    // A flush before it has put another database in the place of the first.
+    const begun = execute(command, inDatabase(0, place))
+    const result = isWork(begun) ? yield* begun : begun
+    bytes += bytesIn(result)
+    results.push(result)
+    if (steps.count()) yield
+  }
+  return results
 }

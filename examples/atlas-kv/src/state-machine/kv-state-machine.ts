@@ -3,21 +3,12 @@
 // H75).
 import type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from 'helios-raft'
 import type { ChangeFollower } from './changes.js'
-import {
-  isFailure,
-  type KvCommand,
-  type KvResult,
-  NEWEST_VERSION,
-  type OnceCommand,
-  type OnceResult,
-} from './command.js'
-import { perform } from './perform.js'
+import { type KvCommand, type KvResult, NEWEST_VERSION } from './command.js'
+import { execute } from './execute.js'
 import { KnownScripts } from './known-scripts.js'
 import { KvState } from './kv-state.js'
-import type { Place } from './place.js'
 import { captureSnapshot, restoreSnapshot } from './snapshot-format.js'
-import { transaction } from './transaction.js'
-import { isWork, settle, Steps, type Work } from './work.js'
+import { settle, Steps } from './work.js'
 
 /** Expired keys whose memory is freed in one turn. */
 const SWEEP_KEYS = 1_000
@@ -57,7 +48,7 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
     const { index } = context
     const { scripts } = this
     const place = { state, number: 0, database: state.database(0), index, steps: new Steps(), scripts }
-    const result = settle(run(command, place))
+    const result = settle(execute(command, place))
     if (!(result instanceof Promise)) {
       this.#follower?.applied(index)
       return result
@@ -99,29 +90,4 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
       this.#sweep()
     })
   }
-}
-
-function run(command: KvCommand, place: Place): KvResult | Work {
-  switch (command.type) {
-    case 'once':
-      return once(command, place)
-    case 'within': {
-      const { database: number } = command
-      return perform(command.command, { ...place, number, database: place.state.database(number) })
-    }
-    case 'transaction':
-      return transaction(command, place)
-    default:
-      return perform(command, place)
-  }
-}
-
-function* once({ digest, command }: OnceCommand, place: Place): Work {
-  const result = perform(command, place)
-  return { digest, result: briefly(isWork(result) ? yield* result : result) }
-}
-
-/** A previous value of up to a megabyte would stay in the session for a day, so it is left out. */
-function briefly(result: KvResult): OnceResult['result'] {
-  return result === null || typeof result === 'number' || isFailure(result) ? result : 'OK'
 }

@@ -4,10 +4,7 @@ import type { ScriptOutcome } from '../lua/lua-machine.js'
 import { luaMachine, luaProgram } from '../lua/lua-programs.js'
 import { BeyondLimit, type ScriptAnswer } from '../lua/lua-values.js'
 import { ANSWER_BYTES } from './answers.js'
-import { isFailure, isOnceResult, isText, type KvResult, type ScriptCommand } from './command.js'
-import { execute } from './execute.js'
-import type { KnownScripts } from './known-scripts.js'
-import type { KvState } from './kv-state.js'
+import { isFailure, isOnceResult, isText, type KvResult, type PlainCommand, type ScriptCommand } from './command.js'
 import type { Place } from './place.js'
 import { type Arguments, argument, CommandError, databaseAt, wordAt } from './redis/arguments.js'
 import type { DataCommand } from './redis/data-command.js'
@@ -39,13 +36,16 @@ export function prepareScripts(): void {
   luaMachine()
 }
 
-export function* runScript(command: ScriptCommand, place: Place): Work {
+/** Does a command that the script calls. */
+type Execute = (command: PlainCommand, place: Place) => KvResult | Work
+
+export function* runScript(command: ScriptCommand, place: Place, execute: Execute): Work {
   if (place.steps.luaSteps > ENTRY_STEPS)
     return { error: `ERR not run: the scripts before it in this transaction took more than ${ENTRY_STEPS} steps` }
   const program = luaProgram(command.text)
   if (typeof program === 'string') return { error: program }
   place.scripts.learn(program.sha, command.text)
-  const calls = new ScriptCommands(program.isReadOnly ? { ...command, mayWrite: false } : command, place)
+  const calls = new ScriptCommands(program.isReadOnly ? { ...command, mayWrite: false } : command, place, execute)
   const run = (): ScriptOutcome =>
     luaMachine().run(program, {
       keys: command.keys,
@@ -60,25 +60,17 @@ export function* runScript(command: ScriptCommand, place: Place): Work {
   return resultOf(answer)
 }
 
-/** Runs a script that writes nothing beside the log, at once. */
-export function askScript(command: ScriptCommand, state: KvState, number: number, scripts: KnownScripts): KvResult {
-  const place = { state, number, database: state.database(number), index: 0, steps: new Steps(), scripts }
-  const work = runScript({ ...command, mayWrite: false }, place)
-  for (;;) {
-    const step = work.next()
-    if (step.done === true) return step.value
-  }
-}
-
 class ScriptCommands {
   readonly #command: ScriptCommand
+  readonly #execute: Execute
   #place: Place
   #writtenBytes = 0
   /** Of the commands, that were counted as the script's. */
   #paidSteps = 0
 
-  constructor(command: ScriptCommand, place: Place) {
+  constructor(command: ScriptCommand, place: Place, execute: Execute) {
     this.#command = command
+    this.#execute = execute
     this.#place = { ...place, steps: new Steps() }
   }
 
@@ -106,7 +98,7 @@ class ScriptCommands {
     const parsed = parse(args, { database: number, version: VERSION, maxValueBytes })
     // FLUSHDB puts another one in its place.
     const place = { ...this.#place, database: state.database(number) }
-    const result = this.#finish(execute(parsed.type === 'answered' ? parsed.command : parsed, place))
+    const result = this.#finish(this.#execute(parsed.type === 'answered' ? parsed.command : parsed, place))
     if (parsed.type === 'append' && typeof result === 'number') luaMachine().spend(result / COPIED_BYTES)
     return answerOf(parsed.type === 'answered' ? parsed.answer(result) : result, name)
   }
