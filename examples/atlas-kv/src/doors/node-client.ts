@@ -48,7 +48,11 @@ interface Conversation {
 }
 
 /** An answer that was not signed by whoever knows the password. */
-export class UnprovenAnswer extends Error {}
+export class UnprovenAnswer extends Error {
+  constructor() {
+    super('the answer is not signed: whoever gave it does not know the password')
+  }
+}
 
 export class NodeClient {
   readonly #options: NodeClientOptions
@@ -64,9 +68,7 @@ export class NodeClient {
       const status = response.statusCode ?? 0
       const shown = String(response.headers[SIGNATURE_HEADER.toLowerCase()] ?? '')
       // A refusal from before the signature was looked at has none.
-      if (expected !== null && status < 400 && !isSame(shown, expected(status, body))) {
-        throw new UnprovenAnswer('the answer is not signed: whoever gave it does not know the password')
-      }
+      if (expected !== null && status < 400 && !isSame(shown, expected(status, body))) throw new UnprovenAnswer()
       return { status, text: body.toString() }
     })
   }
@@ -119,6 +121,15 @@ export class NodeClient {
     const headers = { ...request.headers, Authorization: `${SIGNED} ${formatProof(proof)}` }
     const expected: Expected = (status, body) => signAnswer(key.key, proof.mac, status, body)
     return { request: { ...request, headers }, expected }
+  }
+}
+
+/** Null for an answer that is no JSON. */
+export function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return null
   }
 }
 

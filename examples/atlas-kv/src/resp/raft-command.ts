@@ -13,7 +13,7 @@ import { raftStatusText } from './info.js'
 import { LOADING, raftErrorLine } from './raft-errors.js'
 import type { ReplyWriter } from './reply-writer.js'
 import type { RespHost, Session } from './session.js'
-import { joinParts, judgeSigned, REPORT_PARTS } from './signed-join.js'
+import { joinQuestion, judgeSigned, STATUS_QUESTION } from './signed-requests.js'
 import type { CallStep, Step } from './step.js'
 
 type Reply = (writer: ReplyWriter) => void
@@ -130,7 +130,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       return {
         kind: 'call',
         run: async (client) => {
-          const request = { text: signature, parts: joinParts(spec), needed: 'admin' } as const
+          const request = { text: signature, parts: joinQuestion(spec).parts, needed: 'admin' } as const
           const verdict = await judgeSigned(host, session, request)
           if ('error' in verdict) return (writer) => writer.error(verdict.error)
           const add = call(
@@ -149,7 +149,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     'RAFT REPORT signature',
     'What atlasctl sends: RAFT STATUS, signed by the password. The answer is signed, too.',
     (args, host, session) => {
-      const request = { text: textAt(args, 2), parts: REPORT_PARTS, needed: 'read' } as const
+      const request = { text: textAt(args, 2), parts: STATUS_QUESTION.parts, needed: 'read' } as const
       return {
         kind: 'call',
         run: async () => {

@@ -1,5 +1,9 @@
 // Brings a node that was started with --raft-join into its cluster. It asks the given members in turn until the node is a
 // member, and waits for none that hangs. A node that has been a member asks nobody: its cluster tells it whether it still is one.
+//
+// The option `join` of RaftNode can't do this: it asks at the Raft port, which knows no passwords, and the only request over HTTP and
+// RESP that checks a new node's right to join is the one that adds it. Also, `join` needs a member's Raft address before the node is
+// made, while this node must start, and can be added by hand, even if none of the given members answers.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Logger, RaftNode } from 'helios-raft'
 import { formatAddress, type Address } from '../config/values.js'

@@ -2,13 +2,11 @@
 // cluster has passwords it is signed. Asking twice does no harm: a member is told that it is one.
 import type { SigningKey } from '../access/access.js'
 import type { Address } from '../config/values.js'
-import { NodeClient, prove } from '../doors/node-client.js'
-import { dial, isPlainServer, isTlsOnly, tlsReason, type Trust } from '../doors/outbound.js'
-import { formatProof, isSame, signAnswer } from '../doors/signature.js'
+import { jsonIn, NodeClient } from '../doors/node-client.js'
+import { isPlainServer, isTlsOnly, tlsReason, type Trust } from '../doors/outbound.js'
 import { errorText } from '../log/error-text.js'
-import { RespClient } from '../resp/resp-client.js'
-import { joinParts } from '../resp/signed-join.js'
 import type { NodeAddresses } from '../node/addresses.js'
+import { askOverResp, joinQuestion } from '../resp/signed-requests.js'
 
 const PASSWORD_MISSING =
   'the cluster has a password, and this node has none: start it with --requirepass-file FILE, as the others'
@@ -37,9 +35,13 @@ export async function requestJoin(member: Address, joiner: Joiner, signal: Abort
     // The parser complains: the answer was not HTTP. Or only the port for HTTP has TLS.
     const isHttp = !codeOf(error).startsWith('HPE_') && !(isPlainServer(error) && joiner.trust?.('resp') === null)
     if (isHttp) throw error
-    await askOverResp(member, joiner, signal)
-    return 'member'
   }
+  const asker = { trust: joiner.trust?.('resp') ?? null, key: (await joiner.key?.()) ?? null, signal }
+  await askOverResp({ address: member, id: null }, joinQuestion(joiner), asker).catch((error: unknown) => {
+    if (isTlsOnly(errorText(error))) throw new Error(TLS_MISSING)
+    throw errorText(error).startsWith('NOAUTH') ? new Error(PASSWORD_MISSING) : error
+  })
+  return 'member'
 }
 
 async function askOverHttp(member: Address, joiner: Joiner, signal: AbortSignal): Promise<'added' | 'member'> {
@@ -51,45 +53,14 @@ async function askOverHttp(member: Address, joiner: Joiner, signal: AbortSignal)
     request,
   )
   if (isTlsOnly(text)) throw new Error(TLS_MISSING)
-  const answer = objectIn(text)
-  if (answer === null) throw new Error(`what answers there is not Atlas KV (HTTP ${status})`)
+  const answer = jsonIn(text)
+  if (typeof answer !== 'object' || answer === null || Array.isArray(answer))
+    throw new Error(`what answers there is not Atlas KV (HTTP ${status})`)
   if (status === 201) return 'added'
   if (status === 200) return 'member'
   if (status === 401 && (await key()) === null) throw new Error(PASSWORD_MISSING)
-  const { message } = (answer.error ?? {}) as { readonly message?: unknown }
-  throw new Error(`HTTP ${status}: ${String(message ?? 'no reason given')}`)
-}
-
-async function askOverResp(member: Address, joiner: Joiner, signal: AbortSignal): Promise<void> {
-  const { id, address, trust = () => null, key = async () => null } = joiner
-  const client = await RespClient.over(dial(trust('resp'), { address: member, id: null }, signal))
-  const end = (): void => client.close()
-  signal.addEventListener('abort', end)
-  try {
-    const own = await key()
-    const challenge = own === null ? null : await client.call('RAFT', 'CHALLENGE')
-    if (challenge instanceof Error && isTlsOnly(challenge.message)) throw new Error(TLS_MISSING)
-    // A member without passwords, or of a version without them, has none.
-    if (own === null || typeof challenge !== 'string' || challenge === '') {
-      const reply = await client.call('RAFT', 'ADD', id, address)
-      if (reply instanceof Error) throw refusalOf(reply)
-      return
-    }
-    const proof = prove(own, null, challenge, joinParts({ id, address }))
-    const reply = await client.call('RAFT', 'JOIN', formatProof(proof), id, address)
-    if (reply instanceof Error) throw reply
-    if (isSame(String(reply), signAnswer(own.key, proof.mac, 200, Buffer.from('OK')))) return
-    throw new Error('the answer is not signed: whoever gave it does not know the password')
-  } finally {
-    signal.removeEventListener('abort', end)
-    client.close()
-  }
-}
-
-/** What a member means that refuses RAFT ADD. */
-function refusalOf(reply: Error): Error {
-  if (isTlsOnly(reply.message)) return new Error(TLS_MISSING)
-  return reply.message.startsWith('NOAUTH') ? new Error(PASSWORD_MISSING) : reply
+  const { error } = answer as { readonly error?: { readonly message?: unknown } }
+  throw new Error(`HTTP ${status}: ${String(error?.message ?? 'no reason given')}`)
 }
 
 /** In words, for a log line. */
@@ -107,15 +78,4 @@ export function joinFailure(error: unknown): string {
 /** The system's code. */
 function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : ''
-}
-
-function objectIn(text: string): Readonly<Record<string, unknown>> | null {
-  try {
-    const value: unknown = JSON.parse(text)
-    return typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? (value as Readonly<Record<string, unknown>>)
-      : null
-  } catch {
-    return null
-  }
 }

@@ -8,11 +8,11 @@ import { PASSWORD_FILE_FLAG } from '../config/password-options.js'
 import { StartError } from '../config/usage-error.js'
 import type { Address } from '../config/values.js'
 import { formatAddress } from '../config/values.js'
-import { NodeClient, UnprovenAnswer } from '../doors/node-client.js'
+import { jsonIn, NodeClient, UnprovenAnswer } from '../doors/node-client.js'
 import { isPlainServer, isTlsOnly, type Target, tlsReason, type Trust } from '../doors/outbound.js'
 import { reasonOf } from '../node/start-error.js'
+import { askOverResp, STATUS_QUESTION } from '../resp/signed-requests.js'
 import { credentialsOf } from './credentials.js'
-import { statusOverResp } from './resp-glance.js'
 
 /** A node says at once how things are, or when it has asked its leader for a second. */
 const LOOK_MS = 5_000
@@ -122,9 +122,13 @@ export class AdminClient {
 
   /** The same over RESP, of a member without HTTP: the lines of RAFT STATUS. */
   async glanceOverResp(member: Target, timeoutMs: number): Promise<ReadonlyMap<string, string> | string> {
+    const key = this.#key
+    // RESP may have no TLS where HTTP has it. What is signed can be asked and answered there as well.
+    const trust = this.#trust === null || key === null ? this.#trust : { ...this.#trust, takesPlain: true }
     try {
-      const asker = { trust: this.#trust, key: this.#key }
-      return await statusOverResp(asker, member, AbortSignal.timeout(timeoutMs))
+      const text = await askOverResp(member, STATUS_QUESTION, { trust, key, signal: AbortSignal.timeout(timeoutMs) })
+      const lines = text.split('\r\n')
+      return new Map(lines.map((line) => [line.slice(0, line.indexOf(':')), line.slice(line.indexOf(':') + 1)]))
     } catch (error) {
       const refusal = error instanceof Error ? error.message : ''
       if (isTlsOnly(refusal)) return 'takes TLS only'
@@ -180,12 +184,4 @@ function silenceOf(error: unknown): string {
   if (isPlainServer(error)) return 'speaks no TLS'
   const reason = error instanceof UnprovenAnswer ? error.message : tlsReason(error)
   return reason === null ? SILENT : `is not believed: ${reason}`
-}
-
-function jsonIn(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return null
-  }
 }

@@ -1,0 +1,107 @@
+// Requests over RESP from nodes and atlasctl, which have not shown the password and never do: they sign what they ask for with a
+// challenge of this node, as HTTP requests between nodes are signed. Both sides are here: who asks, and who judges.
+import type { MemberSpec } from 'helios-raft'
+import type { SigningKey } from '../access/access.js'
+import { may, type Right } from '../access/rights.js'
+import type { Signer } from '../doors/gatekeeper.js'
+import { prove, UnprovenAnswer } from '../doors/node-client.js'
+import { dial, isTlsOnly, type Target, type Trust } from '../doors/outbound.js'
+import { formatProof, isSame, parseProof, signAnswer, type SignedParts } from '../doors/signature.js'
+import { RespClient } from './resp-client.js'
+import type { RespHost, Session } from './session.js'
+
+/** As an HTTP request names its method. */
+const METHOD = 'RESP'
+const WRONG_PASSWORD = 'WRONGPASS the password is wrong, or the request was changed on its way'
+const REFUSALS = {
+  crowded: 'ERR too many wrong passwords from your address: try again in a second',
+  stale: 'ERR the signature was used already, is older than a minute, or from before a restart: ask again',
+  astray: 'ERR the request is for another node',
+} as const
+
+/** A subcommand of RAFT that can be asked with a signature. */
+interface Question {
+  /** Its name without a signature, and with one. */
+  readonly names: readonly [plain: string, signed: string]
+  readonly args: readonly string[]
+  readonly parts: SignedParts
+  /** Whether a release that knows no challenge is asked, too. */
+  readonly isForOlder: boolean
+}
+
+/** Of a node that asks to be added. */
+export function joinQuestion({ id, address }: Pick<MemberSpec, 'id' | 'address'>): Question {
+  const parts = { method: METHOD, path: 'RAFT ADD', body: Buffer.from(JSON.stringify([id, address])) }
+  return { names: ['ADD', 'JOIN'], args: [id, address], parts, isForOlder: true }
+}
+
+export const STATUS_QUESTION: Question = {
+  names: ['STATUS', 'REPORT'],
+  args: [],
+  parts: { method: METHOD, path: 'RAFT STATUS', body: Buffer.alloc(0) },
+  isForOlder: false,
+}
+
+interface Asker {
+  readonly trust: Trust | null
+  /** Null without a password. */
+  readonly key: SigningKey | null
+  readonly signal: AbortSignal
+}
+
+/** The text of the answer. Rejects with the system's error, the node's refusal, the signal's reason, or UnprovenAnswer. */
+export async function askOverResp(target: Target, question: Question, { trust, key, signal }: Asker): Promise<string> {
+  const { args, parts, isForOlder } = question
+  const [plain, signed] = question.names
+  const client = await RespClient.over(dial(trust, target, signal))
+  const end = (): void => client.close()
+  signal.addEventListener('abort', end)
+  try {
+    const challenge = key === null ? '' : await client.call('RAFT', 'CHALLENGE')
+    if (challenge instanceof Error && (!isForOlder || isTlsOnly(challenge.message))) throw challenge
+    // A node without passwords has none.
+    if (key === null || typeof challenge !== 'string' || challenge === '') {
+      const reply = await client.call('RAFT', plain, ...args)
+      if (reply instanceof Error) throw reply
+      return String(reply)
+    }
+    const proof = prove(key, target.id, challenge, parts)
+    const reply = await client.call('RAFT', signed, formatProof(proof), ...args)
+    if (reply instanceof Error) throw reply
+    // The signature alone stands for OK.
+    const [text = '', signature = ''] = Array.isArray(reply) ? reply.map(String) : ['OK', String(reply)]
+    if (!isSame(signature, signAnswer(key.key, proof.mac, 200, Buffer.from(text)))) throw new UnprovenAnswer()
+    return text
+  } catch (error) {
+    throw signal.aborted ? signal.reason : error
+  } finally {
+    signal.removeEventListener('abort', end)
+    client.close()
+  }
+}
+
+interface SignedRequest {
+  /** The signature as it came. */
+  readonly text: string
+  readonly parts: SignedParts
+  readonly needed: Right
+}
+
+/** Who signs the answer, or the line of the error. */
+export async function judgeSigned(
+  host: RespHost,
+  session: Session,
+  { text, parts, needed }: SignedRequest,
+): Promise<Signer | { readonly error: string }> {
+  const proof = parseProof(text)
+  if (proof === null) return { error: 'ERR there is no signature: see RAFT HELP' }
+  const address = session.address.slice(0, session.address.lastIndexOf(':'))
+  const judgement = await host.gatekeeper.judge({ address, parts, proof })
+  if (!('refused' in judgement)) {
+    if (may(judgement.identity, needed)) return judgement
+    return { error: `NOPERM ${judgement.identity.name} has no right to ${parts.path}` }
+  }
+  if (judgement.refused !== 'wrong') return { error: REFUSALS[judgement.refused] }
+  await judgement.delay
+  return { error: WRONG_PASSWORD }
+}
