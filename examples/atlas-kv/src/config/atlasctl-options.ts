@@ -1,4 +1,5 @@
 // The command line of atlasctl: a command, a file, flags. Checked before anything is opened; touches nothing.
+import { nearest } from '../log/nearest.js'
 import {
   BACKUP_COMMANDS,
   type BackupCommand,
@@ -15,7 +16,7 @@ import { type DumpCommand, LOG_COMMAND, resolveLogCommand, type VerifyCommand } 
 import { OPERATOR_COMMANDS, type OperatorCommand, resolveOperatorCommand } from './operator-options.js'
 import { longName } from './output-form.js'
 import { RECOVER_COMMAND, type RecoverCommand, resolveRecoverCommand } from './recover-options.js'
-import { nearest, UsageError } from './usage-error.js'
+import { UsageError } from './usage-error.js'
 
 /** What atlasctl can be told to do. */
 export type AtlasctlCommand =

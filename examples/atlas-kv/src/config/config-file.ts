@@ -1,12 +1,13 @@
 // What a configuration file says of each setting. Two shapes are known, one with a section `atlas`, one with `cluster`, `raft`, `storage`
 // and `api`; sections of both may stand in one file. Names come from the table of settings. It reads no disk.
+import { nearest } from '../log/nearest.js'
 import { configTextOf, LOST_CHARACTER } from './config-text.js'
 import { type ConfigEntry, type ConfigNode, configTreeOf, type Place } from './config-tree.js'
 import { quote } from './flags.js'
 import { IDLE_KEYS, OTHER_KEYS } from './other-keys.js'
 import { keysOf, type Setting } from './setting.js'
 import { SETTINGS } from './settings.js'
-import { nearest, UsageError } from './usage-error.js'
+import { UsageError } from './usage-error.js'
 import type { Peer } from './values.js'
 import { addressOf, formatAddress, nodeIdOf, parseCount, parseWrittenDuration } from './values.js'
 

@@ -1,6 +1,7 @@
 // Flags of a command line, with one dash or two: `-listen :6379`, `--listen=:6379`, and bare booleans (`--raft`,
 // `--raft=false`, `-raft true`). It knows names and kinds only; options.ts knows what the values mean.
-import { nearest, UsageError } from './usage-error.js'
+import { nearest } from '../log/nearest.js'
+import { UsageError } from './usage-error.js'
 
 export interface FlagSpec {
   readonly name: string

@@ -1,10 +1,11 @@
 // What a list of nodes in a configuration file says of this node: its addresses, and its place among those that share a machine.
 // Without that, three nodes of one file would want the same ports and directories.
 import { join } from 'node:path'
+import { nearest } from '../log/nearest.js'
 import type { ConfigFile, NodeTable } from './config-file.js'
 import { quote } from './flags.js'
 import type { SettingValues } from './setting-values.js'
-import { nearest, UsageError } from './usage-error.js'
+import { UsageError } from './usage-error.js'
 import type { Address, Peer } from './values.js'
 import { addressOf, formatAddress, isLoopback, peersOf } from './values.js'
 

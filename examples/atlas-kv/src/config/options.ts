@@ -4,8 +4,6 @@ import type { ReadConsistency } from 'helios-raft'
 import type { LogKind } from 'helios-raft/files'
 import { LOG_FORMATS, LOG_LEVELS, type LogFormat, type LogLevel } from '../log/line-forms.js'
 import { oneLine } from '../log/one-line.js'
-import { announcedAddress } from './announced.js'
-import { clusterSettings } from './cluster-settings.js'
 import type { ConfigFile } from './config-file.js'
 import { type DataLimits, maxMemoryOf, maxValueOf } from './data-limits.js'
 import type { FlagSpec } from './flags.js'
@@ -32,7 +30,22 @@ import { raftDirectoryIn, storeNamed } from './store.js'
 import { resolveRaftSecret, resolveTls, secretWarnings, securedFlags, type TlsOptions } from './tls-options.js'
 import { UsageError } from './usage-error.js'
 import type { Address, Peer } from './values.js'
-import { addressOf, countOf, durationOf, formatAddress, nodeIdOf } from './values.js'
+import { addressOf, countOf, durationOf, formatAddress, isWildcard, nodeIdOf } from './values.js'
+
+/** Settings that speak of other nodes. A user who gives one and gets no cluster is warned. */
+const OF_CLUSTERS: readonly string[] = [
+  'raft',
+  'raft-node-id',
+  'raft-addr',
+  'raft-listen',
+  'raft-peers',
+  'raft-join',
+  'raft-secret',
+  'raft-secret-file',
+  'election-timeout',
+  'heartbeat-interval',
+  'follower-writes',
+]
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -254,6 +267,22 @@ function timingsOf(values: SettingValues): Pick<AtlasOptions, 'electionTimeoutMs
     },
     () => ({ electionTimeoutMs, heartbeatIntervalMs }),
   )
+}
+
+/**
+ * Those of OF_CLUSTERS as they were given: `--raft-addr`, or `ATLAS_RAFT_ADDR`, also when that is empty, as a template leaves it. None
+ * for a node that is told to be alone.
+ */
+function clusterSettings(values: SettingValues): readonly string[] {
+  if (!values.isOn('raft')) return []
+  return OF_CLUSTERS.flatMap((name) => values.mentions(name))
+}
+
+/** The address that a node tells clients, where they can't use the one that it listens on. */
+function announcedAddress(text: string, where: string): Address {
+  const address = addressOf(text, where)
+  if (!isWildcard(address) && address.port > 0) return address
+  throw new UsageError(`${where} is ${quote(text)}, but clients connect to it: name a host and a port`)
 }
 
 function addressOrOff(text: string, where: string): Address | null {

@@ -1,9 +1,10 @@
 // Where a log lies and in which store, as flags and environment name the storages of the library.
 import { join } from 'node:path'
 import type { LogKind } from 'helios-raft/files'
+import { nearest } from '../log/nearest.js'
 import type { Flags, FlagSpec } from './flags.js'
 import { quote, valueFlag } from './flags.js'
-import { nearest, UsageError } from './usage-error.js'
+import { UsageError } from './usage-error.js'
 
 const STORES: readonly LogKind[] = ['wal', 'level']
 /** For a directory that holds no log yet. */

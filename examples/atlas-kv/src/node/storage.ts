@@ -1,6 +1,7 @@
 // The storage of a node in a directory. A log stays in the store that it was begun in; only a new log can choose. The
 // library, too, refuses two logs in one directory.
-import { stat } from 'node:fs/promises'
+import { mkdir, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import type { RaftStorage } from 'helios-raft'
 import { type LogKind, logKindIn } from 'helios-raft/files'
 import { levelStorage } from 'helios-raft/level'
@@ -9,7 +10,6 @@ import type { AtlasOptions } from '../config/options.js'
 import { NEW_STORE } from '../config/store.js'
 import { StartError } from '../config/usage-error.js'
 import { errorText } from '../log/error-text.js'
-import { makeDirectory } from './make-directory.js'
 import { directoryError, reasonOf } from './start-error.js'
 
 export interface NodeStorage extends RaftStorage {
@@ -17,6 +17,8 @@ export interface NodeStorage extends RaftStorage {
   /** Whether a log was there already. */
   readonly isFound: boolean
 }
+
+const OWNER_ONLY = 0o700
 
 const STORAGES: Readonly<Record<LogKind, (directory: string) => RaftStorage>> = {
   level: (directory) => levelStorage({ directory }),
@@ -60,6 +62,29 @@ async function makeDataDirectory(directory: string, flag: string): Promise<void>
   await makeDirectory(directory).catch((error: unknown) => {
     throw directoryError(error, directory, flag)
   })
+}
+
+/**
+ * With its parents, one by one, because Node's recursive mkdir never ends where a file system answers ENOENT to mkdir, as /proc does.
+ * Rejects with the system's error: EEXIST when a file is in its place. Several may make the same directories at once.
+ */
+async function makeDirectory(path: string): Promise<void> {
+  if (await isMade(path)) return
+  await makeDirectory(dirname(path))
+  if (!(await isMade(path))) throw Object.assign(new Error(`cannot make ${path}`), { code: 'ENOENT' })
+}
+
+/** False when its parent is missing. */
+async function isMade(path: string): Promise<boolean> {
+  try {
+    await mkdir(path, { mode: OWNER_ONLY })
+    return true
+  } catch (error) {
+    const code = error instanceof Error && 'code' in error ? error.code : undefined
+    if (code === 'EEXIST' && (await stat(path)).isDirectory()) return true
+    if (code !== 'ENOENT' || dirname(path) === path) throw error
+    return false
+  }
 }
 
 async function kindIn(directory: string, flag: string): Promise<LogKind | null> {

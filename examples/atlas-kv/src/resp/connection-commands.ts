@@ -1,14 +1,16 @@
 // The commands about the connection and the server: they answer at once and touch no key.
+import { globPattern } from '../state-machine/glob.js'
+import { DATABASES } from '../state-machine/kv-state.js'
 import type { Arguments } from './arguments.js'
 import { argument, databaseAt, wrongArity } from './arguments.js'
 import { CLIENT_COMMAND } from './client-commands.js'
 import type { CommandSpec } from './command-spec.js'
-import { requireVersion } from './data-step.js'
-import { matchingSettings } from './config-settings.js'
+import { requireVersion } from './data-version.js'
 import { renderInfo } from './info.js'
+import { CLIENTS_BYTES, IDLE_MS, MAX_CONNECTIONS } from './limits.js'
 import { LOGIN_FLAGS } from './login-commands.js'
 import type { ReplyWriter } from './reply-writer.js'
-import type { Session } from './session.js'
+import type { RespHost, Session } from './session.js'
 import type { Step } from './step.js'
 import { answering, commandOf } from './subcommands.js'
 
@@ -37,7 +39,7 @@ export const CONNECTION_COMMANDS: readonly CommandSpec[] = [
   answer('select', 2, ['loading', 'stale', 'fast'], (args, session) => {
     // Chosen even if it is refused: what follows is meant for that database, and must not change another.
     session.database = databaseAt(args, 1)
-    if (session.database > 0) requireVersion(2, session)
+    if (session.database > 0) requireVersion(2, session.host)
     return (writer) => writer.simple('OK')
   }),
   QUIT,
@@ -74,10 +76,8 @@ function answer(
 }
 
 function config(args: Arguments, { host }: Session): Reply {
-  const settings = matchingSettings(
-    args.slice(2).map((arg) => arg.toString('latin1')),
-    host,
-  )
+  const patterns = args.slice(2).map((arg) => globPattern(arg.toString('latin1').toLowerCase()))
+  const settings = settingsOf(host).filter(([name]) => patterns.some((pattern) => pattern.matches(name)))
   return (writer) => {
     writer.map(settings.length)
     for (const [name, value] of settings) {
@@ -85,4 +85,21 @@ function config(args: Arguments, { host }: Session): Reply {
       writer.string(value)
     }
   }
+}
+
+/** Those of Redis that clients and redis-benchmark ask for, with the values that are true here. They can't be changed. */
+function settingsOf(host: RespHost): readonly (readonly [string, string])[] {
+  return [
+    ['appendfsync', 'always'],
+    ['appendonly', 'yes'],
+    ['databases', String(DATABASES)],
+    ['maxclients', String(MAX_CONNECTIONS)],
+    ['maxmemory', String(host.room.maxBytes)],
+    ['maxmemory-clients', String(CLIENTS_BYTES)],
+    ['maxmemory-policy', 'noeviction'],
+    ['port', String(host.settings.port)],
+    ['proto-max-bulk-len', String(host.settings.commandBytes)],
+    ['save', ''],
+    ['timeout', String(IDLE_MS / 1000)],
+  ]
 }

@@ -1,12 +1,15 @@
-// The commands that read or write the data, as clients of this server see them.
-import { isQuery } from '../state-machine/command.js'
+// The commands that read or write the data, as clients of this server see them, and their steps in the database that the connection has
+// selected.
+import { isQuery, type KvCommand, type SimpleCommand, versionOf } from '../state-machine/command.js'
+import type { KvQuery } from '../state-machine/queries.js'
+import { answer } from '../state-machine/query.js'
 import type { DataCommand } from '../state-machine/redis/data-command.js'
 import { DATA_COMMANDS } from '../state-machine/redis/data-commands.js'
 import type { Arguments } from './arguments.js'
 import type { CommandSpec } from './command-spec.js'
-import { readStep, writeStep } from './data-step.js'
+import { requireVersion } from './data-version.js'
 import type { Session } from './session.js'
-import { type Step, writeResult, writeValue } from './step.js'
+import { type ReadStep, type Step, writeResult, type WriteStep, writeValue } from './step.js'
 
 export const DATA_SPECS: readonly CommandSpec[] = Array.from(DATA_COMMANDS.values(), specOf)
 
@@ -24,11 +27,34 @@ function stepOf({ name, parse }: DataCommand, args: Arguments, session: Session)
     if (isQuery(parsed)) return readStep(parsed, session, writeValue)
     return writeStep(parsed, session, (writer, result) => writeResult(writer, result, name))
   }
-  const { command, answer } = parsed
+  const { command } = parsed
   if (!isQuery(command))
-    return writeStep(command, session, (writer, result) => writeResult(writer, answer(result), name))
+    return writeStep(command, session, (writer, result) => writeResult(writer, parsed.answer(result), name))
   return readStep(command, session, (writer, value) => {
-    writeResult(writer, answer(value), name)
+    writeResult(writer, parsed.answer(value), name)
     return undefined
   })
+}
+
+function readStep(query: KvQuery, session: Session, reply: ReadStep['reply']): ReadStep {
+  const { database } = session
+  if (database > 0) requireVersion(2, session.host)
+  return {
+    kind: 'read',
+    command: placed(query, database),
+    query: (state, now) => answer(query, state.database(database), now),
+    ...(query.type === 'keys' ? { survey: { database, pattern: query.pattern } } : {}),
+    reply,
+  }
+}
+
+export function writeStep(command: SimpleCommand, session: Session, reply: WriteStep['reply']): WriteStep {
+  const inPlace = placed(command, session.database)
+  requireVersion(versionOf(inPlace), session.host)
+  return { kind: 'write', command: inPlace, reply }
+}
+
+/** For the log. */
+export function placed(command: SimpleCommand, database: number): Exclude<KvCommand, { type: 'once' | 'transaction' }> {
+  return database === 0 ? command : { type: 'within', database, command }
 }

@@ -3,6 +3,7 @@
 // release, and later commands are refused at once. A node that hears no leader, or hasn't applied the log yet, can't tell that.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { KvStateMachine } from '../state-machine/kv-state-machine.js'
+import { CommandError } from './arguments.js'
 import { LOADING, NO_LEADER } from './raft-errors.js'
 
 /** Longest wait, ms. */
@@ -20,6 +21,18 @@ export interface DataVersion {
   readonly refusal: string
   /** Resolves when a command should be tried again. Never rejects. */
   rise(): Promise<void>
+}
+
+/** The cluster may come to the version that the command needs within a moment. `Again` in step.ts tells what follows. */
+export class NotYet extends Error {}
+
+/** A member can't run the command, or this node can't tell. */
+export class TooOld extends CommandError {}
+
+/** Throws NotYet or TooOld unless commands of that version may enter the log. */
+export function requireVersion(version: number, { dataVersion }: { readonly dataVersion: DataVersion }): void {
+  if (version <= dataVersion.inForce) return
+  throw dataVersion.mayRise ? new NotYet() : new TooOld(dataVersion.refusal)
 }
 
 /** How much of the log a node knows: all that is committed, a part of it, or nothing certain. */

@@ -6,7 +6,8 @@ import { type KvResult, type ScriptCommand, versionOf } from '../state-machine/c
 import { askScript } from '../state-machine/execute.js'
 import { argument, type Arguments, CommandError, integerAt, keysFrom, wordAt } from './arguments.js'
 import type { CommandSpec } from './command-spec.js'
-import { placed, requireVersion, writeStep } from './data-step.js'
+import { placed, writeStep } from './data-specs.js'
+import { requireVersion } from './data-version.js'
 import type { Session } from './session.js'
 import { type CallStep, errorStep, type ReadStep, type ReadValue, type Step, writeResult } from './step.js'
 import { commandOf } from './subcommands.js'
@@ -105,7 +106,7 @@ function evaluate(args: Arguments, session: Session, mayWrite: boolean): Step {
 /** Like any read, it needs the log only within a transaction. */
 function readingStep(command: ScriptCommand, session: Session): ReadStep {
   const { database, host, transaction } = session
-  if (transaction.isOpen) requireVersion(versionOf(command), session)
+  if (transaction.isOpen) requireVersion(versionOf(command), session.host)
   return {
     kind: 'read',
     command: placed(command, database),

@@ -1,7 +1,7 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH.
 import { CommandError, keysFrom } from './arguments.js'
 import type { CommandSpec } from './command-spec.js'
-import { requireVersion } from './data-step.js'
+import { requireVersion } from './data-version.js'
 import type { Session } from './session.js'
 import { errorStep, type Step } from './step.js'
 
@@ -36,7 +36,7 @@ function multi(_args: unknown, session: Session): Step {
   const { transaction } = session
   if (transaction.isOpen && !transaction.isRefused) return errorStep('ERR MULTI calls can not be nested')
   try {
-    requireVersion(2, session)
+    requireVersion(2, session.host)
   } catch (error) {
     if (error instanceof CommandError) transaction.begin(session, REFUSED)
     throw error
