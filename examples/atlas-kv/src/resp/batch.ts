@@ -259,7 +259,7 @@ export class Batch {
 /** What the answer to a write will take, bytes, as far as the state tells now. */
 function expectedBytes(command: KvCommand, host: RespHost): number {
   if (!answersWithValue(command)) return 0
-  const bytesAt = (key: string): number => host.state.get(key)?.value.length ?? 0
+  const bytesAt = (key: string): number => host.machine.state.get(key)?.value.length ?? 0
   // Most scripts answer with a number, or with a value of one of their keys.
   if (command.type === 'script') return command.keys.reduce((sum, key) => sum + bytesAt(key), ANSWERS_BYTES / 1024)
   // Transactions are not looked into: a few of them may have large answers.

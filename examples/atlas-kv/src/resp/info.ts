@@ -103,8 +103,8 @@ const SECTIONS: Readonly<Record<Section, (host: RespHost) => readonly Line[]>> =
   ],
   replication: (host) => replicationLines(host.status()),
   cluster: (host) => [['cluster_enabled', redisMode(host) === 'cluster' ? 1 : 0]],
-  keyspace: ({ state }) =>
-    [...state.databases.entries()]
+  keyspace: ({ machine }) =>
+    [...machine.state.databases.entries()]
       .filter(([, { size }]) => size > 0)
       .map(([n, { size, volatileCount }]): Line => [`db${n}`, `keys=${size},expires=${volatileCount},avg_ttl=0`]),
   raft: (host) => raftLines(host),

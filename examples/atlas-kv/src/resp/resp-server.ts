@@ -192,10 +192,7 @@ function hostOf(options: RespServerOptions, connections: ReadonlySet<RespConnect
     version,
     settings: { port: 0, readConsistency, followerWrites, commandBytes, isRaftEnabled },
     isLoading: true,
-    get state() {
-      return machine.state
-    },
-    scripts: machine.scripts,
+    machine,
     dataVersion: new VersionOfMachine(machine, { status, riseMs: options.riseMs ?? RISE_MS }),
     room: writer.room,
     admin,

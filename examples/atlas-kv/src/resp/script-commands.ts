@@ -66,7 +66,7 @@ function evaluation(name: string, mayWrite: boolean, step: Evaluate): CommandSpe
 
 function evaluateKnown(args: Arguments, session: Session, mayWrite: boolean): Step {
   const sha = wordAt(args, 1).toLowerCase()
-  const text = session.host.scripts.find(sha)
+  const text = session.host.machine.scripts.find(sha)
   if (text === null) return { kind: 'call', isPreparation: true, run: () => lookAgain(sha, args, session) }
   return evaluate([argument(args, 0), text, ...args.slice(2)], session, mayWrite)
 }
@@ -76,7 +76,7 @@ async function lookAgain(sha: string, args: Arguments, session: Session): Return
   const { host, transaction } = session
   // Without a leader the client sends the text, and learns it then.
   await host.catchUp().catch(() => {})
-  if (host.scripts.find(sha) !== null) return { again: args }
+  if (host.machine.scripts.find(sha) !== null) return { again: args }
   const step = errorStep(NO_SCRIPT)
   const answer = transaction.isOpen ? transaction.add(step) : step
   return (writer) => (answer.kind === 'answer' ? answer.reply(writer) : undefined)
@@ -110,7 +110,7 @@ function readingStep(command: ScriptCommand, session: Session): ReadStep {
   return {
     kind: 'read',
     command: placed(command, database),
-    query: (state) => askScript(command, state, database, host.scripts) as ReadValue,
+    query: (state) => askScript(command, state, database, host.machine.scripts) as ReadValue,
     reply: (writer, answer) => {
       writeResult(writer, answer as KvResult, 'eval')
       return undefined
@@ -135,7 +135,7 @@ function exists(args: Arguments, { host }: Session): Step {
   const names = args.slice(2).map((sha) => sha.toString('latin1').toLowerCase())
   return {
     kind: 'read',
-    query: () => names.map((sha) => (host.scripts.find(sha) === null ? 0 : 1)),
+    query: () => names.map((sha) => (host.machine.scripts.find(sha) === null ? 0 : 1)),
     reply: (writer, found) => {
       writeResult(writer, found as readonly number[], 'script')
       return undefined

@@ -6,8 +6,7 @@ import type { Identity } from '../access/rights.js'
 import type { Administration } from '../admin/administration.js'
 import type { Gatekeeper } from '../doors/gatekeeper.js'
 import type { DataRoom } from '../node/data-room.js'
-import type { KnownScripts } from '../state-machine/known-scripts.js'
-import type { KvState } from '../state-machine/kv-state.js'
+import type { KvStateMachine } from '../state-machine/kv-state-machine.js'
 import type { DataVersion } from './data-version.js'
 import type { Transaction } from './transaction.js'
 
@@ -46,9 +45,7 @@ export interface Session {
 export interface RespHost {
   readonly version: string
   readonly settings: RespSettings
-  readonly state: KvState
-  /** That this node has seen. */
-  readonly scripts: KnownScripts
+  readonly machine: Pick<KvStateMachine, 'state' | 'scripts'>
   readonly dataVersion: DataVersion
   readonly room: DataRoom
   readonly admin: Administration

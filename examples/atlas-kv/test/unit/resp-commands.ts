@@ -73,7 +73,6 @@ export class CommandRunner {
   #index = 0
 
   constructor(status: object = STATUS, admin?: Administration, access: Access = OPEN) {
-    const self = this
     this.session = {
       id: 7,
       address: '127.0.0.1:5000',
@@ -103,11 +102,8 @@ export class CommandRunner {
         },
         isLoading: false,
         dataVersion: this.dataVersion,
-        room: new DataRoom(NO_LIMITS, () => self.machine.state),
-        get state() {
-          return self.machine.state
-        },
-        scripts: this.machine.scripts,
+        room: new DataRoom(NO_LIMITS, () => this.machine.state),
+        machine: this.machine,
         access,
         gatekeeper: new Gatekeeper(access, () => 'node-1'),
         admin: admin ?? new Administration({ node: { status: () => status } as never }),
