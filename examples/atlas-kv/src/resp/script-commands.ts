@@ -8,8 +8,9 @@ import { argument, type Arguments, CommandError, integerAt, keysFrom, wordAt } f
 import type { CommandSpec } from './command-spec.js'
 import { placed, writeStep } from './data-specs.js'
 import { requireVersion } from './data-version.js'
+import type { ReplyWriter } from './reply-writer.js'
 import type { Session } from './session.js'
-import { type CallStep, errorStep, type ReadStep, type ReadValue, type Step, writeResult } from './step.js'
+import { type Again, errorStep, type ReadStep, type ReadValue, type Step, writeResult } from './step.js'
 import { commandOf } from './subcommands.js'
 
 const NO_SCRIPT = 'NOSCRIPT No matching script. Please use EVAL.'
@@ -72,7 +73,11 @@ function evaluateKnown(args: Arguments, session: Session, mayWrite: boolean): St
 }
 
 /** It may have been loaded on another node just now, as seen from here. */
-async function lookAgain(sha: string, args: Arguments, session: Session): ReturnType<CallStep['run']> {
+async function lookAgain(
+  sha: string,
+  args: Arguments,
+  session: Session,
+): Promise<((writer: ReplyWriter) => void) | Again> {
   const { host, transaction } = session
   // Without a leader the client sends the text, and learns it then.
   await host.catchUp().catch(() => {})
