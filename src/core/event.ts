@@ -90,7 +90,7 @@ export interface ReadEvent {
 }
 
 /** A client of this node asks how many voters hold `index` durably. The answer comes in `Output.replicas`, or not at all. */
-export interface ReplicasEvent {
+interface ReplicasEvent {
   readonly type: 'replicas'
   readonly now: number
   /** Never used twice in one boot. */
@@ -192,7 +192,7 @@ export interface CancelChangeEvent {
 }
 
 /** This node, whose store is empty, founds the cluster. No other node ever does. */
-export interface FoundEvent {
+interface FoundEvent {
   readonly type: 'found'
   readonly now: number
   readonly wallTime: number

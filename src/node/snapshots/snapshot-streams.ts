@@ -37,10 +37,8 @@ export class SnapshotStreams {
     const { state, narrator } = this.#wire
     for (const answer of snapshotAnswers) {
       if (answer.outcome === 'refused') {
-        narrator.onRefusedSnapshot(
-          answer.from,
-          Math.max(0, (state.progress.get(answer.from)?.transferAt ?? 0) - state.now),
-        )
+        const transferAt = state.progress.get(answer.from)?.transferAt ?? 0
+        narrator.onRefusedSnapshot(answer.from, Math.max(0, transferAt - state.now))
         this.#streams
           .get(answer.from)
           ?.span?.end(new RaftError('RAFT_STORAGE', `'${answer.from}' refused the snapshot`))
