@@ -29,11 +29,19 @@ export interface Batch {
   readonly endOffset: number
 }
 
-/** Exact size of the batch that holds them, bytes. Throws RAFT_TOO_LARGE for more than a start could read. */
-export function encodedSize(note: Uint8Array, entries: readonly LogEntry[]): number {
+/** A batch before it is encoded. */
+export interface Draft {
+  readonly note: Uint8Array
+  readonly entries: readonly LogEntry[]
+  /** Exactly what it takes in a segment. */
+  readonly sizeBytes: number
+}
+
+/** Throws RAFT_TOO_LARGE for more than a start could read. */
+export function draftOf(note: Uint8Array, entries: readonly LogEntry[]): Draft {
   let contentBytes = note.byteLength
   for (const { data } of entries) contentBytes += entryOverheadBytes + data.byteLength
-  if (contentBytes <= MAX_CONTENT_BYTES) return BATCH_HEADER_BYTES + contentBytes
+  if (contentBytes <= MAX_CONTENT_BYTES) return { note, entries, sizeBytes: BATCH_HEADER_BYTES + contentBytes }
   const text = `A write of ${contentBytes} bytes was refused and nothing was stored`
   throw new RaftError('RAFT_TOO_LARGE', `${text}: write at most ${MAX_CONTENT_BYTES} at once.`)
 }
@@ -44,10 +52,9 @@ export class BatchEncoder {
 
   /**
    * Encodes everything but what `placeBatch` fills in. Valid until the next call. Throws RAFT_INVARIANT for a value
-   * that can't be stored, RAFT_TOO_LARGE for more than a start could read.
+   * that can't be stored.
    */
-  encode(note: Uint8Array, entries: readonly LogEntry[]): Uint8Array<ArrayBuffer> {
-    const sizeBytes = encodedSize(note, entries)
+  encode({ note, entries, sizeBytes }: Draft): Uint8Array<ArrayBuffer> {
     const writer = new ByteWriter(this.#room(sizeBytes), 4)
     writer.uint32(sizeBytes - BATCH_HEADER_BYTES)
     writer.offset = NOTE_SIZE_OFFSET

@@ -3,7 +3,7 @@
 // the last one fills. Knows nothing of what a log means.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isShortage } from '../files/shortage.js'
-import { BATCH_HEADER_BYTES, BatchEncoder, placeBatch } from './batch.js'
+import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, placeBatch } from './batch.js'
 import type { LogFile, LogFiles } from './log-files.js'
 import type { Piece } from './log-state.js'
 import { encodeNote } from './note.js'
@@ -80,7 +80,7 @@ export class Journal {
    * The last batch of each segment but the newest: it says that the log goes on in the next one. Every segment keeps
    * room for it.
    */
-  readonly #seal = new BatchEncoder().encode(SEAL_NOTE, [])
+  readonly #seal = new BatchEncoder().encode(draftOf(SEAL_NOTE, []))
   #spares: readonly Spare[]
   #end: JournalEnd | null
   #file: LogFile | null = null
@@ -110,8 +110,8 @@ export class Journal {
    * Encodes the next batch, which must be appended before another is encoded. Throws RAFT_INVARIANT for what can't be
    * stored.
    */
-  encode(note: Uint8Array, entries: readonly LogEntry[]): Uint8Array<ArrayBuffer> {
-    return this.#encoder.encode(note, entries)
+  encode(draft: Draft): Uint8Array<ArrayBuffer> {
+    return this.#encoder.encode(draft)
   }
 
   /** Whether a batch of that size fits where the last one ended. */

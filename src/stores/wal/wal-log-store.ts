@@ -8,7 +8,7 @@ import { directoryOption, fileFailure } from '../files/directory.js'
 import { refused } from '../files/failures.js'
 import { shapeCompacted } from '../log-shape.js'
 import { Serial } from '../serial.js'
-import { encodedSize } from './batch.js'
+import { draftOf } from './batch.js'
 import { DirectoryFiles } from './directory-files.js'
 import type { Journal } from './journal.js'
 import type { LogFiles } from './log-files.js'
@@ -154,11 +154,12 @@ export class WalLogStore implements LogStore {
     const { entries = [] } = change
     const shape = checkedShape(this.#state, change)
 
-    const note = encodeNote(change)
-    const beginsSegment = !journal.hasRoom(encodedSize(note, entries))
+    let draft = draftOf(encodeNote(change), entries)
+    const beginsSegment = !journal.hasRoom(draft.sizeBytes)
     const segment = beginsSegment ? journal.segment + 1 : journal.segment
+    if (beginsSegment) draft = draftOf(encodeNote({ ...change, checkpoint: this.#state }), entries)
 
-    const batch = journal.encode(beginsSegment ? encodeNote({ ...change, checkpoint: this.#state }) : note, entries)
+    const batch = journal.encode(draft)
     const next = stateAfter(this.#state, change, { shape, segment })
 
     const place = await this.#fatal('A write', async () => {
