@@ -112,7 +112,7 @@ export interface HeartbeatResponse {
   readonly index: LogIndex
   /** The follower's own monotonic clock at sending, ms, finite, not negative, may have fractions. */
   readonly sentMs: number
-  /** Boot counter of the follower; comes back in `echoBoot`. */
+  /** Boot number of the follower; comes back in `echoBoot`. */
   readonly boot: number
   /** `sentMs` of the heartbeat that this answers, by the leader's clock. */
   readonly echoMs: number
@@ -163,7 +163,7 @@ export interface ProposeRequest {
   readonly type: 'proposeRequest'
   /** Of the leader that it is meant for; a node that doesn't remember leading that term is silent. */
   readonly term: Term
-  /** Boot counter of the origin: answers to an earlier boot are ignored. */
+  /** Boot number of the origin: answers to an earlier boot are ignored. */
   readonly boot: number
   /** Rises by one with each request of this boot. */
   readonly number: number

@@ -32,7 +32,7 @@ export const node = [
       ...['option-checks.ts', 'node/platform', 'node/rules', 'node/options'],
       ...['node/replicated', 'node/calls'],
     ],
-    types: ['core', 'interfaces', 'node/proposals'],
+    types: ['core', 'interfaces', 'node/wire', 'node/proposals'],
   }),
   room('snapshots', {
     values: ['core', 'codec', 'node/platform', 'node/rules', 'node/options', 'node/log', 'node/calls', 'node/peers'],

@@ -88,7 +88,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
     this.peers = new Peers(this, recovered.identity, this.log)
     const { calls, log, peers } = this
     this.proposals = new Proposals(this, { calls, budget: log.budget, peers })
-    this.sessions = this.#makeSessions(recovered)
+    this.sessions = new Sessions(this, { calls: calls.pending, proposals: this.proposals }, recovered.identity)
     this.snapshots = new Snapshots(this, { log, calls, peers, latest: recovered })
     this.loop = new EventLoop(this, {
       ...{ core, observer: internals, turns: hooks },
@@ -222,17 +222,6 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
 
   onSnapshotTaken(meta: SnapshotMeta, settle: () => void): void {
     this.notices.onSnapshot(meta, 'local', settle)
-  }
-
-  #makeSessions({ identity: { storeId, bootCount } }: Recovered): Sessions {
-    const { clock, settings, forwardProposals, resultCodec, spans } = this.options
-    return new Sessions({
-      ...{ clock, settings, forwardProposals, resultCodec, spans, rules: this.rules, calls: this.calls.pending },
-      runId: `${storeId}.${bootCount}`,
-      submit: (proposal, options) => this.proposals.propose(proposal, options),
-      reserve: (sizeBytes, isHeld) => this.proposals.reserve(sizeBytes, isHeld),
-      unreserve: (sizeBytes) => this.proposals.unreserve(sizeBytes),
-    })
   }
 }
 

@@ -2,11 +2,13 @@
 // are sent again before all later ones, so that a later sequence never overtakes one that is still being tried. A step may reach
 // the log twice: the session table recognises the copy.
 import { RaftError, isRaftError } from '../../errors.js'
-import type { Clock, Timer } from '../../interfaces/clock.js'
+import type { Timer } from '../../interfaces/clock.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
 import type { Spans } from '../options/spans.js'
 import type { PendingCalls } from '../calls/pending-call.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
+import type { Proposals } from '../proposals/proposals.js'
+import type { Wire } from '../wire/wire.js'
 import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './session-step.js'
 
 /** Most calls that may wait in one session. */
@@ -14,30 +16,19 @@ const MAX_QUEUED_STEPS = 65_536
 /** Most commands, and bytes, in one proposal. A call is never split, however large. */
 const BATCH_COMMANDS = 256
 const BATCH_BYTES: number = 256 * 1024
+/** A forwarded proposal without an answer is sent again after this many election timeouts: the transport may have lost it. */
+const ATTEMPT_TIMEOUTS = 4
 
-interface SessionQueueContext {
+export interface QueueNeighbours {
   readonly calls: PendingCalls
-  readonly spans: Spans | null
-  readonly clock: Clock
-  /** Pause between two attempts, ms. */
-  readonly retryMs: () => number
-  /** A forwarded proposal without an answer is sent again after this time, ms: the transport may have lost it. */
-  readonly attemptMs: () => number
-  readonly forwardProposals: boolean
-  /**
-   * Takes room for a waiting call; always succeeds if `isHeld`, because the call had room before.
-   * @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE
-   */
-  reserve(sizeBytes: number, isHeld: boolean): void
-  unreserve(sizeBytes: number): void
-  /** @throws RaftError if the proposal is refused at once */
-  submit(entries: readonly Uint8Array[], options: ResolvedProposeOptions): ProposalCall
+  readonly proposals: Proposals
 }
 
 export class SessionQueue implements SessionStepOwner {
   readonly calls: PendingCalls
   readonly spans: Spans | null
-  readonly #context: SessionQueueContext
+  readonly #wire: Wire
+  readonly #proposals: Proposals
   #waiting: SessionStep[] = []
   /** The steps in the proposal that is under way. */
   #sent: readonly SessionStep[] = []
@@ -48,10 +39,11 @@ export class SessionQueue implements SessionStepOwner {
   /** The last proposal was too large: the next one holds a single step. */
   #oneByOne = false
 
-  constructor(context: SessionQueueContext) {
-    this.calls = context.calls
-    this.spans = context.spans
-    this.#context = context
+  constructor(wire: Wire, { calls, proposals }: QueueNeighbours) {
+    this.calls = calls
+    this.spans = wire.options.spans
+    this.#wire = wire
+    this.#proposals = proposals
   }
 
   /** Called before a call gets its sequence. @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE, RAFT_STOPPED */
@@ -61,8 +53,8 @@ export class SessionQueue implements SessionStepOwner {
     if (this.#waiting.length >= MAX_QUEUED_STEPS) {
       throw new RaftError('RAFT_OVERLOADED', `${MAX_QUEUED_STEPS} calls wait in this session already: call again later`)
     }
-    this.#context.reserve(sizeBytes, false)
-    this.#context.unreserve(sizeBytes)
+    this.#proposals.reserve(sizeBytes, false)
+    this.#proposals.unreserve(sizeBytes)
   }
 
   /** Call `checkRoom` before, in the same turn. */
@@ -98,10 +90,8 @@ export class SessionQueue implements SessionStepOwner {
     const span = steps.find((step) => step.span?.carrier !== undefined)?.span ?? first.span ?? undefined
     const options = { timeoutMs: Number.POSITIVE_INFINITY, signal: abort.signal, ifTerm, span }
     try {
-      const attempt = this.#context.submit(
-        steps.flatMap((step) => step.entries()),
-        options,
-      )
+      const commands = steps.flatMap((step) => step.entries())
+      const attempt = this.#proposals.propose({ entryType: 'session', commands, isMany: true }, options)
       this.#attempt = attempt
       for (const step of steps) step.sent(attempt)
       this.#watch(attempt)
@@ -119,9 +109,9 @@ export class SessionQueue implements SessionStepOwner {
    * attempt. One that waits here is sent when there is a leader, and one in the log is answered from there.
    */
   #watch(attempt: ProposalCall): void {
-    const { clock, attemptMs } = this.#context
+    const { clock, settings } = this.#wire
     this.#watchTimer?.cancel()
-    this.#watchTimer = clock.schedule(clock.now() + attemptMs(), () => {
+    this.#watchTimer = clock.schedule(clock.now() + ATTEMPT_TIMEOUTS * settings.electionTimeoutMs, () => {
       if (this.#attempt !== attempt) return
       if (attempt.stage === 'forwarded') this.#abort?.abort()
       else this.#watch(attempt)
@@ -150,12 +140,12 @@ export class SessionQueue implements SessionStepOwner {
 
   #reserve(step: SessionStep): void {
     step.isReserved = true
-    this.#context.reserve(step.plan.sizeBytes, true)
+    this.#proposals.reserve(step.plan.sizeBytes, true)
   }
 
   #unreserve(step: SessionStep): void {
     step.isReserved = false
-    this.#context.unreserve(step.plan.sizeBytes)
+    this.#proposals.unreserve(step.plan.sizeBytes)
   }
 
   #bringBack(steps: readonly SessionStep[]): void {
@@ -212,13 +202,13 @@ export class SessionQueue implements SessionStepOwner {
   /** Whether another attempt would fail in the same way. */
   #isFinal(error: RaftError): boolean {
     if (isRaftError(error, 'RAFT_STOPPED')) return true
-    if (isRaftError(error, 'RAFT_NOT_LEADER')) return !this.#context.forwardProposals
+    if (isRaftError(error, 'RAFT_NOT_LEADER')) return !this.#wire.options.forwardProposals
     return error.outcome === 'rejected' && !error.retryable
   }
 
   #retryLater(): void {
-    const { clock, retryMs } = this.#context
-    this.#retryTimer = clock.schedule(clock.now() + retryMs(), () => {
+    const { clock, settings } = this.#wire
+    this.#retryTimer = clock.schedule(clock.now() + settings.heartbeatIntervalMs / 2, () => {
       this.#retryTimer = null
       this.#pump()
     })
