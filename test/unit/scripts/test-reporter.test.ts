@@ -1,0 +1,65 @@
+// What `npm test` prints and how it ends, on small trees of tests.
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { describe, expect, it, onTestFinished } from 'vitest'
+
+const PROGRAM = fileURLToPath(new URL('../../../scripts/test.mjs', import.meta.url))
+const CONFIG = "export default { test: { name: 'quick', globals: true, isolate: false } }"
+const PASSING = "test('passes', () => {})"
+
+function npmTest(files: Readonly<Record<string, string>>): { status: number | null; printed: string } {
+  const tree = realpathSync(mkdtempSync(join(tmpdir(), 'reporter-test-')))
+  onTestFinished(() => rmSync(tree, { recursive: true, force: true }))
+  for (const [name, text] of Object.entries({ ...files, 'vitest.config.mjs': CONFIG })) {
+    mkdirSync(dirname(join(tree, name)), { recursive: true })
+    writeFileSync(join(tree, name), text)
+  }
+  const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: undefined, GITHUB_ACTIONS: undefined }
+  const options = { cwd: tree, env, encoding: 'utf8' } as const
+  const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, '--maxWorkers=1'], options)
+  return { status, printed: stdout + stderr }
+}
+
+describe('npm test', () => {
+  it('prints a line for each group, what is skipped and the sum, and nothing of tests that pass', () => {
+    const { status, printed } = npmTest({
+      'examples/shop/test/unit/cart/a.test.js': PASSING,
+      'test/integration/deploy/a.test.js': "console.log('skipped: no tool'); test.skip('needs a tool', () => {})",
+      'test/unit/core/a.test.js': PASSING,
+      'test/unit/core/log/b.test.js':
+        "test('is loud', () => { console.log('noise'); console.error('noise'); process.emitWarning('noise') })",
+    })
+    const lines = printed.split('\n').map((line) => line.trim().replace(/ +/g, ' '))
+    const timeless = lines.filter((line) => !/^(RUN|Start at|Duration|$)/.test(line))
+    expect(timeless.map((line) => line.replace(/ [\d.]+ s\b/, '')).toSorted()).toEqual([
+      'Test Files 3 passed | 1 skipped (4)',
+      'Tests 3 passed | 1 skipped (4)',
+      'skipped: no tool',
+      '✓ integration 1 file 1 test 1 skipped',
+      '✓ shop/unit 1 file 1 test',
+      '✓ unit/core 2 files 2 tests',
+    ])
+    expect(status).toBe(0)
+  })
+
+  it.each([
+    [
+      'a test that fails, with what it printed',
+      "test('adds', () => { console.log('said'); process.stderr.write('raw'); expect(1 + 1).toBe(3) })",
+      [/✗ paper .* 1 failed/, /a\.test\.js > adds\nsaid/, /stderr of this run:\nraw/, /expected 2 to be 3/],
+    ],
+    ['a file that does not load', "import './missing.js'", [/✗ paper /, /FAIL .*a\.test\.js[^]*missing\.js/]],
+    [
+      'an unhandled error',
+      "test('passes', () => new Promise((done) => { Promise.reject(new Error('astray')); setImmediate(done) }))",
+      [/Unhandled Rejection[^]*Error: astray/, /Errors +1 error/],
+    ],
+  ])('shows %s, and fails', (_, text, shown) => {
+    const { status, printed } = npmTest({ 'test/paper/a.test.js': text })
+    for (const pattern of shown) expect(printed).toMatch(pattern)
+    expect(status).toBe(1)
+  })
+})
