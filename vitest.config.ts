@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os'
 import { dirname, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { configDefaults, defineConfig, type Plugin } from 'vitest/config'
+import { GroupSequencer } from './scripts/test-groups.mjs'
 
 const source = (path: string) => fileURLToPath(new URL(`./src/${path}`, import.meta.url))
 
@@ -18,6 +19,15 @@ const MOCKING = 'test/unit/stores/{file-system,spare-descriptor}.test.ts'
 /** `npx vitest run -t TestRaft` is for readers of the tutorial. The four names are here; to look for them everywhere takes minutes. */
 const TUTORIAL = 'test/learn-raft/*.test.ts'
 const isForTutorial = process.argv.some((word) => /^(?:-t=?|--testNamePattern=)?TestRaft/.test(word))
+/** These tests stay on this machine. With the variable, each process that they start reads all certificates first, for 60 ms. */
+const env = { NODE_EXTRA_CA_CERTS: '' }
+
+const maxWorkers = Math.max(2, Math.floor(availableParallelism() / 2))
+/** What a project says of workers and order would win over the command line. */
+const isScheduledByHand = process.argv.some((word) => /^--(max-?workers|sequence)/i.test(word))
+const schedule = isScheduledByHand ? {} : { maxWorkers, sequence: { sequencer: GroupSequencer } }
+/** Real tests often wait for timers and processes, so they get a worker more. They run last, so that no simulation starves them. */
+const realSchedule = isScheduledByHand ? {} : { maxWorkers: maxWorkers + 1, sequence: { groupOrder: 1 } }
 
 /** The fuzzer and the chaos run are compiled, and import what is compiled. In a test they get its sources. */
 const sourcesForCompiled: Plugin = {
@@ -36,19 +46,23 @@ export default defineConfig({
     // Only a test that hangs takes so long, also on a slow machine.
     testTimeout: 90_000,
     hookTimeout: 90_000,
-    maxWorkers: Math.max(2, Math.floor(availableParallelism() / 2)),
+    ...schedule,
     dangerouslyIgnoreUnhandledErrors: false,
     setupFiles: ['test/support/same-inputs.ts'],
-    // Each file belongs to one of them. `npm test` runs the first two, `.ci/run` a part of the third, too.
+    // Each file belongs to one of them. `npm test` runs all but the last, `.ci/run` a part of that, too.
     projects: isForTutorial
       ? [{ extends: true, test: { name: 'quick', include: [TUTORIAL] } }]
       : [
-          // These share their modules: loading them again for each file took half of the time. So a test leaves no global changed.
+          { extends: true, test: { name: 'mocking', include: [MOCKING] } },
+          // These two share their modules: loading them again for each file took half of the time. So a test leaves no global changed.
           {
             extends: true,
-            test: { name: 'quick', include: [ALL], exclude: [...exclude, LONG, REAL, MOCKING], isolate: false },
+            test: { name: 'quick', include: [ALL], exclude: [...exclude, LONG, REAL, MOCKING], isolate: false, env },
           },
-          { extends: true, test: { name: 'real', include: [REAL, MOCKING], exclude: [...exclude, LONG] } },
+          {
+            extends: true,
+            test: { name: 'real', include: [REAL], exclude: [...exclude, LONG], isolate: false, env, ...realSchedule },
+          },
           { extends: true, test: { name: 'long', include: [LONG] } },
         ],
   },
