@@ -18,15 +18,16 @@ describe('the profile of the cluster layer', () => {
     },
   )
 
+  // Each hunt begins at a seed that finds the bug.
   it.each([
-    ['job-free-too-early', 'once-in-time'],
-    ['silence-too-short', 'one-holder'],
-    ['held-without-drift', 'one-holder'],
-    ['waiter-that-left-is-granted', 'granted-in-order'],
-    ['jobs-not-in-snapshot', 'same-results'],
-  ] as const)('finds the seeded bug %s', async (bug, due) => {
+    ['job-free-too-early', 'once-in-time', 1n],
+    ['silence-too-short', 'one-holder', 1n],
+    ['held-without-drift', 'one-holder', 6n],
+    ['waiter-that-left-is-granted', 'granted-in-order', 1n],
+    ['jobs-not-in-snapshot', 'same-results', 4n],
+  ] as const)('finds the seeded bug %s', async (bug, due, firstSeed) => {
     let found: string | null = null
-    for (let seed = 1n; seed <= 40n && found === null; seed++) {
+    for (let seed: bigint = firstSeed; seed <= 40n && found === null; seed++) {
       const { check } = await runSeed(seed, { profile: 'cluster', bug })
       found = check
     }

@@ -8,11 +8,19 @@ import { isReached, Reached, watched } from './watched-internals.js'
 /** A bug must have made a difference by then, whether anybody noticed or not. */
 const MOST_SEEDS = 16
 
+/** For the bugs that take seconds to look for. A seed that no longer fits only costs time. */
+const LIKELY_SEEDS: Readonly<Record<string, readonly number[]>> = {
+  'two-votes-a-term': [13],
+  'answers-counted-not-voters': [11],
+  'old-leader-obeyed': [4],
+  'match-moves-back': [4],
+}
+
 describe('a seeded bug', () => {
   it.each(Object.entries({ ...ELECTION_BUGS, ...REPLICATION_BUGS }))(
     '%s decides otherwise than the library in a short run',
-    async (_name, { internals }) => {
-      expect(await isReached(internals, MOST_SEEDS)).toBe(true)
+    async (name, { internals }) => {
+      expect(await isReached(internals, MOST_SEEDS, LIKELY_SEEDS[name])).toBe(true)
     },
     360_000,
   )

@@ -22,11 +22,15 @@ export class Reached {
 /** Of the first sixteen, those whose runs are short and in which much happens. */
 const SHORT_SEEDS = [5, 4, 2, 11, 13]
 
-/** Whether a bug makes a difference in one of the first `seedCount` seeds. */
-export async function isReached(internals: Internals, seedCount: number): Promise<boolean> {
+/** Whether a bug makes a difference in one of the first `seedCount` seeds. `likely` ones are tried first. */
+export async function isReached(
+  internals: Internals,
+  seedCount: number,
+  likely: readonly number[] = [],
+): Promise<boolean> {
   const seeds = Array.from({ length: seedCount }, (_, at) => at + 1)
   const reached = new Reached()
-  for (const seed of new Set([...SHORT_SEEDS, ...seeds])) {
+  for (const seed of new Set([...likely, ...SHORT_SEEDS, ...seeds])) {
     await runSeed(BigInt(seed), { internals: watched(internals, reached) })
     if (reached.count > 0) return true
   }

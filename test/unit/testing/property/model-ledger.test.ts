@@ -5,11 +5,11 @@ interface Model {
   items: string[]
 }
 
-/** Commands append a letter; the result is the whole list, or nothing where results must tell nothing. */
-function ledgerOf(model: Model = { items: [] }, { silent = false } = {}) {
+/** Commands append a letter; the result is the whole list. */
+function ledgerOf(model: Model = { items: [] }) {
   const apply = ({ items }: Model, letter: string): string => {
     items.push(letter)
-    return silent ? '' : items.join('')
+    return items.join('')
   }
   return new ModelLedger<string, string, Model>(model, { apply, clone: cloneModel, print: String })
 }
@@ -94,7 +94,12 @@ describe('ModelLedger', () => {
   })
 
   it('says what to do where results and looks tell too little', () => {
-    const ledger = ledgerOf(undefined, { silent: true })
+    // A text, because the ledger compares its states with each other, and half a million lists take seconds.
+    const apply = (model: { text: string }, letter: string): string => {
+      model.text += letter
+      return ''
+    }
+    const ledger = new ModelLedger({ text: '' }, { apply, clone: cloneModel, print: String })
     const flood = (): void => {
       for (let at = 0; at < MAX_UNKNOWN; at++) ledger.unknown(`u${at}`)
       for (let at = 0; at < 30; at++) ledger.acknowledged(`a${at}`, '')

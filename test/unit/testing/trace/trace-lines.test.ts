@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import type { Message } from '../../../../src/core/index.js'
 import { runSeed } from '../../../../src/testing/sim/run-seed.js'
 import { LIBRARY_VERSION } from '../../../../src/testing/trace/library-version.js'
@@ -70,9 +70,16 @@ function isExpected(type: string): boolean {
 /** Its run is short and has all kinds of steps and messages. */
 const RICH_SEED = 22n
 
+/** Several tests read the same runs. */
+const traces = new Map<bigint, readonly Fields[]>()
+afterAll(() => traces.clear())
+
 async function linesOf(seed: bigint): Promise<readonly Fields[]> {
+  const known = traces.get(seed)
+  if (known !== undefined) return known
   const lines: Fields[] = []
   await runSeed(seed, { onTrace: (line) => lines.push(JSON.parse(line) as Fields) })
+  traces.set(seed, lines)
   return lines
 }
 
