@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { crc32 } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
+import { sized } from '../support/sized.js'
 import { run } from './session-kill/cluster.mjs'
 
 const FRAME_HEADER_BYTES = 9
@@ -30,7 +31,11 @@ async function replayed(file: string): Promise<Replayed> {
 test('a leader killed under load is replayed on each node, event for event', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-flights-'))
   onTestFinished(() => rm(directory, { recursive: true, force: true }))
-  const { acknowledged, kills } = await run({ directory, seconds: 8, leastKills: 2, flights: directory })
+  const incident = sized({
+    quick: { seconds: 2, leastKills: 1, killMs: 1_000, clients: 2 },
+    long: { seconds: 8, leastKills: 2, killMs: 2_000, clients: 8 },
+  })
+  const { acknowledged, kills } = await run({ directory, ...incident, flights: directory })
 
   let lives = 0
   for (const id of ['a', 'b', 'c']) {

@@ -1,9 +1,10 @@
 // The same few stories in clusters of three to seven (§5): somebody wins, the leader dies, a quorum is missing, a part is
 // cut off, links come and go.
 import { describe, expect, it } from 'vitest'
+import { sized } from '../support/sized.js'
 import { ELECTION_TIMEOUT_MS, type Process, Stage } from './stage.js'
 
-const SIZES = [3, 4, 5, 6, 7]
+const SIZES = sized({ quick: [3, 4], long: [3, 4, 5, 6, 7] })
 
 /** The processes that are neither `leader` nor crashed, as many as asked. */
 function othersThan(stage: Stage, leader: Process, count: number): readonly Process[] {

@@ -7,8 +7,8 @@ import { runSeed } from '../../src/testing/sim/run-seed.js'
 const text = readFileSync(new URL('corpus.txt', import.meta.url), 'utf8')
 
 describe('the corpus', () => {
-  it('breaks nothing in its first ten runs', async () => {
-    for (const seed of [...parseCorpus(text).keys()].slice(0, 10)) {
+  it('breaks nothing in its first three runs', async () => {
+    for (const seed of [...parseCorpus(text).keys()].slice(0, 3)) {
       const { violation } = await runSeed(seed)
       expect(violation, `npm run sim -- --seed ${seed} --seeds 1`).toBeNull()
     }

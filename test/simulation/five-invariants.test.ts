@@ -17,6 +17,7 @@ import type { FaultKind } from '../../src/testing/cluster/fault-plan.js'
 import { momentOf } from '../../src/testing/simulate/cluster-moment.js'
 import { runTurns } from '../../src/testing/world/timeline.js'
 import { Counter } from '../unit/testing/property/machines.js'
+import { sized } from '../support/sized.js'
 
 const INVARIANTS = { electionSafety, leaderAppendOnly, logMatching, leaderCompleteness, stateMachineSafety }
 /** In how many clusters a bug may hide. */
@@ -42,7 +43,7 @@ describe('the five invariants', () => {
   })
 
   it('hold in the library as it is', async () => {
-    for (const [seed, voters] of [4, 5, 5].entries()) {
+    for (const [seed, voters] of sized({ quick: [4], long: [4, 5, 5] }).entries()) {
       const moments = await play(seed + 1, { voters })
       expect(moments.length).toBeGreaterThan(100)
       for (const [name, check] of Object.entries(INVARIANTS)) expect([name, check(moments)]).toEqual([name, null])

@@ -1,10 +1,13 @@
 // Leaders that are cut off again and again, with and without company (§5.2, §5.4; figure 3): whatever they took meanwhile,
 // at the end there is one log, one order and one sender of appends a term.
 import { describe, expect, it } from 'vitest'
+import { sized } from '../support/sized.js'
 import { ELECTION_TIMEOUT_MS, Stage } from './stage.js'
 
+const SEEDS = sized({ quick: [1n], long: [1n, 2n, 3n, 4n] })
+
 describe('a cluster of five whose leader is cut off again and again', () => {
-  it.each([1n, 2n, 3n, 4n])('ends with one log, one order of commands and one sender a term: seed %i', async (seed) => {
+  it.each(SEEDS)('ends with one log, one order of commands and one sender a term: seed %i', async (seed) => {
     const stage = new Stage(5, seed)
     const { cluster, random } = stage
     cluster.startAll()
@@ -30,7 +33,7 @@ describe('a cluster of five whose leader is cut off again and again', () => {
 })
 
 describe('a cluster of five without faults', () => {
-  it.each([1n, 2n])('elects once and applies everything everywhere: seed %i', async (seed) => {
+  it.each(SEEDS.slice(0, 2))('elects once and applies everything everywhere: seed %i', async (seed) => {
     const stage = new Stage(5, seed)
     stage.cluster.startAll()
     const leader = await stage.leader()

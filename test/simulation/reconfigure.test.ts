@@ -5,6 +5,7 @@ import { presets } from 'helios-raft'
 import { replay } from '../../src/testing/flight/replay.js'
 import { traceHeader } from '../../src/testing/trace/format.js'
 import { TraceWriter } from '../../src/testing/trace/trace-writer.js'
+import { sized } from '../support/sized.js'
 import { type Process, Stage } from './stage.js'
 
 type Changes = Parameters<NonNullable<Process['current']>['node']['reconfigure']>[0]
@@ -25,7 +26,7 @@ async function changeAll(stage: Stage, steps: readonly Changes[]): Promise<void>
 
 describe('timings that change', () => {
   it('from those of one data centre to those of several and back cost no election, in the order that is told', async () => {
-    for (let seed = 1n; seed <= 4n; seed++) {
+    for (let seed = 1n; seed <= sized({ quick: 1n, long: 4n }); seed++) {
       const stage = new Stage(3, seed)
       stage.cluster.startAll()
       const leader = await stage.leader()
@@ -43,8 +44,9 @@ describe('timings that change', () => {
   }, 180_000)
 
   it('in any order, on some nodes only, while leaders crash and links break, lose nothing', async () => {
+    const seedCount = sized({ quick: 2, long: 12 })
     let elections = 0
-    for (let seed = 1n; seed <= 12n; seed++) {
+    for (let seed = 1n; seed <= seedCount; seed++) {
       const stage = new Stage(seed % 2n === 0n ? 3 : 5, seed)
       stage.cluster.startAll()
       await stage.leader()
@@ -66,7 +68,7 @@ describe('timings that change', () => {
       await stage.agree()
       elections += stage.senders.size
     }
-    expect(elections).toBeGreaterThan(24)
+    expect(elections).toBeGreaterThan(2 * seedCount)
   }, 360_000)
 
   it('stand in the trace, and a replay follows them', async () => {

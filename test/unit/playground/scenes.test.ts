@@ -5,10 +5,11 @@ import { replay } from '../../../src/testing/flight/replay.js'
 import { LiveRun } from '../../../playground/src/play/live-run.js'
 import { SCENES, sceneNamed } from '../../../playground/src/scenes/index.js'
 import type { Scene } from '../../../playground/src/scenes/scene.js'
+import { sized } from '../../support/sized.js'
 
 const ROOT = new URL('../../../', import.meta.url)
 const read = (path: string): string => readFileSync(new URL(path, ROOT), 'utf8')
-const SEEDS = [1, 2, 3]
+const SEEDS = sized({ quick: [1], long: [1, 2, 3] })
 
 function runOf(name: string, seed: number, isRuleBroken?: boolean): LiveRun {
   const scene = sceneNamed(name) as Scene

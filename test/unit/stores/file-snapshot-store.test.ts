@@ -9,6 +9,7 @@ import { sha256 } from '../../../src/codec/sha256.js'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
 import { encodeHeader, FIXED_HEADER_BYTES } from '../../../src/stores/files/snapshot-header.js'
 import { collect, contentOf, metaAt, writeAll } from '../../../src/testing/suites/snapshot-bench.js'
+import { sized } from '../../support/sized.js'
 
 let directory = ''
 beforeEach(async () => {
@@ -202,7 +203,9 @@ describe('FileSnapshotStore damage', () => {
     await commit(make(), 5, contentOf(40, 1))
     const path = join(directory, nameAt(5, 1))
     const intact = readFileSync(path)
-    for (let bit = 0; bit < intact.length * 8; bit++) {
+    // Every seventh bit is at least one of each byte.
+    const stride = sized({ quick: 7, long: 1 })
+    for (let bit = 0; bit < intact.length * 8; bit += stride) {
       const bytes = Buffer.from(intact)
       bytes.writeUInt8(bytes.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3)
       // In place: some file systems write a truncated file out before they close it.

@@ -13,6 +13,7 @@ import { MemoryLogStore } from '../../../src/stores/memory/index.js'
 import type { StoreFactory } from '../../../src/testing/suites/conformance.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { testLogStore } from '../../../src/testing/suites/log-store-suite.js'
+import { sized } from '../../support/sized.js'
 
 describe('MemoryLogStore', () => {
   void testLogStore(() => {
@@ -33,9 +34,12 @@ describe('LevelLogStore over LevelDB', () => {
   void testLogStore(() => directoryFactory(levelStorage), test)
 })
 
-describe('WalLogStore', () => {
-  void testLogStore(() => directoryFactory(walStorage), test)
-})
+// Each case fills segments with zeros first, which at their default size takes as long as all the other stores.
+if (sized({ quick: false, long: true })) {
+  describe('WalLogStore', () => {
+    void testLogStore(() => directoryFactory(walStorage), test)
+  })
+}
 
 describe('WalLogStore with small segments', () => {
   void testLogStore(() => directoryFactory(({ directory }) => walStorage({ directory, segmentBytes: 4096 })), test)

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { VirtualFiles } from '../../../src/testing/disk/virtual-files.js'
 import { type Call, type Held, NOTHING, type Play, play, type Wreck } from '../../support/crashing-log.js'
 import { entries, entry } from '../../support/log-entries.js'
+import { sized } from '../../support/sized.js'
 
 const run = (first: number, last: number, like: Parameters<typeof entries>[2]): Call => {
   return { write: { entries: entries(first, last, like) } }
@@ -94,7 +95,8 @@ describe.each([false, true])('the append-only log after a crash, new segments sl
   test('does so after a second crash while it comes back', async () => {
     const options = { allowed: [NOTHING], calls: () => SHORT, isSlowToPrepare, isQuiet: true }
     const first = await wrecksOf(new VirtualFiles(), options)
-    for (const { name, files, allowed } of first) {
+    const stride = sized({ quick: 11, long: 1 })
+    for (const { name, files, allowed } of first.filter((_, at) => at % stride === 0)) {
       const second = await wrecksOf(files, { allowed, calls: more, isQuiet: true })
       expect([name, ...(await problemsOf(second, () => []))]).toEqual([name])
     }

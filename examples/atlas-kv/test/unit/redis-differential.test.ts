@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ARGUMENTS, arbCommand, arbInTransactions, NOT_COMPARED } from '../clients/src/differences/arguments.js'
 import { Comparison } from '../clients/src/differences/compare.js'
 import { hasRedis, type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
+import { sized } from '../../support/sized.js'
 import { CommandRunner } from './resp-commands.js'
 
 describe.skipIf(!hasRedis)('against redis-server', () => {
@@ -80,7 +81,7 @@ describe.skipIf(!hasRedis)('against redis-server', () => {
         },
       ),
       {
-        numRuns: 100,
+        numRuns: sized({ quick: 20, long: 100 }),
         examples: [
           [
             ['', 'a'],

@@ -15,6 +15,7 @@ import { PARTS } from '../../src/state-machine/key-table.js'
 import { KvStateMachine } from '../../src/state-machine/kv-state-machine.js'
 import { KvState } from '../../src/state-machine/kv-state.js'
 import { NEVER } from '../../src/state-machine/stored-value.js'
+import { sized } from '../../support/sized.js'
 import { accessOf, OPEN } from './access.js'
 import { applyAll, arbLog, META } from './commands.js'
 import { EventReader } from './event-reader.js'
@@ -239,6 +240,7 @@ describe('the events of a log', () => {
         expect(known).toEqual(dataOf(machine))
         expect(other).toEqual(known)
       }),
+      { numRuns: sized({ quick: 20, long: 100 }) },
     )
   })
 })

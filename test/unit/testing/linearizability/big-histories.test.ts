@@ -3,13 +3,14 @@ import { checkLinearizability, models, type Operation } from 'helios-raft/testin
 import { describe, expect, it } from 'vitest'
 import { correctHistory, plantStaleRead } from '../../../../src/testing/linearizability/bench-history.js'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
+import { sized } from '../../../support/sized.js'
 
 const shapes = [
   { keyCount: 100, clientCount: 16, unknownRatio: 0.01, operationCount: 20_000 },
   { keyCount: 10, clientCount: 8, unknownRatio: 0.1, operationCount: 5_000 },
   { keyCount: 4, clientCount: 5, unknownRatio: 0.05, operationCount: 2_000 },
 ]
-const seeds = [1n, 2n, 3n, 4n]
+const seeds = sized({ quick: [1n], long: [1n, 2n, 3n, 4n] })
 const cases = shapes.flatMap((shape) => seeds.map((seed) => [seed, shape] as const))
 
 describe('checkLinearizability on generated histories', () => {

@@ -11,6 +11,7 @@ import {
 } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
 import { FAULT_TYPES } from '../../../../src/testing/cluster/fault-plan.js'
+import { sized } from '../../../support/sized.js'
 import { type Add, Counter } from './machines.js'
 
 const command = fc.record({ add: fc.nat(9) })
@@ -31,7 +32,7 @@ describe('the arbitraries of simulations', { timeout: 360_000 }, () => {
       const query = ({ sum }: Counter): number => sum
       await simulate({ stateMachine: () => new Counter(), query, cluster, faults, workload: steps, seed })
     })
-    await fc.assert(property, { ...SEED, numRuns: 25 })
+    await fc.assert(property, { ...SEED, numRuns: sized({ quick: 5, long: 25 }) })
   })
 
   it.each([1, 2, 3])('shrink to one voter with default options, no faults, no steps (seed %i)', (seed) => {

@@ -3,12 +3,15 @@ import fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { describe, expect, it, test } from 'vitest'
+import { sized } from '../../../support/sized.js'
 import { Counter } from '../property/machines.js'
 import * as machines from './wrong-machines.js'
 
 const note = fc.record({ key: fc.constantFrom('a', 'b', 'c'), text: fc.string({ maxLength: 3 }) })
 const bytes = fc.uint8Array({ maxLength: 4 })
 const SEED = 7
+/** Of each case, where all cases run. A single case that is to find a defect keeps the default. */
+const numRuns = sized({ quick: 25, long: 100 })
 
 /** The cases that fail, by name, with their messages; of all, or of one. */
 async function failures(
@@ -21,22 +24,23 @@ async function failures(
     if (only !== undefined && name !== `StateMachine: ${only}`) return
     running.push(body().catch((error: Error) => void failed.set(name.replace('StateMachine: ', ''), error.message)))
   }
-  await testStateMachine(create as () => StateMachine<unknown, unknown>, { command, seed: SEED }, run)
+  const options = { command, seed: SEED, numRuns: only === undefined ? numRuns : undefined }
+  await testStateMachine(create as () => StateMachine<unknown, unknown>, options, run)
   await Promise.all(running)
   return failed
 }
 
 describe('testStateMachine on right state machines', { timeout: 360_000 }, () => {
-  void testStateMachine(() => new machines.Notes(), { command: note }, test)
+  void testStateMachine(() => new machines.Notes(), { command: note, numRuns }, test)
 
   it('passes with bytes as commands, with a digest, with a codec, and asynchronously', async () => {
-    await testStateMachine(() => new machines.Blobs(), { command: bytes })
-    await testStateMachine(() => new machines.Blobs(), { command: bytes, digest: ({ blobs }) => blobs })
+    await testStateMachine(() => new machines.Blobs(), { command: bytes, numRuns })
+    await testStateMachine(() => new machines.Blobs(), { command: bytes, digest: ({ blobs }) => blobs, numRuns })
     const codec = {
       encode: (add: { add: number }) => new Uint8Array([add.add]),
       decode: ([add = 0]: Uint8Array) => ({ add }),
     }
-    await testStateMachine(() => new Counter(), { command: fc.record({ add: fc.nat(9) }), codec })
+    await testStateMachine(() => new Counter(), { command: fc.record({ add: fc.nat(9) }), codec, numRuns })
     class Slow extends machines.Notes {
       override async apply(one: machines.Note) {
         await new Promise((resolve) => setImmediate(resolve))
