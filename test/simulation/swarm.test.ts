@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { bugNames } from '../../src/testing/bugs/index.js'
 import { runSeed, type SeedResult } from '../../src/testing/sim/run-seed.js'
 
@@ -12,8 +12,13 @@ async function firstViolation(bug: string, firstSeed: bigint, seedCount: number)
 }
 
 describe('a run of the simulator', () => {
+  let first: SeedResult
+  beforeAll(async () => {
+    first = await runSeed(5n)
+  })
+
   it('does the same again for the same seed, and something else for another', async () => {
-    const [first, again, other] = [await runSeed(5n), await runSeed(5n), await runSeed(6n)]
+    const [again, other] = [await runSeed(5n), await runSeed(6n)]
     expect(again).toEqual(first)
     expect(other.traceHash).not.toBe(first.traceHash)
   })
@@ -21,7 +26,7 @@ describe('a run of the simulator', () => {
   it('writes the trace of a run without changing it', async () => {
     const lines: string[] = []
     const traced = await runSeed(5n, { onTrace: (line) => lines.push(line) })
-    expect(traced).toEqual(await runSeed(5n))
+    expect(traced).toEqual(first)
     expect(JSON.parse(lines[1] ?? '')).toMatchObject({ number: 2, step: 'start' })
   })
 })
