@@ -1,21 +1,21 @@
 // A short run of each fuzz target, always with the same inputs, and every input that once showed a fault.
 import { describe, expect, test } from 'vitest'
+import { sized } from '../support/sized.js'
 import { fuzzTarget } from './src/harness/fuzz-target.js'
 import type { FuzzTarget } from './src/harness/target.js'
 import { tried } from './src/harness/trial.js'
 
-const INPUTS = 150
-
 export function describeTargets(targets: readonly FuzzTarget[]): void {
+  const inputCount = sized({ quick: 40, long: 150 })
   describe.each(targets.map((target) => [target.name, target] as const))('%s', (_name, target) => {
     test('refuses mutated inputs only by its documented errors', async () => {
       const { faults, inputs } = await fuzzTarget(target, {
         firstSeed: 1n,
-        inputs: INPUTS,
+        inputs: inputCount,
         forMs: Number.POSITIVE_INFINITY,
       })
       expect(faults).toEqual([])
-      expect(inputs).toBe(INPUTS)
+      expect(inputs).toBe(inputCount)
     })
 
     test('keeps inputs harmless that once showed a fault', async () => {

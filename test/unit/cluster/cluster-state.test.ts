@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import { testStateMachine } from 'helios-raft/testing'
 import { describe, expect, it, test } from 'vitest'
 import { type ClusterCommand, ClusterState } from '../../../src/cluster/state/cluster-state.js'
+import { sized } from '../../support/sized.js'
 import { LockModel } from './lock-model.js'
 import { clusterCommand } from './state-commands.js'
 
@@ -73,7 +74,7 @@ describe('ClusterState', () => {
             expect([answer, given]).toEqual([expected, wanted])
         })
       }),
-      { numRuns: 500 },
+      { numRuns: sized({ quick: 100, long: 500 }) },
     )
   })
 
@@ -92,7 +93,7 @@ describe('ClusterState', () => {
           expect(restored.digest()).toBe(state.digest())
         }
       }),
-      { numRuns: 300 },
+      { numRuns: sized({ quick: 100, long: 300 }) },
     )
   })
 })

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { ExpiryTree, type ExpiryBranch } from '../../src/state-machine/expiry-tree.js'
 import type { KvEntry } from '../../src/state-machine/stored-value.js'
 import { Totals } from '../../src/state-machine/totals.js'
-import { sized } from '../../support/sized.js'
+import { sized } from '../../../../test/support/sized.js'
 
 /** The keys of a branch and all below it. */
 function keysIn(branch: ExpiryBranch): string[] {

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ARGUMENTS, arbCommand, arbInTransactions, NOT_COMPARED } from '../clients/src/differences/arguments.js'
 import { Comparison } from '../clients/src/differences/compare.js'
 import { hasRedis, type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
-import { sized } from '../../support/sized.js'
+import { sized } from '../../../../test/support/sized.js'
 import { CommandRunner } from './resp-commands.js'
 
 describe.skipIf(!hasRedis)('against redis-server', () => {

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PlainReader } from '../../../../src/testing/flight/plain-reader.js'
 import { PlainWriter } from '../../../../src/testing/flight/plain-writer.js'
+import { sized } from '../../../support/sized.js'
 
 /** Through bytes and back, one after the other in one stream. */
 function travelled(values: readonly unknown[], isRedacting = false): unknown[] {
@@ -41,7 +42,7 @@ describe('plain data', () => {
         expect(read).toEqual(values.map(withoutNegativeZero))
         expect(JSON.stringify(read)).toBe(JSON.stringify(values))
       }),
-      { seed: 46, numRuns: 300 },
+      { seed: 46, numRuns: sized({ quick: 75, long: 300 }) },
     )
   })
 
