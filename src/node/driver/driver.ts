@@ -139,7 +139,9 @@ export class Driver {
   status(): RaftStatus {
     const { state, options, settings, clock, calls, notices, log, proposals, snapshots, peers } = this.#wiring
     return runningStatus(state, {
-      ...{ options, settings, now: clock.now(), wallTimeMs: clock.wallTime() },
+      // An object that begins with a spread takes V8 twenty times as long to make.
+      options,
+      ...{ settings, now: clock.now(), wallTimeMs: clock.wallTime() },
       ...{ isReady: calls.isReady, agreement: calls.agreement, standstill: notices.standstill },
       ...log.facts,
       pendingProposals: proposals.pendingCount,
