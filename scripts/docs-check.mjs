@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const TESTS = [
   'test/unit/docs/',
   'test/integration/docs',
-  'test/integration/learn-raft.test.ts',
+  'test/integration/learn-raft-chapters.long.test.ts',
   'test/integration/api-examples.long.test.ts',
   'test/integration/cluster-guides.long.test.ts',
   'test/integration/new-version.test.ts',
