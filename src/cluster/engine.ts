@@ -50,6 +50,8 @@ export class Engine {
   readonly logger: Logger
   readonly state: ClusterState
   readonly life: Life
+  readonly rules: ClusterRules
+  readonly aliveMs: number
   readonly #options: LifeOptions
   readonly #silence: SilenceWatch
   readonly #ticker: DueTicker
@@ -63,6 +65,8 @@ export class Engine {
     this.clock = clock
     this.logger = logger
     this.state = state
+    this.rules = rules
+    this.aliveMs = options.aliveMs
     state.news.report = (error) =>
       reportError(logger, { node: node.id }, 'The cluster layer failed to hear of an entry', error)
     this.life = new Life(this.#options)
@@ -71,7 +75,7 @@ export class Engine {
       ...{ node, clock },
       nextDue: () => state.nextDue(),
       logTime: () => state.logTime,
-      tick: () => node.propose(options.wrap(['tick'])),
+      tick: () => this.tick(),
     })
   }
 
@@ -133,6 +137,11 @@ export class Engine {
   /** For another state machine of the same node. @param command - as that of the node takes it. @throws RaftError as `propose` of a session */
   async proposeElsewhere(command: unknown, options: CallOptions = {}): Promise<unknown> {
     return this.#send(() => command, options)
+  }
+
+  /** An entry that only lets log time pass. When it resolves, this node has everything that the leader had before. */
+  async tick(options?: CallOptions): Promise<void> {
+    await this.node.propose(this.#options.wrap(['tick']), options)
   }
 
   /** One deadline for a call of several steps: the function gives the options for the next step, with the time that is left. */

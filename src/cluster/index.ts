@@ -11,8 +11,10 @@ export { openCluster } from './open.js'
 export type { ClusterOptions } from './options.js'
 export type {
   Change,
+  CloseOptions,
   Cluster,
   ClusterPart,
+  Health,
   Held,
   HeldLock,
   JobRun,

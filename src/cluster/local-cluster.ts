@@ -7,11 +7,22 @@ import type { Engine } from './engine.js'
 import { Jobs } from './jobs.js'
 import { ClusterLock } from './lock.js'
 import { ClusterMaps } from './map.js'
+import { Members } from './members/members.js'
 import { checkName } from './names.js'
 import { RoleTurns } from './role-turns.js'
 import { RoleStanding } from './standing.js'
 import { Tickets } from './tickets.js'
-import type { Cluster, ClusterPart, Held, JobRun, Lock, ReplicatedMap, Standing } from './types.js'
+import type {
+  CloseOptions,
+  Cluster,
+  ClusterPart,
+  Health,
+  Held,
+  JobRun,
+  Lock,
+  ReplicatedMap,
+  Standing,
+} from './types.js'
 
 /** State machines of the application, by name. */
 export type ClusterStates = Readonly<Record<string, StateMachine<never, unknown>>>
@@ -24,9 +35,11 @@ export class LocalCluster implements Cluster {
   readonly #roles: ConstructorParameters<typeof RoleStanding>[0]
   readonly #maps: ClusterMaps
   readonly #jobs: Jobs
+  readonly #members: Members
+  #closed: Promise<void> | null = null
 
   /** The engine has begun, or begins with the first call. */
-  constructor(engine: Engine, states: ClusterStates = {}) {
+  constructor(engine: Engine, states: ClusterStates = {}, members: Members = new Members(engine)) {
     this.node = engine.node
     this.#engine = engine
     this.#states = states
@@ -34,6 +47,7 @@ export class LocalCluster implements Cluster {
     this.#roles = { engine, tickets: new Tickets(engine, 'roles'), turns: new RoleTurns(engine) }
     this.#maps = new ClusterMaps(engine)
     this.#jobs = new Jobs(engine)
+    this.#members = members
   }
 
   async sync(options?: CallOptions): Promise<void> {
@@ -80,12 +94,30 @@ export class LocalCluster implements Cluster {
     return { machine, propose }
   }
 
-  async close(): Promise<void> {
-    await this.#engine.close()
-    await this.node.stop()
+  health(): Health {
+    return this.#members.health()
+  }
+
+  async close(options: CloseOptions = {}): Promise<void> {
+    // As a listener of a signal it is given the name of that.
+    const { leave = false } = typeof options === 'object' && options !== null ? options : {}
+    if (typeof leave !== 'boolean') refuse(`leave is ${show(leave)}: use true or false`)
+    if (leave && this.#closed === null) this.#members.checkLeave()
+    this.#closed ??= this.#close(leave)
+    await this.#closed
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close()
+  }
+
+  /** Tasks and locks, then the vote, then the leadership and the node. */
+  async #close(leaves: boolean): Promise<void> {
+    await this.#engine.close()
+    try {
+      await this.#members.close(leaves)
+    } finally {
+      await this.node.stop()
+    }
   }
 }

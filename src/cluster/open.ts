@@ -9,7 +9,8 @@ import { systemClock } from '../node/platform/system-clock.js'
 import { TcpTransport } from '../transports/tcp/index.js'
 import { Engine } from './engine.js'
 import { LocalCluster } from './local-cluster.js'
-import { becomeVoter, removeLostStores } from './membership-care.js'
+import { withMarks } from './members/marks.js'
+import { Members } from './members/members.js'
 import type { ClusterOptions } from './options.js'
 import { type ResolvedClusterOptions, resolveClusterOptions } from './resolve-options.js'
 import { ClusterState } from './state/cluster-state.js'
@@ -60,6 +61,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
     ...{ node, clock, logger, state, aliveMs, maxClockDriftRatio },
     wrap: (command) => ({ part: PART, command }),
   })
+  const members = new Members(engine, resolved.marks, resolved.founders)
   node.on('fatal', (error) => {
     engine.life.end(
       new RaftError('RAFT_STOPPED', `the node of this process failed: ${error.message}`, { cause: error }),
@@ -68,27 +70,34 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
   })
   await node.start()
   engine.begin()
-  removeLostStores(node, { clock, logger, aliveMs })
+  members.begin()
   waits.follow(node, clock)
   if (resolved.entrance === 'alone') sayWhere(node, logger)
-  if (typeof resolved.entrance === 'object' && node.status().suffrage === 'learner')
-    void becomeVoter(node, { clock, logger })
-  return new LocalCluster(engine, states)
+  return new LocalCluster(engine, states, members)
 }
 
 /** What the node needs to find its cluster, or to found one. */
 async function placeOf(options: ResolvedClusterOptions): Promise<Partial<RaftNodeOptions>> {
-  const { id, entrance, storage, transport, node } = options
-  const common = { id, ...storage, transport }
+  const { id, entrance, marks, storage, transport, node } = options
+  // Everybody comes in without a vote. The leader decides who gets one.
+  const joinAs = { suffrage: 'learner', metadata: withMarks(marks) } as const
+  const common = { id, ...storage, transport, joinAs }
   if (typeof entrance === 'object' && 'members' in entrance) {
-    const bootstrap = Object.entries(entrance.members).map(([member, address]) => ({ id: member, address }))
-    const others = bootstrap.flatMap((member) => (member.id === id ? [] : member.address))
-    // Asked if the disk of this process was lost after the cluster was founded.
+    const bootstrap = Object.entries(entrance.members).map(([member, address]) => {
+      // So that founders which have nothing special to say need no entry for it.
+      return {
+        id: member,
+        address,
+        metadata: withMarks(member === id ? marks : { votes: 'may', voters: marks.voters }),
+      }
+    })
+    const others = [...bootstrap.flatMap((member) => (member.id === id ? [] : member.address)), ...options.join]
+    // Asked if the disk of this process was lost after the cluster was founded, or if it was forgotten.
     const join = transport.whoIsAt === undefined || others.length === 0 ? undefined : others
     return { ...common, bootstrap, join }
   }
   const address = node.addresses?.[id] ?? options.address ?? (await ownAddress(options))
-  if (entrance === 'alone') return { ...common, bootstrap: [{ id, address }] }
+  if (entrance === 'alone') return { ...common, bootstrap: [{ id, address, metadata: joinAs.metadata }] }
   return { ...common, join: entrance.join, addresses: { ...node.addresses, [id]: address } }
 }
 

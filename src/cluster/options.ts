@@ -9,7 +9,7 @@ import type { TcpCredentials, TcpTlsOptions } from '../transports/tcp/index.js'
 export interface ClusterOptions {
   /**
    * The name of this process, unique in the cluster: 1 to 64 of `A-Z a-z 0-9 . _ -`. @defaultValue the only member, or the entry of
-   * `members` that the host's name begins with, as in a StatefulSet
+   * `members` that the host's name begins with, as in a StatefulSet; without a disk the host's name with eight random digits
    */
   id?: string | undefined
   /**
@@ -17,9 +17,15 @@ export interface ClusterOptions {
    * own list; only the addresses still count. @defaultValue this process alone, and others join it later
    */
   members?: Readonly<Record<string, string>> | undefined
-  /** The address of any member of a running cluster: a process that `members` doesn't have asks there to be added. */
-  join?: string | undefined
-  /** Where this process keeps its part of the data, in a folder of its id. */
+  /**
+   * The address of any member of a running cluster, or several: a process that `members` doesn't have asks there to be added. A name is
+   * asked at all its addresses.
+   */
+  join?: string | readonly string[] | undefined
+  /**
+   * Where this process keeps its part of the data, in a folder of its id. One that joins may do without: it keeps the data in memory, and
+   * never votes.
+   */
   directory?: string | undefined
   /** In place of `directory`, such as `memoryStorage()` in a test. */
   storage?: RaftStorage | undefined
@@ -36,6 +42,17 @@ export interface ClusterOptions {
   secret?: TcpCredentials['secret']
   /** Takes connections of whoever reaches the port. Only for networks without strangers. @defaultValue false */
   insecure?: boolean | undefined
+  /**
+   * How many processes should vote: an odd number from 1 to 9, the same on each. @defaultValue 5, or as many as `members` has or as vote
+   * already, if that is more
+   */
+  voters?: number | undefined
+  /** False: this process never gets a vote. @defaultValue whether it has a `directory` or `storage` */
+  votes?: boolean | undefined
+  /** What fails together with this process, such as a rack or a data centre: votes are spread over the zones. @defaultValue none */
+  zone?: string | undefined
+  /** A leader hands over to a voter that should `rather` lead, and one that should `seldom` to any other. @defaultValue no preference */
+  leads?: 'rather' | 'seldom' | undefined
   /** State machines of your own, by name. Give them all from the first start on. @defaultValue none */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- each has commands and results of its own
   states?: Readonly<Record<string, StateMachine<any, any>>> | undefined

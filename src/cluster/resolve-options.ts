@@ -1,4 +1,5 @@
 // What `openCluster` is given, checked: which process this is, where it listens, what it stores, and how it comes into its cluster.
+import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join as joinPath } from 'node:path'
 import type { RaftStorage } from '../interfaces/snapshot-store.js'
@@ -7,7 +8,9 @@ import type { RaftNodeOptions } from '../node/raft-node.js'
 import { checkKeys, checkMs, checkObject, oneOf, refuse, show } from '../option-checks.js'
 import { isBytes } from '../values.js'
 import { TcpTransport } from '../transports/tcp/index.js'
+import { memoryStorage } from '../index.js'
 import { walStorage } from '../stores/wal/index.js'
+import type { Marks } from './members/marks.js'
 import type { ClusterOptions } from './options.js'
 import { triedOut } from './try-out.js'
 
@@ -16,13 +19,18 @@ type Entrance =
   /** Founds it, together with the others. */
   | { readonly members: Readonly<Record<string, string>> }
   /** Asks a member. */
-  | { readonly join: string }
+  | { readonly join: NonNullable<ClusterOptions['join']> }
   /** Founds one of its own. */
   | 'alone'
 
 export interface ResolvedClusterOptions {
   readonly id: string
   readonly entrance: Entrance
+  readonly marks: Marks
+  /** How many `members` has. */
+  readonly founders: number
+  /** Where else to ask for a place; empty if nowhere. */
+  readonly join: readonly string[]
   readonly storage: RaftStorage
   readonly transport: Transport
   /** Where the others reach this process, if it listens under a name; null if that has to be found out. */
@@ -34,7 +42,7 @@ export interface ResolvedClusterOptions {
 
 const KEYS: readonly string[] = [
   ...['id', 'members', 'join', 'directory', 'storage', 'transport', 'listen', 'tls', 'secret', 'insecure'],
-  ...['states', 'aliveMs', 'node'],
+  ...['voters', 'votes', 'zone', 'leads', 'states', 'aliveMs', 'node'],
 ]
 /** What the layer gives to the node, and how it is said here. */
 const OWN: ReadonlyMap<string, string> = new Map([
@@ -42,6 +50,7 @@ const OWN: ReadonlyMap<string, string> = new Map([
   ['stateMachine', 'states'],
   ['bootstrap', 'members'],
   ['join', 'join'],
+  ['joinAs', 'votes'],
   ['logStore', 'storage'],
   ['snapshotStore', 'storage'],
   ['transport', 'transport'],
@@ -52,6 +61,7 @@ const MIN_ALIVE_MS = 1_000
 const ALONE = 'a'
 const LOOPBACK_ANY_PORT = '127.0.0.1:0'
 const ID = /^[A-Za-z0-9._-]{1,64}$/
+const MOST_VOTERS = 9
 
 /** @param onWarning - told of what the transport refuses. @throws RaftError RAFT_INVALID_OPTION that says what to write instead */
 export function resolveClusterOptions(
@@ -75,10 +85,13 @@ export function resolveClusterOptions(
   if (Object.hasOwn(checkObject('states', states, 'state machines by name'), 'cluster')) {
     refuse("a state can't be named 'cluster', which is the name of the state of the cluster itself: choose another one")
   }
-  const storage = storageOf(options, id)
+  const isDiskless = typeof entrance === 'object' && 'join' in entrance && hasNoStore(options)
+  const marks = marksIn(options, { isDiskless, isFounder: typeof entrance !== 'object' || 'members' in entrance })
+  const storage = isDiskless ? memoryStorage() : storageOf(options, id)
   const transport = transportOf(options, { id, members, onWarning })
   const address = options.listen !== undefined && isNamed(options.listen) ? options.listen : null
-  return { id, entrance, storage, transport, address, states, aliveMs, node }
+  const [founders, join] = [Object.keys(members ?? {}).length, [options.join ?? []].flat()]
+  return { id, entrance, marks, founders, join, storage, transport, address, states, aliveMs, node }
 }
 
 /** A codec of the application carries the commands of the layer too, and values of maps are bytes in them. */
@@ -121,7 +134,8 @@ function membersIn({ members }: ClusterOptions): Readonly<Record<string, string>
   return members
 }
 
-function idOf({ id, join }: ClusterOptions, members: Readonly<Record<string, string>> | null): string {
+function idOf(options: ClusterOptions, members: Readonly<Record<string, string>> | null): string {
+  const { id, join } = options
   if (id !== undefined) return checkId('id', id)
   const ids = Object.keys(members ?? {})
   const [only] = ids
@@ -132,6 +146,9 @@ function idOf({ id, join }: ClusterOptions, members: Readonly<Record<string, str
   const host = hostname()
   const named = ids.filter((each) => isNameOf(host, each)).sort((one, other) => other.length - one.length)
   if (named[0] !== undefined) return named[0]
+  // Each start is a new process, which must not be taken for the one before.
+  if (join !== undefined && hasNoStore(options))
+    return `${host.replaceAll(/[^\w.-]/g, '-').slice(0, 55)}-${randomBytes(4).toString('hex')}`
   const choice = ids.length === 0 ? 'a name that no other process has' : oneOf(ids)
   return refuse(
     `openCluster can't tell which process this is: id is undefined, and the host is named ${show(host)}; set id to ${choice}. ` +
@@ -144,7 +161,11 @@ function isNameOf(host: string, id: string): boolean {
   return host.startsWith(id) && !/^[A-Za-z0-9]/.test(host.slice(id.length))
 }
 
-function entranceOf(id: string, members: Readonly<Record<string, string>> | null, join: string | undefined): Entrance {
+function entranceOf(
+  id: string,
+  members: Readonly<Record<string, string>> | null,
+  join: ClusterOptions['join'],
+): Entrance {
   if (members !== null && Object.hasOwn(members, id)) return { members }
   if (join !== undefined) return { join }
   if (members === null) return 'alone'
@@ -154,12 +175,37 @@ function entranceOf(id: string, members: Readonly<Record<string, string>> | null
   )
 }
 
+function hasNoStore({ directory, storage }: ClusterOptions): boolean {
+  return directory === undefined && storage === undefined
+}
+
+function marksIn(
+  options: ClusterOptions,
+  { isDiskless, isFounder }: { readonly isDiskless: boolean; readonly isFounder: boolean },
+): Marks {
+  const { voters, votes = !isDiskless, zone, leads } = options
+  if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MOST_VOTERS && voters % 2 === 1)) {
+    refuse(
+      `voters is ${show(voters)}: use 1, 3, 5, 7 or 9. An even number bears no more losses than the odd one below it`,
+    )
+  }
+  if (typeof votes !== 'boolean') refuse(`votes is ${show(votes)}: use true or false`)
+  if (votes && isDiskless)
+    refuse('votes is true, and a process without a disk would forget its votes: give it a directory')
+  if (!votes && isFounder)
+    refuse('votes is false, and whoever founds the cluster votes: leave this process out of members, and give it join')
+  if (leads !== undefined && leads !== 'rather' && leads !== 'seldom')
+    refuse(`leads is ${show(leads)}: use 'rather' or 'seldom'`)
+  if (zone !== undefined) checkId('zone', zone)
+  return { votes: isDiskless ? 'diskless' : votes ? 'may' : 'never', zone, leads, voters }
+}
+
 function storageOf({ directory, storage }: ClusterOptions, id: string): RaftStorage {
   if (directory !== undefined && storage !== undefined) refuse('both directory and storage are given: leave one out')
   if (storage !== undefined) return storage
   if (typeof directory !== 'string' || directory === '') {
     refuse(
-      `directory is ${show(directory)}: name a folder that outlives the process, or give storage: memoryStorage() in a test`,
+      `directory is ${show(directory)}: name a folder that outlives the process, or give storage: memoryStorage() in a test. Only a process that comes in by join may do without`,
     )
   }
   // A folder for each id: several processes of one machine may be given the same directory.

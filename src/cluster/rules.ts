@@ -1,5 +1,7 @@
 // The decisions that the safety of this layer hangs on, as pure functions. Tests and the simulator put a wrong one in their place, and
 // must notice.
+import type { Seen } from './members/seen.js'
+import { wantedVoters } from './members/wanted-voters.js'
 
 export interface ClusterRules {
   /**
@@ -11,10 +13,13 @@ export interface ClusterRules {
   leaseMs(aliveMs: number, maxClockDriftRatio: number): number
   /** Whether a process was silent for too long: `heardAt` is when its last beat was applied on the node that asks. */
   isSilent(times: { readonly heardAt: number; readonly now: number; readonly aliveMs: number }): boolean
+  /** Who should vote; null if all stays as it is. */
+  wantedVoters(seen: readonly Seen[], wanted: number): readonly string[] | null
 }
 
 export const clusterRules: ClusterRules = {
   leaseBegins: ({ sentAt }) => sentAt,
   leaseMs: (aliveMs, maxClockDriftRatio) => aliveMs / (1 + maxClockDriftRatio),
   isSilent: ({ heardAt, now, aliveMs }) => now - heardAt >= aliveMs,
+  wantedVoters,
 }

@@ -35,11 +35,40 @@ export interface Cluster extends AsyncDisposable {
   runOf(key: string): JobRun | null
   /** A state machine of `states`. What is proposed is applied once. */
   state<Command, Result>(name: string): ClusterPart<Command, Result>
+  /** How many more losses the cluster bears, and whether this process is ready, as it knows that now. */
+  health(): Health
   /**
-   * Aborts what is held here, gives all of it back at once, and stops the node. Tasks have a second to end: after that others may
-   * begin, although these still run.
+   * Aborts what is held here, gives all of it back at once, passes its vote on if there is a spare, and stops the node. Tasks have a
+   * second to end: after that others may begin, although these still run.
+   * @throws RaftError only with `leave`. RAFT_INVALID_CONFIGURATION: the others could not go on, and nothing was closed. Any other: it is
+   *   closed, and may still be a member
    */
-  close(): Promise<void>
+  close(options?: CloseOptions): Promise<void>
+}
+
+/** Options of `close`. */
+export interface CloseOptions {
+  /** This process won't be back: it is removed, and its vote goes even if nobody can take it. @defaultValue false */
+  readonly leave?: boolean | undefined
+}
+
+/** What `health` returns. The leader notices a killed voter within a second, other processes within `aliveMs`. */
+export interface Health {
+  /** How many more voters may fail; -1 while this process hears no majority. */
+  readonly bears: number
+  /** How many processes vote. */
+  readonly voters: number
+  /** How many should, if there are enough with a disk. */
+  readonly wanted: number
+  /** The voters that don't answer. */
+  readonly missing: readonly string[]
+  /**
+   * For a readiness probe. It becomes true when this process has caught up and, if it may vote, the cluster bears another loss: so a
+   * rollout stops the next process only when that is safe. Then it stays true as long as this process is served.
+   */
+  readonly ready: boolean
+  /** The same in words: `3 of 3 voters answer: one more may fail`. */
+  readonly text: string
 }
 
 /** What a task holds. */

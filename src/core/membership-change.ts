@@ -66,13 +66,22 @@ function added(held: Member, asked: Member): Member | string {
 /** Keeps the fields that the library has set, and the old metadata if none is given. */
 function merged(held: Member | null, asked: Member): Member {
   const { storeId: _storeId, addedAt: _addedAt, metadata, ...own } = asked
-  const facts = metadata ?? held?.metadata
+  const facts = metadata === undefined ? held?.metadata : withOwnNames(metadata, held?.metadata)
   return {
     ...own,
     ...(facts === undefined ? {} : { metadata: facts }),
     ...(held?.storeId === undefined ? {} : { storeId: held.storeId }),
     ...(held?.addedAt === undefined ? {} : { addedAt: held.addedAt }),
   }
+}
+
+/** Names that begin with `helios.` are the library's, and a program that replaces its metadata knows nothing of them. '' removes one. */
+function withOwnNames(given: NonNullable<Member['metadata']>, held: Member['metadata'] = {}): Member['metadata'] {
+  const all = { ...held, ...given }
+  for (const [name, text] of Object.entries(all)) {
+    if (name.startsWith('helios.') ? text === '' : !Object.keys(given).includes(name)) delete all[name]
+  }
+  return all
 }
 
 function checked(unsorted: readonly Member[]): Wanted {

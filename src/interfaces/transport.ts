@@ -68,6 +68,11 @@ export interface Transport {
    * other. Carries no messages. A node needs it to join a cluster of which it knows only an address.
    */
   whoIsAt?(address: string): Promise<NodeId>
+  /**
+   * The addresses that a name stands for now, in any order. Never rejects: it resolves with `address` alone where that has no name, or
+   * none that can be looked up. A node that joins asks at all of them. Without this method it asks at `address`.
+   */
+  addressesOf?(address: string): Promise<readonly string[]>
   /** Ends every connection and timer. Idempotent. The node waits for it no longer than 2 × electionTimeoutMs. */
   stop(): Promise<void>
 }

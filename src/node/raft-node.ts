@@ -224,6 +224,10 @@ export class RaftNode<Command = AnyCommand, Result = unknown>
     return this.#change('set', resolveMembers(members, 'changeMembership'), resolveMembershipOptions(options))
   }
 
+  rejoin(): void {
+    this.#lifecycle.running().rejoin()
+  }
+
   async takeSnapshot(options: CallOptions = {}): Promise<SnapshotMeta> {
     const driver = this.#lifecycle.running()
     const call = resolveCallOptions(options, Number.POSITIVE_INFINITY)
@@ -256,7 +260,7 @@ export class RaftNode<Command = AnyCommand, Result = unknown>
   ): Promise<Configuration> {
     const driver = this.#lifecycle.inside()
     throwIfAborted(call)
-    checkDialable(members, this.#options.transport)
+    checkDialable(members, this.#options.transport, driver.configuration?.configuration ?? null)
     return driver.changeMembership({ type, members }, call)
   }
 

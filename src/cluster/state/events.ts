@@ -8,6 +8,8 @@ export interface StateEvents {
   heard: (process: ProcessKey) => void
   /** All that it held is free. */
   ended: (process: ProcessKey) => void
+  /** The process of this id ended in good order. */
+  closed: (id: string) => void
   /** A ticket got what it waited for. */
   granted: (process: ProcessKey, ticket: number) => void
   /** A change of the map of that name, which has this version now. Key null: its history began anew. */

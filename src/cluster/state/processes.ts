@@ -85,6 +85,7 @@ export class Processes {
     }
     if (command.type === 'silent' && command.beats !== held.beats) return { type: 'alive', process: held.process }
     this.#end(held, end)
+    if (command.type === 'bye') this.#tell('closed', held.id)
     return { type: 'ended' }
   }
 

@@ -56,6 +56,10 @@ export class Calls implements Room {
     return !this.#conditions.isEmpty
   }
 
+  nextChangeNumber(): number {
+    return this.#membership.nextNumber()
+  }
+
   read(query: () => unknown, options: ResolvedReadOptions): Promise<{ value: unknown; index: LogIndex }> {
     this.#readTally?.add(options.consistency)
     return this.reads.read(query, options).promise

@@ -87,6 +87,12 @@ export class Membership {
     return call.promise
   }
 
+  /** For a request of this node to the leader. */
+  nextNumber(): number {
+    this.#lastId += 1
+    return this.#lastId
+  }
+
   onOutcome(outcome: ChangeOutcome): void {
     const call = this.#open.get(outcome.id)
     if (call === undefined) return
@@ -105,8 +111,7 @@ export class Membership {
   }
 
   #ask(call: ChangeCall): void {
-    this.#lastId += 1
-    call.id = this.#lastId
+    call.id = this.nextNumber()
     this.#open.set(call.id, call)
     const { change, force } = call.parts
     this.#wire.push({ type: 'changeMembership', id: call.id, change, force })

@@ -114,6 +114,11 @@ export class Driver {
     return this.#wiring.calls.changeMembership(change, options)
   }
 
+  rejoin(): void {
+    const { peers, calls } = this.#wiring
+    peers.rejoin(() => calls.nextChangeNumber())
+  }
+
   watch<T>(options: ResolvedCallOptions, condition: Condition<T>): Promise<T> {
     return this.#wiring.calls.watch(options, condition)
   }

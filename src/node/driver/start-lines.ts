@@ -8,7 +8,9 @@ export function sayHowItStarts(options: FixedOptions, inForce: Configuration | n
   const { id, bootstrap, logger } = options
   const members = (inForce ?? bootstrap)?.members
   const own = members?.find((member) => member.id === id)
-  if (members === undefined) logger.warn({ node: id }, 'No configuration: waiting to be added to a cluster')
+  // One that joins sees to that itself, and warns if it fails.
+  const level = options.join.length === 0 ? 'warn' : 'info'
+  if (members === undefined) logger[level]({ node: id }, 'No configuration: waiting to be added to a cluster')
   else logger.info({ members: members.length }, `Node ${id} started on ${placeOf(options, own)}`)
   if (inForce === null) return
   if (own !== undefined) warnOfOtherPort(options, own.address)

@@ -76,6 +76,21 @@ export interface Members {
   changeMembership(members: readonly MemberSpec[], options?: MembershipOptions): Promise<Configuration>
 
   /**
+   * Asks to be added again, as `join` does at the first start: for a node that was removed, or may have been while it was away. It keeps its
+   * data. It asks at the addresses of `join` and of the members that it knows, for the place that `joinAs` names, until it is a member. Returns
+   * at once, and does nothing on a member that hears its leader.
+   * @throws RaftError RAFT_STOPPED
+   * @example
+   * const d = newNode('d')
+   * await d.start()
+   * await node.addMember({ id: 'd', address: 'd' })
+   * await d.removeMember('d')
+   * d.rejoin()
+   * console.log((await d.waitFor(({ suffrage }) => suffrage === 'voter')).suffrage) // voter
+   */
+  rejoin(): void
+
+  /**
    * Hands leadership over to another voter, and resolves when that one leads. Call it on the leader. First the other node is brought up to
    * date; proposals wait meanwhile, each within its own deadline. If this takes longer than an election timeout, the leader gives up and
    * leads on.

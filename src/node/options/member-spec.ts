@@ -1,6 +1,6 @@
 // Checks members that callers pass in, and makes frozen copies of them.
-import { isNodeId, MAX_ADDRESS_LENGTH, MAX_METADATA_LENGTH } from '../../core/configuration.js'
-import type { Member, MemberSpec, NodeId } from '../../core/types.js'
+import { findMember, isNodeId, MAX_ADDRESS_LENGTH, MAX_METADATA_LENGTH } from '../../core/configuration.js'
+import type { Configuration, Member, MemberSpec, NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Transport } from '../../interfaces/transport.js'
 import { checkKeys, refuse, show } from '../../option-checks.js'
@@ -32,6 +32,16 @@ export function resolveMembers(list: readonly MemberSpec[], where: string): read
   return (list as readonly MemberSpec[]).map((spec) => resolveMember(spec, where))
 }
 
+/** The place that a node asks for by `join`. */
+export type JoinAs = Pick<MemberSpec, 'suffrage' | 'metadata'>
+
+/** @throws RaftError RAFT_INVALID_OPTION */
+export function resolveJoinAs(id: NodeId, given: JoinAs = {}): Pick<Member, 'suffrage' | 'metadata'> {
+  checkKeys(given, ['suffrage', 'metadata'], 'field of joinAs')
+  const { suffrage, metadata } = resolveMember({ ...given, id, address: id }, 'joinAs')
+  return Object.freeze({ suffrage, metadata })
+}
+
 /** A member of which only the id matters. @throws RaftError RAFT_INVALID_OPTION */
 export function namedMember(id: NodeId, where: string): Member {
   if (!isNodeId(id)) refuse(`${where}: ${show(id)} is not a node id (1 to 64 of A-Z a-z 0-9 . _ -)`)
@@ -42,7 +52,7 @@ export function namedMember(id: NodeId, where: string): Member {
 export interface MemberUpdate {
   /** The new address that its peers dial. @defaultValue unchanged */
   address?: string | undefined
-  /** Replaces all of its metadata. @defaultValue unchanged */
+  /** Replaces its metadata. Names that begin with `helios.` are the library's: they stay, unless they are given as ''. @defaultValue unchanged */
   metadata?: Readonly<Record<string, string>> | undefined
 }
 
@@ -60,11 +70,13 @@ export function resolveUpdate(id: NodeId, changes: MemberUpdate): Member {
 
 /**
  * Checks that every address can be dialled, as far as the transport can tell, and leads to one member only.
+ * @param held - what its members share already is no slip: a new one may have taken the address of one that is gone
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function checkDialable(
   members: readonly Pick<Member, 'id' | 'address'>[],
   transport: Pick<Transport, 'addressProblem'>,
+  held: Configuration | null = null,
 ): void {
   // To a transport that has no opinion on addresses they may mean nothing.
   if (transport.addressProblem === undefined) return
@@ -75,7 +87,9 @@ export function checkDialable(
     if (problem !== null) refuse(`the address of '${id}', ${show(address)}, ${problem}`)
     if (isUnspecified(address)) continue
     const owner = owners.get(address) ?? id
-    if (owner !== id) refuse(`'${owner}' and '${id}' have the same address, ${address}: give each of them its own`)
+    const isKnown = [owner, id].every((each) => findMember(held, each)?.address === address)
+    if (owner !== id && !isKnown)
+      refuse(`'${owner}' and '${id}' have the same address, ${address}: give each of them its own`)
     owners.set(address, id)
   }
 }

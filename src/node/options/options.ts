@@ -17,7 +17,7 @@ import { type Spans, spansOf } from './spans.js'
 import { LastResort } from '../platform/last-resort.js'
 import { guardedLogger } from '../platform/logger.js'
 import { ownAddressIn, resolveAddresses, resolveJoin } from './addresses.js'
-import { checkDialable, resolveMember } from './member-spec.js'
+import { checkDialable, type JoinAs, resolveJoinAs, resolveMember } from './member-spec.js'
 import { DEFAULT_LIMITS, type ResolvedLimits, resolveLimits, surelyTakenBytes } from './limits.js'
 import { checkKeys, refuse, show } from '../../option-checks.js'
 import { resolveSeed } from './seed.js'
@@ -57,10 +57,12 @@ export interface NodeOptions<Command = AnyCommand, Result = unknown, Node = neve
   addresses?: Readonly<Record<NodeId, string>> | undefined
   /**
    * The address of any member of a running cluster, or several: a node that belongs to no cluster asks there to be added, again and
-   * again until it votes. Ignored once the store knows its cluster. With `bootstrap` it asks only if the cluster was founded without
+   * again until it has its place. A name is asked at all its addresses. Ignored once the store knows its cluster. With `bootstrap` it asks only if the cluster was founded without
    * its store: that was lost, and the member that it was has been removed. @defaultValue none
    */
   join?: string | readonly string[] | undefined
+  /** The `suffrage` and `metadata` that `join` and `rejoin()` ask for. @defaultValue a voter without metadata */
+  joinAs?: JoinAs | undefined
   /**
    * 1 to 64 of `A-Z a-z 0-9 . _ -`. Nodes refuse peers of another cluster. Once stored it can't change: `start`
    * rejects another one with RAFT_IDENTITY. @defaultValue a digest of the bootstrap list
@@ -136,6 +138,7 @@ export interface ResolvedOptions<Command = unknown, Result = unknown> extends Se
   readonly ownAddress: string | null
   /** Where to ask for a place in a cluster; empty to ask nobody. */
   readonly join: readonly string[]
+  readonly joinAs: ReturnType<typeof resolveJoinAs>
   readonly clusterId: string | null
   readonly codec: Codec<Command>
   readonly resultCodec: Codec<Result>
@@ -166,6 +169,7 @@ const OPTION_KEYS: readonly string[] = [
   'bootstrap',
   'addresses',
   'join',
+  'joinAs',
   'clusterId',
   'codec',
   'resultCodec',
@@ -227,6 +231,7 @@ export function resolveOptions<Command, Result, Node>(
     addresses,
     ownAddress: ownAddressIn(id, addresses, bootstrap),
     join: resolveJoin(options.join, transport),
+    joinAs: resolveJoinAs(options.id, options.joinAs),
     clusterId: resolveClusterId(options.clusterId),
     // Without a codec, commands are values that MessagePack can encode.
     codec: options.codec ?? (msgpackCodec as Codec<Command>),

@@ -1,7 +1,7 @@
 // Brings a node into a cluster of which it knows only an address: finds out who is there, and asks the leader to be added, by the same
 // request with which members pass a change of the membership on. Every release serves that request; only newer ones tell a node that is
-// no member who leads. The node asks again until it votes. A store that knows its cluster asks nobody: the cluster tells it
-// whether it still is a member.
+// no member who leads. The node asks again until it has the place that it asks for. A store that knows its cluster asks nobody
+// unless the program says `rejoin`: it may have been removed on purpose.
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { MembershipRequest, MembershipResponse, Message } from '../../core/messages.js'
 import type { Member, NodeId, Term } from '../../core/types.js'
@@ -29,8 +29,16 @@ interface OpenRequest {
   readonly onAnswer: (answer: MembershipResponse) => void
 }
 
-/** Why this attempt failed, in words; null when this node votes. */
-type Outcome = string | null
+/** Why an attempt failed. */
+interface Setback {
+  readonly address: string
+  readonly reason: string
+  /** `nobody`: there was no member. `busy`: the leader will have time in a moment. */
+  readonly toldBy: 'nobody' | 'member' | 'leader' | 'busy'
+}
+
+/** Null when this node has its place. */
+type Outcome = Setback | null
 
 export class Joining {
   readonly #wire: Wire
@@ -39,6 +47,8 @@ export class Joining {
   readonly #boot: number
   readonly #timers = new Set<{ readonly timer: Timer; readonly end: () => void }>()
   #lastNumber = 0
+  /** Set by `rejoin`. The leader ignores a number below one that this node has used as a member. */
+  #numberAsMember: (() => number) | null = null
   #open: OpenRequest | null = null
   #isUnderWay = false
   #problem: string | null = null
@@ -61,6 +71,14 @@ export class Joining {
   begin(): void {
     const { options, state } = this.#wire
     if (options.join.length === 0 || (state.log.configurations.length > 0 && !this.#isHalfway)) return
+    this.#isUnderWay = true
+    void this.#founding().then(() => this.#run())
+  }
+
+  /** Asks although the store knows its cluster, until a leader has added this node or is heard by it as a member. */
+  rejoin(nextNumber: () => number): void {
+    if (this.#isUnderWay || this.#wire.isClosed || this.#wire.configuration === null) return
+    this.#numberAsMember = nextNumber
     this.#isUnderWay = true
     void this.#run()
   }
@@ -86,24 +104,42 @@ export class Joining {
   get #isHalfway(): boolean {
     const { options, state } = this.#wire
     const parts = state.log.configurations.map(({ configuration }) => findMember(configuration, options.id)?.suffrage)
-    return parts.at(-1) === 'learner' && parts.includes(undefined) && !parts.includes('voter')
+    return (
+      options.joinAs.suffrage === 'voter' &&
+      parts.at(-1) === 'learner' &&
+      parts.includes(undefined) &&
+      !parts.includes('voter')
+    )
+  }
+
+  /** It is a member by its own configuration. It asks only in case that this is out of date, and has nothing to complain of. */
+  get #isInDoubt(): boolean {
+    return this.#numberAsMember !== null && findMember(this.#wire.configuration, this.#wire.options.id) !== null
+  }
+
+  get #goesOn(): boolean {
+    return this.#isUnderWay && !(this.#isInDoubt && this.#leader !== null)
   }
 
   async #run(): Promise<void> {
-    const { id: node, join, logger } = this.#wire.options
+    const { id: node, logger } = this.#wire.options
     let pauseMs = FIRST_PAUSE_MS
-    await this.#founding()
-    for (let attempt = 0; this.#isUnderWay; attempt++) {
-      const member = join[attempt % join.length] ?? ''
-      const problem = await this.#ask(member)
-      if (!this.#isUnderWay) return
-      if (problem === null) break
-      if (problem !== this.#problem) logger.warn({ node, member, reason: problem }, 'Not added to the cluster yet')
-      this.#problem = problem
-      await this.#pause(pauseMs)
-      pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
+    while (this.#goesOn) {
+      const setback = await this.#askAround()
+      if (!this.#isUnderWay) break
+      if (setback === null) {
+        logger.info({ node }, 'Joined the cluster')
+        break
+      }
+      const { address: member, reason, toldBy } = setback
+      // Where many nodes come at once, each waits for the others, and that is no trouble.
+      const isPassing = toldBy === 'busy' && this.#wire.options.joinAs.suffrage === 'learner'
+      const level = isPassing || this.#isInDoubt ? 'debug' : 'warn'
+      if (reason !== this.#problem) logger[level]({ node, member, reason }, 'Not added to the cluster yet')
+      this.#problem = reason
+      await this.#pause(isPassing ? this.#wire.settings.heartbeatIntervalMs : pauseMs)
+      if (!isPassing) pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
     }
-    if (this.#isUnderWay) logger.info({ node }, 'Joined the cluster')
     this.#isUnderWay = false
   }
 
@@ -120,42 +156,89 @@ export class Joining {
     if (this.#wire.state.log.configurations.length > 0) this.#isUnderWay = false
   }
 
-  async #ask(address: string): Promise<Outcome> {
+  /** Knocks at all addresses at once, and asks those that answer, one after the other, until the leader has spoken. */
+  async #askAround(): Promise<Outcome> {
+    const { id, join } = this.#wire.options
     const own = this.#ownAddress
+    const nobody = (reason: string): Setback => ({ address: join[0] ?? '', reason, toldBy: 'nobody' })
     if (own === null) {
-      return `this node listens on all interfaces, and the others have to know where: give it addresses: { '${this.#wire.options.id}': 'host:port' }`
+      return nobody(
+        `this node listens on all interfaces, and the others have to know where: give it addresses: { '${id}': 'host:port' }`,
+      )
     }
-    let place = this.#leader
-    if (place === null) {
-      try {
-        place = { id: (await this.#wire.options.transport.whoIsAt?.(address)) ?? '', address }
-      } catch (error) {
-        return this.#refusedAt(address, textOf(error))
-      }
+    const leader = this.#leader
+    if (leader !== null) return this.#ask(leader, own)
+    const addresses = await this.#addressesBesides(own)
+    const knocks = new Map(addresses.map((address) => [address, this.#knock(address)]))
+    let setback: Setback | null = null
+    while (knocks.size > 0 && this.#goesOn) {
+      const found = await Promise.race(knocks.values())
+      knocks.delete(found.address)
+      const outcome = 'id' in found ? await this.#ask(found, own) : found
+      if (outcome === null || outcome.toldBy === 'leader' || outcome.toldBy === 'busy') return outcome
+      if (setback === null || (setback.toldBy === 'nobody' && outcome.toldBy === 'member')) setback = outcome
     }
+    return setback ?? nobody(`it knows no other address than its own, ${own}: give join that of a member`)
+  }
+
+  /** Those of `join`, a name for all that it stands for now, and those of the members that this node knows. */
+  async #addressesBesides(own: string): Promise<readonly string[]> {
+    const { id, join, transport } = this.#wire.options
+    const given = await Promise.all(join.map(async (address) => (await transport.addressesOf?.(address)) ?? [address]))
+    const known = (this.#wire.configuration?.members ?? []).flatMap((member) =>
+      member.id === id ? [] : member.address,
+    )
+    return [...new Set([...given.flat(), ...known])].filter((address) => address !== own)
+  }
+
+  async #knock(address: string): Promise<Place | Setback> {
+    const { options, configuration } = this.#wire
+    try {
+      const known = configuration?.members.find((member) => member.address === address)
+      return { id: (await options.transport.whoIsAt?.(address)) ?? known?.id ?? '', address }
+    } catch (error) {
+      // What a refusal means depends on the member that gave it, and only its code is told to strangers.
+      const isRefused = textOf(error).includes('RAFT_IDENTITY')
+      const reason = `${address}: ${textOf(error)}${isRefused ? `. ${addAgain(options.id)}` : ''}`
+      return { address, reason, toldBy: isRefused ? 'member' : 'nobody' }
+    }
+  }
+
+  /** Follows the members to their leader. */
+  async #ask(first: Place, own: string): Promise<Outcome> {
+    const setback = (toldBy: Setback['toldBy'], reason: string): Setback => ({ address: first.address, reason, toldBy })
+    let place = first
     let term: Term = 0
     // A member is told nothing: it finds the leader by itself.
-    let knowsWay = this.#wire.state.log.configurations.length > 0
-    for (let hop = 0; hop < MAX_HOPS && this.#isUnderWay; hop++) {
+    let knowsWay = this.#wire.configuration !== null
+    for (let hop = 0; hop < MAX_HOPS && this.#goesOn; hop++) {
       const answer = await this.#request(place, term, own)
-      if (answer === null) return `'${place.id}' at ${place.address} does not answer`
-      if (answer.outcome !== 'notLeader') return this.#judge(place.id, own, answer)
+      if (answer === null) return setback('member', `'${place.id}' at ${place.address} does not answer`)
+      if (answer.outcome === 'done') return null
+      if (answer.outcome !== 'notLeader') {
+        return setback(answer.outcome === 'pending' ? 'busy' : 'leader', explainRefusal(place.id, own, answer))
+      }
       const leader = findMember(answer.configuration, answer.member)
       knowsWay ||= answer.configuration !== null
-      if (answer.term === term && (leader === null || leader.id === place.id)) return explainLost(place.id, knowsWay)
+      const isLost = answer.term === term && (leader === null || leader.id === place.id)
+      if (isLost) return setback('member', explainLost(place.id, knowsWay))
       place = leader ?? place
       term = answer.term
     }
-    return 'the leader changes: asking again'
+    return setback('member', 'the leader changes: asking again')
   }
 
   /** Sends the request until it is answered, and resolves with how it ended; null when nobody answers. */
   #request({ id, address }: Place, term: Term, own: string): Promise<MembershipResponse | null> {
     const { options, settings, clock } = this.#wire
     const boot = this.#boot
-    this.#lastNumber += 1
+    this.#lastNumber = this.#numberAsMember?.() ?? this.#lastNumber + 1
     const number = this.#lastNumber
-    const change: MembershipChange = { type: 'add', members: [{ id: options.id, address: own, suffrage: 'voter' }] }
+    const { suffrage, metadata: given } = options.joinAs
+    // The request replaces the metadata of a member, so it brings along what was set since.
+    const metadata = given && { ...findMember(this.#wire.configuration, options.id)?.metadata, ...given }
+    const member: Member = { id: options.id, address: own, suffrage, ...(metadata && { metadata }) }
+    const change: MembershipChange = { type: 'add', members: [member] }
     const request: MembershipRequest = { type: 'membershipRequest', term, boot, number, change, force: false }
     let heardAt = clock.now()
     return new Promise((resolve) => {
@@ -170,8 +253,7 @@ export class Joining {
       this.#open = { number, onAnswer }
       const repeat = async (): Promise<void> => {
         while (this.#open?.number === number) {
-          if (!this.#isUnderWay || clock.now() - heardAt > PATIENCE_TIMEOUTS * settings.electionTimeoutMs)
-            return end(null)
+          if (!this.#goesOn || clock.now() - heardAt > PATIENCE_TIMEOUTS * settings.electionTimeoutMs) return end(null)
           this.#send({ id, address }, request)
           await this.#pause(settings.electionTimeoutMs)
         }
@@ -188,35 +270,11 @@ export class Joining {
     }
   }
 
-  #judge(leader: NodeId, own: string, { outcome, problem }: MembershipResponse): Outcome {
-    switch (outcome) {
-      case 'done':
-        return null
-      case 'invalid':
-        return problem
-      case 'pending':
-        return `'${leader}' leads, and another change of the membership is under way`
-      case 'unreachable':
-        return `'${leader}' leads and does not reach this node at ${own}: check that address, and what lies between the two`
-      case 'tooSlow':
-        return 'this node does not catch up: it is written to faster than this node takes it'
-      case 'noQuorum':
-        return `'${leader}' leads and hears too few of the other voters to add one`
-      default:
-        return `'${leader}' could not finish the change (${outcome})`
-    }
-  }
-
-  /** What a refusal means depends on the member that gave it, and only its code is told to strangers. */
-  #refusedAt(address: string, reason: string): string {
-    const isRefused = reason.includes('RAFT_IDENTITY')
-    return `${address}: ${reason}${isRefused ? `. ${addAgain(this.#wire.options.id)}` : ''}`
-  }
-
-  /** Once the leader has written to this node, that is how to find it. */
+  /** While the leader writes to this node, that is how to find it. */
   get #leader(): Place | null {
-    const { leaderId } = this.#wire.state
-    return leaderId === null ? null : findMember(this.#wire.configuration, leaderId)
+    const { state, clock, settings, configuration } = this.#wire
+    const isHeard = state.role === 'leader' || clock.now() - state.leaderContactAt < settings.electionTimeoutMs
+    return state.leaderId === null || !isHeard ? null : findMember(configuration, state.leaderId)
   }
 
   /** Where the others will reach this node; null when nobody can know. */
@@ -239,6 +297,23 @@ export class Joining {
       }
       this.#timers.add(held)
     })
+  }
+}
+
+function explainRefusal(leader: NodeId, own: string, { outcome, problem }: MembershipResponse): string {
+  switch (outcome) {
+    case 'invalid':
+      return problem
+    case 'pending':
+      return `'${leader}' leads, and another change of the membership is under way`
+    case 'unreachable':
+      return `'${leader}' leads and does not reach this node at ${own}: check that address, and what lies between the two`
+    case 'tooSlow':
+      return 'this node does not catch up: it is written to faster than this node takes it'
+    case 'noQuorum':
+      return `'${leader}' leads and hears too few of the other voters to add one`
+    default:
+      return `'${leader}' could not finish the change (${outcome})`
   }
 }
 

@@ -129,6 +129,11 @@ export class Peers implements Room {
     this.#joining.begin()
   }
 
+  /** @param nextNumber - of the requests that this node makes as a member */
+  rejoin(nextNumber: () => number): void {
+    this.#joining.rejoin(nextNumber)
+  }
+
   /** Sends what may leave now; ranges of entries as far as windows and cache allow. */
   send(envelopes: readonly Envelope[]): void {
     this.#outbound.send(envelopes)

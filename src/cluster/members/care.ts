@@ -1,0 +1,145 @@
+// What an operator would do for processes that come and go, done by the leader: gives votes to those that should have them, forgets those
+// that stay away, and hands over to a better leader. One change at a time, each from a new look, by the public calls of the node.
+import type { MemberSpec } from '../../core/types.js'
+import { isRaftError, textOf } from '../../errors.js'
+import { named } from './health.js'
+import type { Look, Outlook } from './outlook.js'
+import type { Seen } from './seen.js'
+
+/** Most members without a vote that are kept while they are away. Deployments under new names leave some behind each time. */
+const MAX_AWAY = 8
+const RANKS = { rather: 1, seldom: -1 }
+
+export class Care {
+  readonly #outlook: Outlook
+  readonly #signal: AbortSignal
+  /** Since when each voter that should rather lead has been fit. */
+  #fitSince = new Map<string, number>()
+  /** What was warned of in this leadership, by topic. */
+  readonly #warned = new Map<string, string>()
+
+  /** @param signal - aborts when this node no longer leads */
+  constructor(outlook: Outlook, signal: AbortSignal) {
+    this.#outlook = outlook
+    this.#signal = signal
+  }
+
+  async run(): Promise<void> {
+    while (!this.#signal.aborted) {
+      const look = this.#outlook.look()
+      this.#compareOptions(look.seen)
+      try {
+        if (await this.#step(look)) continue
+      } catch (error) {
+        const isPassing = isRaftError(error, 'RAFT_CONFIGURATION_PENDING') || isRaftError(error, 'RAFT_TRANSFERRING')
+        const isCalledOff = this.#signal.aborted || isRaftError(error, 'RAFT_ABORTED')
+        if (!isPassing && !isCalledOff) this.#warn('step', `The members can't be changed yet: ${textOf(error)}`)
+      }
+      await this.#outlook.news(this.#signal)
+    }
+  }
+
+  /** Returns whether something was changed. */
+  async #step(look: Look): Promise<boolean> {
+    const { status, seen, wanted } = look
+    if (status.configuration.votersOutgoing.length > 0) return false
+    const voters = this.#outlook.engine.rules.wantedVoters(seen, wanted)
+    const forgotten = forgottenAmong(seen)
+    const blocking = seen.find(({ blocksItsName }) => blocksItsName)
+    if (voters !== null) await this.#giveVotes(look, voters)
+    else if (blocking !== undefined) await this.#makeRoom(blocking)
+    else if (forgotten.length > 0) await this.#forget(look, forgotten)
+    else return this.#handOver(seen)
+    return true
+  }
+
+  async #giveVotes({ status, seen }: Look, voters: readonly string[]): Promise<void> {
+    const { node, logger } = this.#outlook.engine
+    const come = seen.filter(({ id, votes }) => !votes && voters.includes(id)).map(({ id }) => id)
+    const go = seen.filter(({ id, votes }) => votes && !voters.includes(id)).map(({ id }) => id)
+    const members = status.configuration.members.map(({ id, address }): MemberSpec => {
+      return { id, address, suffrage: voters.includes(id) ? 'voter' : 'learner' }
+    })
+    const change = new AbortController()
+    void this.#callOffIfClosed(come, change)
+    try {
+      await node.changeMembership(members, { signal: change.signal })
+    } finally {
+      change.abort()
+    }
+    logger.info(
+      { node: node.id, voters: voters.join(), gained: come.join(), lost: go.join() },
+      'Other processes vote now',
+    )
+  }
+
+  /** A spare that has closed looks once more whether it votes, and ends. It must not get a vote after that. */
+  async #callOffIfClosed(spares: readonly string[], change: AbortController): Promise<void> {
+    const { presence } = this.#outlook
+    const signal = AbortSignal.any([this.#signal, change.signal])
+    while (!signal.aborted && !spares.some((id) => presence.hasClosed(id))) await this.#outlook.news(signal)
+    change.abort()
+  }
+
+  /** Its votes are lost with its disk, so it is no member any more. The process then asks to be added as a new one. */
+  async #makeRoom({ id, marks }: Seen): Promise<void> {
+    const { node, logger } = this.#outlook.engine
+    await node.removeMember(id, { signal: this.#signal })
+    const text = 'A process came back without its disk: it is added as a new one, and gets its data from the others'
+    logger[marks?.votes === 'diskless' ? 'info' : 'warn']({ node: node.id, member: id }, text)
+  }
+
+  async #forget({ status }: Look, ids: readonly string[]): Promise<void> {
+    const { node, logger } = this.#outlook.engine
+    const others = status.configuration.members.filter(({ id }) => !ids.includes(id))
+    const members = others.map(({ id, address, suffrage }) => ({ id, address, suffrage }))
+    await node.changeMembership(members, { signal: this.#signal })
+    logger.info(
+      { node: node.id, members: ids.join() },
+      'Processes that stay away are forgotten: they ask again if they return',
+    )
+  }
+
+  /** Elections know nothing of preferences, so these can never hinder one. */
+  async #handOver(seen: readonly Seen[]): Promise<boolean> {
+    const { marks, engine } = this.#outlook
+    const { node, clock, aliveMs } = engine
+    const rankOf = (leads: 'rather' | 'seldom' | undefined): number => (leads === undefined ? 0 : RANKS[leads])
+    const better = seen.filter(
+      (one) => one.votes && one.isFit && one.id !== node.id && rankOf(one.marks?.leads) > rankOf(marks.leads),
+    )
+    this.#fitSince = new Map(better.map(({ id }) => [id, this.#fitSince.get(id) ?? clock.now()]))
+    const [best] = better
+      .filter(({ id }) => clock.now() - (this.#fitSince.get(id) ?? Number.NaN) >= aliveMs)
+      .toSorted((one, other) => rankOf(other.marks?.leads) - rankOf(one.marks?.leads))
+    if (best === undefined) return false
+    // If it fails, the other one has to prove itself again.
+    this.#fitSince.delete(best.id)
+    await node.transferLeadership(best.id, { signal: this.#signal })
+    return true
+  }
+
+  #compareOptions(seen: readonly Seen[]): void {
+    const { voters } = this.#outlook.marks
+    const others = seen.filter(
+      ({ answers, marks }) => answers && marks?.voters !== undefined && marks.voters !== voters,
+    )
+    if (others.length === 0) return
+    const text = `The option voters is ${voters ?? 'not set'} here, and another in ${named(others.map(({ id }) => id))}`
+    this.#warn('voters', `${text}: that of the leader counts, so give all the same`)
+  }
+
+  #warn(topic: string, text: string): void {
+    const { node, logger } = this.#outlook.engine
+    if (this.#warned.get(topic) !== text) logger.warn({ node: node.id }, text)
+    this.#warned.set(topic, text)
+  }
+}
+
+/** Only members with marks are forgotten: they ask again by themselves. */
+function forgottenAmong(seen: readonly Seen[]): readonly string[] {
+  const away = seen.filter(({ votes, marks, isGone, isAway }) => !votes && marks !== null && isGone && isAway)
+  const mayReturn = away.filter(({ marks, isLongGone }) => marks?.votes !== 'diskless' && !isLongGone)
+  const kept = mayReturn.toSorted((one, other) => other.addedAt - one.addedAt).slice(0, MAX_AWAY)
+  return away.filter((one) => !kept.includes(one)).map(({ id }) => id)
+}

@@ -1,0 +1,43 @@
+// How many more losses the cluster bears, in numbers and in words.
+import type { RaftStatus } from '../../node/driver/status.js'
+import type { Health } from '../types.js'
+import { lossesBorne, type Seen } from './seen.js'
+
+export function healthOf(status: RaftStatus, seen: readonly Seen[]): Omit<Health, 'ready' | 'wanted'> {
+  const voters = seen.filter(({ votes }) => votes)
+  const missing = voters.filter(({ answers }) => !answers).map(({ id }) => id)
+  const counts = { voters: voters.length, missing }
+  if (!status.quorumOk) {
+    const why = status.explanation === null ? '' : `: ${status.explanation}`
+    return { ...counts, bears: -1, text: `This process hears no majority${why}` }
+  }
+  // A leader is heard, so there is a majority, even if not all of it has said hello yet.
+  const bears = Math.max(
+    0,
+    lossesBorne(voters, ({ answers }) => answers),
+  )
+  const answer = `${voters.length - missing.length} of ${countOf(voters.length)} ${voters.length === 1 ? 'answers' : 'answer'}`
+  const more = ['none may fail', 'one more may fail'][bears] ?? `${bears} more may fail`
+  return { ...counts, bears, text: `${answer}: ${more}${missing.length === 0 ? '' : `. Missing: ${named(missing)}`}` }
+}
+
+/** What a voter that has closed says if it takes the majority with it while others go on; else null. */
+export function lastWordOf(id: string, seen: readonly Seen[]): string | null {
+  const voters = seen.filter(({ votes }) => votes)
+  const goesOn = (one: Seen): boolean => one.answers && one.id !== id
+  const isLast = voters.some((voter) => voter.id === id) && lossesBorne(voters, goesOn) === -1
+  if (!isLast || !seen.some(goesOn)) return null
+  const left = voters.filter(goesOn).length
+  const down = voters.filter((voter) => !voter.answers && voter.id !== id).map((voter) => voter.id)
+  const text = `After this ${left} of ${countOf(voters.length)} ${left === 1 ? 'is' : 'are'} left, and nothing can be written`
+  if (down.length === 0) return `${text} until '${id}' is back. If it won't be, close it with { leave: true }`
+  return `${text}: ${named(down)} ${down.length === 1 ? 'is' : 'are'} down. Start ${named([...down, id], ' or ')} again`
+}
+
+function countOf(voters: number): string {
+  return voters === 1 ? '1 voter' : `${voters} voters`
+}
+
+export function named(ids: readonly string[], between = ', '): string {
+  return ids.map((id) => `'${id}'`).join(between)
+}

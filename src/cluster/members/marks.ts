@@ -1,0 +1,38 @@
+// What a process says about itself in the metadata of its member, where every leader finds it, also while the process is away. A member
+// without marks runs an older release or was added by hand: it is given no vote, and never forgotten.
+import type { Member } from '../../core/types.js'
+
+export interface Marks {
+  /** `diskless` never votes either, and never comes back. */
+  readonly votes: 'may' | 'never' | 'diskless'
+  /** What fails together with it. */
+  readonly zone?: string | undefined
+  readonly leads?: 'rather' | 'seldom' | undefined
+  /** The option `voters`, if it was given. */
+  readonly voters?: number | undefined
+}
+
+const NAMES = ['votes', 'zone', 'leads', 'voters'] as const
+
+/** Null if it has none. Values of a later release count as those that ask for least. */
+export function marksOf(member: Pick<Member, 'metadata'> | null | undefined): Marks | null {
+  const [votes, zone, leads, voters] = NAMES.map((name) => member?.metadata?.[`helios.${name}`] || undefined)
+  if (votes === undefined) return null
+  return {
+    votes: votes === 'may' || votes === 'diskless' ? votes : 'never',
+    zone,
+    leads: leads === 'rather' || leads === 'seldom' ? leads : undefined,
+    voters: voters === undefined ? undefined : Number(voters),
+  }
+}
+
+/** `metadata` with these marks in place of its own. An empty text takes a mark away: one that is left out would stay. */
+export function withMarks(marks: Marks, metadata: Member['metadata'] = {}): Readonly<Record<string, string>> {
+  const own = NAMES.map((name) => [`helios.${name}`, String(marks[name] ?? '')] as const)
+  return { ...metadata, ...Object.fromEntries(own.filter(([name, text]) => text !== '' || name in metadata)) }
+}
+
+export function hasMarks(member: Member, marks: Marks): boolean {
+  const held = marksOf(member)
+  return NAMES.every((name) => held?.[name] === marks[name])
+}

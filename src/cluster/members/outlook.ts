@@ -1,0 +1,74 @@
+// What the parts of this room share: the members as this process sees them, how many should vote, and a way to wait for news of them.
+import type { RaftStatus } from '../../node/driver/status.js'
+import type { Engine } from '../engine.js'
+import { Waits } from '../waits.js'
+import { type Marks, marksOf } from './marks.js'
+import { Presence } from './presence.js'
+import { type Seen, seenBy } from './seen.js'
+
+/** With three, a cluster that was scaled to five would bear one loss and not two. */
+const DEFAULT_VOTERS = 5
+/** Time alone changes what is seen, too: looks in `aliveMs`. */
+const LOOKS = 10
+
+export interface Look {
+  readonly status: RaftStatus
+  readonly seen: readonly Seen[]
+  /** How many votes there should be, by the options of the leader. */
+  readonly wanted: number
+}
+
+export class Outlook {
+  readonly engine: Engine
+  /** Those of this process. */
+  readonly marks: Marks
+  readonly presence: Presence
+  readonly #founders: number
+  readonly #waits: Waits
+  #changes = 0
+  #leadsSince = 0
+
+  /** @param founders - how many the option `members` has */
+  constructor(engine: Engine, marks: Marks, founders: number) {
+    const { node, state, clock } = engine
+    this.engine = engine
+    this.marks = marks
+    this.#founders = founders
+    this.#waits = new Waits(clock)
+    this.presence = new Presence(state, clock, () => this.#onChange())
+    node.on('configuration', () => this.#onChange())
+    node.on('leader', () => {
+      this.#leadsSince = clock.now()
+      this.#onChange()
+    })
+  }
+
+  /** @param by - `log` on a leader, too: one that was elected a moment ago has not heard how far its peers are */
+  look(by: 'peers' | 'log' = 'peers'): Look {
+    const { node, clock, aliveMs } = this.engine
+    const status = node.status()
+    const ledMs = node.isLeader ? clock.now() - this.#leadsSince : 0
+    const seen = seenBy({
+      status: by === 'log' ? { ...status, peers: [] } : status,
+      presence: this.presence,
+      aliveMs,
+      ledMs,
+    })
+    const given = node.isLeader || status.leader === null ? this.marks.voters : marksOf(status.leader)?.voters
+    // Unless somebody names a number, no voter loses its vote to it.
+    const usual = Math.max(DEFAULT_VOTERS, this.#founders, seen.filter(({ votes }) => votes).length)
+    return { status, seen, wanted: given ?? usual + 1 - (usual % 2) }
+  }
+
+  /** Resolves when a process has come or closed, or members or leader have changed; else after a while, or when the signal aborts. */
+  async news(signal: AbortSignal): Promise<void> {
+    const before = this.#changes
+    const wait = { what: 'news of the members', timeoutMs: this.engine.aliveMs / LOOKS, signal }
+    await this.#waits.until(() => this.#changes !== before || undefined, wait).catch(() => {})
+  }
+
+  #onChange(): void {
+    this.#changes += 1
+    this.#waits.changed()
+  }
+}

@@ -1,0 +1,125 @@
+// What a process does for its own place among the members: asks again if it was forgotten, keeps its marks true, and sees to its vote
+// before it ends.
+import { isRaftError, textOf } from '../../errors.js'
+import type { CallOptions } from '../../node/options/call-options.js'
+import { lastWordOf } from './health.js'
+import { hasMarks, marksOf, withMarks } from './marks.js'
+import type { Look, Outlook } from './outlook.js'
+
+/** How long a process that closes waits for others to take its vote, ms: a machine that goes down can't be held up. */
+const GOODBYE_MS = 2_000
+/** The same for one that leaves for good, and wants to know that it is out. */
+const LEAVE_MS = 5_000
+
+export class OwnPlace {
+  readonly #outlook: Outlook
+  /** By somebody, and not for its silence. Then it stays out until its next start. */
+  #wasRemoved = false
+  #lastHeardLeaderAt: number
+
+  constructor(outlook: Outlook) {
+    this.#outlook = outlook
+    this.#lastHeardLeaderAt = outlook.engine.clock.now()
+  }
+
+  /** Until the life of this process is over. */
+  async keep(): Promise<void> {
+    const { node, life, logger, aliveMs } = this.#outlook.engine
+    while (!life.isOver) {
+      try {
+        await this.#step(this.#outlook.look(), { signal: life.over, timeoutMs: aliveMs })
+      } catch (error) {
+        if (isRaftError(error, 'RAFT_STOPPED')) return
+        logger.debug({ node: node.id, reason: textOf(error) }, 'This process could not see to its place yet')
+      }
+      await this.#outlook.news(life.over)
+    }
+  }
+
+  /** After the others were told that this process has closed. Never rejects. */
+  async sayGoodbye(): Promise<void> {
+    const { marks, engine, presence } = this.#outlook
+    const { node, logger } = engine
+    // The others could not be told, so they won't hear any more either.
+    if (!presence.hasClosed(node.id)) return
+    await this.#within(GOODBYE_MS, async (signal) => {
+      if (marks.votes === 'diskless') await this.#remove(signal)
+      else await this.#passVoteOn(signal)
+    }).catch((error: unknown) => logger.debug({ node: node.id, reason: textOf(error) }, 'Closing without a goodbye'))
+    const { status, seen } = this.#outlook.look()
+    const lastWord = status.quorumOk ? lastWordOf(node.id, seen) : null
+    if (lastWord !== null) logger.warn({ node: node.id }, lastWord)
+  }
+
+  /** In place of the goodbye. Without a spare the vote goes, too. @throws RaftError if this process is still a member */
+  async leave(): Promise<void> {
+    await this.#within(GOODBYE_MS, (signal) => this.#passVoteOn(signal)).catch(() => {})
+    await this.#within(LEAVE_MS, (signal) => this.#remove(signal))
+  }
+
+  async #step({ status, seen, wanted }: Look, call: CallOptions): Promise<void> {
+    const { marks, engine } = this.#outlook
+    const { node, clock, life, aliveMs } = engine
+    if (status.configuration.members.length === 0) return
+    const own = status.configuration.members.find(({ id }) => id === node.id)
+    // The leader forgets only those that hold nothing any more.
+    this.#wasRemoved = own === undefined && (this.#wasRemoved || life.lease.isValid)
+    if (status.quorumOk) this.#lastHeardLeaderAt = clock.now()
+    // Nobody tells a process that it was forgotten while it was away. To a member it does no harm to ask.
+    const mayBeForgotten = own === undefined || clock.now() - this.#lastHeardLeaderAt >= aliveMs / 10
+    if (mayBeForgotten && !this.#wasRemoved) node.rejoin()
+    if (own === undefined || !status.ready) return
+    if (!hasMarks(own, marks)) await node.updateMember(node.id, { metadata: withMarks(marks, own.metadata) }, call)
+    else if (own.suffrage === 'voter' && marks.votes !== 'may') await node.demote(node.id, call)
+    else if (own.suffrage === 'learner' && marks.votes === 'may' && !isCaredFor(status)) {
+      // An older release gives a vote to whoever asks, and to nobody else.
+      if (seen.filter(({ votes }) => votes).length < wanted) await node.promote(node.id, call)
+    }
+  }
+
+  /** Waits as long as this process votes and the leader has a better set of voters to go to. */
+  async #passVoteOn(signal: AbortSignal): Promise<void> {
+    const { engine, marks } = this.#outlook
+    const { rules } = engine
+    const { status: first } = this.#outlook.look()
+    if (marks.votes !== 'may' || (first.leader !== null && !isCaredFor(first))) return
+    // The leader may have given this spare a vote just before it heard of the close. That stands in the log before this entry.
+    if (first.suffrage === 'learner') await engine.tick({ signal })
+    while (!signal.aborted) {
+      const { status, seen, wanted } = this.#outlook.look('log')
+      const isChanging = status.configuration.votersOutgoing.length > 0
+      if (!isChanging && (status.suffrage !== 'voter' || rules.wantedVoters(seen, wanted) === null)) return
+      await this.#outlook.news(signal)
+    }
+  }
+
+  /** Many processes may go at once, and the cluster makes one change at a time. */
+  async #remove(signal: AbortSignal): Promise<void> {
+    const { node } = this.#outlook.engine
+    while (node.status().suffrage !== 'none') {
+      try {
+        await node.removeMember(node.id, { signal })
+        return
+      } catch (error) {
+        if (!isRaftError(error, 'RAFT_CONFIGURATION_PENDING') && !isRaftError(error, 'RAFT_TRANSFERRING')) throw error
+        await this.#outlook.news(signal)
+      }
+    }
+  }
+
+  async #within(ms: number, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    const { clock } = this.#outlook.engine
+    const time = new AbortController()
+    const timer = clock.schedule(clock.now() + ms, () => time.abort(new Error(`it took more than ${ms} ms`)))
+    try {
+      await work(time.signal)
+    } finally {
+      timer.cancel()
+    }
+  }
+}
+
+/** Whether the leader runs a release that sees to the votes. */
+function isCaredFor({ leader }: Look['status']): boolean {
+  return marksOf(leader) !== null
+}

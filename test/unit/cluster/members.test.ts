@@ -1,0 +1,324 @@
+// Processes that come and go under openCluster: who votes, who is forgotten, and what each process says about that.
+import { memoryStorage } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { ALIVE_MS, Fleet, GONE_MS, LONG_GONE_MS } from './fleet.js'
+
+const DISKLESS = { storage: undefined }
+let fleet: Fleet
+
+beforeEach(() => {
+  fleet = new Fleet()
+})
+afterEach(() => fleet.stop())
+
+/** Counts the configurations that a process hears of from now on. */
+function changesAt(id: string): () => number {
+  let count = 0
+  fleet.of(id).node.on('configuration', () => (count += 1))
+  return () => count
+}
+
+describe('processes with a disk that join', () => {
+  it('make an odd number of voters, up to five', async () => {
+    await fleet.found(['a'])
+    const counts: number[] = []
+    for (const id of ['b', 'c', 'd', 'e', 'f', 'g']) {
+      await fleet.add(id)
+      counts.push(fleet.voters.length)
+    }
+    expect(counts).toEqual([2, 3, 3, 5, 5, 5])
+    expect(fleet.leader.health()).toMatchObject({ bears: 2, voters: 5, wanted: 5 })
+    expect(fleet.warnings).toEqual([])
+  })
+
+  it('get no vote beyond the option voters, and none with votes: false', async () => {
+    await fleet.found(['a'], () => ({ voters: 3 }))
+    await fleet.add('never', { voters: 3, votes: false })
+    for (const id of ['b', 'c', 'd', 'e']) await fleet.add(id, { voters: 3 })
+    expect(fleet.voters).toEqual(['a', 'b', 'c'])
+  })
+
+  it('take no vote from seven founders, unless the option says so', async () => {
+    const ids = [...'abcdefg']
+    await fleet.found(ids)
+    await fleet.run(GONE_MS)
+    expect(fleet.voters).toEqual(ids)
+    for (const id of ids) {
+      await fleet.close(id)
+      await fleet.add(id, { voters: 3 })
+    }
+    await fleet.until(() => fleet.voters.length === 3)
+    expect(fleet.warnings).toContainEqual(
+      expect.stringMatching(/The option voters is not set here, and another in 'a'/),
+    )
+  })
+
+  it('spread the votes so that a whole zone may fail', async () => {
+    await fleet.found(['a', 'b', 'c'], () => ({ zone: 'north', voters: 3 }))
+    await fleet.add('south', { zone: 'south', voters: 3 })
+    await fleet.add('west', { zone: 'west', voters: 3 })
+    await fleet.until(() => fleet.voters.includes('south') && fleet.voters.includes('west'))
+    const changes = changesAt('south')
+    await fleet.run(GONE_MS)
+    expect([fleet.voters.length, changes()]).toEqual([3, 0])
+  })
+
+  it('keep their marks when the program replaces their metadata', async () => {
+    await fleet.found(['a', 'b'], () => ({ zone: 'north' }))
+    await fleet.run(ALIVE_MS)
+    const { members } = await fleet.settled(fleet.of('a').node.updateMember('b', { metadata: { rack: '7' } }))
+    expect(members[1]?.metadata).toEqual({ 'helios.votes': 'may', 'helios.zone': 'north', rack: '7' })
+  })
+})
+
+describe('a voter', () => {
+  it('changes nothing by a restart', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.run(ALIVE_MS)
+    const configuration = (): unknown => fleet.leader.node.status().configuration
+    const before = configuration()
+    for (const id of ['a', 'b', 'c']) {
+      await fleet.close(id)
+      await fleet.run(ALIVE_MS)
+      await fleet.add(id)
+      expect(configuration()).toEqual(before)
+    }
+    expect(fleet.warnings).toEqual([])
+  })
+
+  it.each(['leads', 'follows'])('that %s gives its vote to a spare before it has closed', async (role) => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.add('spare')
+    const id = role === 'leads' ? fleet.leader.node.id : fleet.followers[0]!
+    const beganAt = fleet.clock.now()
+    await fleet.close(id)
+    expect(fleet.clock.now() - beganAt).toBeLessThan(200)
+    expect(fleet.voters).toEqual(['a', 'b', 'c', 'spare'].filter((each) => each !== id))
+    await fleet.until(() => fleet.leader.health().bears === 1, 100)
+  })
+
+  it('that has closed without a spare keeps its vote until one comes', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.close('c')
+    await fleet.run(LONG_GONE_MS + ALIVE_MS)
+    expect(fleet.voters).toEqual(['a', 'b', 'c'])
+    await fleet.add('d')
+    expect(fleet.voters).toEqual(['a', 'b', 'd'])
+  })
+
+  it('that is killed is replaced when a restart would be over, and forgotten much later', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.add('spare')
+    const [id = ''] = fleet.followers
+    await fleet.kill(id)
+    await fleet.run(GONE_MS - 200)
+    expect(fleet.voters).toContain(id)
+    expect(fleet.leader.health()).toMatchObject({ bears: 0, missing: [id] })
+    await fleet.run(400)
+    expect(fleet.voters).not.toContain(id)
+    expect(fleet.leader.health().bears).toBe(1)
+    await fleet.run(LONG_GONE_MS - GONE_MS - 500)
+    expect(fleet.members).toContain(id)
+    await fleet.run(ALIVE_MS)
+    expect(fleet.members).not.toContain(id)
+
+    const back = await fleet.add(id)
+    expect(back.map('arrivals').has('spare')).toBe(true)
+    expect([fleet.members.includes(id), fleet.voters.length]).toEqual([true, 3])
+  })
+
+  it('of five is not merely lost for its silence, until two stay away for long', async () => {
+    await fleet.found([...'abcde'])
+    const gone = fleet.followers.slice(0, 2)
+    for (const id of gone) await fleet.kill(id)
+    await fleet.run(LONG_GONE_MS - ALIVE_MS)
+    expect(fleet.voters).toHaveLength(5)
+    await fleet.run(2 * ALIVE_MS)
+    expect(fleet.leader.health()).toMatchObject({ voters: 3, bears: 1 })
+    for (const id of gone) await fleet.add(id)
+    expect(fleet.leader.health()).toMatchObject({ voters: 5, bears: 2 })
+  })
+
+  it('of five goes sooner if two were closed on purpose', async () => {
+    await fleet.found([...'abcde'])
+    for (const id of ['d', 'e']) await fleet.close(id)
+    await fleet.run(GONE_MS - ALIVE_MS)
+    expect(fleet.voters).toHaveLength(5)
+    await fleet.run(2 * ALIVE_MS)
+    expect(fleet.voters).toEqual(['a', 'b', 'c'])
+  })
+
+  it('that comes back without its disk gives its vote to a spare at once, and comes in as a new process', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.add('spare')
+    const [id = ''] = fleet.followers
+    await fleet.kill(id)
+    const anew = await fleet.open(id, { storage: memoryStorage() })
+    await fleet.until(() => !fleet.voters.includes(id), ALIVE_MS)
+    await fleet.until(() => anew.health().ready)
+    expect(anew.map('arrivals').has('spare')).toBe(true)
+  })
+
+  it('that is started with votes: false gives its vote up', async () => {
+    await fleet.found(['a'])
+    for (const id of ['b', 'c']) await fleet.add(id)
+    await fleet.close('c')
+    await fleet.add('c', { votes: false })
+    await fleet.until(() => fleet.voters.join() === 'a,b')
+  })
+
+  it('hands the leadership to one that should rather lead, and never to one that should seldom', async () => {
+    await fleet.found(['a', 'b', 'c'], (id) => ({ a: { leads: 'seldom' }, c: { leads: 'rather' } })[id] as object)
+    await fleet.until(() => fleet.leader.node.id === 'c')
+    await fleet.settled(fleet.of('c').node.transferLeadership('a'))
+    await fleet.close('c')
+    await fleet.until(() => fleet.leader.node.id === 'b')
+    await fleet.run(GONE_MS)
+    expect(fleet.leader.node.id).toBe('b')
+  })
+})
+
+describe('deployments under new names', () => {
+  it.each([
+    ['one more at a time', [1, -1, 1, -1, 1, -1]],
+    ['one less at a time', [-1, 1, -1, 1, -1, 1]],
+    ['all new ones first', [1, 1, 1, -1, -1, -1]],
+  ])('%s: no write fails, and the list of members stays short', async (_, steps) => {
+    await fleet.found(['a', 'b', 'c'])
+    let serial = 0
+    for (let round = 0; round < 6; round++) {
+      for (const step of steps) {
+        if (step === 1) await fleet.add(`pod-${(serial += 1)}`)
+        else await fleet.close([...fleet.running.keys()][0]!)
+        await fleet.settled([...fleet.running.values()][0]!.map('m').set('k', serial))
+      }
+    }
+    await fleet.run(GONE_MS + 2 * ALIVE_MS)
+    expect([fleet.voters, fleet.members]).toEqual([[...fleet.running.keys()], [...fleet.running.keys()]])
+    expect(fleet.warnings).toEqual([])
+  })
+
+  it('survive that all five voters close at the same moment', async () => {
+    await fleet.found([...'abcde'])
+    for (const id of [...'fghij']) await fleet.add(id)
+    await Promise.all([...'abcde'].map((id) => fleet.close(id)))
+    await fleet.until(() => fleet.leader.health().bears === 2, ALIVE_MS)
+  })
+
+  it('survive that six of nine close at the same moment', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    for (const id of [...'defghi']) await fleet.add(id)
+    await Promise.all([...'abchie'].map((id) => fleet.close(id)))
+    await fleet.settled(fleet.of('d').map('m').set('k', 1))
+    await fleet.run(GONE_MS + 2 * ALIVE_MS)
+    expect(fleet.voters).toEqual(['d', 'f', 'g'])
+  })
+})
+
+describe('a process without a disk', () => {
+  it('has locks and maps, never a vote, and takes itself off the list when it closes', async () => {
+    await fleet.found(['a'])
+    const pod = await fleet.add('pod', DISKLESS)
+    const holder = await fleet.settled(pod.lock('one').run({}, () => pod.lock('one').holder?.id))
+    expect([holder, fleet.voters, pod.health().ready]).toEqual(['pod', ['a'], true])
+    await fleet.close('pod')
+    expect(fleet.members).toEqual(['a'])
+  })
+
+  it('comes and goes with twenty others at once', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const ids = Array.from({ length: 20 }, (_, at) => `pod-${at}`)
+    await Promise.all(ids.map((id) => fleet.open(id, { ...DISKLESS, join: 'b' })))
+    await fleet.until(() => ids.every((id) => fleet.of(id).health().ready), 3_000)
+    await Promise.all(ids.map((id) => fleet.close(id)))
+    expect([fleet.members, fleet.warnings]).toEqual([['a', 'b', 'c'], []])
+  })
+
+  it('is forgotten while it is cut off, and comes in again by itself', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const pod = await fleet.add('pod', DISKLESS)
+    await fleet.settled(pod.node.updateMember('pod', { metadata: { rack: '7' } }))
+    fleet.cutOff('pod')
+    await fleet.run(GONE_MS + ALIVE_MS)
+    expect(fleet.members).toEqual(['a', 'b', 'c'])
+    fleet.network.heal()
+    await fleet.until(() => pod.health().ready)
+    await fleet.settled(pod.map('m').set('k', 1))
+    expect(pod.node.status().configuration.members[3]?.metadata).toEqual({ 'helios.votes': 'diskless', rack: '7' })
+  })
+
+  it('comes in again, too, if it heard that it was forgotten while nobody heard it', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const pod = await fleet.add('pod', DISKLESS)
+    for (const id of ['a', 'b', 'c']) fleet.network.cut('pod', id)
+    await fleet.until(() => !fleet.members.includes('pod'))
+    await fleet.run(ALIVE_MS)
+    fleet.network.heal()
+    await fleet.until(() => pod.health().ready)
+  })
+})
+
+describe('a process that somebody removes', () => {
+  it('stays out until its next start', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.settled(fleet.of('a').node.removeMember('c'))
+    await fleet.run(2 * GONE_MS)
+    expect(fleet.members).toEqual(['a', 'b'])
+    await fleet.close('c')
+    await fleet.open('c')
+    await fleet.until(() => fleet.voters.length === 3)
+  })
+})
+
+describe('close', () => {
+  it('warns with names if it takes the majority with it', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.close('b')
+    expect(fleet.warnings).toEqual([])
+    await fleet.close('c')
+    const text = "c: After this 1 of 3 voters is left, and nothing can be written: 'b' is down. Start 'b' or 'c' again"
+    expect(fleet.warnings).toContain(text)
+  })
+
+  it('with leave takes the process off the list, down to one voter', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    for (const id of ['a', 'b']) await fleet.close(id, { leave: true })
+    await fleet.settled(fleet.of('c').map('m').set('k', 1))
+    expect(fleet.members).toEqual(['c'])
+    await expect(fleet.close('c', { leave: true })).rejects.toThrow("'c' can't leave: it is the last voter")
+  })
+
+  it('with leave is refused, and closes nothing, if the others would have no majority', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.close('b')
+    await fleet.run(100)
+    await expect(fleet.close('c', { leave: true })).rejects.toThrow("would have no majority while 'b' is down")
+    await fleet.settled(fleet.of('c').map('m').set('k', 1))
+  })
+})
+
+describe('health', () => {
+  it('says the same on every process', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.add('pod', DISKLESS)
+    const texts = (): readonly string[] => [...new Set([...fleet.running.values()].map((each) => each.health().text))]
+    expect(texts()).toEqual(['3 of 3 voters answer: one more may fail'])
+    const [id = '', other = ''] = fleet.followers
+    await fleet.kill(id)
+    await fleet.run(ALIVE_MS)
+    expect(texts()).toEqual([`2 of 3 voters answer: none may fail. Missing: '${id}'`])
+    await fleet.kill(other)
+    await fleet.run(ALIVE_MS)
+    expect(fleet.of('pod').health()).toMatchObject({ bears: -1, ready: false })
+  })
+
+  it('is ready only when the cluster bears another loss, and then stays so', async () => {
+    await fleet.found([...'abcde'])
+    for (const id of ['c', 'd']) await fleet.close(id)
+    await fleet.close('e')
+    const back = await fleet.add('e')
+    expect([back.health().ready, fleet.of('a').health().ready]).toEqual([false, true])
+    await fleet.add('d')
+    expect(back.health().ready).toBe(true)
+  })
+})
