@@ -63,6 +63,38 @@ describe('a node that joins', () => {
     expect(members.find(({ id }) => id === 'b')?.metadata).toEqual({ zone: 'z' })
   })
 
+  it('asks for the place that joinAs names, and again at rejoin, also after it has made requests as a member', async () => {
+    const { node: a, address } = await found('a')
+    const b = await startTcp('b', { join: address, joinAs: { suffrage: 'learner', metadata: { rack: '7' } } })
+    await b.ready()
+    expect(a.status().configuration.members[1]).toMatchObject({ suffrage: 'learner', metadata: { rack: '7' } })
+    await a.propose(1)
+    await b.waitFor(({ configuration }) => configuration.members[1]?.storeId !== undefined)
+    await b.removeMember('b')
+    b.rejoin()
+    await b.waitFor(({ suffrage, ready }) => suffrage === 'learner' && ready)
+    expect((await b.propose(1)).result).toBe(2)
+  })
+
+  it('may take the address of a member that is gone, and the members can still be changed as a whole', async () => {
+    const { node: a, address } = await found('a')
+    const joining = { join: address, joinAs: { suffrage: 'learner' } } as const
+    const gone = await startTcp('gone', joining)
+    await gone.ready()
+    const listen = gone.status().configuration.members[1]?.address ?? ''
+    await gone.stop()
+    await (await startTcp('new', joining, { listen })).ready()
+    await a.waitFor(
+      ({ configuration, commitIndex, lastIndex }) =>
+        commitIndex === lastIndex && configuration.members[2]?.storeId !== undefined,
+    )
+    const wanted = a
+      .status()
+      .configuration.members.map((one) => (one.id === 'new' ? { ...one, suffrage: 'voter' as const } : one))
+    const { members } = await a.changeMembership(wanted)
+    expect(members.map(({ suffrage }) => suffrage)).toEqual(['voter', 'learner', 'voter'])
+  })
+
   it('finds members of a memory network by their ids', async () => {
     const network = new MemoryNetwork()
     const a = await start('a', { transport: network.transport('a'), bootstrap: [{ id: 'a', address: 'a' }] })

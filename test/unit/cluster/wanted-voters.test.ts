@@ -1,0 +1,86 @@
+// The rule for votes: by cases, and what holds for any cluster.
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { lossesBorne, type Seen } from '../../../src/cluster/members/seen.js'
+import { wantedVoters } from '../../../src/cluster/members/wanted-voters.js'
+
+const STATES = {
+  well: { answers: true, isFit: true },
+  behind: { answers: true },
+  silent: {},
+  gone: { isGone: true },
+  longGone: { isGone: true, isLongGone: true },
+} as const
+
+function member(id: string, votes: boolean, state: keyof typeof STATES, marks: Seen['marks'] = { votes: 'may' }): Seen {
+  const none = { answers: false, isFit: false, isGone: false, isLongGone: false, isAway: false, blocksItsName: false }
+  return { id, votes, marks, addedAt: id.toLowerCase().charCodeAt(0), ...none, ...STATES[state] }
+}
+
+/** Capitals vote. After a letter: `~` is behind, `?` silent, `!` gone, `#` long gone. */
+function cluster(text: string): readonly Seen[] {
+  const states = { '~': 'behind', '?': 'silent', '!': 'gone', '#': 'longGone' } as const
+  return text.split(' ').map(([letter = '', sign]) => {
+    const state = sign === undefined ? 'well' : states[sign as keyof typeof states]
+    return member(letter.toLowerCase(), letter !== letter.toLowerCase(), state)
+  })
+}
+
+describe('the rule for votes', () => {
+  it.each([
+    ['gives a second disk a vote', 'A b', 5, 'ab'],
+    ['leaves a fourth process a spare', 'A B C d', 5, null],
+    ['gives two more their votes together', 'A B C d e', 5, 'abcde'],
+    ['takes the youngest spare', 'A B C! d e', 3, 'abe'],
+    ['gives none to a spare that is behind', 'A B C! d~', 5, null],
+    ['waits for a voter that may be restarting', 'A B C? d', 5, null],
+    ['leaves four healthy voters as they are', 'A B C D', 5, null],
+    ['makes three of four when one stays away', 'A B C D#', 5, 'abc'],
+    ['loses no vote for a silence', 'A B C D! E!', 5, null],
+    ['loses none for one of five that stays away', 'A B C D E#', 5, null],
+    ['makes three of five when two stay away', 'A B C D# E#', 5, 'abc'],
+    ['never goes below three', 'A B C#', 5, null],
+    ['keeps the one voter that is wanted', 'A b c', 1, null],
+    ['keeps those that answer when there are too many', 'A? B? C D E', 3, 'cde'],
+    ['replaces all at once where nothing less leaves a majority', 'A! B! C! D! E! f g h', 5, 'defgh'],
+  ])('%s', (_, text, wanted, expected) => {
+    expect(wantedVoters(cluster(text), wanted)?.toSorted().join('') ?? null).toBe(expected)
+  })
+
+  const anyMarks = fc.record({
+    votes: fc.constantFrom('may', 'may', 'may', 'never', 'diskless'),
+    zone: fc.constantFrom(undefined, 'x', 'y', 'z'),
+  })
+  const anyMember = fc.tuple(
+    fc.boolean(),
+    fc.constantFrom(...(Object.keys(STATES) as (keyof typeof STATES)[]), 'well', 'well'),
+    fc.option(anyMarks, { freq: 8 }),
+  )
+  const anyCluster = fc
+    .array(anyMember, { minLength: 1, maxLength: 12, size: 'max' })
+    .map((all) =>
+      all.map(([votes, state, marks], at) => member(String.fromCharCode(97 + at), votes || at === 0, state, marks)),
+    )
+
+  it('settles, and no step costs a loss that the cluster bore or gives a vote to the unfit', () => {
+    const bears = (seen: readonly Seen[]): number =>
+      lossesBorne(
+        seen.filter(({ votes }) => votes),
+        ({ answers }) => answers,
+      )
+    const law = (first: readonly Seen[], wanted: number): void => {
+      let seen = first
+      for (let steps = 0, ids = wantedVoters(seen, wanted); ids !== null; ids = wantedVoters(seen, wanted)) {
+        expect((steps += 1)).toBeLessThan(12)
+        const voters = ids
+        const next = seen.map((one) => ({ ...one, votes: voters.includes(one.id) }))
+        const gained = seen.filter(({ id, votes }) => !votes && voters.includes(id))
+        expect(gained.filter(({ isFit, marks }) => !isFit || marks?.votes !== 'may')).toEqual([])
+        expect(bears(next)).toBeGreaterThanOrEqual(Math.max(0, Math.min(bears(seen), (wanted - 1) / 2)))
+        expect(voters.length).toBeGreaterThanOrEqual(Math.min(3, wanted, seen.filter(({ votes }) => votes).length))
+        seen = next
+      }
+    }
+    fc.assert(fc.property(anyCluster, fc.constantFrom(1, 3, 5, 7), law), { numRuns: 500 })
+  })
+})
