@@ -10,7 +10,7 @@ import { isBytes } from '../values.js'
 import { TcpTransport } from '../transports/tcp/index.js'
 import { memoryStorage } from '../index.js'
 import { walStorage } from '../stores/wal/index.js'
-import type { Marks } from './members/marks.js'
+import type { Marks } from '../node/rules/marks.js'
 import type { ClusterOptions } from './options.js'
 import { triedOut } from './try-out.js'
 

@@ -93,7 +93,7 @@ export const library = [
     // What an application could build, too: it uses the public API of the node.
     zone: 'cluster',
     values: [
-      ...[...GROUND, 'option-checks.ts', 'index.ts', 'codec', 'node/platform'],
+      ...[...GROUND, 'option-checks.ts', 'index.ts', 'codec', 'node/platform', 'node/rules/marks.ts'],
       ...['state-machines', 'stores', 'transports'],
     ],
     types: ['core', 'interfaces', 'node'],
@@ -110,7 +110,7 @@ export const library = [
   },
   {
     zone: 'status-page',
-    values: [...GROUND, 'option-checks.ts', 'node/platform', 'node/diagnosis'],
+    values: [...GROUND, 'option-checks.ts', 'node/platform', 'node/rules/marks.ts', 'node/diagnosis'],
     types: ['core', 'interfaces', 'node'],
     packages: [],
     builtins: NODE_ONLY,

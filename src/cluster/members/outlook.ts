@@ -2,7 +2,7 @@
 import type { RaftStatus } from '../../node/driver/status.js'
 import type { Engine } from '../engine.js'
 import { Waits } from '../waits.js'
-import { type Marks, marksOf } from './marks.js'
+import { type Marks, marksOf } from '../../node/rules/marks.js'
 import { Presence } from './presence.js'
 import { type Seen, seenBy } from './seen.js'
 

@@ -3,7 +3,7 @@
 import { isRaftError, textOf } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { lastWordOf } from './health.js'
-import { hasMarks, marksOf, withMarks } from './marks.js'
+import { hasMarks, marksOf, withMarks } from '../../node/rules/marks.js'
 import type { Look, Outlook } from './outlook.js'
 
 /** How long a process that closes waits for others to take its vote, ms: a machine that goes down can't be held up. */

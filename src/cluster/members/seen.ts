@@ -3,7 +3,7 @@
 import type { Member } from '../../core/types.js'
 import type { PeerStatus } from '../../node/driver/peer-status.js'
 import type { RaftStatus } from '../../node/driver/status.js'
-import { type Marks, marksOf } from './marks.js'
+import { type Marks, marksOf } from '../../node/rules/marks.js'
 import type { Presence } from './presence.js'
 
 export interface Seen {
