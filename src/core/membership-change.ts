@@ -137,7 +137,9 @@ export function nextConfiguration(
   const members = wanted.map((member): Member => {
     const held = find(current.members, member.id)
     // A new member's replication session begins with this entry. A member without `addedAt` has been there from 0 on.
-    return held === null ? { ...member, addedAt: index } : merged(held, member)
+    if (held === null) return { ...member, addedAt: index }
+    // Its metadata are merged already. Merging them again would bring back a name that the change removes.
+    return merged({ ...held, metadata: member.metadata ?? held.metadata }, member)
   })
   return { members, votersOutgoing: isJoint ? current.members.filter(({ suffrage }) => suffrage === 'voter') : [] }
 }

@@ -63,6 +63,17 @@ describe('processes with a disk that join', () => {
     expect([fleet.voters.length, changes()]).toEqual([3, 0])
   })
 
+  it('lose the mark of an option that is gone at the next start, and then change nothing', async () => {
+    await fleet.found(['a', 'b', 'c'], () => ({ zone: 'north' }))
+    const [id = ''] = fleet.followers
+    await fleet.close(id)
+    await fleet.add(id)
+    const changes = changesAt(id)
+    await fleet.run(ALIVE_MS / 2)
+    const { members } = fleet.leader.node.status().configuration
+    expect([members.find((member) => member.id === id)?.metadata, changes()]).toEqual([{ 'helios.votes': 'may' }, 0])
+  })
+
   it('keep their marks when the program replaces their metadata', async () => {
     await fleet.found(['a', 'b'], () => ({ zone: 'north' }))
     await fleet.run(ALIVE_MS)
