@@ -2,7 +2,6 @@
 import { findMember } from '../../core/configuration.js'
 import { currentConfiguration } from '../../core/core.js'
 import { leaseEnd } from '../../core/lease.js'
-import { hasQuorum } from '../../core/quorum.js'
 import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogIndex, Member, NodeId, Role, Term } from '../../core/types.js'
 import type { RaftError, RaftErrorCode } from '../../errors.js'
@@ -12,6 +11,7 @@ import type { FixedOptions } from '../options/options.js'
 import { RULES } from '../../core/rules.js'
 import { successorOf } from '../../core/storage-stall.js'
 import { systemCodeOf } from '../rules/failures.js'
+import { lossesBorne, weakerHalf } from '../rules/losses.js'
 import { oneLine } from '../../values.js'
 import { type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
 import { type Standstill, standstillText } from './standstill.js'
@@ -83,6 +83,11 @@ export interface RaftStatus {
   readonly connected?: readonly NodeId[] | undefined
   /** Set on a voter that has had no leader for three election timeouts, and lacks entries that it knows to be committed; else null. */
   readonly standstill?: Standstill | null | undefined
+  /**
+   * On the leader: how many more of the voters that answered within an election timeout may fail before nothing can be written; -1
+   * while they are no majority. During a change of the voters the worse of the old and the new ones counts. Null elsewhere.
+   */
+  readonly lossesBorne?: number | null | undefined
   /** What ended a node whose `role` is `failed`. */
   readonly failure?: StatusFailure | undefined
 }
@@ -149,6 +154,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     commitMs: facts.commitMs,
     connected: [...facts.connected],
     standstill: facts.standstill ?? null,
+    lossesBorne: state.role === 'leader' && !facts.hidesLeader ? lossesOfLeader(state, facts) : null,
   }
 }
 
@@ -206,11 +212,19 @@ export function memberOf(state: CoreView, id: NodeId): Member {
   return findMember(configuration, id) ?? { id, address: '', suffrage: 'voter' }
 }
 
-function isQuorumOk(state: CoreView, { options, settings, now }: StatusFacts): boolean {
-  const isRecent = (at: number | null) => at !== null && now - at < settings.electionTimeoutMs
-  if (state.role !== 'leader') return state.leaderId !== null && isRecent(state.leaderContactAt)
-  const heard = [...state.progress].filter(([, progress]) => isRecent(progress.contactAt)).map(([id]) => id)
-  return hasQuorum(state.quorum, new Set([options.id, ...heard]))
+function isQuorumOk(state: CoreView, facts: StatusFacts): boolean {
+  if (state.role === 'leader') return lossesOfLeader(state, facts) >= 0
+  return state.leaderId !== null && isRecent(state.leaderContactAt, facts)
+}
+
+function lossesOfLeader({ quorum, progress }: CoreView, facts: StatusFacts): number {
+  const isHeard = (id: NodeId): boolean =>
+    id === facts.options.id || isRecent(progress.get(id)?.contactAt ?? null, facts)
+  return Math.max(-1, lossesBorne(weakerHalf(quorum, isHeard), isHeard))
+}
+
+function isRecent(at: number | null, { settings, now }: StatusFacts): boolean {
+  return at !== null && now - at < settings.electionTimeoutMs
 }
 
 /** Names and addresses of members are in it, which other nodes have told. */
@@ -232,9 +246,12 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   if (state.leaderId === null) return `${stuck === null ? '' : `${stuck} `}${explainLeaderless(state, facts, hint)}`
   if (findMember(configuration, options.id) === null) return 'This node is not a member of the configuration it knows.'
   if (!isQuorumOk(state, facts)) {
-    return state.role === 'leader'
-      ? `This leader heard no quorum of ${votersText(state)} within ${settings.electionTimeoutMs} ms.${hint}`
-      : `The leader '${state.leaderId}' was not heard within ${settings.electionTimeoutMs} ms: an election is near.${hint}`
+    const within = `within ${settings.electionTimeoutMs} ms`
+    if (state.role === 'leader') return `This leader heard no quorum of ${votersText(state)} ${within}.${hint}`
+    // A learner holds no election, so it remembers its last leader however long that is gone.
+    return votersOf(state).includes(options.id)
+      ? `The leader '${state.leaderId}' was not heard ${within}: an election is near.${hint}`
+      : `The leader '${state.leaderId}' was not heard ${within}, and ${explainNoVote(state, facts)}${hint}`
   }
   if (stuck !== null) return stuck
   if (facts.isReady) return explainDivergence(facts)
@@ -246,8 +263,8 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
 function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): string {
   const { options, standstill } = facts
   if (standstill) return `No leader is known. ${standstillText(standstill)}.${explainUnreached(state, facts)}${hint}`
-  const isVoter = state.quorum.incoming.includes(options.id)
-  if (!isVoter) return `No leader is known, and this node is not a voter: it waits for ${votersText(state)}.${hint}`
+  if (!state.quorum.incoming.includes(options.id))
+    return `No leader is known, and ${explainNoVote(state, facts)}${hint}`
   if (state.role === 'follower')
     return `No leader is known: this node waits for one, or for its own election timeout.${hint}`
   const deaf = facts.longConnected.filter((id) => state.quorum.incoming.includes(id) && !state.votes.has(id))
@@ -263,16 +280,25 @@ function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): s
     : `No leader is known: this node stands for election in term ${state.currentTerm}; ${votes}.${away}${removed}${hint}`
 }
 
+function explainNoVote(state: CoreView, facts: StatusFacts): string {
+  return `this node is not a voter: it waits for ${votersText(state)}.${explainUnreached(state, facts)}`
+}
+
 /** Names the voters that this node has no connection to, and where the cluster last knew them. */
 function explainUnreached(state: CoreView, { options, connected }: StatusFacts): string {
-  const away = state.quorum.incoming.filter((id) => id !== options.id && !connected.includes(id))
+  const away = votersOf(state).filter((id) => id !== options.id && !connected.includes(id))
   if (away.length === 0) return ''
   const places = away.map((id) => `'${id}' (last known at ${memberOf(state, id).address})`).join(', ')
   return ` It has no connection to ${places}: start what does not run, and tell this node where they are if they have moved.`
 }
 
 function votersText(state: CoreView): string {
-  return `the voters ${state.quorum.incoming.join(', ')}`
+  return `the voters ${votersOf(state).join(', ')}`
+}
+
+/** Those that lose their votes in a joint change are needed until it is over. */
+function votersOf({ quorum }: CoreView): readonly NodeId[] {
+  return [...new Set([...quorum.incoming, ...quorum.outgoing])]
 }
 
 interface StallFacts {

@@ -1,3 +1,4 @@
+import type { MemberSpec } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
 import { bytes, TestCluster } from './harness.js'
 
@@ -56,6 +57,40 @@ describe('status', () => {
     expect(cluster!.followers.map((node) => node.status().commitMs)).toEqual([null, null])
     await cluster!.clock.run(10_000)
     expect(leader.status().commitMs).toBeNull()
+  })
+
+  test('says on the leader how many more voters may fail, and learners count for nothing', async () => {
+    const { leader, network, clock } = await begin({ ids: ['a', 'b', 'c', 'd', 'e', 'f'] })
+    const [learner, ...voters] = cluster!.followers
+    await cluster!.settled(leader.demote(learner!.id))
+    expect(voters[0]!.status().lossesBorne).toBeNull()
+    const borne = [leader.status().lossesBorne]
+    const away: string[] = []
+    for (const { id } of [voters[0]!, learner!, voters[1]!]) {
+      away.push(id)
+      network.isolate(...away)
+      await clock.run(200)
+      borne.push(leader.status().lossesBorne)
+    }
+    expect(borne).toEqual([2, 1, 1, 0])
+  })
+
+  test.each([
+    ['b', 'old'],
+    ['e', 'new'],
+  ])("counts a joint change by the half that bears less: '%s' of the %s voters is away", async (away) => {
+    const { leader, network, clock } = await begin({ ids: ['a', 'b', 'c', 'd', 'e'] })
+    const withVotes = (voters: string): readonly MemberSpec[] =>
+      [...'abcde'].map((id) => ({ id, address: `${id}:1`, suffrage: voters.includes(id) ? 'voter' : 'learner' }))
+    await cluster!.settled(leader.changeMembership(withVotes('abc')))
+    const isJoint = (): boolean => leader.status().configuration.votersOutgoing.length > 0
+    network.isLost = ({ message }) => message.type === 'appendEntries' && isJoint()
+    leader.changeMembership(withVotes('ade')).catch(() => {})
+    await cluster!.runUntil(isJoint)
+    expect(leader.status().lossesBorne).toBe(1)
+    network.isLost = ({ from, message }) => from === away || message.type === 'appendEntries'
+    await clock.run(200)
+    expect([isJoint(), leader.status().lossesBorne]).toEqual([true, 0])
   })
 
   test('says that a leader hears no quorum', async () => {

@@ -1,0 +1,17 @@
+// How many more voters may fail: the one count that the status, `diagnose`, the page and the metrics tell.
+
+/**
+ * How many more of these voters may fail before those that count are no majority; below 0 if they are none already.
+ * @param voters - one half of a configuration
+ */
+export function lossesBorne<Voter>(voters: readonly Voter[], counts: (voter: Voter) => boolean): number {
+  return voters.filter(counts).length - (Math.floor(voters.length / 2) + 1)
+}
+
+/** In a joint change both halves need a majority (§6): the one that bears less. `outgoing` is empty otherwise. */
+export function weakerHalf<Voter>(
+  { incoming, outgoing }: { readonly incoming: readonly Voter[]; readonly outgoing: readonly Voter[] },
+  counts: (voter: Voter) => boolean,
+): readonly Voter[] {
+  return outgoing.length > 0 && lossesBorne(outgoing, counts) < lossesBorne(incoming, counts) ? outgoing : incoming
+}
