@@ -34,7 +34,13 @@ export class Calls implements Room {
   constructor(wire: CallsWire & AgreementWire) {
     const { meter } = wire.options
     this.inner = new InnerCalls(wire)
-    this.pending = new PendingCalls(wire.clock, wire.rules, this.inner, () => wire.explain())
+    this.pending = new PendingCalls(
+      wire.clock,
+      wire.rules,
+      this.inner,
+      () => wire.explain(),
+      () => isLeaderSilent(wire),
+    )
     this.reads = new Reads(wire, this.pending)
     this.agreement = new Agreement(wire, (query, options) => this.reads.read(query, options).promise)
     this.#conditions = new Conditions(this.pending)
@@ -130,4 +136,9 @@ export class Calls implements Room {
 
   /** No call uses a store. */
   async idle(): Promise<void> {}
+}
+
+function isLeaderSilent({ state, clock, settings }: CallsWire): boolean {
+  const silentMs = clock.now() - state.leaderContactAt
+  return state.role === 'follower' && state.leaderId !== null && silentMs >= settings.electionTimeoutMs
 }

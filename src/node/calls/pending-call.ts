@@ -175,6 +175,7 @@ export class PendingCalls {
   readonly #rules: NodeRules
   readonly #inner: InnerCalls | null
   readonly #explain: () => string | null
+  readonly #isLeaderSilent: () => boolean
   /** By `endsAt`. Empty ones are dropped, except `#latest`: most calls have the same timeout, and join the bucket of the last. */
   readonly #buckets = new Map<number, Bucket>()
   #latest = new Bucket(Number.NaN)
@@ -184,22 +185,30 @@ export class PendingCalls {
   /** Set while the node waits for its last answers. */
   #onRemoved: (() => void) | null = null
 
-  /** @param explain - what the node waits for, in the words of its status */
+  /**
+   * @param explain - what the node waits for, in the words of its status
+   * @param isLeaderSilent - whether it knows a leader, and has not heard that for an election timeout
+   */
   constructor(
     clock: Clock,
     rules: NodeRules,
     inner: InnerCalls | null = null,
     explain: () => string | null = () => null,
+    isLeaderSilent: () => boolean = () => false,
   ) {
     this.#clock = clock
     this.#rules = rules
     this.#inner = inner
     this.#explain = explain
+    this.#isLeaderSilent = isLeaderSilent
   }
 
-  /** Why no leader is known, as sentences. */
-  whyLeaderless(): string {
-    return this.#explain() ?? 'No leader is known.'
+  /**
+   * What to append to the error of a call that no leader has answered; empty while one is heard. A learner goes on knowing its
+   * last leader when all voters are gone.
+   */
+  whyUnanswered(isLeaderless: boolean): string {
+    return isLeaderless || this.#isLeaderSilent() ? `. ${this.#explain() ?? 'No leader is known.'}` : ''
   }
 
   /** The node has stopped and ended every call. */

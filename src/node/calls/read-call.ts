@@ -88,10 +88,11 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
   }
 
   override endError(reason: EndReason, cause: unknown): RaftError {
-    const isLeaderless = !this.#isRunning && this.options.consistency !== 'local' && !this.#owner.hasLeader()
+    const needsLeader = !this.#isRunning && this.options.consistency !== 'local'
+    const isLeaderless = needsLeader && !this.#owner.hasLeader()
     const { code, how } = earlyEnd(reason, isLeaderless)
     const text = `${how} ${this.#isRunning ? 'while the query ran' : this.#describeWait(isLeaderless)}`
-    const why = isLeaderless ? `. ${this.#owner.calls.whyLeaderless()}` : ''
+    const why = needsLeader ? this.#owner.calls.whyUnanswered(isLeaderless) : ''
     return new RaftError(code, endText(text + why, reason, cause), { cause })
   }
 

@@ -133,7 +133,7 @@ export class ProposalCall extends PendingCall<unknown> {
     const isLeaderless = this.#stage === 'waiting' && this.#owner.wire.state.leaderId === null
     const { code, how } = earlyEnd(reason, isLeaderless)
     const outcome = this.#owner.wire.rules.outcomeOfEnded(this.#stage)
-    const why = isLeaderless ? `. ${this.#owner.calls.whyLeaderless()}` : ''
+    const why = this.#owner.calls.whyUnanswered(isLeaderless)
     const text = `${how} ${this.#describeStage(reason)}${why}`
     return new RaftError(code, endText(text, reason, cause), { outcome, cause })
   }

@@ -122,8 +122,8 @@ export class SessionStep extends PendingCall<unknown> {
     const failure = this.#lastFailure ?? this.#attempt?.endError(reason, cause) ?? null
     // That the last attempt was refused says nothing about the earlier ones.
     const isRepeated = isInDoubt && failure?.outcome === 'rejected'
-    const why =
-      failure === null ? 'it waited behind earlier calls' : isRepeated ? 'it was being sent again' : failure.message
+    const waited = failure === null ? 'it waited behind earlier calls' : 'it was being sent again'
+    const why = failure === null || isRepeated ? waited + this.#owner.calls.whyUnanswered(false) : failure.message
     const { code, how } = earlyEnd(reason, !isInDoubt && isRaftError(failure, 'RAFT_NO_LEADER'))
     const text = endText(`${how} before ${this.plan.what} was answered: ${why}`, reason, cause)
     return this.#errorOf(code, text, { isInDoubt, cause })

@@ -218,7 +218,7 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
     const what = { read: 'a linearizable read', snapshot: 'a snapshot of this node', chunks: 'the last chunk' }[
       this.#stage
     ]
-    const why = isLeaderless ? `. ${this.#context.calls.pending.whyLeaderless()}` : ''
+    const why = this.#stage === 'read' ? this.#context.calls.pending.whyUnanswered(isLeaderless) : ''
     // Before the snapshot is read no chunk was handed out.
     const fate = this.#stage === 'chunks' ? 'the backup is incomplete, delete what was written' : 'no backup was begun'
     const advice = reason === 'stopped' ? '; back up another node' : ''

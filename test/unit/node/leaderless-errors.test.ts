@@ -26,3 +26,25 @@ it('names the reason of the status, in a proposal, a read, a session and a backu
   }
   expect(said).toMatch(/^No leader is known: this node asks whether it could win/)
 })
+
+it('names the voters that a learner misses, though it never learns that its leader is gone', async () => {
+  cluster = await new TestCluster().start()
+  const node = cluster.node('c')
+  await cluster.settled(cluster.leader.demote('c'))
+  const session = await cluster.settled(node.openSession())
+  cluster.network.isolate('c')
+  await cluster.clock.run(1_000)
+  const options = { timeoutMs: 50 }
+  const said = node.status().explanation
+  const failed = [
+    node.propose(bytes(1), options),
+    node.read(() => 1, options),
+    session.propose(bytes(1), options),
+    node.backup(options)[Symbol.asyncIterator]().next(),
+  ].map((call) => errorOf(call))
+  await cluster.clock.run(10)
+  failed.push(errorOf(session.propose(bytes(2), { timeoutMs: 10 })))
+  await cluster.clock.run(100)
+  for (const error of await Promise.all(failed)) expect(error.message).toContain(said)
+  expect(said).toMatch(/not a voter: it waits for the voters a, b\. It has no connection to 'a' .*, 'b' /)
+})
