@@ -94,7 +94,8 @@ export class PageHandler {
     const others = configuration.members.filter(({ id }) => id !== node.id)
     const answers = inquiry === null ? null : await inquiry.ask(others)
     const overview = overviewOf(node.status(), answers)
-    if (overview.leader !== null) recorder.observe(overview.leader)
+    const away = overview.members.flatMap(({ member, standing }) => (standing.kind === 'away' ? member.id : []))
+    if (overview.leader !== null) recorder.observe(overview.leader, away)
     return documentOf(overview, recorder, { now: clock.now(), wallTime: clock.wallTime() })
   }
 }

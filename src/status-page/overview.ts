@@ -3,8 +3,10 @@ import type { Member, NodeId } from '../core/types.js'
 import { diagnose } from '../node/diagnosis/diagnose.js'
 import { type Evidence, evidenceOf, isRunning } from '../node/diagnosis/evidence.js'
 import type { Finding } from '../node/diagnosis/finding.js'
+import { mayStayAway } from '../node/diagnosis/votes.js'
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
+import { marksOf } from '../node/rules/marks.js'
 import type { Answers } from './inquiry.js'
 import { type Standing, standingOf } from './standing.js'
 
@@ -30,10 +32,8 @@ export interface Overview {
   /** Whether writes are possible, as far as is known. */
   readonly isWorking: boolean
   readonly findings: readonly Finding[]
-  /** The leader first, and then by id. */
+  /** The leader, the other voters, spares, the rest, and last those that are away; by id among these. */
   readonly members: readonly MemberView[]
-  /** Voters that may fail before nothing can be written; null while it can't be told. */
-  readonly spareVoters: number | null
   /** Whether this node alone was heard, because the page was given no `others`. */
   readonly isAlone: boolean
   /** Why the others could not be asked; null when they were. */
@@ -57,7 +57,6 @@ export function overviewOf(self: RaftStatus, answers: Answers | null): Overview 
     isWorking: leaderId !== null,
     findings: diagnose(statuses),
     members,
-    spareVoters: leader === null ? null : spareAmong(leader, members),
     isAlone: answers === null,
     problem: answers?.problem ?? null,
   }
@@ -74,7 +73,8 @@ interface Known {
   readonly isAsked: boolean
 }
 
-function membersOf({ nodes, leader, configuration }: Evidence, known: Known): readonly MemberView[] {
+function membersOf(evidence: Evidence, known: Known): readonly MemberView[] {
+  const { nodes, leader, configuration } = evidence
   const present = new Set(configuration.members.map(({ id }) => id))
   // Whoever leaves in a joint change still votes.
   const leaving = configuration.votersOutgoing.filter(({ id }) => !present.has(id))
@@ -85,11 +85,20 @@ function membersOf({ nodes, leader, configuration }: Evidence, known: Known): re
     const own = nodes.get(member.id) ?? null
     const peer = leader?.peers.find(({ id }) => id === member.id) ?? null
     const isMember = listed.includes(member)
-    const standing = standingOf({ id: member.id, suffrage: member.suffrage, isMember, own, peer, ...known })
+    const { id, suffrage } = member
+    const standing = standingOf({ id, suffrage, isMember, mayStayAway: mayStayAway(id, evidence), own, peer, ...known })
     return { member, standing, own, peer, lag: lagOf(leader, peer) }
   })
-  const rank = ({ member }: MemberView): string => `${member.id === known.leaderId ? 0 : 1}${member.id}`
+  const rank = (view: MemberView): string => `${groupOf(view, known)}${view.member.id}`
   return views.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
+}
+
+/** Among many processes the few that the cluster depends on come first. */
+function groupOf({ member, standing }: MemberView, { leaderId }: Known): number {
+  if (member.id === leaderId) return 0
+  if (member.suffrage === 'voter') return 1
+  if (standing.kind === 'away') return 4
+  return marksOf(member)?.votes === 'may' ? 2 : 3
 }
 
 /** Before it has heard a member, a new leader doesn't know what that holds. */
@@ -97,12 +106,4 @@ function lagOf(leader: RaftStatus | null, peer: PeerStatus | null): number | nul
   return leader === null || peer === null || peer.lastContactMs === null
     ? null
     : Math.max(0, leader.commitIndex - peer.matchIndex)
-}
-
-/** In a joint change two majorities count, and the number is about to be another. */
-function spareAmong({ configuration }: RaftStatus, members: readonly MemberView[]): number | null {
-  if (configuration.votersOutgoing.length > 0) return null
-  const voters = members.filter(({ member, standing }) => member.suffrage === 'voter' && standing.kind !== 'outside')
-  const up = voters.filter(({ standing }) => standing.isHeard).length
-  return Math.max(0, up - Math.floor(voters.length / 2) - 1)
 }

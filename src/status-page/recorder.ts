@@ -53,11 +53,14 @@ export class Recorder {
     })
   }
 
-  /** The leader's status, as a viewer is about to see it. */
-  observe({ commitMs, peers }: RaftStatus): void {
+  /**
+   * The leader's status, as a viewer is about to see it.
+   * @param away - members whose silence is no event: each deployment leaves some behind
+   */
+  observe({ commitMs, peers }: RaftStatus, away: readonly NodeId[]): void {
     if (typeof commitMs === 'number') this.commitMs.set(this.#clock.now(), commitMs)
     const standings = new Map<NodeId, Standing>()
-    for (const peer of peers) {
+    for (const peer of peers.filter(({ id }) => !away.includes(id))) {
       const before = this.#standings.get(peer.id)
       const standing = standingOf(peer) ?? before
       if (standing === undefined) continue

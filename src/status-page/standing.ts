@@ -16,6 +16,7 @@ export interface Standing {
     | 'candidate'
     | 'cutOff'
     | 'down'
+    | 'away'
     | 'refused'
     | 'outside'
     | 'unknown'
@@ -29,6 +30,8 @@ export interface StandingFacts {
   readonly id: NodeId
   readonly suffrage: Member['suffrage']
   readonly isMember: boolean
+  /** Whether nobody misses it. */
+  readonly mayStayAway: boolean
   readonly own: RaftStatus | null
   readonly peer: PeerStatus | null
   readonly leaderId: NodeId | null
@@ -39,7 +42,7 @@ export interface StandingFacts {
 export function standingOf(facts: StandingFacts): Standing {
   const { id, isMember, own, peer, leaderId } = facts
   if (own?.role === 'failed') return standing('down', 'Failed')
-  if (own?.role === 'stopped') return standing('down', 'Stopped')
+  if (own?.role === 'stopped') return absence(facts, 'Stopped')
   if (typeof peer?.refusal === 'string') return standing('refused', 'Refused')
   if (!isMember) return standing('outside', 'No member')
   if (id === leaderId) return standing('leader', 'Leader', true)
@@ -47,8 +50,9 @@ export function standingOf(facts: StandingFacts): Standing {
   return byItself(facts)
 }
 
-function byLeader({ own, suffrage }: StandingFacts, peer: PeerStatus): Standing {
-  if (peer.silent === true) return own === null ? standing('down', 'Down') : standing('cutOff', 'Cut off')
+function byLeader(facts: StandingFacts, peer: PeerStatus): Standing {
+  const { own, suffrage } = facts
+  if (peer.silent === true) return own === null ? absence(facts, 'Down') : standing('cutOff', 'Cut off')
   if (isUnderRepair(peer)) return standing('behind', 'Being repaired', true)
   if (peer.state === 'snapshot') return standing('behind', 'Gets a snapshot', true)
   if ((peer.behindMs ?? 0) >= BEHIND_MS) return standing('behind', 'Behind', true)
@@ -63,6 +67,10 @@ function byItself({ own, suffrage, isAsked }: StandingFacts): Standing {
   if (own.role === 'leader') return standing('cutOff', 'Leads nobody')
   if (!own.quorumOk) return standing('candidate', 'Waits for a leader')
   return suffrage === 'learner' ? standing('learner', 'Learner', true) : standing('follower', 'Follower', true)
+}
+
+function absence({ mayStayAway }: StandingFacts, word: string): Standing {
+  return mayStayAway ? standing('away', 'Away') : standing('down', word)
 }
 
 function standing(kind: Standing['kind'], word: string, isHeard: boolean = false): Standing {

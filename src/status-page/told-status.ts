@@ -62,7 +62,10 @@ const isWhole = having({
     ),
   ),
   ...Object.fromEntries(
-    ['logBytes', 'leaderContactMs', 'wallTimeMs', 'slowestWriteMs', 'commitMs'].map((name) => [name, maybe(isNumber)]),
+    ['logBytes', 'leaderContactMs', 'wallTimeMs', 'slowestWriteMs', 'commitMs', 'lossesBorne'].map((name) => [
+      name,
+      maybe(isNumber),
+    ]),
   ),
   ...Object.fromEntries(['clusterId', 'foundingId', 'address'].map((name) => [name, maybe(isText)])),
   connected: maybe(listOf(isText, MOST_CONNECTED)),

@@ -2,9 +2,12 @@
 import type { Member, NodeId } from '../../core/types.js'
 import type { PeerStatus } from '../driver/peer-status.js'
 import type { RaftStatus } from '../driver/status.js'
+import { lossesBorne, weakerHalf } from '../rules/losses.js'
+import { marksOf } from '../rules/marks.js'
 import { type Evidence, isRunning } from './evidence.js'
 import { duration, type Finding, finding, isElsewhere, named, wrongAddress } from './finding.js'
 import { isUnderRepair, standstillAmong } from './old-disks.js'
+import { isCaredFor, mayStayAway, sparesAmong, successionText } from './votes.js'
 
 /** An older release does not say whether a peer is silent: without a word for so long it is, ms. */
 const SILENT_MS = 5_000
@@ -13,17 +16,20 @@ const BEHIND_MS = 30_000
 /** Within one region a message and its answer take less, ms. */
 const DISTANT_MS = 10
 
-export function evenVoters({ configuration }: Evidence): readonly Finding[] {
-  const voters = configuration.members.filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
+export function evenVoters(evidence: Evidence): readonly Finding[] {
+  const { configuration } = evidence
+  const voters = membersWithVote(configuration.members)
   // In the middle of a change the number is about to be another.
   if (voters.length === 0 || voters.length % 2 === 1 || configuration.votersOutgoing.length > 0) return []
+  if (isCaredFor(evidence) && sparesAmong(evidence).length > 0) return []
   const cause =
     voters.length === 2
       ? 'There are two voters: when either of them is away, nothing can be written.'
       : `There are ${voters.length} voters, an even number: they bear the loss of ${voters.length / 2 - 1}, as ${voters.length - 1} do.`
-  return [
-    finding('evenVoters', 'advice', { cause, mend: 'Add a voter, or make one of them a learner.', members: voters }),
-  ]
+  const mend = isCaredFor(evidence)
+    ? 'Start one more process with a directory: it gets a vote by itself.'
+    : 'Add a voter, or make one of them a learner.'
+  return [finding('evenVoters', 'advice', { cause, mend, members: voters })]
 }
 
 /** What the leader knows of each other member, held against what that one says. */
@@ -35,7 +41,7 @@ export function troublesOfPeers(evidence: Evidence): readonly Finding[] {
     const isSaid = strangers.some(({ id }) => id === peer.id) || nodes.get(peer.id)?.role === 'failed'
     if (member === undefined || isSaid) return []
     const found = isSilent(peer)
-      ? silence(leader, { peer, member, own: nodes.get(peer.id) })
+      ? silence(evidence, { leader, peer, member, own: nodes.get(peer.id) })
       : lag(leader, peer, member)
     return found === null ? [] : [found]
   })
@@ -60,15 +66,24 @@ function isSilent({ silent, lastContactMs }: PeerStatus): boolean {
 }
 
 interface SilentPeer {
+  readonly leader: RaftStatus
   readonly peer: PeerStatus
   readonly member: Member
   /** What it says itself. */
   readonly own: RaftStatus | undefined
 }
 
-function silence({ id: leader }: RaftStatus, { peer, member, own }: SilentPeer): Finding {
-  const { id, address } = member
+function silence(evidence: Evidence, silent: SilentPeer): Finding | null {
+  const { peer, member, own } = silent
+  const [leader, id] = [silent.leader.id, member.id]
   const members = [id]
+  if (peer.lostStore === true && isCaredFor(evidence) && marksOf(member) !== null) {
+    return finding('refused', mayStayAway(id, evidence) ? 'advice' : 'warning', {
+      cause: `'${id}' has come back without its disk.`,
+      mend: `Keep it running: the cluster adds it as a new member by itself, and it gets its data from the others.${marginText(silent)}`,
+      members,
+    })
+  }
   if (typeof peer.refusal === 'string') {
     return finding('refused', 'error', {
       cause: `'${leader}' leads and refuses '${id}': ${peer.refusal}.`,
@@ -76,14 +91,7 @@ function silence({ id: leader }: RaftStatus, { peer, member, own }: SilentPeer):
       members,
     })
   }
-  if (!isRunning(own)) {
-    const since = peer.lastContactMs === null ? 'since it began to lead' : `for ${duration(peer.lastContactMs)}`
-    return finding('down', 'warning', {
-      cause: `'${id}' is down: '${leader}' leads and has not heard it ${since}.`,
-      mend: `Start '${id}': if it stopped by itself, its log says why. If it runs, check that the others reach it at ${address}. If it is lost for good, remove it and add another one.`,
-      members,
-    })
-  }
+  if (!isRunning(own)) return mayStayAway(id, evidence) ? null : down(evidence, silent)
   if (isElsewhere(own, member)) return wrongAddress(member, `it is at ${own.address}`)
   if (own.suffrage === 'none' && own.leaderContactMs === null) return wrongAddress(member, 'it runs and hears nobody')
   const isOneWay = own.quorumOk && own.leader?.id === leader && own.role !== 'leader'
@@ -94,6 +102,28 @@ function silence({ id: leader }: RaftStatus, { peer, member, own }: SilentPeer):
     mend: `Look at firewalls, routes and name resolution between '${leader}' and '${id}', in both directions. It joins again by itself.`,
     members: [leader, id],
   })
+}
+
+function down(evidence: Evidence, silent: SilentPeer): Finding {
+  const { leader, peer, member } = silent
+  const { id, address, suffrage } = member
+  const since = peer.lastContactMs === null ? 'since it began to lead' : `for ${duration(peer.lastContactMs)}`
+  const reach = `If it runs, check that the others reach it at ${address}.`
+  const mend =
+    suffrage === 'voter' && isCaredFor(evidence)
+      ? `${successionText(id, evidence)} ${reach}`
+      : `Start '${id}': if it stopped by itself, its log says why. ${reach} If it is lost for good, remove it and add another one.`
+  return finding('down', 'warning', {
+    cause: `'${id}' is down: '${leader.id}' leads and has not heard it ${since}.`,
+    mend: mend + marginText(silent),
+    members: [id],
+  })
+}
+
+/** A sentence to append; none where no vote is missed, or the leader is of an older release. */
+function marginText({ leader: { lossesBorne: more }, member }: SilentPeer): string {
+  if (member.suffrage !== 'voter' || typeof more !== 'number') return ''
+  return ` Meanwhile ${['no other voter', 'one more voter'][more] ?? `${more} more voters`} may fail.`
 }
 
 function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): Finding | null {
@@ -112,19 +142,25 @@ function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): Findin
 }
 
 /** Nobody leads with a quorum, as far as the nodes say. */
-export function leaderless({ leader, nodes, members, configuration }: Evidence): readonly Finding[] {
+export function leaderless(evidence: Evidence): readonly Finding[] {
+  const { leader, nodes, members, configuration } = evidence
   const running = [...nodes.values()].filter(isRunning)
   // Whoever follows a leader that was not asked is well.
   if (leader !== null || members.length === 0 || running.some(({ quorumOk }) => quorumOk)) return []
-  const voters = membersWithVote(configuration.members)
-  const [up, away] = [voters.filter((id) => isRunning(nodes.get(id))), voters.filter((id) => !isRunning(nodes.get(id)))]
-  const unheard = away.filter((id) => !running.some(({ connected }) => connected?.includes(id)))
+  const isThere = (id: NodeId): boolean => running.some((status) => status.id === id || status.connected?.includes(id))
+  const outgoing = configuration.votersOutgoing.map(({ id }) => id)
+  const voters = weakerHalf({ incoming: membersWithVote(members), outgoing }, isThere)
+  const up = voters.filter((id) => isRunning(nodes.get(id)))
   const needed = Math.floor(voters.length / 2) + 1
-  if (voters.length - unheard.length < needed) {
+  if (lossesBorne(voters, isThere) < 0) {
+    const unheard = voters.filter((id) => !isThere(id))
+    const noSpare = isCaredFor(evidence)
+      ? " Other processes can't take over: votes move only while there is a majority."
+      : ''
     return [
       finding('down', 'error', {
         cause: `There is no leader, because ${named(unheard)} ${unheard.length === 1 ? 'is' : 'are'} down: ${needed} of ${voters.length} voters are needed.`,
-        mend: `Start ${named(unheard)}. If a majority is lost for good, recover the cluster from one survivor.`,
+        mend: `Start ${named(unheard)}.${noSpare} If a majority is lost for good, recover the cluster from one survivor.`,
         members: unheard,
       }),
     ]

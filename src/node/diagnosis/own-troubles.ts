@@ -1,13 +1,15 @@
 // What a node has by itself, whoever leads: it has failed, its disk is slow, its clock is off, it belongs elsewhere.
 import type { Evidence } from './evidence.js'
 import { duration, type Finding, finding, isElsewhere, named, wrongAddress } from './finding.js'
+import { isCaredFor, mayStayAway } from './votes.js'
 
 /** A sound disk takes a few ms for a write, and a busy one some tens. */
 const SLOW_WRITE_MS = 500
 /** The statuses may have been asked for one after the other. */
 const CLOCK_MS = 5_000
 
-export function strangersAmong({ strangers, witness, members }: Evidence): readonly Finding[] {
+export function strangersAmong(evidence: Evidence): readonly Finding[] {
+  const { strangers, witness, members } = evidence
   return strangers.map((stranger) => {
     const { id, clusterId, foundingId } = stranger
     const member = members.find((each) => each.id === id)
@@ -17,11 +19,14 @@ export function strangersAmong({ strangers, witness, members }: Evidence): reado
     const isNamesake = clusterId === witness.clusterId
     const [theirs, ours] = isNamesake ? [foundingId, witness.foundingId] : [clusterId, witness.clusterId]
     const what = isNamesake ? `another cluster of the name '${clusterId}', founded as` : 'another cluster,'
+    const again = isCaredFor(evidence)
+      ? 'and start it with join'
+      : `remove '${id}' here, start it without a bootstrap list, and add it`
     return finding('otherCluster', member !== undefined ? 'error' : 'warning', {
       cause: `'${id}' belongs to ${what} '${theirs}', and '${witness.id}' to '${ours}'.`,
       mend:
         `Check that the address of '${id}' is the right one. If that node belongs here: save what its own cluster holds, stop it, ` +
-        `empty its directory, remove '${id}' here, start it without a bootstrap list, and add it.`,
+        `empty its directory, ${again}.`,
       members: [id],
     })
   })
@@ -86,16 +91,20 @@ export function clocksAmong({ nodes }: Evidence): readonly Finding[] {
 }
 
 /** What a node says of itself in words, where nothing else explains it. */
-export function waitingAmong({ nodes }: Evidence, isExplained: (id: string) => boolean): readonly Finding[] {
-  return [...nodes.values()].flatMap(({ id, explanation, divergence, configuration }) => {
+export function waitingAmong(evidence: Evidence, isExplained: (id: string) => boolean): readonly Finding[] {
+  const isCared = isCaredFor(evidence)
+  return [...evidence.nodes.values()].flatMap(({ id, role, explanation, divergence, configuration }) => {
     if (explanation === null || isExplained(id)) return []
+    const isForgotten = isCared && !evidence.members.some((member) => member.id === id)
+    if (role === 'stopped' && (isForgotten || mayStayAway(id, evidence))) return []
     const members = [id]
     if (divergence) {
-      const mend = `Run the same program on every node. Then remove the members whose state is wrong, empty their directories, and add them again.`
+      const [out, back] = isCared ? ['stop', 'start'] : ['remove', 'add']
+      const mend = `Run the same program on every node. Then ${out} the members whose state is wrong, empty their directories, and ${back} them again.`
       return finding('diverged', 'error', { cause: explanation, mend, members: divergence.groups.flat() })
     }
     const mend =
-      configuration.members.length === 0
+      configuration.members.length === 0 && !isCared
         ? `If it founds a cluster, start the nodes that it waits for, with the same list. If '${id}' belongs to a cluster that runs, any member of that can add it.`
         : `Ask again in a few seconds: an election or a start takes no longer. If it stays, the log of '${id}' says more.`
     return finding('waiting', 'warning', { cause: `'${id}' is not ready. ${explanation}`, mend, members })

@@ -32,6 +32,12 @@ export function withMarks(marks: Marks, metadata: Member['metadata'] = {}): Read
   return { ...metadata, ...Object.fromEntries(own.filter(([name, text]) => text !== '' || name in metadata)) }
 }
 
+/** What the application has put into the metadata. */
+export function withoutMarks(member: Member): Readonly<Record<string, string>> {
+  const marks = marksOf(member) === null ? [] : NAMES.map((name) => `helios.${name}`)
+  return Object.fromEntries(Object.entries(member.metadata ?? {}).filter(([name]) => !marks.includes(name)))
+}
+
 export function hasMarks(member: Member, marks: Marks): boolean {
   const held = marksOf(member)
   return NAMES.every((name) => held?.[name] === marks[name])

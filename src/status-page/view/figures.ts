@@ -9,10 +9,11 @@ import { count, counted, duration } from './words.js'
 const RECENT_SECONDS = 5
 
 /** @param now - of the clock of the recorder, ms */
-export function figures({ self, leader, spareVoters }: Overview, recorder: Recorder, now: number): Markup {
+export function figures({ self, leader }: Overview, recorder: Recorder, now: number): Markup {
   const entries = recorder.entries.last(now)
   const rate = entries.slice(-RECENT_SECONDS).reduce<number>((sum, each) => sum + (each ?? 0), 0) / RECENT_SECONDS
   const commitMs = leader?.commitMs ?? null
+  const losses = leader?.lossesBorne ?? null
   const latencies = recorder.commitMs.last(now)
   const slowest = Math.max(commitMs ?? 0, ...latencies.map((each) => each ?? 0))
   const most = Math.max(0, ...entries.map((each) => each ?? 0))
@@ -22,7 +23,7 @@ ${curve(entries, `Entries in each of the last 120 seconds, ${count(most)} at mos
 <div><dt>Commit latency</dt><dd><b>${commitMs === null ? '–' : duration(commitMs)}</b>
 ${curve(latencies, `Commit latency in the last 120 seconds, ${duration(slowest)} at most`)}<small>${latencyNote(leader !== null, slowest)}</small></dd></div>
 <div><dt>Committed</dt><dd><b>${count(self.commitIndex)}</b><small>${counted(self.pendingProposals, 'proposal waits', 'proposals wait')} here</small></dd></div>
-<div><dt>Voters to spare</dt><dd><b>${spareVoters ?? '–'}</b><small>${spareNote(spareVoters)}</small></dd></div>
+<div><dt>Voters that may fail</dt><dd><b>${losses ?? '–'}</b><small>${lossesNote(losses)}</small></dd></div>
 </dl>`
 }
 
@@ -31,7 +32,7 @@ function latencyNote(isLeaderKnown: boolean, slowestMs: number): string {
   return slowestMs === 0 ? 'nothing was written lately' : `median; ${duration(slowestMs)} at most within 2 minutes`
 }
 
-function spareNote(spareVoters: number | null): string {
-  if (spareVoters === null) return 'the leader knows'
-  return spareVoters === 0 ? 'if one fails, writes have to wait' : 'may fail before writes have to wait'
+function lossesNote(losses: number | null): string {
+  if (losses === null) return 'the leader knows'
+  return losses === 0 ? 'if one fails, writes have to wait' : 'before writes have to wait'
 }

@@ -1,4 +1,6 @@
 // The members as two tables: who does what, and how large the logs are. On a phone each row is a card.
+import { voteWords } from '../../node/diagnosis/votes.js'
+import { marksOf, withoutMarks } from '../../node/rules/marks.js'
 import type { MemberView, Overview } from '../overview.js'
 import { html, type Markup } from './markup.js'
 import { shape } from './shapes.js'
@@ -21,7 +23,7 @@ export function logsTable({ members }: Overview): Markup {
 /** What the application has told of the members; null where it has told nothing. */
 export function metadataTable({ members }: Overview): Markup | null {
   const rows = members.flatMap((view) => {
-    const facts = Object.entries(view.member.metadata ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
+    const facts = Object.entries(withoutMarks(view.member)).sort(([a], [b]) => (a < b ? -1 : 1))
     if (facts.length === 0) return []
     const list = facts.map(([name, value]) => html`<li><small>${name}</small> ${value}</li>`)
     return row(view, [['Metadata', html`<ul class="facts">${list}</ul>`]], false)
@@ -48,18 +50,25 @@ function row({ member, standing }: MemberView, cells: readonly Cell[], isWhole: 
 }
 
 function cellsOf(view: MemberView, { leaderId }: Overview): readonly Cell[] {
-  const { member, standing, own, peer } = view
-  const vote =
-    standing.kind === 'outside' || standing.kind === 'learner' ? null : html`<small>${member.suffrage}</small>`
+  const { standing, own, peer } = view
   const follows = own?.leader?.id ?? (standing.isHeard ? leaderId : null)
   return [
-    ['State', html`<span class="standing">${shape(standing.kind)}${standing.word}</span>${vote}`],
+    ['State', html`<span class="standing">${shape(standing.kind)}${standing.word}</span>${voteOf(view)}`],
     ['Follows', standing.kind === 'leader' ? 'nobody' : html`<span class="name">${follows ?? UNKNOWN}</span>`],
     ['Term', own === null ? UNKNOWN : count(own.currentTerm)],
     ['Lag', lagOf(view)],
     ['Last heard', standing.kind === 'leader' || !peer ? UNKNOWN : heardOf(peer.lastContactMs)],
     ['Round trip', typeof peer?.roundTripMs === 'number' ? duration(peer.roundTripMs) : UNKNOWN],
   ]
+}
+
+function voteOf({ member, standing }: MemberView): readonly Markup[] {
+  const marks = marksOf(member)
+  if (standing.kind === 'outside' || (standing.kind === 'learner' && marks === null)) return []
+  // Only the number of the leader counts.
+  const wanted = standing.kind === 'leader' ? marks?.voters : undefined
+  const words = [...voteWords(member), ...(wanted ? [`keeps ${counted(wanted, 'voter', 'voters')}`] : [])]
+  return words.map((word) => html`<small class="vote">${word}</small>`)
 }
 
 function lagOf({ standing, lag, peer }: MemberView): string | Markup {

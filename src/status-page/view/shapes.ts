@@ -14,6 +14,7 @@ const SHAPES = {
   candidate: '<path d="M8 1.5 15 14H1z"/>',
   cutOff: '<path d="M7 2.6a5.5 5.5 0 0 0 0 10.8zM9 2.6v10.8a5.5 5.5 0 0 0 0-10.8z"/>',
   down: '<path class="line thick" d="m3 3 10 10M13 3 3 13"/>',
+  away: '<path class="line" d="M3 8h10"/>',
   refused: '<circle class="line" cx="8" cy="8" r="6"/><path class="line" d="m4 4 8 8"/>',
   outside: '<path class="line" stroke-dasharray="2.5 2.2" d="M2.5 2.5h11v11h-11z"/>',
   unknown: '<path class="line" d="M5 5.6a3 3 0 1 1 4.3 2.7C8.4 8.8 8 9.3 8 10.2M8 13v.2"/>',

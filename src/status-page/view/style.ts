@@ -53,6 +53,7 @@ td .title{display:none}
 .leader .standing,.follower .standing,.learner .standing{color:var(--good)}
 .behind .standing,.candidate .standing,.outside .standing{color:var(--warn)}
 .down .standing,.refused .standing,.cutOff .standing{color:var(--bad)}
+.vote{max-width:11rem;overflow-wrap:break-word}.away{color:var(--soft)}
 .events{list-style:none;margin-top:.5rem}
 .events li{display:grid;grid-template-columns:1rem 9.5rem 1fr;gap:.625rem;padding:.4375rem 0;border-top:1px solid var(--line)}
 .events .shape{margin-top:.25rem}

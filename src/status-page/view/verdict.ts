@@ -3,6 +3,7 @@ import type { Finding } from '../../node/diagnosis/finding.js'
 import type { Overview } from '../overview.js'
 import { html, type Markup } from './markup.js'
 import { shape } from './shapes.js'
+import { counted } from './words.js'
 
 type Tone = 'good' | 'warn' | 'bad'
 
@@ -32,14 +33,19 @@ ${overview.findings.length === 0 ? null : html`<ul class="findings">${overview.f
 
 function summaryOf({ leaderId, term, members }: Overview): string {
   if (leaderId === null) return `No member leads in term ${term}.`
-  const all = members.filter(({ standing }) => standing.kind !== 'outside')
+  const all = members.filter(({ standing }) => standing.kind !== 'outside' && standing.kind !== 'away')
   const heard = all.filter(({ standing }) => standing.isHeard).length
   const leads = `'${leaderId}' leads in term ${term}`
   const isKnown = all.every(({ standing }) => standing.kind !== 'unknown')
   if (!isKnown) return `${leads}.`
+  const gone = members.filter(({ standing }) => standing.kind === 'away').length
+  const away =
+    gone === 0
+      ? ''
+      : ` ${counted(gone, 'other has no vote and is', 'others have no vote and are')} away: the cluster forgets those that don't return.`
   return heard === all.length
-    ? `${leads}, and ${all.length === 1 ? 'is the only member' : `all ${all.length} members take part`}.`
-    : `${leads}, and ${heard} of ${all.length} members take part.`
+    ? `${leads}, and ${all.length === 1 ? 'is the only member' : `all ${all.length} members take part`}.${away}`
+    : `${leads}, and ${heard} of ${all.length} members take part.${away}`
 }
 
 /** Whose knowledge it is, where that isn't everybody's. */

@@ -24,7 +24,7 @@ describe('the page says', () => {
       const { words } = await pageOf(cluster, id)
       expect(words).toContain("The cluster is healthy 'a' leads in term 1, and all 3 members take part.")
       expect(words).toMatch(/Commit latency 2 ms/)
-      expect(words).toMatch(/Voters to spare 1 /)
+      expect(words).toMatch(/Voters that may fail 1 /)
       expect(words).toMatch(/ a a:1 State Leader voter Follows nobody /)
       expect(words).toMatch(
         / b b:1 State Follower voter Follows a Term 1 Lag none Last heard \d+ ms ago Round trip 2 ms /,
@@ -51,7 +51,7 @@ describe('the page says', () => {
     )
     expect(words).toContain("Warning: 'b' is down: 'a' leads and has not heard it for 1.0 s.")
     expect(words).toMatch(/ b b:1 State Down voter /)
-    expect(words).toMatch(/Voters to spare 0 /)
+    expect(words).toMatch(/Voters that may fail 0 /)
     expect(words).toContain("The leader heard 'b' for the last time")
   })
 

@@ -35,6 +35,17 @@ test('a majority that is down is one error, and not a line for each node', async
   expect(finding!.cause).toMatch(/^There is no leader, because '.' and '.' are down: 2 of 3 voters are needed\.$/)
 })
 
+test('in a joint change the voters that go are missed, too', async () => {
+  const cluster = await begin({ ids: ['a', 'b', 'c', 'd', 'e'] })
+  const status = cluster.node('c').status()
+  const all = status.configuration.members
+  const members = all.map((member) => (member.id < 'c' ? { ...member, suffrage: 'learner' as const } : member))
+  const configuration = { members, votersOutgoing: all.slice(0, 3) }
+  expect(diagnose([{ ...status, configuration, quorumOk: false, connected: ['d', 'e'] }])).toMatchObject([
+    { kind: 'down', severity: 'error', members: ['a', 'b'] },
+  ])
+})
+
 test('of two clocks nobody says which one is off', async () => {
   const cluster = await begin()
   const one = cluster.node('a').status()
