@@ -65,17 +65,17 @@ export class RaftMetrics {
     for (const counter of this.#plainCounters()) counter.inc(labels, 0)
     for (const origin of ORIGINS) this.#snapshots.inc({ ...labels, origin }, 0)
     this.told.begin(labels)
-    this.#listen(node, watched)
+    this.#listen(node, key, watched)
     return () => {
       if (this.#watched.get(key) !== watched) return
       this.#watched.delete(key)
-      this.told.forget(labels)
+      this.told.forget(key, labels)
       for (const counter of this.#plainCounters()) counter.remove(labels)
       for (const origin of ORIGINS) this.#snapshots.remove({ ...labels, origin })
     }
   }
 
-  #listen(node: AnyRaftNode, { labels, entries, commits }: Watched): void {
+  #listen(node: AnyRaftNode, key: string, { labels, entries, commits }: Watched): void {
     node.on('role', ({ role }) => {
       if (role === 'leader') this.#elections.inc(labels)
       if (role === 'candidate') this.#candidacies.inc(labels)
@@ -91,7 +91,7 @@ export class RaftMetrics {
     })
     node.on('configuration', ({ members, votersOutgoing }) => {
       const peers = [...members, ...votersOutgoing].flatMap(({ id }) => (id === node.id ? [] : id))
-      this.told.setPeers(labels, peers)
+      this.told.setPeers(key, labels, peers)
     })
     node.once('configuration', () => {
       // Told at the start, before anybody is heard, if the log isn't empty.

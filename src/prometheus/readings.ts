@@ -85,6 +85,17 @@ export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
     help: 'Learners of the newest configuration that this node knows',
     read: ({ configuration }) => configuration.members.filter(({ suffrage }) => suffrage === 'learner').length,
   },
+  { name: 'raft_voter', help: 'Whether the node votes: 1 or 0', read: ({ suffrage }) => Number(suffrage === 'voter') },
+  {
+    name: 'raft_losses_borne',
+    help: 'On the leader, how many more voters may fail now; -1 without a quorum',
+    read: ({ lossesBorne = null }) => lossesBorne,
+  },
+  {
+    name: 'raft_standstill',
+    help: 'Whether the node has no leader and lacks committed entries: 1 or 0',
+    read: ({ standstill = null }) => Number(standstill !== null),
+  },
   {
     name: 'raft_state_version',
     help: 'Version of the state machine that is in force',

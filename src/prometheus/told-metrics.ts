@@ -66,6 +66,8 @@ interface Told<Metric> {
 export class ToldMetrics {
   readonly #counters: ReadonlyMap<string, Told<Counter>>
   readonly #histograms: ReadonlyMap<string, Told<Histogram>>
+  /** Of each node, by its key. */
+  readonly #peers = new Map<string, readonly string[]>()
 
   constructor(shapeOf: (name: string, help: string, own: readonly string[]) => Shape) {
     const shape = ({ name, help, label }: Kind): Shape => shapeOf(name, help, label === undefined ? [] : [label])
@@ -89,10 +91,16 @@ export class ToldMetrics {
   }
 
   /** The node with these labels has these peers now, and no others. */
-  setPeers(labels: Labels, peers: readonly string[]): void {
+  setPeers(key: string, labels: Labels, peers: readonly string[]): void {
+    this.#peers.set(key, peers)
+    const listed = new Set([...this.#peers.values()].flat())
     for (const { metric, kind, values } of this.#counters.values()) {
       if (kind.label !== 'peer') continue
-      for (const peer of values) if (!peers.includes(peer)) metric.remove({ ...labels, peer })
+      for (const peer of values) {
+        if (!peers.includes(peer)) metric.remove({ ...labels, peer })
+        // Where processes come under new names all day, the names would pile up.
+        if (!listed.has(peer)) values.delete(peer)
+      }
       for (const peer of peers) this.count(kind.name, 0, { ...labels, peer })
     }
   }
@@ -113,7 +121,8 @@ export class ToldMetrics {
   }
 
   /** The node with these labels is gone. */
-  forget(labels: Labels): void {
+  forget(key: string, labels: Labels): void {
+    this.#peers.delete(key)
     for (const { metric, kind, values } of [...this.#counters.values(), ...this.#histograms.values()]) {
       for (const each of eachOf(labels, kind, values)) metric.remove(each)
     }

@@ -1,8 +1,8 @@
 import { memoryStorage, type RaftNodeOptions } from 'helios-raft'
 import { prometheusInstrumentation, type PrometheusOptions } from 'helios-raft/prometheus'
 import parse from 'parse-prometheus-text-format'
-import { Gauge, Registry, register as globalRegistry } from 'prom-client'
-import { describe, expect, test } from 'vitest'
+import { type Counter, Gauge, Registry, register as globalRegistry } from 'prom-client'
+import { describe, expect, test, vi } from 'vitest'
 import { samplesIn } from '../../support/samples.js'
 import { bytes, TestCluster, type TestNode } from '../node/harness.js'
 import { single } from '../node/single-voter.js'
@@ -63,6 +63,29 @@ describe('metrics of three nodes on one registry', () => {
     expect(ofPeer('behind_seconds', other)).toBe(0)
     // A millisecond there, and one back.
     expect(ofPeer('round_trip_seconds', other)).toBe(0.002)
+    await cluster.stop()
+  })
+
+  test('say who votes, and on the leader alone how many more voters may fail', async () => {
+    const { cluster, register } = await threeNodes()
+    const named = async (name: string) => [...(await read(register))].filter(([each]) => each.startsWith(`${name}{`))
+    expect(await named('raft_losses_borne')).toEqual([['raft_losses_borne{node="a"}', 1]])
+    await cluster.settled(cluster.leader.demote('c'))
+    await cluster.clock.run(100)
+    expect(await named('raft_losses_borne')).toEqual([['raft_losses_borne{node="a"}', 0]])
+    expect((await named('raft_voter')).map(([, value]) => value)).toEqual([1, 1, 0])
+    await cluster.stop()
+  })
+
+  test('keep nothing of members that have left', async () => {
+    const { cluster, register } = await threeNodes()
+    await cluster.settled(cluster.leader.removeMember('c'))
+    await cluster.node('c').stop({ transferMs: 0 })
+    await cluster.settled(cluster.leader.updateMember('b', { metadata: { change: 'first' } }))
+    await cluster.clock.run(100)
+    const remove = vi.spyOn(register.getSingleMetric('raft_peer_rollbacks_total') as Counter, 'remove')
+    await cluster.settled(cluster.leader.updateMember('b', { metadata: { change: 'second' } }))
+    expect(remove).not.toHaveBeenCalledWith(expect.objectContaining({ peer: 'c' }))
     await cluster.stop()
   })
 

@@ -22,6 +22,7 @@ async function watched() {
     cluster,
     said: (id: string, pattern: RegExp) =>
       lines.filter(({ node, line }) => node === id && pattern.test(line)).map(({ line }) => line),
+    standstillAt: async (id: string) => samplesIn(await register.metrics()).get(`raft_standstill{node="${id}"}`),
     metric: async (name: string, peer: string) =>
       samplesIn(await register.metrics()).get(`raft_peer_${name}{node="a",peer="${peer}"}`),
   }
@@ -131,13 +132,14 @@ describe('a voter that lacks committed entries', () => {
   }
 
   test('says once in its log, in its status and in errors what it waits for, until a holder is back', async () => {
-    const { cluster, said } = await standingStill()
+    const { cluster, said, standstillAt } = await standingStill()
     const c = cluster.node('c')
     expect(said('c', WAITS)).toEqual([expect.stringMatching(/^warn .* Start or reconnect 'a', .* Don't restart this/)])
     expect(c.status()).toMatchObject({ standstill: { commitIndex: 6, toldBy: 'a' } })
     expect(c.status().explanation).toMatch(WAITS)
     expect(c.status().explanation).toContain('accept the loss with recoverCluster.')
     expect(cluster.node('b').status().standstill).toBeNull()
+    expect([await standstillAt('b'), await standstillAt('c')]).toEqual([0, 1])
     const error = await cluster.settled(errorOf(c.propose(bytes(1), { timeoutMs: 10 })))
     expect(error.message).toMatch(WAITS)
 
