@@ -100,21 +100,50 @@ tests:
       - eval_time: 8m
         alertname: RaftSeveralTerms
         exp_alerts: []
-  # RaftMemberBehind: one member stands still and catches up, the other has entries on their way.
+  # RaftVoterMissing: one of five voters restarts at 1m; from 4m to 9m one is away, and the leader changes meanwhile.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_losses_borne{job="atlas",node="node-1"}', values: "2 1 2 2 1 1 stale" }
+      - { series: 'raft_losses_borne{job="atlas",node="node-2"}', values: "_x6 1x3 2x3" }
+      - { series: 'raft_voters{job="atlas",node="node-1"}', values: "5x13" }
+      - { series: 'raft_voters{job="atlas",node="node-2"}', values: "5x13" }
+      - { series: 'raft_losses_borne{job="alone",node="node-1"}', values: "0x13" }
+      - { series: 'raft_voters{job="alone",node="node-1"}', values: "1x13" }
+    alert_rule_test:
+      - eval_time: 90s
+        alertname: RaftVoterMissing
+        exp_alerts: []
+      - eval_time: 7m
+        alertname: RaftVoterMissing
+        exp_alerts:
+          - exp_labels: { job: atlas, severity: warning }
+            exp_annotations:
+              summary: "The leader of atlas does not hear all voters: 1 more may fail before nothing can be written."
+              mend: "'atlasctl doctor' and the status page name those that are missing. Start them, or replace those that are lost."
+              page: docs/how-to/find-what-is-wrong.md#by-cause
+      - eval_time: 11m
+        alertname: RaftVoterMissing
+        exp_alerts: []
+  # RaftMemberBehind: one member stands still and catches up, one has entries on their way, and one has closed and is still listed.
   - interval: 1m
     input_series:
       - { series: 'raft_peer_lag_entries{job="atlas",node="node-1",peer="node-2"}', values: "250x5 0x5" }
       - { series: 'raft_peer_behind_seconds{job="atlas",node="node-1",peer="node-2"}', values: "30+60x5 0x5" }
       - { series: 'raft_peer_lag_entries{job="atlas",node="node-1",peer="node-3"}', values: "900x10" }
       - { series: 'raft_peer_behind_seconds{job="atlas",node="node-1",peer="node-3"}', values: "0x10" }
+      - { series: 'raft_peer_last_contact_seconds{job="atlas",node="node-1",peer="node-2"}', values: "0.1x10" }
+      - { series: 'raft_peer_last_contact_seconds{job="atlas",node="node-1",peer="node-3"}', values: "0.1x10" }
+      - { series: 'raft_peer_lag_entries{job="atlas",node="node-1",peer="node-4"}', values: "900x10" }
+      - { series: 'raft_peer_behind_seconds{job="atlas",node="node-1",peer="node-4"}', values: "10+60x10" }
+      - { series: 'raft_peer_last_contact_seconds{job="atlas",node="node-1",peer="node-4"}', values: "10+60x10" }
     alert_rule_test:
       - eval_time: 2m
         alertname: RaftMemberBehind
         exp_alerts:
           - exp_labels: { job: atlas, node: "node-1", peer: "node-2", severity: warning }
             exp_annotations:
-              summary: "node-2 of atlas is 250 entries behind node-1, which leads: it is down, or its disk, processor or network is too slow."
-              mend: "Start it if it is down. If it runs, give it a disk as fast as those of the others."
+              summary: "node-2 of atlas is 250 entries behind node-1, which leads: its disk, processor or network is too slow."
+              mend: "Give it a disk, a processor and a network as fast as those of the others."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 8m
         alertname: RaftMemberBehind
@@ -128,6 +157,7 @@ tests:
       - { series: 'raft_peer_lost_entries{job="atlas",node="node-1",peer="node-3"}', values: "0x4 500x70 0x15" }
       - { series: 'raft_peer_lag_entries{job="atlas",node="node-1",peer="node-3"}', values: "0x4 900x70 0x15" }
       - { series: 'raft_peer_behind_seconds{job="atlas",node="node-1",peer="node-3"}', values: "0x4 60x70 0x15" }
+      - { series: 'raft_peer_last_contact_seconds{job="atlas",node="node-1",peer="node-3"}', values: "0.1x90" }
     alert_rule_test:
       - eval_time: 2m
         alertname: RaftMemberLostEntries
@@ -180,7 +210,7 @@ tests:
           - exp_labels: { job: atlas, severity: info }
             exp_annotations:
               summary: "atlas has an even number of voters, which survives no more losses than one voter less."
-              mend: "Add a voter, or make one a learner by 'atlasctl members demote'."
+              mend: "Add a voter, or make one a learner by 'atlasctl members demote'. With openCluster, start one more process with a directory."
               page: examples/atlas-kv/docs/run-in-production.md#how-many-nodes
       - eval_time: 20m
         alertname: RaftEvenVoters

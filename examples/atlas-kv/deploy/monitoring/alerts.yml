@@ -48,14 +48,27 @@ groups:
           mend: "Look at firewalls and routes between the Raft ports, in both directions, and whether the leader refuses a node."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
+      - alert: RaftVoterMissing
+        # By job, so that a change of the leader doesn't begin the two minutes again. A restart takes less, and so does a spare.
+        expr: max by (job) (raft_losses_borne < floor((raft_voters - 1) / 2)) >= 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader of {{ $labels.job }} does not hear all voters: {{ $value }} more may fail before nothing can be written."
+          mend: "'atlasctl doctor' and the status page name those that are missing. Start them, or replace those that are lost."
+          page: docs/how-to/find-what-is-wrong.md#by-cause
+
       - alert: RaftMemberBehind
         # Under load there are always some entries on their way, and they are no trouble. A member under repair has the next alert.
-        expr: raft_peer_lag_entries > 100 and raft_peer_behind_seconds > 5 unless raft_peer_lost_entries > 0
+        # One that is not heard has the alert above if it votes; if it doesn't, a deployment may have left it behind.
+        expr: >-
+          raft_peer_lag_entries > 100 and raft_peer_behind_seconds > 5 and raft_peer_last_contact_seconds < 30
+          unless raft_peer_lost_entries > 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.peer }} of {{ $labels.job }} is {{ $value }} entries behind {{ $labels.node }}, which leads: it is down, or its disk, processor or network is too slow."
-          mend: "Start it if it is down. If it runs, give it a disk as fast as those of the others."
+          summary: "{{ $labels.peer }} of {{ $labels.job }} is {{ $value }} entries behind {{ $labels.node }}, which leads: its disk, processor or network is too slow."
+          mend: "Give it a disk, a processor and a network as fast as those of the others."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftMemberLostEntries
@@ -82,7 +95,7 @@ groups:
         labels: { severity: info }
         annotations:
           summary: "{{ $labels.job }} has an even number of voters, which survives no more losses than one voter less."
-          mend: "Add a voter, or make one a learner by 'atlasctl members demote'."
+          mend: "Add a voter, or make one a learner by 'atlasctl members demote'. With openCluster, start one more process with a directory."
           page: examples/atlas-kv/docs/run-in-production.md#how-many-nodes
 
       - alert: RaftDiverged

@@ -12,7 +12,7 @@ export const ANSWER_MS = 2_000
 const HEARTBEAT_MS = 100
 const MOST_LOOKS = 4
 
-type Told = Pick<RaftStatus, 'currentTerm' | 'commitIndex' | 'lastApplied' | 'ready' | 'quorumOk'> & {
+type Told = Pick<RaftStatus, 'currentTerm' | 'commitIndex' | 'lastApplied' | 'ready' | 'quorumOk' | 'lossesBorne'> & {
   readonly role: string
   /** Whether it has noticed that states differ. */
   readonly isDiverged: boolean
@@ -30,6 +30,8 @@ export interface ClusterState {
   readonly term: number
   readonly isJoint: boolean
   readonly members: readonly MemberState[]
+  /** How many more voters may fail; null unless the leader says so, which it does over HTTP. */
+  readonly lossesBorne: number | null
   /** What is wrong, in words; empty for a healthy cluster. */
   readonly problems: readonly string[]
   /** Whether all members have committed and applied the same entries, with the same outcome. */
@@ -73,7 +75,10 @@ function stateOf({ cluster, told }: Inquiry): ClusterState {
     return { ...member, told: typeof answer === 'string' ? null : answer }
   })
   const problems = problemsOf(cluster, told)
-  return { leader, term, isJoint, members, problems, isConsistent: problems.length === 0 && agree(members) }
+  const said = members.find(({ isLeader }) => isLeader)?.told?.lossesBorne
+  const lossesBorne = typeof said === 'number' ? said : null
+  const isConsistent = problems.length === 0 && agree(members)
+  return { leader, term, isJoint, members, lossesBorne, problems, isConsistent }
 }
 
 function agree(members: readonly MemberState[]): boolean {

@@ -15,7 +15,9 @@ export function statusText(state: ClusterState, form: OutputForm): string {
   const shown =
     form === 'table' ? formatTable(TITLES, members.map(row)) : members.map((each) => lines(each, state)).join('\n')
   const change = isJoint ? ['changing: old and new voters must agree until the change is committed'] : []
-  return [shown, ...change, oneLine(verdictOf(state)), ...(isConsistent ? [CONSISTENT] : [])].join('\n')
+  return [shown, ...change, ...marginOf(state), oneLine(verdictOf(state)), ...(isConsistent ? [CONSISTENT] : [])].join(
+    '\n',
+  )
 }
 
 export function membersText({ nodes }: NodesAnswer, form: OutputForm): string {
@@ -42,18 +44,33 @@ export function jsonText(value: object): string {
   return visibleJson(JSON.stringify(value, null, 2))
 }
 
+/** Without a majority the verdict says what is wrong. */
+function marginOf({ lossesBorne: more }: ClusterState): readonly string[] {
+  if (more === null || more < 0) return []
+  return [`${['no voter', 'one more voter'][more] ?? `${more} more voters`} may fail`]
+}
+
 function verdictOf({ problems, members, leader, term }: ClusterState): string {
   if (problems.length > 0) return `unhealthy: ${problems.join('; ')}`
   return `healthy: all ${members.length} members answer, ${leader} leads in term ${term}`
 }
 
 function statusJson(state: ClusterState): object {
-  const { problems, isConsistent, isJoint, leader, term, members } = state
+  const { problems, isConsistent, isJoint, leader, term, lossesBorne, members } = state
   const nodes = members.map(({ told, isLeader: _, ...member }) => {
     const { role = null, currentTerm = null, commitIndex = null, lastApplied = null } = told ?? {}
     return { ...member, state: role, term: currentTerm, commitIndex, lastApplied }
   })
-  return { healthy: problems.length === 0, problems, consistent: isConsistent, changing: isJoint, leader, term, nodes }
+  return {
+    healthy: problems.length === 0,
+    problems,
+    consistent: isConsistent,
+    changing: isJoint,
+    leader,
+    term,
+    lossesBorne,
+    nodes,
+  }
 }
 
 function row(member: MemberState): readonly string[] {

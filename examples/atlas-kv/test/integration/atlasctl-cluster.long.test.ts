@@ -22,7 +22,7 @@ describe('atlasctl on a running cluster', () => {
       /\nnode-2 +127\.0\.0\.1:\d+ +(leader|follower) +yes +\d+ +\d+ +\d+ +\d+ +\d+ ms +(-|[\d.]+ ms)\n/,
     )
     expect(text).toMatch(
-      /\nhealthy: all 3 members answer, node-\d leads in term \d+\nAll commit indices match - cluster is consistent!\n$/,
+      /\none more voter may fail\nhealthy: all 3 members answer, node-\d leads in term \d+\nAll commit indices match - cluster is consistent!\n$/,
     )
 
     const leader = await cluster.leader()

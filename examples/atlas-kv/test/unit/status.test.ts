@@ -11,9 +11,11 @@ let server: Server
 /** What the member says at each look; the last of them from then on. */
 let commits: readonly number[]
 let looks: number
+let lossesBorne: unknown
 
 beforeEach(async () => {
   looks = 0
+  lossesBorne = undefined
   server = createServer((request, response) => {
     const http = `127.0.0.1:${(server.address() as AddressInfo).port}`
     const row = { id: 'a', address: 'a:1', suffrage: 'voter', change: null, isLeader: true, http, resp: null }
@@ -22,15 +24,17 @@ beforeEach(async () => {
     const commitIndex = commits[Math.min(looks, commits.length - 1)]
     const status = { role: 'leader', currentTerm: 2, commitIndex, lastApplied: 10, ready: true, quorumOk: true }
     if (request.url === '/admin/status') looks += 1
-    response.setHeader('Connection', 'close').end(JSON.stringify(request.url === '/admin/nodes' ? view : status))
+    response
+      .setHeader('Connection', 'close')
+      .end(JSON.stringify(request.url === '/admin/nodes' ? view : { ...status, lossesBorne }))
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
 })
 afterEach(() => void server.close())
 
-const status = async (): Promise<string> => {
+const status = async (...more: string[]): Promise<string> => {
   const { port } = server.address() as AddressInfo
-  const command = resolveAtlasctlOptions(['status', '--addr', `127.0.0.1:${port}`]) as OperatorCommand
+  const command = resolveAtlasctlOptions(['status', '--addr', `127.0.0.1:${port}`, ...more]) as OperatorCommand
   return (await runOperatorCommand(command)).text
 }
 
@@ -45,4 +49,18 @@ it('does not say that indexes match where they never do', async () => {
   const text = await status()
   expect(text).toContain('healthy: all 1 members answer')
   expect(text).not.toContain(CONSISTENT)
+})
+
+it.each([
+  [0, 'no voter may fail', 0],
+  [1, 'one more voter may fail', 1],
+  [2, '2 more voters may fail', 2],
+  [-1, undefined, -1],
+  [undefined, undefined, null],
+  ['many', undefined, null],
+])('tells how many voters may fail when the leader says %s', async (said, line, inJson) => {
+  commits = [10]
+  lossesBorne = said
+  expect(/^.*may fail$/m.exec(await status())?.[0]).toBe(line)
+  expect(JSON.parse(await status('-o', 'json'))).toMatchObject({ lossesBorne: inJson })
 })
