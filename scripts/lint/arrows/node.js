@@ -52,7 +52,7 @@ export const node = [
     ],
     types: ['interfaces', 'node/recovery', 'node/agreement'],
   }),
-  room('diagnosis', { values: ['node/rules', 'node/driver/standstill.ts'], types: ['core', 'node/driver'] }),
+  room('diagnosis', { values: ['node/rules', 'node/driver/old-disk-words.ts'], types: ['core', 'node/driver'] }),
   room('manual', {
     types: ['core', 'interfaces', 'node/options', 'node/sessions', 'node/driver'],
   }),

@@ -1,6 +1,6 @@
 // What a disk that went back in time leaves to be seen (H131): a member that is repaired, or voters that elect nobody.
 import type { PeerStatus } from '../driver/peer-status.js'
-import { entriesText, forgottenText, OLD_DISK, standstillAdvice } from '../driver/standstill.js'
+import { entriesText, forgottenText, OLD_DISK, standstillAdvice } from '../driver/old-disk-words.js'
 import type { RaftStatus } from '../driver/status.js'
 import type { Evidence } from './evidence.js'
 import { type Finding, finding, named } from './finding.js'

@@ -1,8 +1,6 @@
 // A voter without a leader that lacks entries of which it knows that they are committed. It neither leads nor votes for a log without
-// them (H131), so the cluster may stand still although a majority runs. Only notices that. The words about old disks that the log and
-// `diagnose` share are here too.
+// them (H131), so the cluster may stand still although a majority runs. Only notices that.
 import { mayLead } from '../../core/old-disk.js'
-import type { LostEntries } from '../../core/progress.js'
 import { isVoter } from '../../core/quorum.js'
 import { RULES } from '../../core/rules.js'
 import type { CoreView } from '../../core/state.js'
@@ -57,33 +55,4 @@ export class StandstillWatch {
     this.#current = Object.freeze({ commitIndex, toldBy })
     this.#onBegin(this.#current)
   }
-}
-
-/** The node can't tell an old disk elsewhere from being cut off while the others go on, so each word must hold for both. */
-export function standstillText({ commitIndex, toldBy }: Standstill): string {
-  return (
-    `Entries up to ${commitIndex} were committed, and this node lacks some of them: it waits for a leader that has them. ` +
-    `${standstillAdvice(toldBy)} Don't restart this node meanwhile: it would forget that they were committed`
-  )
-}
-
-/** What ends a standstill, as sentences. `toldBy` had the entries. */
-export function standstillAdvice(toldBy: NodeId): string {
-  return (
-    `Start or reconnect '${toldBy}', or another voter that has them. Only if all of those are lost for good, accept the loss ` +
-    'with recoverCluster.'
-  )
-}
-
-/** Why a member lacks what it had acknowledged; follows a colon. */
-export const OLD_DISK: string = 'its disk was put back to an earlier state or loses writes'
-
-/** "entry 4", or "entries 4 to 9". */
-export function entriesText({ firstIndex, lastIndex }: Pick<LostEntries, 'firstIndex' | 'lastIndex'>): string {
-  return firstIndex === lastIndex ? `entry ${firstIndex}` : `entries ${firstIndex} to ${lastIndex}`
-}
-
-/** The sentence about a member that is not repaired yet. */
-export function forgottenText(member: NodeId, lost: Pick<LostEntries, 'firstIndex' | 'lastIndex'>): string {
-  return `'${member}' has forgotten ${entriesText(lost)}, which it had acknowledged: ${OLD_DISK}.`
 }

@@ -6,7 +6,7 @@ import type { RaftCore } from '../../core/raft-core.js'
 import type { Rules } from '../../core/rules.js'
 import type { CoreOptions, CoreView, RestoredState } from '../../core/state.js'
 import type { Configuration } from '../../core/types.js'
-import { NODE_RULES, type NodeRules } from './node-rules.js'
+import type { NodeRules } from './node-rules.js'
 
 /** Key of `Internals` in the options of a RaftNode. */
 export const INTERNALS: unique symbol = Symbol.for('helios-raft/internals')
@@ -64,11 +64,6 @@ export type CoreObserver = Pick<Internals, 'observeStart' | 'observe' | 'observe
 /** The internals in the options, if there are any. */
 export function internalsOf(options: object): Internals {
   return (options as { readonly [INTERNALS]?: Internals })[INTERNALS] ?? {}
-}
-
-/** The decisions around the core, with the replacements. */
-export function nodeRulesOf({ nodeRules }: Internals): NodeRules {
-  return nodeRules === undefined ? NODE_RULES : { ...NODE_RULES, ...nodeRules }
 }
 
 /** Adds an observer, which is called after those in `internals`. */

@@ -100,3 +100,8 @@ export const NODE_RULES: NodeRules = Object.freeze({
   sequenceOfAttempt: (sequence: number) => sequence,
   awaitsWrites: () => true,
 })
+
+/** The decisions around the core, with the replacements among the internals. */
+export function nodeRulesOf({ nodeRules }: { readonly nodeRules?: Partial<NodeRules> | undefined }): NodeRules {
+  return nodeRules === undefined ? NODE_RULES : { ...NODE_RULES, ...nodeRules }
+}

@@ -1,0 +1,33 @@
+// The words about old disks (H131) that the log, the status and `diagnose` share. Loads nothing of the core, so neither does the page.
+import type { LostEntries } from '../../core/progress.js'
+import type { NodeId } from '../../core/types.js'
+import type { Standstill } from './standstill.js'
+
+/** The node can't tell an old disk elsewhere from being cut off while the others go on, so each word must hold for both. */
+export function standstillText({ commitIndex, toldBy }: Standstill): string {
+  return (
+    `Entries up to ${commitIndex} were committed, and this node lacks some of them: it waits for a leader that has them. ` +
+    `${standstillAdvice(toldBy)} Don't restart this node meanwhile: it would forget that they were committed`
+  )
+}
+
+/** What ends a standstill, as sentences. `toldBy` had the entries. */
+export function standstillAdvice(toldBy: NodeId): string {
+  return (
+    `Start or reconnect '${toldBy}', or another voter that has them. Only if all of those are lost for good, accept the loss ` +
+    'with recoverCluster.'
+  )
+}
+
+/** Why a member lacks what it had acknowledged; follows a colon. */
+export const OLD_DISK: string = 'its disk was put back to an earlier state or loses writes'
+
+/** "entry 4", or "entries 4 to 9". */
+export function entriesText({ firstIndex, lastIndex }: Pick<LostEntries, 'firstIndex' | 'lastIndex'>): string {
+  return firstIndex === lastIndex ? `entry ${firstIndex}` : `entries ${firstIndex} to ${lastIndex}`
+}
+
+/** The sentence about a member that is not repaired yet. */
+export function forgottenText(member: NodeId, lost: Pick<LostEntries, 'firstIndex' | 'lastIndex'>): string {
+  return `'${member}' has forgotten ${entriesText(lost)}, which it had acknowledged: ${OLD_DISK}.`
+}
