@@ -21,7 +21,7 @@ export interface Hello {
   readonly bootstrapDigest: string
   /** Largest encoded message that it takes, bytes. */
   readonly maxMessageBytes: number
-  /** Reserved for proofs of identity; at most 96 bytes. @defaultValue empty */
+  /** Tells this start of the node from any other; at most 96 bytes. Older releases ignore it, and send none. @defaultValue empty */
   readonly auth?: Uint8Array | undefined
 }
 

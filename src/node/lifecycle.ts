@@ -11,6 +11,7 @@ import { invariantError, storeError, transportError } from './rules/failures.js'
 import { type CoreObserver, type Internals, watchedBy } from './rules/internals.js'
 import { nodeRulesOf } from './rules/node-rules.js'
 import type { ResolvedOptions } from './options/options.js'
+import { CopyCheck } from './peers/copy-check.js'
 import { ReplicatedState } from './replicated/replicated-state.js'
 import { type Recovered, recover } from './recovery/recovery.js'
 import { encoderOf } from './proposals/encoder.js'
@@ -21,6 +22,9 @@ import { closeStores } from './recovery/stored-log.js'
 import type { RunningOptions } from './wire/wire.js'
 
 type Phase = 'new' | 'starting' | 'running' | 'stopping' | 'stopped' | 'failed'
+
+/** The longest that a start waits to learn whether the node is a copy, ms: the old address of one that has moved may be silent. */
+const MAX_COPY_WAIT_MS = 500
 
 interface LifecycleHooks extends Pick<DriverHooks, 'onLeading'> {
   /** Returns whether anybody listens. Never throws. */
@@ -184,14 +188,28 @@ export class Lifecycle {
     return this.#termTold
   }
 
-  async #startTransport({ local }: Driver): Promise<void> {
+  async #startTransport(driver: Driver): Promise<void> {
+    const { transport, clock } = this.#options
+    const check = new CopyCheck(this.#options, driver.local)
     this.#hasTransport = true
     try {
-      await this.#options.transport.start(local)
+      await transport.start(check.local)
     } catch (error) {
       throw transportError(error)
     }
     this.#throwIfStopping()
+    const answered = check.ask(driver.configuration?.configuration ?? null)?.then((error) => this.#endCopy(error))
+    if (answered === undefined) return
+    await settlesWithin(answered, { clock, limitMs: Math.min(this.#limitMs, MAX_COPY_WAIT_MS) })
+    check.stopWaiting()
+    this.#throwIfStopping()
+  }
+
+  /** An answer that comes after the start ends the copy, too. */
+  #endCopy(error: RaftError | null): void {
+    if (error === null || (this.#phase !== 'starting' && this.#phase !== 'running')) return
+    this.#driver?.close(error)
+    this.#onFailure(error)
   }
 
   /** Listeners are told of the configuration before anything else happens. */

@@ -10,14 +10,15 @@ import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { excessOf } from '../options/limits.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import type { FixedOptions } from '../options/options.js'
-import { madeAt, founderOf, nonceOf, identityError } from './store-identity.js'
+import { type Run, Rivals } from './rivals.js'
+import { madeAt, makeRun, founderOf, nonceOf, identityError, runOf } from './store-identity.js'
 import type { Wire } from '../wire/wire.js'
 
 /** Versions of the wire format that this version of the library speaks. */
 const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 3 })
 
 /** What a peer's newest hello said. */
-export interface Heard {
+export interface Heard extends Run {
   readonly clusterId: string
   /** The founding that it belongs to; '' for none. */
   readonly nonce: string
@@ -25,8 +26,6 @@ export interface Heard {
   readonly offeredNonce: string
   /** It was started with a bootstrap list, and belongs to no founding yet. */
   readonly hasList: boolean
-  readonly storeId: string
-  readonly bootCount: number
   /** The largest message that it accepts. */
   readonly maxMessageBytes: number
   /** The newest version of the protocol that it speaks. */
@@ -39,6 +38,8 @@ const MAX_REMEMBERED_PEERS = 1_024
 /** The hello of a node, and its judgement of other nodes' hellos. */
 export class Identity {
   readonly #wire: Wire
+  readonly #rivals: Rivals
+  readonly #run: Uint8Array
   /** The founding that the hello named when the node started. Connections of that time still say so. */
   readonly #offeredNonce: string
   #identity: StoreIdentity
@@ -49,7 +50,14 @@ export class Identity {
     this.#wire = wire
     this.#identity = identity
     this.#offeredNonce = identity.nonce
-    this.#hello = helloOf(wire.options, identity)
+    this.#rivals = new Rivals(wire)
+    this.#run = makeRun(wire.clock)
+    this.#hello = helloOf(wire.options, identity, this.#run)
+  }
+
+  /** Has to learn who is connected and who speaks. */
+  get rivals(): Pick<Rivals, 'onPeerStatus' | 'heard'> {
+    return this.#rivals
   }
 
   /** This node belongs to a founding, and can never adopt another one. */
@@ -192,6 +200,8 @@ export class Identity {
     this.#checkStore(peer)
     this.#checkOther(peer)
     this.#checkCapacity(peer)
+    const earlier = this.#heard.get(peer.nodeId)
+    if (earlier !== undefined) this.#rivals.check(peer.nodeId, { earlier, comes: { ...peer, run: runOf(peer) } })
     this.#remember(peer)
     return peer.nodeId
   }
@@ -262,6 +272,7 @@ export class Identity {
       hasList,
       storeId,
       bootCount,
+      run: runOf(peer),
       maxMessageBytes,
       maxVersion,
     })
@@ -269,7 +280,7 @@ export class Identity {
 
   #become(changes: Partial<StoreIdentity>): StoreIdentity {
     this.#identity = { ...this.#identity, ...changes }
-    this.#hello = helloOf(this.#wire.options, this.#identity)
+    this.#hello = helloOf(this.#wire.options, this.#identity, this.#run)
     return this.#identity
   }
 
@@ -299,7 +310,7 @@ export function isAnswer({ type }: Message): boolean {
   }
 }
 
-function helloOf({ id, transport }: FixedOptions, identity: StoreIdentity): Uint8Array<ArrayBuffer> {
+function helloOf({ id, transport }: FixedOptions, identity: StoreIdentity, run: Uint8Array): Uint8Array<ArrayBuffer> {
   return encodeHello({
     minVersion: PROTOCOL_VERSIONS.min,
     maxVersion: PROTOCOL_VERSIONS.max,
@@ -310,6 +321,7 @@ function helloOf({ id, transport }: FixedOptions, identity: StoreIdentity): Uint
     bootCount: identity.bootCount,
     bootstrapDigest: identity.bootstrapDigest ?? '',
     maxMessageBytes: transport.maxMessageBytes,
+    auth: run,
   })
 }
 

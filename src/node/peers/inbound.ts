@@ -100,6 +100,7 @@ export class Inbound {
     const { identity, addresses, traced, log } = this.#context
     const counts = isAnswer(message)
     if (isClosed || identity.isStranger(from, counts)) return
+    identity.rivals.heard(from)
     addresses.heard(from, message)
     traced?.received(from, message)
     if (!identity.isFounded && isOfLeader(message) && !this.#isFounding) {
@@ -130,6 +131,7 @@ export class Inbound {
     if (this.#wire.isClosed) return
     const { identity, founding } = this.#context
     this.#wire.narrator.onPeerStatus(peer, status)
+    identity.rivals.onPeerStatus(peer, status)
     if (status !== 'up') this.#upSince.delete(peer)
     else if (!this.#upSince.has(peer)) this.#upSince.set(peer, this.#wire.clock.now())
     const storeId = status === 'up' ? identity.heardOf(peer)?.storeId : undefined

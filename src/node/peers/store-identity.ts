@@ -1,5 +1,7 @@
 // What a store says about its node and its cluster: the identity that it holds or begins with, and how to tell apart two stores, or
 // two runs of a node on one store.
+import type { Hello } from '../../codec/hello.js'
+import type { Clock } from '../../interfaces/clock.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import type { Configuration, NodeId } from '../../core/types.js'
 import { isSameMembers, votersOf } from '../../core/membership-change.js'
@@ -31,6 +33,19 @@ export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCou
   const madeAtMs = madeAt(identity)
   const ageSeconds = madeAtMs === 0 ? 0 : Math.floor((wallMs - madeAtMs) / 1_000)
   return Math.max(identity.bootCount + 1, ageSeconds)
+}
+
+/**
+ * What tells this start from that of a copy of the store, which may have the same boot count: the readings of both clocks. The
+ * monotonic one has fractions of a microsecond, and a simulation stays repeatable.
+ */
+export function makeRun(clock: Clock): Uint8Array {
+  return new Uint8Array(Float64Array.of(clock.wallTime(), clock.now()).buffer)
+}
+
+/** The run that a hello names, to be compared; '' for none. */
+export function runOf({ auth }: Pick<Hello, 'auth'>): string {
+  return auth?.join() ?? ''
 }
 
 /** When the store was made, ms since 1970; 0 where its id does not say. */

@@ -15,7 +15,7 @@ function stage(identity: Partial<Identity>) {
   const nobody = { heard: () => undefined, onPeerStatus: () => undefined, intercepts: () => false }
   const { local } = new Inbound(wire, {
     ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
-    identity: { ...told, ...identity } as Identity,
+    identity: { ...told, rivals: nobody, ...identity } as Identity,
     log: { writeIdentity: (each) => void adopted.push(each) },
   })
   return { local, pushed, adopted }
