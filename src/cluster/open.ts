@@ -1,12 +1,14 @@
 // `openCluster`: makes the node of this process and what stands on it, and says what it waits for. Resolves when the node runs, which is
 // before there is a leader: the processes of a new cluster wait for each other, and a supervisor may start them one by one.
-import { RaftError } from '../errors.js'
+import { isRaftError, RaftError } from '../errors.js'
 import { combine, consoleLogger, RaftNode } from '../index.js'
 import type { Logger } from '../interfaces/logger.js'
 import { refuse } from '../option-checks.js'
 import type { RaftNodeOptions } from '../node/raft-node.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import { TcpTransport } from '../transports/tcp/index.js'
+import { walStorage } from '../stores/wal/index.js'
+import { DamagedDisk, startAgain, watchRestore } from './damaged-disk.js'
 import { Engine } from './engine.js'
 import { LocalCluster } from './local-cluster.js'
 import { withMarks } from '../node/rules/marks.js'
@@ -52,9 +54,12 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
 
 async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: WaitReport): Promise<Cluster> {
   const { node: given, states, aliveMs } = resolved
-  const place = await placeOf(resolved)
+  const disk = resolved.folder === null ? null : await DamagedDisk.of(resolved.folder)
+  const usual = { addresses: given.addresses, ...(await placeOf(resolved)) }
+  const place = disk?.placeFor(usual) ?? usual
   const state = new ClusterState()
   const machine = combine({ ...states, [PART]: state })
+  const wasRestored = watchRestore(machine)
   const node = new RaftNode({ ...given, ...place, logger, stateMachine: machine } as RaftNodeOptions)
   const { clock = systemClock, maxClockDriftRatio } = given
   const engine = new Engine({
@@ -68,7 +73,16 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
     )
     if (node.listenerCount('fatal') === 1) throwUncaught(error)
   })
-  await node.start()
+  try {
+    await node.start()
+  } catch (error) {
+    if (disk === null || !isRaftError(error, 'RAFT_CORRUPTION')) throw error
+    const aside = await disk.setAside(error, place)
+    if (wasRestored() && Object.keys(states).length > 0) throw startAgain(error, aside)
+    // Stores are opened before the transport is started, so that one is still unused.
+    return begin({ ...resolved, storage: walStorage({ directory: disk.folder }) }, logger, waits)
+  }
+  await disk?.afterStart(node, place, logger)
   engine.begin()
   members.begin()
   waits.follow(node, clock)

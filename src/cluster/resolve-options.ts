@@ -1,7 +1,7 @@
 // What `openCluster` is given, checked: which process this is, where it listens, what it stores, and how it comes into its cluster.
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
-import { join as joinPath } from 'node:path'
+import { resolve as resolvePath } from 'node:path'
 import type { RaftStorage } from '../interfaces/snapshot-store.js'
 import type { Transport } from '../interfaces/transport.js'
 import type { RaftNodeOptions } from '../node/raft-node.js'
@@ -32,6 +32,8 @@ export interface ResolvedClusterOptions {
   /** Where else to ask for a place; empty if nowhere. */
   readonly join: readonly string[]
   readonly storage: RaftStorage
+  /** Where `storage` lies, if it was made of the option `directory`. */
+  readonly folder: string | null
   readonly transport: Transport
   /** Where the others reach this process, if it listens under a name; null if that has to be found out. */
   readonly address: string | null
@@ -91,7 +93,8 @@ export function resolveClusterOptions(
   const transport = transportOf(options, { id, members, onWarning })
   const address = options.listen !== undefined && isNamed(options.listen) ? options.listen : null
   const [founders, join] = [Object.keys(members ?? {}).length, [options.join ?? []].flat()]
-  return { id, entrance, marks, founders, join, storage, transport, address, states, aliveMs, node }
+  const folder = options.directory === undefined ? null : folderOf(options.directory, id)
+  return { id, entrance, marks, founders, join, storage, folder, transport, address, states, aliveMs, node }
 }
 
 /** A codec of the application carries the commands of the layer too, and values of maps are bytes in them. */
@@ -208,8 +211,12 @@ function storageOf({ directory, storage }: ClusterOptions, id: string): RaftStor
       `directory is ${show(directory)}: name a folder that outlives the process, or give storage: memoryStorage() in a test. Only a process that comes in by join may do without`,
     )
   }
-  // A folder for each id: several processes of one machine may be given the same directory.
-  return walStorage({ directory: joinPath(directory, `node-${id}`) })
+  return walStorage({ directory: folderOf(directory, id) })
+}
+
+/** A folder for each id: several processes of one machine may be given the same directory. */
+function folderOf(directory: string, id: string): string {
+  return resolvePath(directory, `node-${id}`)
 }
 
 interface Place {

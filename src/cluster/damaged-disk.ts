@@ -1,0 +1,136 @@
+// A folder whose log or snapshot is damaged is set aside, and its process comes back as one that has lost its disk (H88). Nothing is
+// ever deleted, and a process that has such a folder beside its own never founds a cluster: if all were damaged, that one would be empty.
+import { readdir, rename } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { RaftError, textOf } from '../errors.js'
+import type { AnyRaftNode, RaftNodeOptions } from '../node/raft-node.js'
+import type { Logger } from '../interfaces/logger.js'
+import type { StateMachine } from '../interfaces/state-machine.js'
+import { DirectoryLock } from '../stores/files/directory-lock.js'
+import { fileFailure, syncDirectory } from '../stores/files/directory.js'
+import { logFolder } from '../stores/files/log-kind.js'
+import { hasCode } from '../values.js'
+
+const MARK = '.damaged-'
+
+/** How a node finds its cluster. */
+type Place = Partial<RaftNodeOptions>
+
+/** The folder of one process, and what was set aside of it. */
+export class DamagedDisk {
+  readonly folder: string
+  /** The folder that lay aside when this start began; null for none. */
+  readonly #aside: string | null
+
+  private constructor(folder: string, aside: string | null) {
+    this.folder = folder
+    this.#aside = aside
+  }
+
+  /** @param folder - an absolute path, which need not exist. @throws RaftError RAFT_STORAGE */
+  static async of(folder: string): Promise<DamagedDisk> {
+    return new DamagedDisk(folder, await asideOf(folder))
+  }
+
+  /** `place`, without the list that founds a cluster if something lies aside. Its addresses are still of use. */
+  placeFor(place: Place): Place {
+    if (this.#aside === null || place.bootstrap === undefined) return place
+    const { bootstrap, ...rest } = place
+    const listed = Object.fromEntries(bootstrap.map(({ id, address }) => [id, address]))
+    return { ...rest, addresses: { ...listed, ...place.addresses } }
+  }
+
+  /**
+   * After the start: says what a process that begins empty waits for.
+   * @throws RaftError RAFT_CORRUPTION, with the node stopped, if it has nobody to ask
+   */
+  async afterStart(node: AnyRaftNode, place: Place, logger: Logger): Promise<void> {
+    if (this.#aside === null || node.status().configuration.members.length > 0) return
+    const [folder, aside] = [`'${this.folder}'`, `'${this.#aside}'`]
+    if (place.join === undefined) {
+      await node.stop()
+      const text = `${aside} was set aside as damaged, and this process knows no other that has its data`
+      const advice = 'Give it join, or restore a backup. To begin an empty cluster, move that folder elsewhere'
+      throw new RaftError('RAFT_CORRUPTION', `${text}. ${advice}.`)
+    }
+    logger.warn(
+      { node: node.id },
+      `The damaged data of this process lies in ${aside}. It begins empty, founds no cluster, and waits until a majority of the ` +
+        `others takes it in. To go back, stop it and put that folder in the place of ${folder}. If that majority is lost, use ` +
+        'recoverCluster on a process whose log is whole, or restore a backup',
+    )
+  }
+
+  /**
+   * Renames the folder, durably, after a start has failed with `damage`.
+   * @throws `damage` if there is nobody to ask, RAFT_CORRUPTION if a folder lies aside already or this one can't be renamed,
+   *   RAFT_LOCKED if another process has it by now, RAFT_STORAGE
+   */
+  async setAside(damage: RaftError, place: Place): Promise<string> {
+    if (place.join === undefined) throw damage
+    // The start that failed has let go of the folder, and another process may have taken it since.
+    const lock = new DirectoryLock(logFolder(this.folder, 'wal'))
+    try {
+      await lock.take()
+      const aside = await asideOf(this.folder)
+      if (aside !== null) throw damagedAgain(damage, { folder: this.folder, aside })
+      return await lock.guard(() => this.#rename(damage))
+    } catch (error) {
+      throw fileFailure(`The damaged folder '${this.folder}' can't be set aside`, error)
+    } finally {
+      await lock.release()
+    }
+  }
+
+  async #rename(damage: RaftError): Promise<string> {
+    const aside = `${this.folder}${MARK}1`
+    try {
+      await rename(this.folder, aside)
+    } catch (error) {
+      const text = `'${this.folder}' is damaged, and can't be renamed to '${aside}' (${textOf(error)})`
+      throw new RaftError('RAFT_CORRUPTION', `${text}: ${damage.message}`, { cause: damage })
+    }
+    await syncDirectory(dirname(aside))
+    return aside
+  }
+}
+
+/** Returns whether `machine` has taken a snapshot in by then. A restore that fails leaves it as it was. */
+export function watchRestore(machine: Pick<StateMachine<unknown, unknown>, 'restore'>): () => boolean {
+  const restore = machine.restore.bind(machine)
+  let wasRestored = false
+  machine.restore = async (chunks, meta) => {
+    await restore(chunks, meta)
+    wasRestored = true
+  }
+  return () => wasRestored
+}
+
+/** The error for a process whose `states` hold what came from the damaged folder: the log of the others can't be applied to that. */
+export function startAgain(damage: RaftError, aside: string): RaftError {
+  const text = `The damaged folder was set aside as '${aside}', but the states of this process hold its snapshot already`
+  return new RaftError('RAFT_CORRUPTION', `${text}. Start the process again: it then gets its data from the others.`, {
+    cause: damage,
+  })
+}
+
+async function asideOf(folder: string): Promise<string | null> {
+  const parent = dirname(folder)
+  try {
+    const name = (await readdir(parent)).find((each) => each.startsWith(basename(folder) + MARK))
+    return name === undefined ? null : join(parent, name)
+  } catch (error) {
+    if (hasCode(error, 'ENOENT')) return null
+    throw fileFailure(`The directory '${parent}' can't be read`, error)
+  }
+}
+
+/** One at a time, so that a machine with a bad disk or bad memory neither fills its disk nor goes round in circles. */
+function damagedAgain(
+  damage: RaftError,
+  { folder, aside }: { readonly folder: string; readonly aside: string },
+): RaftError {
+  const text = `'${folder}' is damaged, and '${aside}' was set aside as damaged before`
+  const advice = `Check the disk and the memory of this machine, then move '${aside}' elsewhere and start again: the process then gets its data from the others`
+  return new RaftError('RAFT_CORRUPTION', `${text}. ${advice}.`, { cause: damage })
+}

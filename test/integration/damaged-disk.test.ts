@@ -1,0 +1,215 @@
+// What `openCluster` does with a folder that is damaged (H88), over TCP and with real files.
+import { mkdir, mkdtemp, open, readdir, readFile, rename, rm, truncate } from 'node:fs/promises'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { MemoryNetwork, RaftError } from 'helios-raft'
+import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
+import { WalLogStore, walStorage } from 'helios-raft/wal'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { Counter } from '../support/counter.js'
+
+type Opened = Awaited<ReturnType<typeof openCluster>>
+
+const PATIENT = { timeoutMs: 30_000 }
+const IDS = ['a', 'b', 'c']
+const running = new Map<string, Opened>()
+let warnings: string[] = []
+let directory = ''
+let members: Readonly<Record<string, string>> | undefined
+
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'helios-damaged-'))
+  members = undefined
+  warnings = []
+})
+afterEach(async () => {
+  vi.restoreAllMocks()
+  await stop(...running.keys())
+  await rm(directory, { recursive: true, force: true })
+})
+
+async function start(id: string, options: Partial<ClusterOptions> = {}): Promise<Opened> {
+  const warn = (_: object, text?: string): void => void warnings.push(text ?? '')
+  const logger = { debug: () => {}, info: () => {}, warn, error: () => {} }
+  const node = { electionTimeoutMs: 200, heartbeatIntervalMs: 40, logger, snapshot: { trailingEntries: 0 } }
+  const secret = 'known to the processes of these tests'
+  const cluster = await openCluster({ id, members, directory, secret, node, aliveMs: 1_000, ...options })
+  running.set(id, cluster)
+  return cluster
+}
+
+async function stop(...ids: string[]): Promise<void> {
+  await Promise.all(ids.map((id) => running.get(id)!.close()))
+  for (const id of ids) running.delete(id)
+}
+
+/** Starts the members, on free ports of loopback, and gives them something to keep. */
+async function found(ids = IDS, options: () => Partial<ClusterOptions> = () => ({})): Promise<void> {
+  const servers = ids.map(() => createServer())
+  await Promise.all(servers.map((server) => new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))))
+  const ports = servers.map((server) => (server.address() as { readonly port: number }).port)
+  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
+  members = Object.fromEntries(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]))
+  const all = await Promise.all(ids.map((id) => start(id, options())))
+  await all[0]?.map('kept').set('colour', 'green')
+  await Promise.all(all.map((cluster) => cluster.sync(PATIENT)))
+}
+
+async function newest(folder: string, kind: 'wal' | 'snapshots'): Promise<string> {
+  const names = await readdir(join(directory, folder, kind))
+  // A segment that was made in advance may follow the one that is written.
+  const name = kind === 'wal' ? names.filter((each) => each.endsWith('.wal')).sort()[0] : names.sort().at(-1)
+  return join(directory, folder, kind, name ?? '')
+}
+
+const cut = async (folder: string): Promise<void> => truncate(await newest(folder, 'wal'), 200)
+
+async function flip(path: string, position: number): Promise<void> {
+  const file = await open(path, 'r+')
+  const { buffer } = await file.read(Buffer.alloc(1), 0, 1, position)
+  await file.write(Buffer.of((buffer[0] ?? 0) ^ 1), 0, 1, position)
+  await file.close()
+}
+
+const folders = async (): Promise<string[]> => (await readdir(directory)).sort()
+
+async function expectHealed(cluster: Opened): Promise<void> {
+  await cluster.node.waitFor(({ suffrage }) => suffrage === 'voter', PATIENT)
+  await cluster.sync(PATIENT)
+  expect(cluster.map('kept').get('colour')).toBe('green')
+}
+
+describe('a process whose log is damaged', () => {
+  it.each([
+    ['cut', 'a', cut],
+    ['flipped', 'b', async (folder: string) => flip(await newest(folder, 'wal'), 200)],
+  ])('(%s) sets it aside as it is, and gets its data and its vote back', async (_, id, damage) => {
+    await found()
+    await stop(id)
+    await damage(`node-${id}`)
+    const damaged = await readFile(await newest(`node-${id}`, 'wal'))
+
+    await expectHealed(await start(id))
+
+    expect(damaged.equals(await readFile(await newest(`node-${id}.damaged-1`, 'wal')))).toBe(true)
+    await stop(id)
+    warnings = []
+    await expectHealed(await start(id))
+    expect(warnings.join()).not.toContain('damaged')
+  })
+
+  it('founds no cluster with others that are damaged too, and says how to go back', async () => {
+    await found()
+    await stop(...IDS)
+    for (const id of IDS) await cut(`node-${id}`)
+
+    for (const round of ['damaged', 'started again']) {
+      warnings = []
+      const all = await Promise.all(IDS.map((id) => start(id)))
+      // They have found each other, which is all that founders wait for.
+      const hasAsked = ({ explanation }: { explanation: string | null }) => /'[abc]' /.test(explanation ?? '')
+      await vi.waitFor(
+        () =>
+          expect(
+            all.every(({ node }) => hasAsked(node.status())),
+            round,
+          ).toBe(true),
+        20_000,
+      )
+      expect(all.map(({ node }) => node.status().lastIndex)).toEqual([0, 0, 0])
+      expect(warnings.filter((text) => /node-a\.damaged-1.*To go back/.test(text))).toHaveLength(1)
+      await stop(...IDS)
+    }
+
+    expect(await folders()).toEqual(IDS.flatMap((id) => [`node-${id}`, `node-${id}.damaged-1`]))
+  })
+
+  it('stops if a folder was set aside before, and names both', async () => {
+    await found(['a', 'b'])
+    await stop('a', 'b')
+    await cut('node-b')
+    await mkdir(join(directory, 'node-b.damaged-1'))
+
+    await expect(start('b')).rejects.toMatchObject({
+      code: 'RAFT_CORRUPTION',
+      message: expect.stringMatching(/node-b' is damaged, and '.*node-b\.damaged-1' was set aside .* elsewhere/),
+    })
+
+    expect(await readdir(join(directory, 'node-b.damaged-1'))).toEqual([])
+  })
+
+  it('stops if it knows nobody to ask, and founds nothing beside a folder that lies aside', async () => {
+    await (await start('a')).sync()
+    await stop('a')
+    await cut('node-a')
+
+    await expect(start('a')).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
+    expect(await folders()).toEqual(['node-a'])
+
+    await rename(join(directory, 'node-a'), join(directory, 'node-a.damaged-1'))
+    await expect(start('a')).rejects.toThrow(/was set aside as damaged, and this process knows no other/)
+    await rename(join(directory, 'node-a.damaged-1'), join(directory, 'elsewhere'))
+    await (await start('a')).sync()
+  })
+
+  it('renames nothing that another process has taken meanwhile', async () => {
+    const { logStore } = walStorage({ directory: join(directory, 'node-a'), segmentBytes: 4_096 })
+    await logStore.open()
+    vi.spyOn(WalLogStore.prototype, 'open').mockRejectedValueOnce(new RaftError('RAFT_CORRUPTION', 'damaged'))
+
+    const started = start('a', { join: 'b', secret: undefined, transport: new MemoryNetwork().transport('a') })
+
+    await expect(started.finally(() => logStore.close())).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
+    expect(await folders()).toEqual(['node-a'])
+  })
+})
+
+describe('a process with states of its own', () => {
+  const counting = () => ({ states: { sum: new Counter() } })
+
+  async function stopWithSnapshot(): Promise<void> {
+    await found(IDS, counting)
+    const b = running.get('b')!
+    await b.state<number, number>('sum').propose(5, PATIENT)
+    await b.node.takeSnapshot(PATIENT)
+    await b.map('kept').set('after', 1)
+    await stop('b')
+  }
+
+  it('heals a damaged snapshot', async () => {
+    await stopWithSnapshot()
+    const path = await newest('node-b', 'snapshots')
+    await flip(path, (await readFile(path)).length - 1)
+
+    const b = await start('b', counting())
+
+    await expectHealed(b)
+    expect(await folders()).toContain('node-b.damaged-1')
+    expect(await b.state<number, number>('sum').propose(1, PATIENT)).toBe(6)
+  })
+
+  it('has to be started again if they were restored before the damage was found', async () => {
+    await stopWithSnapshot()
+    await stop('a', 'c')
+    vi.spyOn(WalLogStore.prototype, 'read').mockRejectedValue(new RaftError('RAFT_CORRUPTION', 'an entry is damaged'))
+
+    await expect(start('b', counting())).rejects.toThrow(/set aside as .*node-b\.damaged-1.*Start the process again/)
+  })
+})
+
+describe('a failure that is no damage', () => {
+  it.each(['RAFT_STORAGE', 'RAFT_VERSION', 'RAFT_LOCKED', 'RAFT_IDENTITY'] as const)(
+    '(%s) renames nothing',
+    async (code) => {
+      await mkdir(join(directory, 'node-b', 'wal'), { recursive: true })
+      vi.spyOn(WalLogStore.prototype, 'open').mockRejectedValueOnce(new RaftError(code, 'no damage'))
+      members = { a: 'a', b: 'b' }
+
+      const options = { secret: undefined, transport: new MemoryNetwork().transport('b') }
+      await expect(start('b', options)).rejects.toMatchObject({ code })
+
+      expect(await folders()).toEqual(['node-b'])
+    },
+  )
+})
