@@ -1,0 +1,129 @@
+// An application on `openCluster` is deployed, restarted and killed, with real processes, sockets and disks, while clients write. Times are
+// printed, and never judged.
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { Fleet } from './deployments/fleet.mjs'
+
+const FOUNDERS = ['a', 'b', 'c']
+
+async function founded(options: { readonly aliveMs?: number } = {}): Promise<Fleet> {
+  const directory = await mkdtemp(join(tmpdir(), 'helios-deployments-'))
+  const fleet = new Fleet(directory, options)
+  onTestFinished(async () => {
+    fleet.end()
+    // A killed process may still write its last file.
+    await rm(directory, { recursive: true, force: true, maxRetries: 5 })
+  })
+  await fleet.found(FOUNDERS)
+  await fleet.newWrite()
+  return fleet
+}
+
+async function expectNoHarm(fleet: Fleet): Promise<void> {
+  expect({ lost: await fleet.lost(), refusals: fleet.refusals }).toEqual({ lost: 0, refusals: [] })
+}
+
+async function msOf(work: () => Promise<unknown>): Promise<number> {
+  const began = performance.now()
+  await work()
+  return Math.round(performance.now() - began)
+}
+
+function figuresOf({ writes, longestPauseMs, longestCloseMs }: Fleet): string {
+  return `writes=${writes} longestPauseMs=${Math.round(longestPauseMs)} longestCloseMs=${Math.round(longestCloseMs)}`
+}
+
+type Deployment = (fleet: Fleet, changes: readonly { readonly old: string; readonly fresh: string }[]) => Promise<void>
+
+const oneMore: Deployment = async (fleet, changes) => {
+  for (const { old, fresh } of changes) {
+    await fleet.add(fresh)
+    await fleet.close(old)
+  }
+}
+
+/** Each new process gets the address of the one before it, as on a machine with a fixed port. */
+const oneLess: Deployment = async (fleet, changes) => {
+  for (const { old, fresh } of changes) {
+    await fleet.close(old)
+    await fleet.add(fresh, { address: fleet.addressOf(old) })
+  }
+}
+
+const allAtOnce: Deployment = async (fleet, changes) => {
+  await Promise.all(changes.map(({ fresh }) => fleet.add(fresh)))
+  await Promise.all(changes.map(({ old }) => fleet.close(old)))
+}
+
+describe('processes of an application', { timeout: 600_000 }, () => {
+  test('are replaced under new names ten times in a row, and no write is refused or lost', async () => {
+    // Five vote where six run, and two of them count for three times this after they have closed.
+    const fleet = await founded({ aliveMs: 4_000 })
+    const three = [oneMore, oneLess, allAtOnce]
+    let longestUnsafeMs = 0
+    for (const [at, deploy] of [...three, ...three, ...three, oneMore].entries()) {
+      const changes = fleet.running.map((old, place) => ({ old, fresh: `v${at + 1}-${place}` }))
+      await deploy(fleet, changes)
+      const isSafe = () => fleet.until('three voters', ({ bears, voters }) => bears === 1 && voters.length === 3)
+      longestUnsafeMs = Math.max(longestUnsafeMs, await msOf(isSafe))
+    }
+    await expectNoHarm(fleet)
+    const { voters, others } = await fleet.until('the earlier ones to be forgotten', (view) =>
+      view.others.every((id) => /^v[789]-/.test(id)),
+    )
+    console.log(
+      `ten deployments: ${figuresOf(fleet)} longestUnsafeMs=${longestUnsafeMs} voters=${voters.join()} others=${others.join()}`,
+    )
+    expect(voters).toEqual(['v10-0', 'v10-1', 'v10-2'])
+  })
+
+  test('give the vote of a killed one to a spare', async () => {
+    const fleet = await founded()
+    await fleet.add('spare')
+    const { id: killed } = await fleet.until('a spare', ({ others }) => others.includes('spare'))
+    await fleet.kill(killed)
+    const ms = await msOf(() =>
+      fleet.until('the spare to vote', ({ voters, bears }) => voters.includes('spare') && bears === 1),
+    )
+    await expectNoHarm(fleet)
+    console.log(`a killed leader with a spare: untilOneMayFailMs=${ms} ${figuresOf(fleet)}`)
+    expect((await fleet.until('a leader')).voters).toEqual(fleet.running)
+  })
+
+  test('are all stopped, and write again although the last one to stop is missing', async () => {
+    const fleet = await founded()
+    await fleet.add('spare')
+    for (const id of fleet.running) await fleet.close(id)
+    const ms = await msOf(async () => {
+      await Promise.all(FOUNDERS.map((id) => fleet.start(id, { until: 'isServed' })))
+      await fleet.newWrite()
+    })
+    await expectNoHarm(fleet)
+    console.log(`a stop of all: fromStartToWriteMs=${ms} longestCloseMs=${Math.round(fleet.longestCloseMs)}`)
+  })
+
+  test('are restarted one by one, and the configuration stays as it is', async () => {
+    const fleet = await founded()
+    await expectNoHarm(fleet)
+    const before = fleet.configurations
+    for (const id of FOUNDERS) {
+      await fleet.close(id)
+      await fleet.start(id)
+    }
+    await expectNoHarm(fleet)
+    console.log(`a rolling restart: configurationEntries=${fleet.configurations - before} ${figuresOf(fleet)}`)
+    expect(before).toBeGreaterThan(0)
+    expect(fleet.configurations).toBe(before)
+  })
+
+  test('bear two kills when three founders were scaled to five', async () => {
+    const fleet = await founded()
+    await Promise.all([fleet.add('d'), fleet.add('e')])
+    const { id: leader } = await fleet.until('five voters', ({ bears }) => bears === 2)
+    await Promise.all([leader, leader === 'a' ? 'b' : 'a'].map((id) => fleet.kill(id)))
+    await expectNoHarm(fleet)
+    console.log(`two of five killed: ${figuresOf(fleet)}`)
+  })
+})

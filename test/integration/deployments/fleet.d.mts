@@ -1,0 +1,30 @@
+/** The cluster as its leader sees it. */
+export interface View {
+  /** Of the leader. */
+  readonly id: string
+  readonly voters: readonly string[]
+  /** Members without a vote. */
+  readonly others: readonly string[]
+  readonly bears: number
+}
+
+export class Fleet {
+  constructor(directory: string, options?: { readonly aliveMs?: number })
+  readonly running: readonly string[]
+  readonly writes: number
+  readonly refusals: readonly string[]
+  readonly warnings: readonly string[]
+  readonly configurations: number
+  readonly longestPauseMs: number
+  readonly longestCloseMs: number
+  found(ids: readonly string[]): Promise<void>
+  add(id: string, options?: { readonly address?: string }): Promise<void>
+  start(id: string, options?: { readonly until?: 'isServed' }): Promise<void>
+  close(id: string): Promise<void>
+  kill(id: string): Promise<void>
+  addressOf(id: string): string
+  until(what: string, isReached?: (view: View) => boolean): Promise<View>
+  newWrite(): Promise<void>
+  lost(): Promise<number>
+  end(): void
+}
