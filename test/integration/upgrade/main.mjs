@@ -1,15 +1,18 @@
 // `npm run upgrade-test -- [--from REVISION] [--seconds S]`: a cluster of an earlier release, built from git, becomes today's node by
 // node under load, goes back, and is upgraded again in the other order. Before that, today's leader repairs an old disk of that release.
-// Exit code 0 only if no acknowledged write was lost, doubled or given a wrong result.
+// If that release has `openCluster`, an application on it follows, in both orders.
+// Exit code 0 only if no acknowledged write was lost, doubled or given a wrong result, and the application had none refused.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { buildRelease, FIRST_RELEASE, ROOT } from './release.mjs'
+import { hasOpenCluster, upgradeOpenCluster } from './open-cluster.mjs'
+import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, ROOT } from './release.mjs'
 import { repairEarlier, upgrade } from './run.mjs'
 
 const USAGE = `usage: npm run upgrade-test [-- --from REVISION] [--seconds S]
-  --from REVISION  the commit of the earlier release (default ${FIRST_RELEASE})
+  --from REVISION  the commit of the earlier release (default ${FIRST_RELEASE}). One with openCluster,
+                   such as ${FIXED_VOTES_RELEASE}, is also upgraded as an application whose processes come and go
   --seconds S      the time between two changes (default 3)`
 
 function refuse(problem) {
@@ -45,13 +48,27 @@ const onChange = ({ node, wasLeader, release, writes, longestGapMs }) => {
 }
 const textOf = ({ writes, lost, doubled, wrongResults }) =>
   `writes=${writes} lost=${lost} doubled=${doubled} wrongResults=${wrongResults}`
+
+/** Returns whether all went well. */
+async function upgradeApplication(isLeaderFirst) {
+  const order = isLeaderFirst ? 'first' : 'last'
+  const onStep = ({ step, voters, others }) => console.log(`${step}: voters=${voters} others=${others}`)
+  const options = { directory: join(directory, order), earlier: folder, isLeaderFirst, secondsEach, onStep }
+  const { writes, lost, refusals, longestPauseMs } = await upgradeOpenCluster(options)
+  const figures = `writes=${writes} lost=${lost} refused=${refusals.length} longestGapMs=${Math.round(longestPauseMs)}`
+  console.log([`openCluster from=${nameOf(folder)} leader=${order} ${figures}`, ...new Set(refusals)].join('\n'))
+  return lost + refusals.length === 0
+}
+
 try {
   const repair = await repairEarlier({ directory: join(directory, 'repair'), earlier: folder })
   console.log(`today's leader repaired an old disk of ${nameOf(folder)}: ${textOf(repair)}`)
   const rolling = await upgrade({ directory: join(directory, 'upgrade'), earlier: folder, secondsEach, onChange })
   console.log(`from=${nameOf(folder)} to=today ${textOf(rolling)} longestGapMs=${Math.round(rolling.longestGapMs)}`)
   const isRight = ({ lost, doubled, wrongResults }) => lost + doubled + wrongResults === 0
-  process.exitCode = isRight(repair) && isRight(rolling) ? 0 : 1
+  const verdicts = [isRight(repair), isRight(rolling)]
+  if (hasOpenCluster(folder)) verdicts.push(await upgradeApplication(true), await upgradeApplication(false))
+  process.exitCode = verdicts.includes(false) ? 1 : 0
 } finally {
   await rm(directory, { recursive: true, force: true })
 }

@@ -8,6 +8,8 @@ import { COMPILER } from '../../../scripts/compiler.mjs'
 export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 /** The first commit whose logs, snapshots, backups and wire count as released. */
 export const FIRST_RELEASE = 'dc1e10d'
+/** A release whose `openCluster` gives a vote to each process, and forgets none. */
+export const FIXED_VOTES_RELEASE = 'c9dd51dd'
 /** Below node_modules, so that a release finds its dependencies there. */
 const CACHE = join(ROOT, 'node_modules/.cache/helios-raft-releases')
 

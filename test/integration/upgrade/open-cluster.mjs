@@ -1,0 +1,76 @@
+// The upgrade of an application on `openCluster`, while clients write: three founders become today's one by one, a process with a disk and
+// one without come in meanwhile, and all go back. Only today's release looks after the votes, so the two must not work against each other.
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { Fleet } from '../deployments/fleet.mjs'
+import { ROOT } from './release.mjs'
+
+/** A lost disk is replaced after so long. */
+const ALIVE_MS = 4_000
+
+/** The first release has none. @param release - the folder of a built release */
+export function hasOpenCluster(release) {
+  return existsSync(join(release, 'dist/cluster/index.js'))
+}
+
+/**
+ * @param earlier - the folder of a built release
+ * @param isLeaderFirst - in both directions. Otherwise the earlier release leads while the others come in
+ */
+export async function upgradeOpenCluster({ directory, earlier, isLeaderFirst, secondsEach, onStep = () => {} }) {
+  const fleet = new Fleet(directory, { aliveMs: ALIVE_MS })
+  const steps = []
+  const after = async (step, work) => {
+    await work()
+    await pause(secondsEach * 1_000)
+    await fleet.newWrite()
+    const { voters, others } = await fleet.until('a leader')
+    steps.push({ step, voters, others })
+    onStep(steps.at(-1))
+  }
+  const change = (id, release) =>
+    after(`${id} runs ${release === ROOT ? "today's" : 'the earlier'} release`, async () => {
+      await fleet.close(id)
+      await fleet.start(id, { release })
+    })
+  const leader = isLeaderFirst ? 'a' : 'c'
+  try {
+    await fleet.found(['a', 'b', 'c'], { release: earlier })
+    await fleet.makeLeader(leader)
+    await change('a', ROOT)
+    await fleet.makeLeader(leader)
+    await after('spare comes in', async () => {
+      await fleet.add('spare', { through: 'b' })
+      // A leader without `health` gives no vote unless it is asked.
+      await fleet.until('a vote for spare', ({ bears, voters }) => bears !== undefined || voters.includes('spare'))
+    })
+    await after('diskless comes in', () => fleet.add('diskless', { through: 'b', hasDisk: false }))
+    await after("b runs today's release, without its disk", () => replaceDisk(fleet, 'b'))
+    await change('c', ROOT)
+    // The earlier release needs a directory.
+    await after('diskless closes', () => fleet.close('diskless'))
+    for (const id of await inOrder(fleet, isLeaderFirst)) await change(id, earlier)
+    await fleet.until('all four as members', ({ voters, others }) => voters.length + others.length === 4)
+    const lost = await fleet.lost()
+    const { writes, refusals, longestPauseMs, configurations } = fleet
+    return { writes, lost, refusals, longestPauseMs, configurations, steps }
+  } finally {
+    fleet.end()
+  }
+}
+
+/** A founder that is added again comes in without a vote. It or a spare must get the one that was lost. */
+async function replaceDisk(fleet, id) {
+  const { length } = (await fleet.until('a leader')).voters
+  await fleet.close(id)
+  fleet.loseDisk(id)
+  await fleet.start(id, { release: ROOT })
+  await fleet.until(`${length} voters`, ({ voters }) => voters.length === length)
+}
+
+async function inOrder(fleet, isLeaderFirst) {
+  const { id: leader } = await fleet.until('a leader')
+  const others = fleet.running.filter((id) => id !== leader)
+  return isLeaderFirst ? [leader, ...others] : [...others, leader]
+}
