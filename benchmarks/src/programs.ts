@@ -4,6 +4,7 @@ import { coreBenchmark } from './questions/core.js'
 import { costBenchmark } from './questions/cost.js'
 import { failoverBenchmark } from './questions/failover.js'
 import { latencyBenchmark } from './questions/latency.js'
+import { learnersBenchmark } from './questions/learners.js'
 import { libraryTarget, type TargetName } from './report/library-targets.js'
 import { locksBenchmark } from './questions/locks.js'
 import { machineConditions } from './measure/machine.js'
@@ -33,6 +34,7 @@ const PROGRAMS: Programs = {
   cost: costBenchmark,
   memory: memoryBenchmark,
   nodes: nodesBenchmark,
+  learners: learnersBenchmark,
   protection: protectionBenchmark,
   core: coreBenchmark,
   failover: failoverBenchmark,

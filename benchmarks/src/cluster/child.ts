@@ -1,23 +1,24 @@
 // A process that answers calls. Calls are numbered, and those under way are rejected when it ends.
 import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import type { Answered, Asked, CallName, Calls, Setup } from './calls.js'
+import type { Answered, Calls } from './calls.js'
 
-const program = fileURLToPath(new URL('./node-process.js', import.meta.url))
+const NODE_PROCESS = new URL('./node-process.js', import.meta.url)
 
 interface Waiting {
   readonly resolve: (reply: unknown) => void
   readonly reject: (error: Error) => void
 }
 
-export class Child {
+/** `All` has the request and the reply of each call. */
+export class Child<All extends { readonly [C in keyof All]: readonly [unknown, unknown] } = Calls> {
   readonly #process: ChildProcess
   readonly #waiting = new Map<number, Waiting>()
   readonly #exited: Promise<void>
   #lastNumber = 0
 
-  constructor(setup: Setup) {
-    this.#process = fork(program, [JSON.stringify(setup)])
+  constructor(setup: object, program: URL = NODE_PROCESS) {
+    this.#process = fork(fileURLToPath(program), [JSON.stringify(setup)])
     this.#process.on('message', ({ number, reply }: Answered) => {
       this.#waiting.get(number)?.resolve(reply)
       this.#waiting.delete(number)
@@ -40,9 +41,9 @@ export class Child {
     return this.#process.pid
   }
 
-  ask<C extends CallName>(call: C, request: Calls[C][0]): Promise<Calls[C][1]> {
+  ask<C extends keyof All>(call: C, request: All[C][0]): Promise<All[C][1]> {
     this.#lastNumber += 1
-    const asked: Asked = { number: this.#lastNumber, call, request }
+    const asked = { number: this.#lastNumber, call, request }
     return new Promise((resolve, reject) => {
       this.#waiting.set(asked.number, { resolve: resolve as (reply: unknown) => void, reject })
       // Without a callback, a channel that is closed would end this program and leave the other processes behind.

@@ -131,7 +131,7 @@ function heard<Name extends LockNews['news']>(child: ChildProcess, name: Name): 
   })
 }
 
-async function freePorts(count: number): Promise<readonly number[]> {
+export async function freePorts(count: number): Promise<readonly number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
   await Promise.all(servers.map((server) => once(server, 'listening')))
   const ports = servers.map((server) => (server.address() as { readonly port: number }).port)

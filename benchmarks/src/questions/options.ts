@@ -50,6 +50,18 @@ export const BENCHMARKS = {
     question: 'what does a larger cluster cost?',
     defaults: { ...COMMON, ...ROUNDS, store: BEST_STORE, nodes: [1, 3, 5, 7], proposers: 64, commandBytes: 256 },
   },
+  learners: {
+    question: 'what do processes of helios-raft/cluster without a vote cost three voters?',
+    defaults: {
+      ...COMMON,
+      rounds: 5,
+      seconds: 1,
+      warmUpSeconds: 15,
+      learners: [0, 6, 20],
+      proposers: [1, 64],
+      commandBytes: 256,
+    },
+  },
   protection: {
     question: 'what do encryption and proofs of identity between nodes cost?',
     defaults: {
@@ -166,6 +178,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
   locks: { flag: 'locks', help: 'locks that all processes want', range: count(1, 10_000) },
   kills: { flag: 'kills', help: 'leaders that are killed meanwhile', range: count(0, 1_000) },
   nodes: { flag: 'nodes', help: 'sizes of the cluster', range: count(1, 15) },
+  learners: { flag: 'learners', help: 'processes without a vote; ratios are to the first', range: count(0, 61) },
   entries: { flag: 'entries', help: 'lengths of the log', range: count(1, 1e8) },
   proposals: { flag: 'proposals', help: 'how many are made', range: count(1, 1e9) },
   writes: { flag: 'writes', help: 'writes that the node misses', range: count(1, 1e9) },

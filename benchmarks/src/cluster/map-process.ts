@@ -1,0 +1,83 @@
+// A process that opens a cluster by `openCluster` and writes into a map, as an application does. It can close and open again, and so comes
+// back with its code compiled. It ends with its parent.
+import { setTimeout as wait } from 'node:timers/promises'
+import { consoleLogger } from 'helios-raft'
+import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
+import { closedLoop, type Load } from '../measure/load.js'
+import type { Answered } from './calls.js'
+
+/** Request and reply of each call. */
+export interface MapCalls {
+  /** Resolves when the process has caught up. */
+  readonly open: [request: Pick<ClusterOptions, 'id' | 'members' | 'join' | 'directory'>, reply: null]
+  /** Makes this process the leader. */
+  readonly lead: [request: object, reply: null]
+  readonly load: [request: Writes, reply: Written]
+  readonly close: [request: object, reply: null]
+}
+
+interface Writes {
+  readonly callers: number
+  readonly seconds: number
+  readonly commandBytes: number
+}
+
+export interface Written {
+  readonly load: Load
+  /** Of this process, until every member had all of it. */
+  readonly cpuUs: number
+  /** How long that took after the load. */
+  readonly lagMs: number
+  /** Members without a vote at the end. */
+  readonly learners: number
+}
+
+/** Few, so that whoever joins has little to fetch. */
+const KEYS = 100
+const OPEN_MS = 60_000
+const LOOK_MS = 5
+
+let cluster: Cluster
+
+async function load({ callers, seconds, commandBytes }: Writes): Promise<Written> {
+  const [map, value] = [cluster.map('values'), 'v'.repeat(commandBytes)]
+  let count = 0
+  const before = process.cpuUsage()
+  const measured = await closedLoop({ callers, seconds, call: () => map.set(String(count++ % KEYS), value) })
+  const [endedAt, { commitIndex }] = [performance.now(), cluster.node.status()]
+  // What a slow member is sent later is a cost of these writes, too.
+  while (cluster.node.status().peers.some(({ matchIndex, silent }) => matchIndex < commitIndex && silent !== true)) {
+    await wait(LOOK_MS)
+  }
+  const { user, system } = process.cpuUsage(before)
+  const { role, configuration } = cluster.node.status()
+  if (role !== 'leader') throw new Error('another process has become the leader: the machine is too busy')
+  const learners = configuration.members.filter(({ suffrage }) => suffrage === 'learner').length
+  const lagMs = performance.now() - endedAt
+  // Whoever joins next needn't apply all these writes.
+  await cluster.node.takeSnapshot()
+  return { load: measured, cpuUs: user + system, lagMs, learners }
+}
+
+const calls: { readonly [C in keyof MapCalls]: (request: MapCalls[C][0]) => Promise<unknown> } = {
+  async open(options) {
+    cluster = await openCluster({ ...options, node: { logger: consoleLogger('error') } })
+    await cluster.sync({ timeoutMs: OPEN_MS })
+  },
+  async lead() {
+    if (!cluster.node.isLeader) await cluster.node.transferLeadership(cluster.node.id)
+  },
+  load,
+  close: () => cluster.close({ leave: true }),
+}
+
+process.on('message', ({ number, call, request }: { number: number; call: keyof MapCalls; request: never }) => {
+  calls[call](request).then(
+    (reply = null) => process.send?.({ number, reply } satisfies Answered),
+    (error: unknown) => {
+      console.error(`${call} failed:`, error)
+      process.exit(1)
+    },
+  )
+})
+process.on('disconnect', () => process.exit(0))

@@ -1,0 +1,86 @@
+// What processes without a disk and a vote cost: the same three voters of `helios-raft/cluster` get the same load, while more or fewer of
+// them are members. All share the processors of one machine, so the leader's time for a write says more than the rate.
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { Child } from '../cluster/child.js'
+import { freePorts } from '../cluster/lock-cluster.js'
+import type { MapCalls, Written } from '../cluster/map-process.js'
+import { inTurns, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
+import { median } from '../measure/samples.js'
+import type { Table } from '../report/report.js'
+import type { OptionsOf } from './options.js'
+
+const PROGRAM = new URL('../cluster/map-process.js', import.meta.url)
+const VOTERS = ['a', 'b', 'c']
+
+type Process = Child<MapCalls>
+type Measurement = Written & { readonly callers: number }
+
+export async function learnersBenchmark(options: OptionsOf<'learners'>, progress: Progress): Promise<Result> {
+  const { rounds, seconds, warmUpSeconds, learners: counts, proposers, commandBytes } = options
+  mkdirSync(options.directory, { recursive: true })
+  const directory = mkdtempSync(join(options.directory, 'learners-'))
+  const start = (): Process => new Child({}, PROGRAM)
+  const [leader, others] = [start(), Array.from({ length: Math.max(...counts) }, start)]
+  const voters = [leader, start(), start()]
+  const loads = new Loads('Processes without a vote', ['proposers', 'without a vote'])
+  const all: Measurement[] = []
+  try {
+    const setCount = doorFor(others, await found(voters, directory))
+    await setCount(others.length)
+    await leader.ask('lead', {})
+    await leader.ask('load', { callers: Math.max(...proposers), seconds: warmUpSeconds, commandBytes })
+    for (let round = 1; round <= rounds; round += 1) {
+      progress(`round ${round} of ${rounds}`)
+      for (const count of inTurns(counts, round)) {
+        await setCount(count)
+        await leader.ask('lead', {})
+        for (const callers of proposers) {
+          const written = await leader.ask('load', { callers, seconds, commandBytes })
+          if (written.learners !== count) throw new Error(`${written.learners} members had no vote, not ${count}`)
+          loads.add([callers, count], written.load)
+          all.push({ ...written, callers })
+        }
+      }
+    }
+  } finally {
+    await Promise.all([...voters, ...others].map((process) => process.kill()))
+    rmSync(directory, { recursive: true, force: true })
+  }
+  const note = `One machine, three voters with disks, writes of ${commandBytes} B into a map; medians of ${rounds} rounds.`
+  return { notes: [note], tables: [loads.table(), ratiosOf(all, options)] }
+}
+
+/** Resolves with their addresses. */
+async function found(voters: readonly Process[], directory: string): Promise<readonly string[]> {
+  const ports = await freePorts(VOTERS.length)
+  const members = Object.fromEntries(VOTERS.map((id, at) => [id, `127.0.0.1:${ports[at]}`]))
+  await Promise.all(voters.map((voter, at) => voter.ask('open', { id: VOTERS[at], members, directory })))
+  return Object.values(members)
+}
+
+/** The function lets processes join or leave until so many are members. Those that have left take no time of the processors. */
+function doorFor(processes: readonly Process[], addresses: readonly string[]): (count: number) => Promise<void> {
+  let present = 0
+  return async (count) => {
+    await Promise.all(processes.slice(present, count).map((process) => process.ask('open', { join: addresses })))
+    for (const process of processes.slice(count, present)) await process.ask('close', {})
+    present = count
+  }
+}
+
+function ratiosOf(all: readonly Measurement[], { learners: counts, proposers }: OptionsOf<'learners'>): Table {
+  const rows = proposers.flatMap((callers) => {
+    const of = (count: number | undefined) => all.filter((one) => one.callers === callers && one.learners === count)
+    const rates = (count: number | undefined) => of(count).map(({ load }) => load.perSecond)
+    const costs = (count: number | undefined) => of(count).map(({ load, cpuUs }) => cpuUs / load.operations)
+    return counts.map((count) => [
+      ...[callers, count, medianRatio(rates(count), rates(counts[0]))],
+      ...[median(costs(count)), medianRatio(costs(count), costs(counts[0]))],
+      median(of(count).map(({ lagMs }) => lagMs)),
+    ])
+  })
+  const cost = ["leader's processor µs a write", 'ratio of that', 'ms until all have all']
+  const columns = ['proposers', 'without a vote', 'ratio of writes/s', ...cost]
+  return { title: `Against ${counts[0]} without a vote`, columns, rows }
+}
