@@ -174,6 +174,8 @@ export class Joining {
     while (knocks.size > 0 && this.#goesOn) {
       const found = await Promise.race(knocks.values())
       knocks.delete(found.address)
+      // A name may stand for this node, too.
+      if ('id' in found && found.id === id) continue
       const outcome = 'id' in found ? await this.#ask(found, own) : found
       if (outcome === null || outcome.toldBy === 'leader' || outcome.toldBy === 'busy') return outcome
       if (setback === null || (setback.toldBy === 'nobody' && outcome.toldBy === 'member')) setback = outcome
