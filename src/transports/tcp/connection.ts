@@ -52,6 +52,12 @@ const NETWORK_ERRORS: ReadonlySet<string> = new Set(['ETIMEDOUT', 'EHOSTUNREACH'
 /** In place of the code of an error: an earlier release shows it as one. */
 const CREDENTIALS_CHANGED = 'CREDENTIALS_CHANGED'
 
+/** The same for a node that asks who is at an address, and reaches itself. The question ends with it as its reason. */
+export const ITSELF = 'THIS_NODE_ITSELF'
+
+/** `accept` throws it at a hello that the node itself has sent. */
+export class OwnHello extends Error {}
+
 /** Cheaper than queueMicrotask, which makes an asynchronous resource of each callback. */
 const SOON = Promise.resolve()
 
@@ -338,12 +344,13 @@ export class Connection {
 
   /** Sends only the code, so that a stranger learns nothing of this node. */
   #refuse(error: unknown): void {
-    const code = isRaftError(error) ? error.code : 'RAFT_IDENTITY'
+    const isOwn = error instanceof OwnHello
+    const code = isOwn ? ITSELF : isRaftError(error) ? error.code : 'RAFT_IDENTITY'
     const reason = textOf(error)
     this.#state = 'ended'
     this.#socket.write(makeFrame('refused', new TextEncoder().encode(code)))
     this.#socket.destroySoon()
-    const ending: Ending = { status: 'closed', counter: 'rejectedHellos', reason }
+    const ending: Ending = { status: 'closed', counter: isOwn ? null : 'rejectedHellos', reason }
     this.#owner.onEnded(this, error instanceof Refusal ? endingOf(error) : ending)
   }
 
@@ -352,6 +359,8 @@ export class Connection {
     if (this.dialled === null && this.#state === 'hello') return this.#reject('a refusal came before the hello')
     const code = new TextDecoder().decode(payload).replace(/[^A-Z_]/g, '?')
     if (code === CREDENTIALS_CHANGED) return this.#follow()
+    if (code === ITSELF && this.dialled?.id === null)
+      return this.close({ status: 'closed', counter: null, reason: code })
     const reason = `it refused our hello with ${code}; its log says why, and what to do`
     this.close({ status: 'closed', counter: 'refusedByPeers', reason })
   }

@@ -8,7 +8,7 @@ import type { NodeId } from '../../core/types.js'
 import { RaftError, textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Destination, TransportLocal } from '../../interfaces/transport.js'
-import { Connection, type ConnectionOwner, type Dialled, type Ending } from './connection.js'
+import { Connection, type ConnectionOwner, type Dialled, type Ending, ITSELF, OwnHello } from './connection.js'
 import type { Ledger } from './counters.js'
 import { FRAME_HEADER_BYTES, sealFrame } from './frame.js'
 import { HalfOpen } from './half-open.js'
@@ -48,6 +48,8 @@ export class Hub implements ConnectionOwner {
   /** The last message with entries and its frame: a leader mostly says the same to all followers. */
   #lastAppend: { readonly message: AppendEntries; readonly frame: Uint8Array } | null = null
   #acceptedCount = 0
+  /** Calls of `whoIsAt` that are under way. */
+  #questionCount = 0
   #isStopped = false
 
   constructor(context: HubContext) {
@@ -74,9 +76,11 @@ export class Hub implements ConnectionOwner {
 
   /** Who answers at `address` now. Rejects with the reason when nobody does. */
   async whoIsAt(address: string): Promise<NodeId> {
-    const answer = await this.#ask({ id: null, address, lane: 'control' })
-    if (answer.id === null) throw new Error(answer.reason)
-    return answer.id
+    this.#questionCount += 1
+    const answer = await this.#ask({ id: null, address, lane: 'control' }).finally(() => (this.#questionCount -= 1))
+    if (answer.id !== null) return answer.id
+    if (answer.reason === ITSELF) return this.#context.local.id
+    throw new Error(answer.reason)
   }
 
   /** Takes a socket that was accepted, or closes it when there are too many. */
@@ -136,7 +140,7 @@ export class Hub implements ConnectionOwner {
       answer = await asked.answer
       this.#connections.delete(asked.connection)
       // Where nobody is, no other way leads to somebody.
-      if (answer.id !== null || asked.connection.way === null) break
+      if (answer.id !== null || asked.connection.way === null || answer.reason === ITSELF) break
     }
     return answer
   }
@@ -149,6 +153,9 @@ export class Hub implements ConnectionOwner {
     const { local, gate } = this.#context
     // Before the node hears of it: it acts on what a hello says.
     gate.check(connection.proof, hello, local.clusterId)
+    // A name may stand for this node too, also by an address that it can't know as its own, such as a forwarded port.
+    if (this.#questionCount > 0 && Buffer.compare(hello, local.hello) === 0)
+      throw new OwnHello('it is this node itself')
     const said = local.accept(new Uint8Array(hello))
     if (said === local.id)
       throw identityError(`the node at ${connection.remote} has the id '${said}', as this node does`)

@@ -40,6 +40,8 @@ export const UNKNOWN_NAME_MS: number = 5000
 export const LOST_LOOKUP_MS: number = 30_000
 /** Names whose meaning is remembered, those looked up last. */
 export const MAX_KNOWN_NAMES: number = 256
+/** Addresses of one name at which a node asks in one attempt to join. Of more, others are drawn each time. */
+export const MAX_ADDRESSES_OF_NAME: number = 32
 
 /**
  * Bytes of bulk that may be on their way, unconfirmed, on a connection that control uses too; a single message may be

@@ -16,18 +16,31 @@ interface Lookup {
   readonly waiting: Set<Done>
 }
 
+/** What `net.connect` asks by default, so that both share one lookup. */
+const AS_FOR_A_DIAL: LookupOptions = { all: true, hints: process.platform === 'win32' ? 0 : dns.ADDRCONFIG }
+
 export class Names {
   readonly #known = new Map<string, Answer>()
   readonly #lookups = new Map<string, Lookup>()
 
-  /** The same `options` come with each call for a host: they are all from `net.connect` with our own. */
-  lookup(host: string, options: LookupOptions, done: Done): void {
-    const { waiting } = this.#underWay(host) ?? this.#begin(host, options)
+  /** All that a name stands for; nothing if that isn't known. Waits only briefly: a late answer counts for the next call. */
+  all(host: string): Promise<readonly string[]> {
+    return new Promise((resolve) => {
+      const done: Done = (_, found) =>
+        resolve(typeof found === 'string' ? [found] : found.map(({ address }) => address))
+      this.lookup(host, AS_FOR_A_DIAL, done, KNOWN_NAME_MS)
+    })
+  }
+
+  /** Calls for a host differ only in `options.all`: they are from `net.connect` with our own options, or from `all`. */
+  lookup(host: string, options: LookupOptions, done: Done, patienceMs: number = UNKNOWN_NAME_MS): void {
+    const question = options.all === true ? `all of ${host}` : host
+    const { waiting } = this.#underWay(question) ?? this.#begin(question, host, options)
     const giveUp = (): void => {
       waiting.delete(settle)
-      this.#settle(host, settle, tooLate(host))
+      this.#settle(question, settle, tooLate(host))
     }
-    const timer = setTimeout(giveUp, this.#known.has(host) ? KNOWN_NAME_MS : UNKNOWN_NAME_MS)
+    const timer = setTimeout(giveUp, this.#known.has(question) ? KNOWN_NAME_MS : patienceMs)
     // It must not keep a process alive whose transport has stopped.
     timer.unref()
     const settle: Done = (...answer) => {
@@ -37,33 +50,33 @@ export class Names {
     waiting.add(settle)
   }
 
-  #underWay(host: string): Lookup | undefined {
-    const lookup = this.#lookups.get(host)
+  #underWay(question: string): Lookup | undefined {
+    const lookup = this.#lookups.get(question)
     return lookup !== undefined && performance.now() - lookup.begunAtMs < LOST_LOOKUP_MS ? lookup : undefined
   }
 
-  #begin(host: string, options: LookupOptions): Lookup {
+  #begin(question: string, host: string, options: LookupOptions): Lookup {
     const lookup: Lookup = { begunAtMs: performance.now(), waiting: new Set() }
-    this.#lookups.set(host, lookup)
+    this.#lookups.set(question, lookup)
     // By way of the module, so that a program that replaced `dns.lookup` is heard.
     dns.lookup(host, options, (error: NodeJS.ErrnoException | null, ...answer: Answer) => {
-      if (this.#lookups.get(host) === lookup) this.#lookups.delete(host)
-      if (error === null) this.#remember(host, answer)
-      for (const each of lookup.waiting) this.#settle(host, each, error)
+      if (this.#lookups.get(question) === lookup) this.#lookups.delete(question)
+      if (error === null) this.#remember(question, answer)
+      for (const each of lookup.waiting) this.#settle(question, each, error)
       lookup.waiting.clear()
     })
     return lookup
   }
 
-  #settle(host: string, done: Done, error: NodeJS.ErrnoException | null): void {
-    const known = this.#known.get(host)
+  #settle(question: string, done: Done, error: NodeJS.ErrnoException | null): void {
+    const known = this.#known.get(question)
     if (known === undefined) done(error, [])
     else done(null, ...known)
   }
 
-  #remember(host: string, answer: Answer): void {
-    this.#known.delete(host)
-    this.#known.set(host, answer)
+  #remember(question: string, answer: Answer): void {
+    this.#known.delete(question)
+    this.#known.set(question, answer)
     const [oldest] = this.#known.keys()
     if (this.#known.size > MAX_KNOWN_NAMES && oldest !== undefined) this.#known.delete(oldest)
   }

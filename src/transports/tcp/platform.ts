@@ -45,6 +45,8 @@ export interface TcpPlatform {
   connect(place: HostPort): TcpSocket
   /** Rejects with an error that has a `code` when the place can't be bound. */
   listen(place: HostPort, onSocket: (socket: TcpSocket) => void): Promise<TcpServer>
+  /** The addresses that a name stands for; none if they aren't known within a moment. Left out where there are no names. */
+  lookUp?(host: string): Promise<readonly string[]>
   /** Monotonic, ms. */
   now(): number
   /** Fires once. */
@@ -70,6 +72,7 @@ function systemPlatform(): TcpPlatform {
   return {
     connect: (place) => connect({ ...place, ...SOCKET_OPTIONS, lookup }),
     listen,
+    lookUp: (host) => names.all(host),
     now: () => performance.now(),
     after: (ms, fire) => {
       const timer = setTimeout(fire, ms)

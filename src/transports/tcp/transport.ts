@@ -1,5 +1,6 @@
 // Messages over TCP: frames with a CRC, two connections per pair so that control never waits behind bulk (H94), bounded
 // queues, reconnects. This file owns the life of a transport: listen, start, stop, each of them once.
+import { isIP } from 'node:net'
 import { MAX_HELLO_BYTES } from '../../codec/hello.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
@@ -9,9 +10,11 @@ import type { Destination, Transport, TransportLocal } from '../../interfaces/tr
 import { Ledger, type TcpCounters } from './counters.js'
 import { FRAME_HEADER_BYTES } from './frame.js'
 import { Hub } from './hub.js'
+import { MAX_ADDRESSES_OF_NAME } from './limits.js'
 import { Listener } from './listener.js'
 import {
   acceptsPlain,
+  formatHostPort,
   parseHostPort,
   resolveCredentials,
   type ResolvedTcpOptions,
@@ -129,10 +132,27 @@ export class TcpTransport implements Transport {
     return (await this.#hub?.answersAt(id, address)) ?? false
   }
 
-  /** Who answers at `address` now: on a connection that carries no messages. Rejects with the reason when nobody does. */
+  /**
+   * Who answers at `address` now, which may be this node itself: on a connection that carries no messages. Rejects with the reason when
+   * nobody does.
+   */
   async whoIsAt(address: string): Promise<NodeId> {
     if (this.#hub === null) throw stopped()
     return this.#hub.whoIsAt(address)
+  }
+
+  /**
+   * The addresses that the name in `address` stands for now, at most 32, in random order; `address` alone if it has no name, or if that
+   * isn't known within half a second. Never rejects.
+   */
+  async addressesOf(address: string): Promise<readonly string[]> {
+    const place = parseHostPort(address)
+    if (place === null || isIP(place.host) !== 0) return [address]
+    const hosts = new Set(await this.#platform.lookUp?.(place.host))
+    if (hosts.size === 0) return [address]
+    const drawn = [...hosts].map((host) => ({ host, lot: this.#platform.random() }))
+    drawn.sort((one, other) => one.lot - other.lot)
+    return drawn.slice(0, MAX_ADDRESSES_OF_NAME).map(({ host }) => formatHostPort({ host, port: place.port }))
   }
 
   /**
