@@ -42,7 +42,7 @@ const PART = 'cluster'
 export async function openCluster(options: ClusterOptions): Promise<Cluster> {
   const logger = options?.node?.logger ?? consoleLogger('warn')
   const waits = new WaitReport(logger)
-  const resolved = resolveClusterOptions(options, (warning) => waits.warned(warning))
+  const resolved = await resolveClusterOptions(options, (warning) => waits.warned(warning))
   try {
     return await begin(resolved, logger, waits)
   } catch (error) {

@@ -33,7 +33,8 @@ export interface ClusterOptions {
   transport?: Transport | undefined
   /**
    * `host:port` to listen on. With the name of a host it listens on all interfaces, and the others reach it by the name. @defaultValue
-   * the own address in `members`; a free port of 127.0.0.1 without one
+   * the own address in `members`; else a free port: with `join` on the address from which this machine reaches that member, and on
+   * 127.0.0.1 without `join` or without `tls`, `secret` and `insecure`
    */
   listen?: string | undefined
   /** Certificates for both ends of each connection. @defaultValue none */

@@ -8,6 +8,7 @@ import type { RaftNodeOptions } from '../node/raft-node.js'
 import { checkKeys, checkMs, checkObject, oneOf, refuse, show } from '../option-checks.js'
 import { isBytes } from '../values.js'
 import { TcpTransport } from '../transports/tcp/index.js'
+import { ownAddressTowards } from '../transports/tcp/own-address.js'
 import { memoryStorage } from '../index.js'
 import { walStorage } from '../stores/wal/index.js'
 import type { Marks } from '../node/rules/marks.js'
@@ -66,10 +67,10 @@ const ID = /^[A-Za-z0-9._-]{1,64}$/
 const MOST_VOTERS = 9
 
 /** @param onWarning - told of what the transport refuses. @throws RaftError RAFT_INVALID_OPTION that says what to write instead */
-export function resolveClusterOptions(
+export async function resolveClusterOptions(
   given: ClusterOptions,
   onWarning: (warning: string) => void,
-): ResolvedClusterOptions {
+): Promise<ResolvedClusterOptions> {
   checkObject('openCluster', given, 'an object such as { id, members, directory, secret }')
   checkKeys(given, KEYS, 'option of openCluster')
   const options = triedOut(given)
@@ -90,7 +91,7 @@ export function resolveClusterOptions(
   const isDiskless = typeof entrance === 'object' && 'join' in entrance && hasNoStore(options)
   const marks = marksIn(options, { isDiskless, isFounder: typeof entrance !== 'object' || 'members' in entrance })
   const storage = isDiskless ? memoryStorage() : storageOf(options, id)
-  const transport = transportOf(options, { id, members, onWarning })
+  const transport = await transportOf(options, { id, members, onWarning })
   const address = options.listen !== undefined && isNamed(options.listen) ? options.listen : null
   const [founders, join] = [Object.keys(members ?? {}).length, [options.join ?? []].flat()]
   const folder = options.directory === undefined ? null : folderOf(options.directory, id)
@@ -225,7 +226,7 @@ interface Place {
   readonly onWarning: (warning: string) => void
 }
 
-function transportOf(options: ClusterOptions, { id, members, onWarning }: Place): Transport {
+async function transportOf(options: ClusterOptions, { id, members, onWarning }: Place): Promise<Transport> {
   const { transport, tls, secret, insecure } = options
   if (transport !== undefined) {
     const extra = (['listen', 'tls', 'secret', 'insecure'] as const).find((key) => options[key] !== undefined)
@@ -233,10 +234,18 @@ function transportOf(options: ClusterOptions, { id, members, onWarning }: Place)
     return transport
   }
   const own = members !== null && Object.hasOwn(members, id) ? members[id] : undefined
-  const address = options.listen ?? own ?? LOOPBACK_ANY_PORT
+  const address = options.listen ?? own ?? (await freePortFor(options, onWarning))
   // What a name stands for may not be known yet when its process starts, or be the address of something in front of this machine.
   const listen = isNamed(address) ? address.replace(/^.*(?=:\d+$)/, '0.0.0.0') : address
-  return new TcpTransport({ listen, tls, secret, insecure, onWarning })
+  const Tcp = (options as { readonly [TCP_CLASS]?: typeof TcpTransport })[TCP_CLASS] ?? TcpTransport
+  return new Tcp({ listen, tls, secret, insecure, onWarning })
+}
+
+async function freePortFor(options: ClusterOptions, onWarning: Place['onWarning']): Promise<string> {
+  const { join, tls, secret, insecure } = options
+  // A port that nothing protects is never opened to other machines.
+  if (join === undefined || (tls === undefined && secret === undefined && insecure !== true)) return LOOPBACK_ANY_PORT
+  return (await ownAddressTowards([join].flat(), onWarning)) ?? LOOPBACK_ANY_PORT
 }
 
 /** Whether the machine in `host:port` is given by a name. */

@@ -109,7 +109,8 @@ const LOOPBACK = new BlockList()
 LOOPBACK.addSubnet('127.0.0.0', 8, 'ipv4')
 LOOPBACK.addAddress('::1', 'ipv6')
 
-function isLoopbackHost(host: string): boolean {
+/** Whether only this machine reaches it. Names other than `localhost` aren't looked up. */
+export function isLoopbackHost(host: string): boolean {
   const family = isIP(host)
   return family === 0 ? host === 'localhost' : LOOPBACK.check(host, family === 4 ? 'ipv4' : 'ipv6')
 }

@@ -1,6 +1,7 @@
 // Loaded into a process before its program: makes it believe that it runs on a machine of its own. That machine is an address of
 // loopback. All interfaces and 127.0.0.1 mean it, and the names of other machines are those in a file, which may change. No name is ever
 // asked for outside, and no other address is dialled.
+import dgram from 'node:dgram'
 import dns from 'node:dns'
 import { readFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
@@ -22,13 +23,15 @@ function addressOf(host) {
 const numbered = (host) => (HERE.has(host) || isIP(host) !== 0 ? addressOf(host) : undefined)
 
 dns.lookup = (host, options, done = options) => {
-  const address = addressOf(host)
+  const addresses = [addressOf(host) ?? []].flat()
+  const all = addresses.map((address) => ({ address, family: 4 }))
   process.nextTick(() => {
-    if (address === undefined) done(refusal('ENOTFOUND', host))
-    else if (options?.all === true) done(null, [{ address, family: 4 }])
-    else done(null, address, 4)
+    if (addresses.length === 0) done(refusal('ENOTFOUND', host))
+    else if (options?.all === true) done(null, all)
+    else done(null, addresses[0], 4)
   })
 }
+os.networkInterfaces = () => ({ eth0: [{ address: own, family: 'IPv4', internal: false }] })
 if (name !== undefined) os.hostname = () => name
 syncBuiltinESMExports()
 
@@ -38,6 +41,13 @@ Server.prototype.listen = function (first, ...rest) {
   const place = typeof first === 'object' ? first : { port: first, host: typeof rest[0] === 'string' ? rest[0] : '' }
   if (place.path !== undefined) return listen.call(this, first, ...rest)
   return listen.call(this, { ...place, host: numbered(place.host) ?? place.host }, done)
+}
+
+// Every route of this machine begins at its address.
+const { connect: route } = dgram.Socket.prototype
+dgram.Socket.prototype.connect = function (port, host, done) {
+  if (!host.startsWith('127.')) return process.nextTick(() => this.emit('error', refusal('ENETUNREACH', host)))
+  this.bind(0, own, () => route.call(this, port, host, done))
 }
 
 const { connect } = Socket.prototype

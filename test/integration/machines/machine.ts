@@ -31,7 +31,7 @@ async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<number 
 /** The names that all machines of a deployment know. */
 export class Network {
   readonly #file: string
-  readonly #addresses: Record<string, string> = {}
+  readonly #addresses: Record<string, string | readonly string[]> = {}
   #machines = 0
   readonly directory: string
 
@@ -50,8 +50,8 @@ export class Network {
     return `${NETWORK}.${this.#machines}`
   }
 
-  /** From now on the name is found, and there. */
-  publish(name: string, address: string): void {
+  /** From now on the name is found, and there: at one address, or at several. */
+  publish(name: string, address: string | readonly string[]): void {
     this.#addresses[name] = address
     this.#write()
   }

@@ -1,0 +1,136 @@
+// The addresses of a name, and the address of this machine towards a member. Lookups, routes and interfaces are ours: nothing is asked of
+// the system.
+import dgram from 'node:dgram'
+import dns from 'node:dns'
+import { EventEmitter } from 'node:events'
+import os from 'node:os'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { ownAddressTowards } from '../../../src/transports/tcp/own-address.js'
+import { TcpTransport } from '../../../src/transports/tcp/transport.js'
+
+/** A name that stands for null is never answered. */
+let names: Record<string, readonly string[] | null> = {}
+/** By the beginning of an address: from where this machine reaches it. */
+const ROUTES = { '10.': '10.0.0.9', '127.': '127.0.0.1', '::1': '::1', 'fd00:': 'fd00::9' }
+let interfaces: readonly string[] = []
+let openSockets = 0
+
+function lookup(host: string, _: object, done: (error: Error | null, found?: object[]) => void): void {
+  const found = names[host]
+  if (found === undefined) queueMicrotask(() => done(new Error('ENOTFOUND')))
+  else if (found !== null)
+    queueMicrotask(() =>
+      done(
+        null,
+        found.map((address) => ({ address })),
+      ),
+    )
+}
+
+class RouteSocket extends EventEmitter {
+  #source: string | undefined
+
+  connect(_: number, host: string): void {
+    openSockets += 1
+    this.#source = Object.entries(ROUTES).find(([start]) => host.startsWith(start))?.[1]
+    queueMicrotask(() => this.emit(this.#source === undefined ? 'error' : 'connect', new Error('ENETUNREACH')))
+  }
+
+  address(): object {
+    return { address: this.#source }
+  }
+
+  close(): void {
+    openSockets -= 1
+  }
+}
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+  names = {}
+  interfaces = ['10.0.0.9', '172.17.0.1']
+  vi.spyOn(dns, 'lookup').mockImplementation(lookup as never)
+  vi.spyOn(dgram, 'createSocket').mockImplementation(() => new RouteSocket() as never)
+  vi.spyOn(os, 'networkInterfaces').mockImplementation(() => {
+    const eth0 = interfaces.map((address) => ({ address, internal: false }))
+    return { lo: [{ address: '127.0.0.1', internal: true }], eth0 } as never
+  })
+})
+
+afterEach(() => {
+  vi.restoreAllMocks()
+  vi.useRealTimers()
+})
+
+describe('addressesOf of a TcpTransport', () => {
+  const newTransport = (): TcpTransport => new TcpTransport({ listen: '127.0.0.1:0' })
+
+  it('gives what a name stands for at each call, each address once, and IPv6 in brackets', async () => {
+    const transport = newTransport()
+    names = { core: ['10.0.0.1', 'fd00::1', '10.0.0.1'] }
+    expect((await transport.addressesOf('core:7100')).toSorted()).toEqual(['10.0.0.1:7100', '[fd00::1]:7100'])
+    names = { core: ['10.0.0.2'] }
+    expect(await transport.addressesOf('core:7100')).toEqual(['10.0.0.2:7100'])
+  })
+
+  it.each([31, 32, 33])('gives at most 32 of %i addresses, in another order each time', async (length) => {
+    const transport = newTransport()
+    names = { core: Array.from({ length }, (_, at) => `10.0.0.${at}`) }
+    const [one, other] = [await transport.addressesOf('core:1'), await transport.addressesOf('core:1')]
+    expect(new Set(one).size).toBe(Math.min(length, 32))
+    expect(other).not.toEqual(one)
+  })
+
+  it.each(['10.0.0.1:7100', '[fd00::1]:7100', 'unknown:7100', 'no port'])('gives %s as it is', async (address) => {
+    expect(await newTransport().addressesOf(address)).toEqual([address])
+  })
+
+  it('waits half a second for a lookup that hangs, begins no second one, and gives what it knew', async () => {
+    const transport = newTransport()
+    names = { known: ['10.0.0.1'] }
+    await transport.addressesOf('known:1')
+    names = { known: null, new: null }
+    const answers: (readonly string[])[] = []
+    for (const address of ['known:1', 'new:1', 'new:2'])
+      void transport.addressesOf(address).then((all) => answers.push(all))
+    await vi.advanceTimersByTimeAsync(500)
+    expect(answers).toEqual([['10.0.0.1:1'], ['new:1'], ['new:2']])
+    expect(dns.lookup).toHaveBeenCalledTimes(3)
+  })
+})
+
+describe('the address of this machine towards the members', () => {
+  it.each([
+    [['10.0.0.1:7100'], '10.0.0.9:0'],
+    [['[fd00::1]:7100'], '[fd00::9]:0'],
+    [['both:7100'], '10.0.0.9:0'],
+    [['unknown:7100', '192.0.2.1:7100', 'local:7100', '10.0.0.1:7100'], '10.0.0.9:0'],
+    [['127.0.0.1:7100', 'localhost:7100', '[::1]:7100'], null],
+    [['local:7100'], null],
+  ])('is that of the route to %j: %s', async (members, own) => {
+    names = { both: ['fd00::1', '10.0.0.1'], local: ['::1', '127.0.1.1'] }
+    expect(await ownAddressTowards(members, expect.unreachable)).toBe(own)
+    expect(openSockets).toBe(0)
+  })
+
+  it('is the only one that it has, while the name is not known', async () => {
+    interfaces = ['fe80::1', '169.254.0.7', 'fd00::9', '10.1.2.3']
+    expect(await ownAddressTowards(['core:7100'], expect.unreachable)).toBe('10.1.2.3:0')
+  })
+
+  it('waits for the name where it has several, and says so once', async () => {
+    const warnings: string[] = []
+    const found = ownAddressTowards(['core:7100'], (warning) => warnings.push(warning))
+    await vi.advanceTimersByTimeAsync(29_900)
+    names = { core: ['10.0.0.1'] }
+    await vi.advanceTimersByTimeAsync(100)
+    expect(await found).toBe('10.0.0.9:0')
+    expect(warnings).toEqual([expect.stringContaining('no way to core:7100')])
+  })
+
+  it('gives up after half a minute, and says what to do', async () => {
+    const ended = ownAddressTowards(['core:7100'], () => {}).catch(String)
+    await vi.advanceTimersByTimeAsync(30_000)
+    expect(await ended).toContain('(it has 10.0.0.9, 172.17.0.1): check the name in join, or give listen')
+  })
+})
