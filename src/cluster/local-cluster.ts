@@ -36,10 +36,16 @@ export class LocalCluster implements Cluster {
   readonly #maps: ClusterMaps
   readonly #jobs: Jobs
   readonly #members: Members
+  readonly #onClosed: (() => void) | undefined
   #closed: Promise<void> | null = null
 
   /** The engine has begun, or begins with the first call. */
-  constructor(engine: Engine, states: ClusterStates = {}, members: Members = new Members(engine)) {
+  constructor(
+    engine: Engine,
+    states: ClusterStates = {},
+    members: Members = new Members(engine),
+    onClosed?: () => void,
+  ) {
     this.node = engine.node
     this.#engine = engine
     this.#states = states
@@ -48,6 +54,7 @@ export class LocalCluster implements Cluster {
     this.#maps = new ClusterMaps(engine)
     this.#jobs = new Jobs(engine)
     this.#members = members
+    this.#onClosed = onClosed
   }
 
   async sync(options?: CallOptions): Promise<void> {
@@ -103,7 +110,7 @@ export class LocalCluster implements Cluster {
     const { leave = false } = typeof options === 'object' && options !== null ? options : {}
     if (typeof leave !== 'boolean') refuse(`leave is ${show(leave)}: use true or false`)
     if (leave && this.#closed === null) this.#members.checkLeave()
-    this.#closed ??= this.#close(leave)
+    this.#closed ??= this.#close(leave).finally(this.#onClosed)
     await this.#closed
   }
 

@@ -15,6 +15,7 @@ import { withMarks } from '../node/rules/marks.js'
 import { Members } from './members/members.js'
 import type { ClusterOptions } from './options.js'
 import { type ResolvedClusterOptions, resolveClusterOptions } from './resolve-options.js'
+import { closeAtSignals } from './signals.js'
 import { ClusterState } from './state/cluster-state.js'
 import type { Cluster } from './types.js'
 import { WaitReport } from './wait-report.js'
@@ -87,7 +88,9 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
   members.begin()
   waits.follow(node, clock)
   if (resolved.entrance === 'alone') sayWhere(node, logger)
-  return new LocalCluster(engine, states, members)
+  const onClosed = resolved.signals ? closeAtSignals({ close: () => cluster.close(), logger }) : undefined
+  const cluster: Cluster = new LocalCluster(engine, states, members, onClosed)
+  return cluster
 }
 
 /** What the node needs to find its cluster, or to found one. */

@@ -40,12 +40,13 @@ export interface ResolvedClusterOptions {
   readonly address: string | null
   readonly states: NonNullable<ClusterOptions['states']>
   readonly aliveMs: number
+  readonly signals: boolean
   readonly node: Partial<RaftNodeOptions>
 }
 
 const KEYS: readonly string[] = [
   ...['id', 'members', 'join', 'directory', 'storage', 'transport', 'listen', 'tls', 'secret', 'insecure'],
-  ...['voters', 'votes', 'zone', 'leads', 'states', 'aliveMs', 'node'],
+  ...['voters', 'votes', 'zone', 'leads', 'signals', 'states', 'aliveMs', 'node'],
 ]
 /** What the layer gives to the node, and how it is said here. */
 const OWN: ReadonlyMap<string, string> = new Map([
@@ -74,13 +75,14 @@ export async function resolveClusterOptions(
   checkObject('openCluster', given, 'an object such as { id, members, directory, secret }')
   checkKeys(given, KEYS, 'option of openCluster')
   const options = triedOut(given)
-  const { aliveMs = DEFAULT_ALIVE_MS, states = {}, node = {} } = options
+  const { aliveMs = DEFAULT_ALIVE_MS, signals = false, states = {}, node = {} } = options
   const members = membersIn(options)
   const id = idOf(options, members)
   const entrance = entranceOf(id, members, options.join)
   if (checkMs('aliveMs', aliveMs) < MIN_ALIVE_MS) {
     refuse(`aliveMs is ${aliveMs}: use at least ${MIN_ALIVE_MS}, since nobody is heard while a new leader is elected`)
   }
+  if (typeof signals !== 'boolean') refuse(`signals is ${show(signals)}: use true or false`)
   checkObject('node', node, 'an object with options of RaftNode')
   for (const [key, name] of OWN) if (key in node) refuse(`node.${key} is not for openCluster: give it as ${name}`)
   if (node.codec !== undefined) checkCodec(node.codec)
@@ -95,7 +97,7 @@ export async function resolveClusterOptions(
   const address = options.listen !== undefined && isNamed(options.listen) ? options.listen : null
   const [founders, join] = [Object.keys(members ?? {}).length, [options.join ?? []].flat()]
   const folder = options.directory === undefined ? null : folderOf(options.directory, id)
-  return { id, entrance, marks, founders, join, storage, folder, transport, address, states, aliveMs, node }
+  return { id, entrance, marks, founders, join, storage, folder, transport, address, states, aliveMs, signals, node }
 }
 
 /** A codec of the application carries the commands of the layer too, and values of maps are bytes in them. */

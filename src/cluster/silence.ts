@@ -58,7 +58,7 @@ export class SilenceWatch {
     const { node, logger, wrap } = this.#options
     logger.warn(
       { node: node.id, process: id, aliveMs },
-      'A process was silent for too long: what it held is given to others',
+      'A process was silent for too long: what it held is given to others. If a signal ended it, signals: true or close() saves that wait',
     )
     const command = wrap(['processes', { type: 'silent', process, beats }])
     // Without an answer it is tried again, by this leader or the next one.

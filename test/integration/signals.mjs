@@ -1,0 +1,30 @@
+// A program with `signals: true`, for signals.test.ts. It has two clusters, and says when the log of each is closed.
+import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
+import { openCluster } from 'helios-raft/cluster'
+
+const [how] = process.argv.slice(2)
+
+async function open(id, beforeClose) {
+  const storage = memoryStorage()
+  const close = storage.logStore.close.bind(storage.logStore)
+  storage.logStore.close = async () => {
+    await beforeClose()
+    await close()
+    console.log(`${id} is closed`)
+  }
+  const transport = new MemoryNetwork().transport(id)
+  return openCluster({ id, storage, transport, signals: true, node: { logger: consoleLogger('error') } })
+}
+
+const first = await open('a', () => {})
+await open('b', async () => {
+  // It ends later than the other one, or never.
+  await first.close()
+  if (how === 'hangs') await new Promise(() => setInterval(() => {}, 1_000))
+})
+if (how === 'listens') process.on('SIGTERM', () => console.log('heard'))
+await first.lock('one').tryAcquire()
+// Closing rejects this call, and nothing catches that.
+const waiting = first.lock('one').run({}, () => {})
+console.log('runs')
+await waiting

@@ -1,0 +1,68 @@
+// The option `signals` of openCluster, in processes that get real signals.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { fileURLToPath } from 'node:url'
+import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
+import { openCluster } from 'helios-raft/cluster'
+import { afterEach, describe, expect, it } from 'vitest'
+import { poll } from '../support/poll.js'
+import { cleanUp, follow } from './docs-samples.js'
+
+afterEach(cleanUp)
+
+async function started(how = '') {
+  const child = spawn(process.execPath, [fileURLToPath(new URL('signals.mjs', import.meta.url)), how])
+  follow(child)
+  let printed = ''
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (printed += chunk.toString()))
+  const ended = once(child, 'close').then(([code, signal]) => ({ by: (signal ?? code) as unknown, printed }))
+  const says = (text: string) => poll(async () => printed.includes(text) || child.exitCode !== null)
+  await says('runs')
+  return { child, ended, says }
+}
+
+describe.skipIf(process.platform === 'win32')('signals: true', () => {
+  it.each(['SIGTERM', 'SIGINT'] as const)('closes all clusters, and then ends the process by %s', async (signal) => {
+    const { child, ended } = await started()
+    child.kill(signal)
+    expect(await ended).toEqual({ by: signal, printed: 'runs\na is closed\nb is closed\n' })
+  })
+
+  it('ends a process that has a listener of its own, which hears the signal once', async () => {
+    const { child, ended } = await started('listens')
+    child.kill('SIGTERM')
+    expect(await ended).toEqual({ by: 143, printed: 'runs\nheard\na is closed\nb is closed\n' })
+  })
+
+  it('takes a signal that comes twice in a moment for one', async () => {
+    const { child, ended } = await started()
+    // Both wait for the process, and come together.
+    for (const signal of ['SIGSTOP', 'SIGINT', 'SIGTERM', 'SIGCONT'] as const) child.kill(signal)
+    expect((await ended).printed).toBe('runs\na is closed\nb is closed\n')
+  })
+
+  it('ends at a later signal, although a cluster has not closed', async () => {
+    const { child, ended, says } = await started('hangs')
+    child.kill('SIGTERM')
+    await says('a is closed')
+    await poll(async () => !child.kill('SIGINT'))
+    expect(await ended).toEqual({ by: 'SIGINT', printed: 'runs\na is closed\n' })
+  })
+
+  it('listens only if it is asked to, and only until the last cluster has closed', async () => {
+    const listeners = (): number => process.listenerCount('SIGTERM') + process.listenerCount('SIGINT')
+    const open = (signals?: boolean) => {
+      const transport = new MemoryNetwork().transport('a')
+      return openCluster({ storage: memoryStorage(), transport, signals, node: { logger: consoleLogger('silent') } })
+    }
+    const before = listeners()
+    const plain = await open()
+    expect(listeners()).toBe(before)
+    const [one, other] = [await open(true), await open(true)]
+    await one.close()
+    expect(listeners()).toBe(before + 2)
+    await other.close()
+    expect(listeners()).toBe(before)
+    await plain.close()
+  })
+})
