@@ -105,7 +105,7 @@ async function placeOf(options: ResolvedClusterOptions): Promise<Partial<RaftNod
       return {
         id: member,
         address,
-        metadata: withMarks(member === id ? marks : { votes: 'may', voters: marks.voters }),
+        metadata: withMarks(member === id ? marks : { votes: 'may', voters: marks.voters, states: marks.states }),
       }
     })
     const others = [...bootstrap.flatMap((member) => (member.id === id ? [] : member.address)), ...options.join]

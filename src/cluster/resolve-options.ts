@@ -66,6 +66,11 @@ const ALONE = 'a'
 const LOOPBACK_ANY_PORT = '127.0.0.1:0'
 const ID = /^[A-Za-z0-9._-]{1,64}$/
 const MOST_VOTERS = 9
+/** Characters of the names of the states that a process tells the others: its metadata has room for 1,024 in all. */
+const MAX_STATES_MARK = 100
+
+/** Key of a class in the options that takes the place of `TcpTransport`. Not part of the public API. */
+export const TCP_CLASS: unique symbol = Symbol('TcpTransport')
 
 /** @param onWarning - told of what the transport refuses. @throws RaftError RAFT_INVALID_OPTION that says what to write instead */
 export async function resolveClusterOptions(
@@ -203,7 +208,12 @@ function marksIn(
   if (leads !== undefined && leads !== 'rather' && leads !== 'seldom')
     refuse(`leads is ${show(leads)}: use 'rather' or 'seldom'`)
   if (zone !== undefined) checkId('zone', zone)
-  return { votes: isDiskless ? 'diskless' : votes ? 'may' : 'never', zone, leads, voters }
+  const states =
+    Object.keys(options.states ?? {})
+      .toSorted()
+      .join(', ')
+      .slice(0, MAX_STATES_MARK) || undefined
+  return { votes: isDiskless ? 'diskless' : votes ? 'may' : 'never', zone, leads, voters, states }
 }
 
 function storageOf({ directory, storage }: ClusterOptions, id: string): RaftStorage {

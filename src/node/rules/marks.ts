@@ -10,19 +10,22 @@ export interface Marks {
   readonly leads?: 'rather' | 'seldom' | undefined
   /** The option `voters`, if it was given. */
   readonly voters?: number | undefined
+  /** The names in the option `states`, for people to read, if it has any. */
+  readonly states?: string | undefined
 }
 
-const NAMES = ['votes', 'zone', 'leads', 'voters'] as const
+const NAMES = ['votes', 'zone', 'leads', 'voters', 'states'] as const
 
 /** Null if it has none. Values of a later release count as those that ask for least. */
 export function marksOf(member: Pick<Member, 'metadata'> | null | undefined): Marks | null {
-  const [votes, zone, leads, voters] = NAMES.map((name) => member?.metadata?.[`helios.${name}`] || undefined)
+  const [votes, zone, leads, voters, states] = NAMES.map((name) => member?.metadata?.[`helios.${name}`] || undefined)
   if (votes === undefined) return null
   return {
     votes: votes === 'may' || votes === 'diskless' ? votes : 'never',
     zone,
     leads: leads === 'rather' || leads === 'seldom' ? leads : undefined,
     voters: voters === undefined ? undefined : Number(voters),
+    states,
   }
 }
 
