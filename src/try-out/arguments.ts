@@ -1,6 +1,7 @@
-// The command line of `helios-raft`.
+// The command line of `helios-raft try`.
 
 export const HELP: string = `Usage: helios-raft try [--ids a,b,c] PROGRAM [ARGUMENT...]
+       helios-raft vote --help    a third vote for two servers
 
 Runs three copies of a program that calls openCluster, as one cluster on this machine: with addresses of loopback, whatever members the
 program has, and with directories that are removed in the end. INSTANCE is the id of each, and PORT a free port.

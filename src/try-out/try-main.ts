@@ -1,39 +1,58 @@
 #!/usr/bin/env node
 // `helios-raft try PROGRAM`: several copies of a program as one cluster on this machine, to see what happens when one is killed.
+// `helios-raft vote`: the third member of a cluster of two servers.
 import { createInterface } from 'node:readline'
 import { textOf } from '../errors.js'
-import { argumentsOf, HELP } from './arguments.js'
+import { argumentsOf, HELP, type TryArguments } from './arguments.js'
 import { Copies } from './copies.js'
+import { VOTE_HELP, type VoteArguments, voteArgumentsOf } from './vote-arguments.js'
 
 const PARENT_POLL_MS = 250
 
-const asked = argumentsOf(process.argv.slice(2))
+const given = process.argv.slice(2)
+const [help, asked] = given[0] === 'vote' ? [VOTE_HELP, voteArgumentsOf(given.slice(1))] : [HELP, argumentsOf(given)]
 if ('problem' in asked) {
-  console.error(`${asked.problem}\n\n${HELP}`)
+  console.error(`${asked.problem}\n\n${help}`)
   process.exitCode = 2
 } else if ('help' in asked) {
-  console.log(HELP)
+  console.log(help)
 } else {
-  const copies = new Copies(asked)
+  try {
+    if ('options' in asked) await vote(asked)
+    else process.exitCode = await tryOut(asked)
+  } catch (error) {
+    console.error(textOf(error))
+    process.exitCode = 1
+  }
+}
+
+async function tryOut(options: TryArguments): Promise<number> {
+  const copies = new Copies(options)
   const end = (): void => void copies.end()
   process.on('SIGINT', end)
   process.on('SIGTERM', end)
   // The terminal is gone.
   process.on('SIGHUP', end)
-  // npx and npm run this in a shell, which ends by a signal without passing it on: nobody could stop the copies then.
-  if (process.env['npm_lifecycle_event'] !== undefined) onParentGone(end)
+  onShellGone(end)
   const input = createInterface({ input: process.stdin })
   input.on('line', (line) => copies.obey(line.trim()))
   try {
-    process.exitCode = await copies.run()
-  } catch (error) {
-    console.error(textOf(error))
-    process.exitCode = 1
+    return await copies.run()
+  } finally {
+    input.close()
   }
-  input.close()
 }
 
-function onParentGone(then: () => void): void {
+async function vote({ options }: VoteArguments): Promise<void> {
+  // Only this command needs the library.
+  const { beThirdVote } = await import('../cluster/third-vote.js')
+  onShellGone(() => process.kill(process.pid, 'SIGTERM'))
+  await beThirdVote(options, (line) => console.log(line))
+}
+
+/** npx and npm run this in a shell, which ends by a signal without passing it on: nobody could stop this process then. */
+function onShellGone(then: () => void): void {
+  if (process.env['npm_lifecycle_event'] === undefined) return
   const parent = process.ppid
   const timer = setInterval(() => {
     if (process.ppid === parent) return

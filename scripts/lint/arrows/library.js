@@ -101,10 +101,10 @@ export const library = [
     builtins: NODE_ONLY,
   },
   {
-    // Runs programs of users, and knows nothing of what they import.
+    // The command line. It runs programs of users, and knows nothing of what they import.
     zone: 'try-out',
-    values: [...GROUND],
-    types: [],
+    values: [...GROUND, 'cluster/third-vote.ts'],
+    types: ['cluster'],
     packages: [],
     builtins: NODE_ONLY,
   },
