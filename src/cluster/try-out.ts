@@ -25,6 +25,7 @@ export function triedOut(options: ClusterOptions): ClusterOptions {
       `members has ${ids.join(', ')}, and '${place.id}' is tried out: say helios-raft try --ids ${ids.join(',')} PROGRAM`,
     )
   }
-  const { join, listen, tls, insecure, storage, ...rest } = options
+  // The copies found their cluster, so each of them votes.
+  const { join, votes, listen, tls, insecure, storage, ...rest } = options
   return { ...rest, ...place }
 }

@@ -32,14 +32,17 @@ afterEach(async () => {
 })
 
 /** Resolves to the lines that the copies printed, as values, one after the other. */
-function start(runner: readonly string[] = []): {
+function start(
+  runner: readonly string[] = [],
+  program = PROGRAM,
+): {
   child: ChildProcess
   next: (name: string) => Promise<Record<string, unknown>>
 } {
   mkdirSync(join(root, 'data'), { recursive: true })
   // Inside the package, so that its own name means the built package.
   folder = mkdtempSync(join(root, 'data', 'try-'))
-  writeFileSync(join(folder, 'app.mjs'), PROGRAM)
+  writeFileSync(join(folder, 'app.mjs'), program)
   const main = join(root, 'dist/try-out/try-main.js')
   const [command = '', ...args] = [...runner, process.execPath, main, 'try', 'app.mjs']
   const env = { ...process.env, npm_lifecycle_event: runner.length > 0 ? 'npx' : undefined }
@@ -85,6 +88,17 @@ describe('helios-raft try', () => {
     await once(child, 'close')
     await gone(copies.map(({ pid }) => pid))
     expect(existsSync(join(folder, 'data'))).toBe(false)
+  })
+
+  it('runs a program that joins without a disk and without a vote, and ends it by its signals', async () => {
+    const joins = PROGRAM.replace(/members: .*\n.*directory: .*/, "join: 'core:7100', votes: false, signals: true,")
+    expect(joins).not.toContain('directory')
+    const { child, next } = start([], joins)
+    const first = await next('leads')
+    child.stdin?.write(`stop ${String(first['leads'])}\n`)
+    expect((await next('leads'))['leads']).not.toBe(first['leads'])
+    child.stdin?.write('quit\n')
+    expect(await once(child, 'close')).toEqual([0, null])
   })
 
   it('takes its copies with it when it is killed', async () => {

@@ -1,8 +1,11 @@
-// What openCluster refuses, and that each refusal says what to write instead.
-import { hostname } from 'node:os'
-import { jsonCodec, memoryStorage, MemoryNetwork } from 'helios-raft'
+// What openCluster refuses, that each refusal says what to write instead, and what follows from the options that it takes.
+import os, { hostname } from 'node:os'
+import { syncBuiltinESMExports } from 'node:module'
+import { consoleLogger, jsonCodec, memoryStorage, MemoryNetwork } from 'helios-raft'
 import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { resolveClusterOptions } from '../../../src/cluster/resolve-options.js'
+import { Counter } from '../../support/counter.js'
 
 const members = { a: '10.0.0.1:7100', b: '10.0.0.2:7100' }
 const stored = { storage: memoryStorage() }
@@ -41,10 +44,86 @@ const WRONG: readonly (readonly [name: string, options: unknown, says: string])[
     "node.resultCodec can't carry the answers",
   ],
   ['a later process without a name', { ...stored, join: '127.0.0.1:1' }, 'a name that no other process has'],
+  ...[0, 2, 11, 1.5, '3'].map((voters) => [`voters: ${voters}`, { ...stored, voters }, 'use 1, 3, 5, 7 or 9'] as const),
+  ['votes from a variable', { join: '127.0.0.1:1', votes: 'false' }, "votes is 'false': use true or false"],
+  ['a vote without a disk', { join: '127.0.0.1:1', votes: true }, 'give it a directory'],
+  ['a founder without a vote', { ...stored, id: 'a', members, votes: false }, 'leave this process out of members'],
+  ['a process alone without a vote', { ...stored, votes: false }, 'whoever founds the cluster votes'],
+  ['a founder without a disk', { id: 'a', members, join: '127.0.0.1:1' }, 'Only a process that comes in by join'],
+  ['a zone that is no name', { ...stored, zone: 'rack 1' }, "zone is 'rack 1': use 1 to 64 of"],
+  ['a preference that it does not know', { ...stored, leads: 'never' }, "use 'rather' or 'seldom'"],
+  ['signals by their names', { ...stored, signals: ['SIGTERM'] }, 'use true or false'],
+  ['an empty list to join', { join: [], insecure: true }, 'give the address of a member'],
+  ['a list to join with an address without a port', { join: ['127.0.0.1:1', 'core'] }, "'core' is not host:port"],
+  ['a number to join', { join: 7100, insecure: true }, 'join is 7100'],
 ]
 
 describe('openCluster', () => {
   it.each(WRONG)('refuses %s, and says what to do', async (_, options, says) => {
     await expect(openCluster(options as ClusterOptions)).rejects.toThrow(says)
+  })
+
+  it('joins by the member of a list that is there', async () => {
+    const network = new MemoryNetwork()
+    const node = { logger: consoleLogger('silent'), electionTimeoutMs: 200, heartbeatIntervalMs: 40 }
+    const first = await openCluster({ id: 'a', storage: memoryStorage(), transport: network.transport('a'), node })
+    const later = await openCluster({ id: 'b', join: ['gone', 'a'], transport: network.transport('b'), node })
+    onTestFinished(() => later.close().then(() => first.close()))
+    await later.map('any').set('key', 1)
+    expect(later.node.status().suffrage).toBe('learner')
+  })
+})
+
+describe('the options of openCluster', () => {
+  const join = '127.0.0.1:1'
+  const resolved = (options: ClusterOptions) => resolveClusterOptions(options, () => {})
+
+  it.each<[ClusterOptions, object]>([
+    [stored, { votes: 'may' }],
+    [{ ...stored, id: 'b', join }, { votes: 'may' }],
+    [{ ...stored, id: 'b', join, votes: false }, { votes: 'never' }],
+    [{ join }, { votes: 'diskless' }],
+    [{ join, votes: false }, { votes: 'diskless' }],
+    [
+      { ...stored, voters: 1, zone: 'north', leads: 'rather' },
+      { votes: 'may', voters: 1, zone: 'north', leads: 'rather' },
+    ],
+    [
+      { ...stored, voters: 9, leads: 'seldom' },
+      { votes: 'may', voters: 9, leads: 'seldom' },
+    ],
+    [
+      { ...stored, states: { stock: new Counter(), orders: new Counter() } },
+      { votes: 'may', states: 'orders, stock' },
+    ],
+  ])('say what the process tells the others of itself: %#', async (options, marks) => {
+    expect((await resolved(options)).marks).toEqual(marks)
+  })
+
+  it.each([
+    ['web-7d9f-x2', /^web-7d9f-x2-[0-9a-f]{8}$/],
+    ["Ann's laptop", /^Ann-s-laptop-[0-9a-f]{8}$/],
+    ['x'.repeat(64), /^x{55}-[0-9a-f]{8}$/],
+  ])('give a process without a disk on the host %s a new id at each start', async (host, id) => {
+    const spy = vi.spyOn(os, 'hostname').mockReturnValue(host)
+    syncBuiltinESMExports()
+    onTestFinished(() => {
+      spy.mockRestore()
+      syncBuiltinESMExports()
+    })
+    const [one, other] = [await resolved({ join }), await resolved({ join })]
+    expect(one.id).toMatch(id)
+    expect(other.id).not.toBe(one.id)
+    expect((await resolved({ join, id: 'given' })).id).toBe('given')
+  })
+
+  it('let a copy that is tried out found its cluster, although the program joins without a disk or a vote', async () => {
+    const place = { id: 'b', members: { a: '127.0.0.1:1', b: '127.0.0.1:2' }, directory: 'unused' }
+    vi.stubGlobal(Symbol.for('helios-raft/try-out'), place)
+    onTestFinished(() => void vi.unstubAllGlobals())
+    for (const options of [{ join }, { join, directory: 'data', id: 'own', votes: false }]) {
+      const expected = { id: 'b', entrance: { members: place.members }, marks: { votes: 'may' }, join: [] }
+      expect(await resolved(options)).toMatchObject(expected)
+    }
   })
 })
