@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parseAllDocuments } from 'yaml'
+import { poll } from '../support/poll.js'
 import { cleanUp, removeLater, root } from './docs-samples.js'
 import { hasMachines, Machine, Network, stopMachines } from './machines/machine.js'
 
@@ -20,7 +21,7 @@ interface Manifest {
       readonly metadata: { readonly labels: object }
       readonly spec: { readonly containers: readonly Container[] }
     }
-    readonly volumeClaimTemplates: readonly { readonly metadata: { readonly name: string } }[]
+    readonly volumeClaimTemplates?: readonly { readonly metadata: { readonly name: string } }[]
   }
 }
 
@@ -28,15 +29,14 @@ interface Container {
   readonly command: readonly string[]
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[]
   readonly readinessProbe: { readonly httpGet: { readonly path: string; readonly port: string } }
+  readonly lifecycle?: { readonly preStop: { readonly sleep: { readonly seconds: number } } }
   readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[]
 }
 
 const page = readFileSync(join(root, 'docs/how-to/run-on-kubernetes.md'), 'utf8')
 const blockOf = (language: string): string => new RegExp(`\`\`\`${language}\\n([^]*?)\`\`\``).exec(page)?.[1] ?? ''
 const manifests = parseAllDocuments(blockOf('yaml')).map((document) => document.toJS() as Manifest)
-const { spec: set, metadata } = manifests.find(({ kind }) => kind === 'StatefulSet')!
-const [container] = set.template.spec.containers
-const service = manifests.find(({ kind, metadata: { name } }) => kind === 'Service' && name === set.serviceName)!
+const [headless, budget, set, service, deployment] = manifests as [Manifest, Manifest, Manifest, Manifest, Manifest]
 
 let network: Network
 let program = ''
@@ -53,59 +53,173 @@ afterAll(async () => {
   await cleanUp()
 })
 
-function pod(name: string): Machine {
-  const folders: Record<string, string> = { '/app': join(program, name) }
-  for (const { name: volume, mountPath } of container!.volumeMounts) {
-    const isOwn = set.volumeClaimTemplates.some((claim) => claim.metadata.name === volume)
-    folders[mountPath] = join(network.directory, isOwn ? name : 'shared', volume)
+class Pod {
+  readonly machine: Machine
+  readonly name: string
+  readonly #container: Container
+
+  constructor({ spec }: Manifest, name: string) {
+    this.name = name
+    this.#container = spec.template.spec.containers[0]!
+    const folders: Record<string, string> = { '/app': join(program, name) }
+    for (const { name: volume, mountPath } of this.#container.volumeMounts) {
+      const isOwn = spec.volumeClaimTemplates?.some((claim) => claim.metadata.name === volume) === true
+      folders[mountPath] = join(network.directory, isOwn ? name : 'shared', volume)
+    }
+    this.machine = new Machine({ network, name, folders })
+    // The program names the folders itself.
+    writeFileSync(join(program, name, 'app.mjs'), this.machine.textThere(blockOf('js')))
   }
-  const machine = new Machine({ network, name, folders })
-  // The program names the folders itself.
-  const text = machine.textThere(blockOf('js'))
-  writeFileSync(join(program, name, 'app.mjs'), text)
-  return machine
+
+  start(): void {
+    this.machine.start(this.#container.command)
+  }
+
+  async ready(): Promise<void> {
+    await this.machine.ready(this.#port, this.#container.readinessProbe.httpGet.path)
+  }
+
+  /** The status and the text of the answer. */
+  async ask(method: string, path: string): Promise<string> {
+    const response = await fetch(`http://${this.machine.address}:${this.#port}${path}`, { method })
+    return `${response.status} ${await response.text()}`
+  }
+
+  get #port(): number | undefined {
+    const { ports, readinessProbe } = this.#container
+    return ports.find(({ name }) => name === readinessProbe.httpGet.port)?.containerPort
+  }
 }
 
-function start(name: string, machine: Machine): void {
-  machine.start(container!.command)
-  if (service.spec.publishNotReadyAddresses === true)
-    network.publish(`${name}.${service.metadata.name}`, machine.address)
+/** What the headless service does: a name for each pod, and one for all. */
+function publish(pods: readonly Pod[]): void {
+  const { name: all } = headless.metadata
+  for (const { name, machine } of pods) network.publish(`${name}.${all}`, machine.address)
+  network.publish(
+    all,
+    pods.map(({ machine }) => machine.address),
+  )
 }
 
-async function ready(machine: Machine): Promise<void> {
-  const { path, port } = container!.readinessProbe.httpGet
-  await machine.ready(container!.ports.find(({ name }) => name === port)?.containerPort, path)
+/** Each counts up a key of its own, through the pods of the service in turn, and never repeats a request. */
+class Clients {
+  readonly acknowledged = [0, 0, 0]
+  readonly failures: string[] = []
+  #longestPauseMs = 0
+  #isOver = false
+  readonly #running: Promise<unknown>
+
+  constructor(endpoints: readonly Pod[]) {
+    this.#running = Promise.all(this.acknowledged.map((_, client) => this.#run(client, endpoints)))
+  }
+
+  /** Resolves when each has sent a request after the call, and has its answer. */
+  async goOn(): Promise<void> {
+    const before = [...this.acknowledged]
+    await poll(async () => this.failures.length > 0 || before.every((count, at) => this.acknowledged[at]! >= count + 2))
+  }
+
+  /** That of one client between two answers, since the last call, ms. */
+  longestPauseMs(): number {
+    const ms = Math.round(this.#longestPauseMs)
+    this.#longestPauseMs = 0
+    return ms
+  }
+
+  async stop(): Promise<void> {
+    this.#isOver = true
+    await this.#running
+  }
+
+  async #run(client: number, endpoints: readonly Pod[]): Promise<void> {
+    for (let turn = client; !this.#isOver && this.failures.length === 0; turn += 1) {
+      const [pod, sentAt] = [endpoints[turn % endpoints.length]!, performance.now()]
+      const answer = await pod.ask('POST', `/${client}`).catch((error: Error) => String(error.cause ?? error))
+      if (answer === `200 ${this.acknowledged[client]! + 1}`) this.acknowledged[client]! += 1
+      else this.failures.push(`${pod.name}: ${answer}`)
+      this.#longestPauseMs = Math.max(this.#longestPauseMs, performance.now() - sentAt)
+    }
+  }
 }
 
-it('selects the pods that it makes, and lets them find each other before they are ready', () => {
-  expect(manifests.map(({ kind }) => kind)).toEqual(['Service', 'PodDisruptionBudget', 'StatefulSet'])
-  const { labels } = set.template.metadata
-  expect(service.spec.selector).toEqual(labels)
-  expect([manifests[1]?.spec.selector, set.selector]).toEqual([{ matchLabels: labels }, { matchLabels: labels }])
-  expect([service.spec.publishNotReadyAddresses, set.podManagementPolicy]).toEqual([true, 'Parallel'])
+async function started(pods: readonly Pod[]): Promise<void> {
+  for (const pod of pods) pod.start()
+  for (const pod of pods) await pod.ready()
+}
+
+/** One more pod, then one fewer. The pause before SIGTERM lasts until no client can still mean the old pod. */
+async function rollDeployment(endpoints: Pod[], clients: Clients): Promise<void> {
+  for (const [at, old] of [...endpoints].entries()) {
+    const next = new Pod(deployment, `${deployment.metadata.name}-new-${at}`)
+    await started([next])
+    endpoints[at] = next
+    await clients.goOn()
+    expect(await old.machine.stop('SIGTERM')).toBe(0)
+    await clients.goOn()
+  }
+}
+
+/** The last pod first, and each comes back at another address. */
+async function rollCore(core: readonly Pod[], clients: Clients): Promise<void> {
+  for (const pod of core.toReversed()) {
+    expect(await pod.machine.stop('SIGTERM')).toBe(0)
+    pod.machine.move()
+    publish(core)
+    await started([pod])
+    await clients.goOn()
+  }
+}
+
+it('selects the pods that it makes, lets them find each other before they are ready, and pauses before it stops one', () => {
+  const kinds = ['Service', 'PodDisruptionBudget', 'StatefulSet', 'Service', 'Deployment']
+  expect(manifests.map(({ kind }) => kind)).toEqual(kinds)
+  const [core, app] = [set, deployment].map(({ spec }) => spec.template.metadata.labels)
+  expect(core).not.toEqual(app)
+  const selectors = [core, { matchLabels: core }, { matchLabels: core }, app, { matchLabels: app }]
+  expect([headless, budget, set, service, deployment].map(({ spec }) => spec.selector)).toEqual(selectors)
+  expect(set.spec.serviceName).toBe(headless.metadata.name)
+  expect([headless.spec.publishNotReadyAddresses, set.spec.podManagementPolicy]).toEqual([true, 'Parallel'])
+  expect(deployment.spec.template.spec.containers[0]?.lifecycle?.preStop.sleep.seconds).toBeGreaterThan(0)
 })
 
 it.runIf(hasMachines)(
-  'founds a cluster that outlives its pods, and takes another',
+  'loses no write and drops no request while both kinds of pods are rolled, and while the core is scaled',
   async () => {
-    const names = Array.from({ length: set.replicas }, (_, at) => `${metadata.name}-${at}`)
-    const pods = new Map(names.map((name) => [name, pod(name)]))
-    writeFileSync(join(network.directory, 'shared/secret/cluster'), 'a secret of the pods, for a test\n', {
-      mode: 0o600,
-    })
-    for (const [name, machine] of pods) start(name, machine)
-    for (const machine of pods.values()) await ready(machine)
+    const podsOf = (manifest: Manifest, first = 0, length = manifest.spec.replicas): Pod[] =>
+      Array.from({ length }, (_, at) => new Pod(manifest, `${manifest.metadata.name}-${first + at}`))
+    const [core, endpoints] = [podsOf(set), podsOf(deployment)]
+    const secret = 'a secret of the pods, for a test\n'
+    writeFileSync(join(network.directory, 'shared/secret/cluster'), secret, { mode: 0o600 })
+    // All is applied at once, so a pod of the Deployment may run before the name of the core is known.
+    for (const pod of endpoints) pod.start()
+    await endpoints[0]!.machine.ready(8080, '/healthz')
+    expect(await endpoints[0]!.ask('GET', '/readyz')).toMatch(/^503 /)
+    publish(core)
+    await started(core)
+    for (const pod of endpoints) await pod.ready()
 
-    for (const [name, machine] of pods) {
-      expect(await machine.stop('SIGTERM')).toBe(0)
-      machine.move()
-      start(name, machine)
-      await ready(machine)
+    const clients = new Clients(endpoints)
+    await clients.goOn()
+    clients.longestPauseMs()
+    await rollDeployment(endpoints, clients)
+    console.log(`The longest pause of a client while the Deployment was rolled: ${clients.longestPauseMs()} ms`)
+    await rollCore(core, clients)
+    console.log(`The longest pause of a client while the core was rolled: ${clients.longestPauseMs()} ms`)
+    await clients.stop()
+    expect(clients.failures).toEqual([])
+
+    const more = podsOf(set, core.length, 2)
+    const says = (text: string) => poll(async () => (await core[0]!.ask('GET', '/readyz')).includes(text))
+    publish([...core, ...more])
+    await started(more)
+    await says('5 of 5 voters')
+    expect(await Promise.all(more.map(({ machine }) => machine.stop('SIGTERM')))).toEqual([0, 0])
+    await says('3 of 3 voters')
+
+    for (const pod of [...core, ...endpoints]) {
+      const counts = await Promise.all(clients.acknowledged.map((_, client) => pod.ask('GET', `/${client}`)))
+      expect(counts).toEqual(clients.acknowledged.map((count) => `200 ${count}`))
     }
-
-    const more = pod(`${metadata.name}-3`)
-    start(`${metadata.name}-3`, more)
-    await ready(more)
   },
   360_000,
 )
