@@ -1,4 +1,5 @@
 // What the parts of this room share: the members as this process sees them, how many should vote, and a way to wait for news of them.
+import type { Configuration } from '../../core/types.js'
 import type { RaftStatus } from '../../node/driver/status.js'
 import type { Engine } from '../engine.js'
 import { Waits } from '../waits.js'
@@ -27,6 +28,7 @@ export class Outlook {
   readonly #waits: Waits
   #changes = 0
   #leadsSince = 0
+  #committed: Configuration | null = null
 
   /** @param founders - how many the option `members` has */
   constructor(engine: Engine, marks: Marks, founders: number) {
@@ -36,7 +38,10 @@ export class Outlook {
     this.#founders = founders
     this.#waits = new Waits(clock)
     this.presence = new Presence(state, clock, () => this.#onChange())
-    node.on('configuration', () => this.#onChange())
+    node.on('configuration', (configuration) => {
+      this.#committed = configuration
+      this.#onChange()
+    })
     node.on('leader', () => {
       this.#leadsSince = clock.now()
       this.#onChange()
@@ -60,6 +65,13 @@ export class Outlook {
     return { status, seen, wanted: given ?? usual + 1 - (usual % 2) }
   }
 
+  /** Until the last entry of a change is committed, others may lack it, and need a majority of the old voters to elect a leader. */
+  areVotesMoving({ configuration }: RaftStatus): boolean {
+    const committed = this.#committed ?? configuration
+    const isJoint = [configuration, committed].some(({ votersOutgoing }) => votersOutgoing.length > 0)
+    return isJoint || votersIn(configuration) !== votersIn(committed)
+  }
+
   /** Resolves when a process has come or closed, or members or leader have changed; else after a while, or when the signal aborts. */
   async news(signal: AbortSignal): Promise<void> {
     const before = this.#changes
@@ -71,4 +83,8 @@ export class Outlook {
     this.#changes += 1
     this.#waits.changed()
   }
+}
+
+function votersIn({ members }: Configuration): string {
+  return members.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? id : [])).join()
 }

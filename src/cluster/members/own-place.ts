@@ -87,7 +87,7 @@ export class OwnPlace {
     if (first.suffrage === 'learner') await engine.tick({ signal })
     while (!signal.aborted) {
       const { status, seen, wanted } = this.#outlook.look('log')
-      const isChanging = status.configuration.votersOutgoing.length > 0
+      const isChanging = this.#outlook.areVotesMoving(status)
       if (!isChanging && (status.suffrage !== 'voter' || rules.wantedVoters(seen, wanted) === null)) return
       await this.#outlook.news(signal)
     }

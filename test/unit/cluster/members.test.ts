@@ -108,6 +108,27 @@ describe('a voter', () => {
     await fleet.until(() => fleet.leader.health().bears === 1, 100)
   })
 
+  it('that closes stays until the change that takes its vote is committed, since others may still need it to elect a leader', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.add('spare')
+    const { node } = fleet.leader
+    const [id = '', other = ''] = fleet.followers
+    node.on('configuration', ({ votersOutgoing }) => {
+      if (votersOutgoing.length > 0) for (const from of [other, 'spare']) fleet.network.cut(from, node.id)
+    })
+    const closing = fleet.of(id).node
+    // So that it still votes when it has said goodbye.
+    fleet.network.cut(node.id, 'spare')
+    const closed = fleet.of(id).close()
+    await fleet.run(10)
+    expect(closing.status().suffrage).toBe('voter')
+    fleet.network.heal()
+    await fleet.run(170)
+    expect(closing.status()).toMatchObject({ role: 'follower', suffrage: 'learner' })
+    fleet.network.heal()
+    await fleet.settled(closed)
+  })
+
   it('that has closed without a spare keeps its vote until one comes', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.close('c')
