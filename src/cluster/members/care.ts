@@ -61,7 +61,7 @@ export class Care {
       return { id, address, suffrage: voters.includes(id) ? 'voter' : 'learner' }
     })
     const change = new AbortController()
-    void this.#callOffIfClosed(come, change)
+    void this.#callOffIfMissing(come, change)
     try {
       await node.changeMembership(members, { signal: change.signal })
     } finally {
@@ -73,11 +73,15 @@ export class Care {
     )
   }
 
-  /** A spare that has closed looks once more whether it votes, and ends. It must not get a vote after that. */
-  async #callOffIfClosed(spares: readonly string[], change: AbortController): Promise<void> {
-    const { presence } = this.#outlook
+  /**
+   * A spare that has closed looks once more whether it votes, and ends. It must not get a vote after that. For one that has failed the node
+   * would wait ten election timeouts, and make no other change meanwhile.
+   */
+  async #callOffIfMissing(spares: readonly string[], change: AbortController): Promise<void> {
+    const areThere = (): boolean =>
+      this.#outlook.look().seen.every(({ id, answers }) => answers || !spares.includes(id))
     const signal = AbortSignal.any([this.#signal, change.signal])
-    while (!signal.aborted && !spares.some((id) => presence.hasClosed(id))) await this.#outlook.news(signal)
+    while (!signal.aborted && areThere()) await this.#outlook.news(signal)
     change.abort()
   }
 

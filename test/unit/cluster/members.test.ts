@@ -129,6 +129,17 @@ describe('a voter', () => {
     await fleet.settled(closed)
   })
 
+  it('that closes gives its vote to the next spare if the first has just failed', async () => {
+    await fleet.found(['a', 'b', 'c'], () => ({ voters: 3 }))
+    for (const id of ['next', 'first']) await fleet.add(id, { voters: 3 })
+    const [id = ''] = fleet.followers
+    fleet.cutOff('first')
+    const beganAt = fleet.clock.now()
+    await fleet.close(id)
+    expect(fleet.voters).toContain('next')
+    expect(fleet.clock.now() - beganAt).toBeLessThan(ALIVE_MS)
+  })
+
   it('that has closed without a spare keeps its vote until one comes', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.close('c')
