@@ -120,7 +120,7 @@ export class Identity {
   /**
    * Whether a peer that connected before one of us had a cluster belongs to another cluster. A peer that offered a founding of its own
    * may have made it by now: it then leads another cluster of the same name, unless it is the member that we know (H49).
-   * @param counts - its message is a vote or an acknowledgement
+   * @param counts - its message is a vote or an acknowledgement, or asks for its own place
    */
   isStranger(peer: NodeId, counts: boolean): boolean {
     const said = this.#heard.get(peer)

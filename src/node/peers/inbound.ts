@@ -99,7 +99,7 @@ export class Inbound {
     const { narrator, state, isClosed } = this.#wire
     const { identity, addresses, traced, log } = this.#context
     const counts = isAnswer(message)
-    if (isClosed || identity.isStranger(from, counts)) return
+    if (isClosed || identity.isStranger(from, counts || asksForPlace(from, message))) return
     identity.rivals.heard(from)
     addresses.heard(from, message)
     traced?.received(from, message)
@@ -169,4 +169,10 @@ function isOfLeader({ type }: Message): boolean {
 function mostPlausibleTerm({ currentTerm, log }: CoreView): Term {
   // The lead is allowed to an empty log too: at the limit for first terms the cluster could otherwise never elect a leader again.
   return Math.max(currentTerm + MAX_TERM_LEAD, log.lastIndex === 0 ? MAX_FIRST_TERM : 0)
+}
+
+/** A founder that lost its disk offers a founding that it will never make. It must be heard when it asks to be added, or it stays out. */
+function asksForPlace(from: NodeId, message: Message): boolean {
+  const change = message.type === 'membershipRequest' ? message.change : null
+  return change?.type === 'add' && change.members.every(({ id }) => id === from)
 }

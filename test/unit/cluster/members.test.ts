@@ -202,6 +202,17 @@ describe('a voter', () => {
     expect(anew.map('arrivals').has('spare')).toBe(true)
   })
 
+  it('that founded the cluster comes in again without its disk, also if it is removed before a leader has spoken to it', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.kill('a')
+    await fleet.run(2 * ALIVE_MS)
+    await fleet.settled(fleet.of('b').node.removeMember('a'))
+    await fleet.run(GONE_MS)
+    const anew = await fleet.open('a', { storage: memoryStorage() })
+    await fleet.until(() => anew.health().ready)
+    expect(fleet.voters).toEqual(['a', 'b', 'c'])
+  })
+
   it('that is started with votes: false gives its vote up', async () => {
     await fleet.found(['a'])
     for (const id of ['b', 'c']) await fleet.add(id)
