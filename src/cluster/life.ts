@@ -111,9 +111,20 @@ export class Life {
   /** Tells the others that this process is over: they needn't wait for its silence. @throws RaftError */
   async leave(timeoutMs: number): Promise<void> {
     const [session, process] = [this.#session, this.#process]
-    if (session === null || process === null) return
+    if (session === null) return
+    if (process === null) return this.#leaveUnanswered(session, timeoutMs)
     const bye = session.propose(this.#options.wrap(['processes', { type: 'bye', process }]), { timeoutMs })
     await Promise.all([bye, session.close({ timeoutMs })])
+  }
+
+  /** Its hello may be under way. The others would take it for alive, and might give it a vote. After the end of the session that is known. */
+  async #leaveUnanswered(session: Link['session'], timeoutMs: number): Promise<void> {
+    const { node, state, clock, wrap } = this.#options
+    const until = clock.now() + timeoutMs
+    await session.close({ timeoutMs })
+    const process = state.processes.of(node.id)?.process
+    if (process === undefined) return
+    await node.propose(wrap(['processes', { type: 'bye', process }]), { timeoutMs: Math.max(0, until - clock.now()) })
   }
 
   async #join(): Promise<void> {

@@ -1,6 +1,6 @@
 // Processes that come and go under openCluster: who votes, who is forgotten, and what each process says about that.
-import { memoryStorage } from 'helios-raft'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { memoryStorage, RaftNode } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ALIVE_MS, Fleet, GONE_MS, LONG_GONE_MS } from './fleet.js'
 
 const DISKLESS = { storage: undefined }
@@ -332,6 +332,25 @@ describe('close', () => {
     await fleet.close('c')
     const text = "c: After this 1 of 3 voters is left, and nothing can be written: 'b' is down. Start 'b' or 'c' again"
     expect(fleet.warnings).toContain(text)
+  })
+
+  it('tells the others also if the hello of the process is not answered yet', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const opens = vi.spyOn(RaftNode.prototype, 'openSession')
+    opens.mockImplementationOnce(async function (this: RaftNode, options) {
+      opens.mockRestore()
+      const session = await this.openSession(options)
+      fleet.network.cut(fleet.leader.node.id, 'late')
+      return session
+    })
+    const late = await fleet.open('late')
+    await fleet.run(100)
+    const closed = late.close()
+    fleet.network.heal()
+    await fleet.settled(closed)
+    // One that only fell silent stays on the list twenty times as long.
+    await fleet.run(GONE_MS + ALIVE_MS)
+    expect(fleet.members).toEqual(['a', 'b', 'c'])
   })
 
   it('with leave takes the process off the list, down to one voter', async () => {
