@@ -14,9 +14,9 @@ const LOADED_MAX = {
   './wal': 140_000,
   './files': 40_000,
   './tcp': 135_000,
-  './prometheus': 82_000,
+  './prometheus': 30_000,
   './cluster': 930_000,
-  './status-page': 72_000,
+  './status-page': 80_000,
   './opentelemetry': 12_000,
   './testing': 1_780_000,
 }

@@ -62,6 +62,11 @@ try {
   await joinPrograms({ from: join(source, 'dist'), to: join(stage, 'dist') })
   for (const name of PROGRAMS) writeFileSync(join(stage, 'dist', `${name}.js`), `import './${FOLDER}/${name}.js'\n`)
   packDocs({ root, source, stage })
+  // Alerts name their pages by the path in a clone.
+  for (const name of ['alerts.yml', 'alerts.test.yml']) {
+    const file = join(stage, 'deploy/monitoring', name)
+    writeFileSync(file, readFileSync(file, 'utf8').replaceAll('examples/atlas-kv/docs/', 'docs/'))
+  }
   copyDependencies(source, stage)
   const dependencies = { ...manifest.dependencies, [LIBRARY]: manifestIn(root).version }
   const files = [...manifest.files, 'docs']

@@ -1,7 +1,8 @@
 // How many more losses the cluster bears, in numbers and in words.
 import type { RaftStatus } from '../../node/driver/status.js'
 import type { Health } from '../types.js'
-import { lossesBorne, type Seen } from './seen.js'
+import { lossesBorne } from '../../node/rules/losses.js'
+import type { Seen } from './seen.js'
 
 export function healthOf(status: RaftStatus, seen: readonly Seen[]): Omit<Health, 'ready' | 'wanted'> {
   const voters = seen.filter(({ votes }) => votes)

@@ -8,7 +8,7 @@ import { healthOf, named } from './health.js'
 import type { Marks } from '../../node/rules/marks.js'
 import { Outlook } from './outlook.js'
 import { OwnPlace } from './own-place.js'
-import { lossesBorne } from './seen.js'
+import { lossesBorne } from '../../node/rules/losses.js'
 
 /** Make it before the node is started, so that it hears of every entry. */
 export class Members {

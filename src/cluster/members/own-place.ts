@@ -1,6 +1,6 @@
 // What a process does for its own place among the members: asks again if it was forgotten, keeps its marks true, and sees to its vote
 // before it ends.
-import { isRaftError, textOf } from '../../errors.js'
+import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { lastWordOf } from './health.js'
 import { hasMarks, marksOf, withMarks } from '../../node/rules/marks.js'
@@ -54,7 +54,12 @@ export class OwnPlace {
   /** In place of the goodbye. Without a spare the vote goes, too. @throws RaftError if this process is still a member */
   async leave(): Promise<void> {
     await this.#within(GOODBYE_MS, (signal) => this.#passVoteOn(signal)).catch(() => {})
-    await this.#within(LEAVE_MS, (signal) => this.#remove(signal))
+    await this.#within(LEAVE_MS, (signal) => this.#remove(signal)).catch((error: unknown) => {
+      const { id } = this.#outlook.engine.node
+      const why = isRaftError(error, 'RAFT_ABORTED') ? `the others did not answer within ${LEAVE_MS} ms` : textOf(error)
+      const text = `'${id}' is closed, and may still be a member: ${why}. On another process, call node.removeMember('${id}')`
+      throw new RaftError('RAFT_TIMEOUT', text, { outcome: 'unknown', cause: error })
+    })
   }
 
   async #step({ status, seen, wanted }: Look, call: CallOptions): Promise<void> {

@@ -75,8 +75,3 @@ function silenceOf(id: string, peer: PeerStatus | undefined, { presence, aliveMs
   // While there was no leader nobody could be heard, so a new one first gives everybody the time to answer.
   return ledMs < aliveMs ? ledMs : Math.max(ledMs, presence.silentMs(id))
 }
-
-/** How many more of these voters may fail; below 0 if those that count are no majority. */
-export function lossesBorne(voters: readonly Seen[], counts: (voter: Seen) => boolean): number {
-  return voters.filter(counts).length - (Math.floor(voters.length / 2) + 1)
-}

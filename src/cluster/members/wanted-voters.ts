@@ -1,7 +1,8 @@
 // Who should vote, as a pure function. It tries every set that differs from the present one by at most two voters out and two in, or by
 // all that are gone, and takes the best by one order.
 // Nothing changes unless a set is better, so votes can't move in a circle.
-import { lossesBorne, type Seen } from './seen.js'
+import { lossesBorne } from '../../node/rules/losses.js'
+import type { Seen } from './seen.js'
 
 type Some = readonly Seen[]
 

@@ -2,6 +2,7 @@
 import type { Configuration, Member } from '../../core/types.js'
 import { portOf } from '../options/member-spec.js'
 import type { FixedOptions } from '../options/options.js'
+import { marksOf } from '../rules/marks.js'
 
 /** @param inForce - by the stores of the node; null for none */
 export function sayHowItStarts(options: FixedOptions, inForce: Configuration | null): void {
@@ -46,7 +47,8 @@ function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, di
 function warnOfOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Configuration): void {
   if (bootstrap === null) return
   const [listed, held] = [idsOf(bootstrap.members), idsOf(members)]
-  if (listed === held) return
+  // Under `openCluster` members come and go by themselves, and the list names only those that began.
+  if (listed === held || bootstrap.members.some((member) => marksOf(member) !== null)) return
   logger.warn(
     { node: id },
     `The bootstrap list (${listed}) is ignored: the members of this cluster are ${held}; change them with addMember and removeMember`,

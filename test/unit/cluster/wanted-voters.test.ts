@@ -1,7 +1,8 @@
 // The rule for votes: by cases, and what holds for any cluster.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { lossesBorne, type Seen } from '../../../src/cluster/members/seen.js'
+import { lossesBorne } from '../../../src/node/rules/losses.js'
+import type { Seen } from '../../../src/cluster/members/seen.js'
 import { wantedVoters } from '../../../src/cluster/members/wanted-voters.js'
 
 const STATES = {
