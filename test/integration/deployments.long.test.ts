@@ -59,23 +59,17 @@ const allAtOnce: Deployment = async (fleet, changes) => {
 
 describe('processes of an application', { timeout: 600_000 }, () => {
   test('are replaced under new names ten times in a row, and no write is refused or lost', async () => {
-    // Five vote where six run, and two of them count for three times this after they have closed.
     const fleet = await founded({ aliveMs: 4_000 })
     const three = [oneMore, oneLess, allAtOnce]
-    let longestUnsafeMs = 0
     for (const [at, deploy] of [...three, ...three, ...three, oneMore].entries()) {
       const changes = fleet.running.map((old, place) => ({ old, fresh: `v${at + 1}-${place}` }))
       await deploy(fleet, changes)
-      const isSafe = () => fleet.until('three voters', ({ bears, voters }) => bears === 1 && voters.length === 3)
-      longestUnsafeMs = Math.max(longestUnsafeMs, await msOf(isSafe))
     }
     await expectNoHarm(fleet)
     const { voters, others } = await fleet.until('the earlier ones to be forgotten', (view) =>
       view.others.every((id) => /^v[789]-/.test(id)),
     )
-    console.log(
-      `ten deployments: ${figuresOf(fleet)} longestUnsafeMs=${longestUnsafeMs} voters=${voters.join()} others=${others.join()}`,
-    )
+    console.log(`ten deployments: ${figuresOf(fleet)} voters=${voters.join()} others=${others.join()}`)
     expect(voters).toEqual(['v10-0', 'v10-1', 'v10-2'])
   })
 

@@ -45,7 +45,12 @@ interface Sight {
 
 export function seenBy(sight: Sight): readonly Seen[] {
   const peers = new Map(sight.status.peers.map((peer) => [peer.id, peer]))
-  return sight.status.configuration.members.map((member) => see(member, peers.get(member.id), sight))
+  const all = sight.status.configuration.members.map((member) => see(member, peers.get(member.id), sight))
+  const staying = all.filter(({ votes, isGone }) => votes && !isGone)
+  // A deployment has replaced a voter that has closed when all that stay came after it. The next one may begin at any moment.
+  const isReplaced = ({ id, votes, addedAt }: Seen): boolean =>
+    votes && sight.presence.hasClosed(id) && staying.every((voter) => voter.addedAt > addedAt)
+  return all.map((one) => (isReplaced(one) ? { ...one, isLongGone: true } : one))
 }
 
 function see(member: Member, peer: PeerStatus | undefined, sight: Sight): Seen {

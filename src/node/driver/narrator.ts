@@ -10,6 +10,7 @@ import type { Logger } from '../../interfaces/logger.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../agreement/divergence.js'
 import { LogThrottle } from '../platform/logger.js'
+import { marksOf } from '../rules/marks.js'
 import { entriesText, forgottenText, standstillText } from './old-disk-words.js'
 import type { Standstill } from './standstill.js'
 import { nobodyTakesOver } from './status.js'
@@ -107,7 +108,9 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
     } else {
       this.#unreachable.add(peer)
       this.#work.onPeerLost(peer)
-      if (this.#throttle.allows(`unreachable ${peer}`)) this.#logger.warn({ node, peer, status }, 'Peer unreachable')
+      // Under `openCluster` processes end all day, and the leader warns of one that ended without a word.
+      const level = marksOf(this.#options.joinAs) === null ? 'warn' : 'info'
+      if (this.#throttle.allows(`unreachable ${peer}`)) this.#logger[level]({ node, peer, status }, 'Peer unreachable')
     }
   }
 

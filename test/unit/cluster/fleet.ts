@@ -8,8 +8,8 @@ export const ALIVE_MS = 1_000
 export const GONE_MS: number = 3 * ALIVE_MS
 export const LONG_GONE_MS: number = 60 * ALIVE_MS
 
-/** What a node says whenever another one stops. */
-const USUAL = ['Peer unreachable', 'Stepping down']
+/** What a node says whenever it hands the leadership over. */
+const USUAL = ['Stepping down']
 
 export class Fleet {
   readonly clock = new ManualClock()

@@ -252,6 +252,15 @@ describe('deployments under new names', () => {
     expect(fleet.warnings).toEqual([])
   })
 
+  it('leave three voters when the last old process has closed, so that the next one may begin by stopping a process', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    for (const id of ['d', 'e', 'f']) await fleet.add(id)
+    for (const id of ['a', 'b', 'c']) await fleet.close(id)
+    await fleet.close('d')
+    await fleet.add('g')
+    expect(fleet.voters).toEqual(['e', 'f', 'g'])
+  })
+
   it('survive that all five voters close at the same moment', async () => {
     await fleet.found([...'abcde'])
     for (const id of [...'fghij']) await fleet.add(id)
