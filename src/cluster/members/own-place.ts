@@ -15,11 +15,15 @@ export class OwnPlace {
   readonly #outlook: Outlook
   /** By somebody, and not for its silence. Then it stays out until its next start. */
   #wasRemoved = false
+  /** It had no vote when it began to close. */
+  #wasSpare = false
   #lastHeardLeaderAt: number
 
   constructor(outlook: Outlook) {
     this.#outlook = outlook
-    this.#lastHeardLeaderAt = outlook.engine.clock.now()
+    const { clock, life, node } = outlook.engine
+    this.#lastHeardLeaderAt = clock.now()
+    life.over.addEventListener('abort', () => (this.#wasSpare = node.status().suffrage !== 'voter'))
   }
 
   /** Until the life of this process is over. */
@@ -45,6 +49,7 @@ export class OwnPlace {
     await this.#within(GOODBYE_MS, async (signal) => {
       if (marks.votes === 'diskless') await this.#remove(signal)
       else await this.#passVoteOn(signal)
+      if (this.#wasSpare) await this.#giveSecondVoteBack(signal)
     }).catch((error: unknown) => logger.debug({ node: node.id, reason: textOf(error) }, 'Closing without a goodbye'))
     const { status, seen } = this.#outlook.look()
     const lastWord = status.quorumOk ? lastWordOf(node.id, seen) : null
@@ -98,12 +103,27 @@ export class OwnPlace {
     }
   }
 
-  /** Many processes may go at once, and the cluster makes one change at a time. */
+  /** A process that was alone may have given this one a vote just before it heard of the close, and could write nothing without it. */
+  async #giveSecondVoteBack(signal: AbortSignal): Promise<void> {
+    const { node } = this.#outlook.engine
+    const isOneOfTwo = (): boolean => {
+      const voters = this.#outlook.look().seen.filter(({ votes }) => votes)
+      return voters.length === 2 && voters.some(({ id }) => id === node.id)
+    }
+    await this.#change(isOneOfTwo, () => node.demote(node.id, { signal }), signal)
+  }
+
   async #remove(signal: AbortSignal): Promise<void> {
     const { node } = this.#outlook.engine
-    while (node.status().suffrage !== 'none') {
+    const isMember = (): boolean => node.status().suffrage !== 'none'
+    await this.#change(isMember, () => node.removeMember(node.id, { signal }), signal)
+  }
+
+  /** Many processes may go at once, and the cluster makes one change at a time. */
+  async #change(isDue: () => boolean, ask: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
+    while (isDue()) {
       try {
-        await node.removeMember(node.id, { signal })
+        await ask()
         return
       } catch (error) {
         if (!isRaftError(error, 'RAFT_CONFIGURATION_PENDING') && !isRaftError(error, 'RAFT_TRANSFERRING')) throw error

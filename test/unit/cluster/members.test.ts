@@ -362,6 +362,18 @@ describe('close', () => {
     expect(fleet.members).toEqual(['a', 'b', 'c'])
   })
 
+  it('gives back a vote that came meanwhile, if a process that was alone could not go on', async () => {
+    await fleet.found(['a'])
+    const { node } = fleet.of('a')
+    const change = node.changeMembership.bind(node)
+    const held = vi.spyOn(node, 'changeMembership').mockRejectedValue(new Error('not yet'))
+    await fleet.add('b')
+    const closed = fleet.of('b').close()
+    await fleet.settled(Promise.all([change(held.mock.lastCall?.[0] ?? []), closed]))
+    await fleet.settled(fleet.of('a').map('m').set('k', 1))
+    expect(fleet.voters).toEqual(['a'])
+  })
+
   it('with leave takes the process off the list, down to one voter', async () => {
     await fleet.found(['a', 'b', 'c'])
     for (const id of ['a', 'b']) await fleet.close(id, { leave: true })
