@@ -94,7 +94,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
 }
 
 /** What the node needs to find its cluster, or to found one. */
-async function placeOf(options: ResolvedClusterOptions): Promise<Partial<RaftNodeOptions>> {
+export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<RaftNodeOptions>> {
   const { id, entrance, marks, storage, transport, node } = options
   // Everybody comes in without a vote. The leader decides who gets one.
   const joinAs = { suffrage: 'learner', metadata: withMarks(marks) } as const

@@ -17,6 +17,7 @@ import { SNAPSHOT_BUGS } from './snapshots.js'
 import { STORAGE_BUGS } from './storage.js'
 import { TRANSFER_BUGS } from './transfers.js'
 import { VERSION_BUGS } from './versions.js'
+import { VOTE_BUGS } from './votes.js'
 import { TRANSPORT_BUGS } from './transports.js'
 import type { BugTable } from './seeded-bug.js'
 
@@ -41,6 +42,7 @@ export const BUGS: BugTable = Object.freeze({
   ...VERSION_BUGS,
   ...TRANSPORT_BUGS,
   ...CLUSTER_LAYER_BUGS,
+  ...VOTE_BUGS,
 })
 
 /** Names of all seeded bugs, in the order of the table. */

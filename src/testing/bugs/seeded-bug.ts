@@ -17,7 +17,7 @@ export interface SeededBug {
   readonly internals: Internals
   /** Wrong parts for each node. */
   readonly wrappers?: ProcessWrappers | undefined
-  /** What is wrong in the layer of locks, roles, jobs and maps; for runs of the profile `cluster`. */
+  /** What is wrong in the layer of locks, roles, jobs and maps; for runs of the profiles `cluster` and `deployments`. */
   readonly layer?: LayerBug | undefined
   readonly codec?: Codec<Uint8Array> | undefined
 }

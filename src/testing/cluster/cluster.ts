@@ -47,6 +47,7 @@ interface ClusterSettings<Command, Result, SM extends StateMachine<Command, Resu
   readonly internals?: Internals | undefined
   readonly wrappers?: ProcessWrappers | undefined
   readonly onLife?: ProcessOptions<Command, Result, SM>['onLife']
+  readonly placeOf?: ProcessOptions<Command, Result, SM>['placeOf']
   readonly random: SimulationRandom
   /** How far apart the rates of two clocks are at most. By default a tenth each way, as far as Linux lets a time service slew. @defaultValue 0.2 */
   readonly maxClockDriftRatio?: number | undefined
@@ -125,7 +126,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     const { electionTimeoutMs, heartbeatIntervalMs, storageStallMs, limits, snapshot } = shape.options
     const timings = { electionTimeoutMs, heartbeatIntervalMs, storageStallMs, limits, snapshot }
     const machine = { stateMachine, invariant, codec, onLife, internals, wrappers, storedAs }
-    const options = { ...machine, ...timings, mixesTimings, maxClockDriftRatio: ofTwoNodes }
+    const options = { ...machine, ...timings, mixesTimings, placeOf: settings.placeOf, maxClockDriftRatio: ofTwoNodes }
     this.#createProcess = (id, isListed) => {
       const own = { ...options, bootstrap: isListed ? bootstrap : undefined }
       const forked = random.fork(`process ${id}`)

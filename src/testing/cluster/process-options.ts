@@ -6,6 +6,7 @@ import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.
 import type { Internals } from '../../node/rules/internals.js'
 import type { Limits } from '../../node/options/limits.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
+import type { RaftNodeOptions } from '../../node/raft-node.js'
 import type { StoredAs } from '../disk/medium.js'
 import type { Coverage } from '../judge/coverage.js'
 import type { History } from '../judge/history.js'
@@ -31,6 +32,9 @@ export interface ProcessWorld {
   readonly onStep: (id: NodeId, event: CoreEvent, state: CoreView) => void
 }
 
+/** How a node finds its cluster, or founds it. */
+export type Place = Pick<RaftNodeOptions, 'bootstrap' | 'join' | 'joinAs' | 'addresses'>
+
 /** How each node of the cluster is made. */
 export interface ProcessOptions<Command, Result, SM extends StateMachine<Command, Result>> {
   readonly stateMachine: (host: MachineHost) => SM
@@ -41,6 +45,8 @@ export interface ProcessOptions<Command, Result, SM extends StateMachine<Command
   readonly onLife?: ((life: Incarnation<Command, Result, SM>) => () => void) | undefined
   /** Undefined for a node that joins. */
   readonly bootstrap: readonly MemberSpec[] | undefined
+  /** Asked at each start. What it gives takes the place of `bootstrap`. */
+  readonly placeOf?: ((id: NodeId) => Place | undefined) | undefined
   readonly electionTimeoutMs: number | undefined
   readonly heartbeatIntervalMs: number | undefined
   readonly storageStallMs: number | undefined

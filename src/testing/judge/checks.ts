@@ -101,6 +101,21 @@ export type Check =
   | 'once-in-time'
   /** A watcher was told something else than what became of the map. */
   | 'watch-complete'
+  // Processes that come and go
+  /** No more was harmed than the cluster said it bears, and a majority of the voters is gone. */
+  | 'majority-alive'
+  /** After a change of the voters fewer may fail than before. */
+  | 'change-bears-more'
+  /** A voter closed with its vote, although a spare was ready. */
+  | 'vote-handed-over'
+  /** A process without a disk, or with `votes: false`, has a vote. */
+  | 'voter-may-vote'
+  /** The members don't get by themselves to where they should be. */
+  | 'votes-settle'
+  /** Nothing happened, and a process gained or lost its vote or its place. */
+  | 'votes-at-rest'
+  /** A process lacks a write that was acknowledged. */
+  | 'write-kept'
   // The cluster as a whole
   | 'liveness'
   | 'leader-changes'

@@ -175,7 +175,7 @@ export class Witness {
     if (takenBack !== null) this.#fail('forward-stays-accepted', takenBack)
     const { hardState } = this.#disk
     const asksAhead = message.type === 'preVote' || (message.type === 'preVoteResponse' && message.voteGranted)
-    if (!asksAhead && message.term > hardState.currentTerm) {
+    if (!asksAhead && !asksForPlace(this.id, message) && message.term > hardState.currentTerm) {
       this.#fail(
         'term-is-durable',
         `it sent ${withArticle(message.type)} of term ${message.term} while term ${hardState.currentTerm} is durable (H1)`,
@@ -350,6 +350,12 @@ export class Witness {
   #fail(check: Check, problem: string): void {
     this.#invariants.fail(check, `${this.id}: ${problem}`)
   }
+}
+
+/** A node that asks to be added repeats the term that it was told. It promises nothing by that. */
+function asksForPlace(id: NodeId, message: Message): boolean {
+  const change = message.type === 'membershipRequest' ? message.change : null
+  return change?.type === 'add' && change.members.every((member) => member.id === id)
 }
 
 /** Whether the message asks for a vote or grants one. The pre-vote of a founding has no round and no term. */

@@ -1,4 +1,6 @@
 // What a seeded bug of the cluster layer may replace. Production code never sees it.
+import type { Engine } from '../../cluster/engine.js'
+import type { Members } from '../../cluster/members/members.js'
 import type { ClusterRules } from '../../cluster/rules.js'
 import type { ClusterState } from '../../cluster/state/cluster-state.js'
 
@@ -6,4 +8,6 @@ export interface LayerBug {
   readonly rules?: Partial<ClusterRules> | undefined
   /** Breaks the replicated state of each life of a process, before its node starts. */
   readonly breakState?: ((state: ClusterState) => void) | undefined
+  /** The same for what sees to its place among the members; in runs of the profile `deployments`. */
+  readonly breakProcess?: ((engine: Engine, members: Members) => void) | undefined
 }

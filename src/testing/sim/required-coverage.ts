@@ -375,6 +375,7 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
     'message.installSnapshot',
     'point.snapshot',
   ],
+  deployments: ['closedAtOnce', 'done', 'forgotten', 'outage', 'votersChanged'].map((name) => `deployments.${name}`),
   storage: [
     'hit.failedSnapshot',
     'hit.hungSnapshot',

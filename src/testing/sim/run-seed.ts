@@ -15,6 +15,7 @@ import { expectServiceWithoutDials } from '../liveness/hung-dials.js'
 import { expectLease } from '../liveness/leases.js'
 import { LivenessCommands } from '../liveness/liveness-commands.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'
+import { runDeployments } from '../deployments/run-deployments.js'
 import type { LayerCluster } from '../layer/recovery.js'
 import { runLayer } from '../layer/run-layer.js'
 import type { Internals } from '../../node/rules/internals.js'
@@ -30,7 +31,7 @@ import { healRandomQuorum } from '../liveness/random-quorum.js'
 import { expectSteadyLeader } from '../liveness/steady-leader.js'
 import { expectLeaderThatApplies, expectSnapshotGivenUp } from '../liveness/hung-machine.js'
 import { expectResultsOfSlowLeader } from '../liveness/slow-leader.js'
-import { drawSwarm, type Profile } from '../swarm/swarm.js'
+import { drawSwarm, isOfLayer, type Profile } from '../swarm/swarm.js'
 import type { SwarmSettings } from '../swarm/swarm-settings.js'
 import { traceHeader } from '../trace/format.js'
 import { TraceWriter } from '../trace/trace-writer.js'
@@ -92,7 +93,7 @@ function slowerThan(electionTimeoutMs: number): DiskSpeed {
 /** Runs one seed. A mistake of the library doesn't reject; it is in `violation`. */
 export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<SeedResult> {
   const { plan, recorder, profile } = options
-  if (profile === 'cluster') return runLayerSeed(seed, options)
+  if (isOfLayer(profile)) return runLayerSeed(seed, options)
   const random = new SimulationRandom(seed)
   const settings = plan === undefined ? drawSwarm(random.fork('swarm'), profile) : swarmSettingsOf(plan)
   const { cluster, judge } = createCluster(settings, random, options, writerOf(seed, settings, options))
@@ -159,14 +160,15 @@ function drawHarm(
   ]
 }
 
-/** The profile `cluster`: processes with locks, roles, jobs and maps. */
+/** Processes with locks, roles, jobs and maps, or processes that come and go. */
 async function runLayerSeed(seed: bigint, options: SeedOptions): Promise<SeedResult> {
   const seeded = options.bug === undefined ? undefined : BUGS[options.bug]
   const { internals = seeded?.internals } = options
   const writer = (shape: ClusterShape): TraceWriter | null => writerOf(seed, { shape }, options)
+  const run = options.profile === 'cluster' ? runLayer : runDeployments
   return resultOf(
     seed,
-    await runLayer(seed, { bug: seeded?.layer, internals, wrappers: seeded?.wrappers, writerOf: writer }),
+    await run(seed, { bug: seeded?.layer, internals, wrappers: seeded?.wrappers, writerOf: writer }),
   )
 }
 

@@ -4,7 +4,7 @@ import { BUGS, bugNames } from '../bugs/index.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../base/command-line.js'
 import { DEFAULT_SHRINK_RUNS } from './script-commands.js'
 import { MAX_SEED } from '../base/prng.js'
-import { type Profile, PROFILES } from '../swarm/swarm.js'
+import { isOfLayer, type Profile, PROFILES } from '../swarm/swarm.js'
 
 export interface SimArguments {
   readonly firstSeed: bigint
@@ -93,8 +93,8 @@ function checkOneRun(raw: RawArguments, seedCount: number): void {
       '--script runs one script, with the seed that stands in it: leave --seed, --profile, --shrink and --corpus out',
     )
   }
-  if (wantsShrink && raw.profile === 'cluster') {
-    throw new UsageError('--shrink makes plans of the other profiles small: leave it out with --profile cluster')
+  if (wantsShrink && isOfLayer(raw.profile)) {
+    throw new UsageError(`--shrink makes plans of the other profiles small: leave it out with --profile ${raw.profile}`)
   }
   if (wantsShrink && (raw.trace !== undefined || raw.corpus !== undefined)) {
     throw new UsageError('--shrink writes a script: leave --trace and --corpus out')

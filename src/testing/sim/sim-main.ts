@@ -10,6 +10,7 @@ import { runSeeds, threadsFor } from './seed-runner.js'
 import { UsageError } from '../base/command-line.js'
 import { parseSimArguments, SIM_USAGE, type SimArguments } from './sim-arguments.js'
 import { SimTotals } from './sim-totals.js'
+import { isOfLayer } from '../swarm/swarm.js'
 
 /** Violations that are printed in full; the others are counted. */
 const MAX_PRINTED = 20
@@ -69,7 +70,7 @@ function reportViolation({ seed, violation }: SeedResult, options: SimArguments,
   const more = flagsOf(options)
   console.error(`violation in seed ${seed}, after ${totals.seeds} seeds: ${violation}`)
   console.error(`  replay: npm run sim -- --seed ${seed} --seeds 1${more} --trace trace-${seed}.ndjson`)
-  if (options.profile !== 'cluster') console.error(`  shrink: npm run sim -- --seed ${seed}${more} --shrink`)
+  if (!isOfLayer(options.profile)) console.error(`  shrink: npm run sim -- --seed ${seed}${more} --shrink`)
   if (totals.violations === MAX_PRINTED) console.error('further violations are only counted')
 }
 

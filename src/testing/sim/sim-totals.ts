@@ -9,6 +9,13 @@ const SEEDS_FOR_COVERAGE = 1_000
 
 const MS_PER_HOUR = 3_600_000
 
+/** What the last line of the profile `deployments` counts, and in which bucket. */
+const OF_DEPLOYMENTS = {
+  deployments: 'deployments.done',
+  voterChanges: 'deployments.votersChanged',
+  forgotten: 'deployments.forgotten',
+}
+
 export class SimTotals {
   seeds = 0
   violations = 0
@@ -16,7 +23,8 @@ export class SimTotals {
   #events = 0
   #simulatedMs = 0
   #faults = 0
-  #oldDisks = 0
+  /** Of each bucket, over all runs. */
+  readonly #sums = new Map<string, number>()
   /** Seed → the buckets that no earlier seed hit. */
   readonly #firstHits = new Map<bigint, string[]>()
   readonly #hit = new Set<string>()
@@ -33,7 +41,7 @@ export class SimTotals {
     this.#events += events
     this.#simulatedMs += simulatedMs
     this.#faults += faults
-    this.#oldDisks += coverage['hit.oldDisk'] ?? 0
+    for (const [bucket, count] of Object.entries(coverage)) this.#sums.set(bucket, this.#sumOf(bucket) + count)
     if (violation !== null) this.violations += 1
     const news = Object.keys(coverage).filter((bucket) => !this.#hit.has(bucket))
     if (news.length === 0) return
@@ -50,7 +58,7 @@ export class SimTotals {
   get coverageLine(): string {
     const required = requiredBuckets(this.#profile)
     const hit = required.filter((bucket) => this.#hit.has(bucket)).length
-    return `coverage: ${this.#hit.size} buckets, ${hit} of ${required.length} required ones; ${this.#oldDisks} disks were put back`
+    return `coverage: ${this.#hit.size} buckets, ${hit} of ${required.length} required ones; ${this.#sumOf('hit.oldDisk')} disks were put back`
   }
 
   /** One hash over the hashes of all runs: the same for the same seeds, on every machine and version of Node. */
@@ -68,14 +76,20 @@ export class SimTotals {
 
   line(profile: string): string {
     const hours = (this.#simulatedMs / MS_PER_HOUR).toFixed(2)
+    const counted = profile === 'deployments' ? Object.entries(OF_DEPLOYMENTS) : []
+    const more = counted.map(([name, bucket]) => `${name}=${this.#sumOf(bucket)} `).join('')
     return (
       `profile=${profile} seeds=${this.seeds} events=${this.#events} simulatedHours=${hours} ` +
-      `faults=${this.#faults} violations=${this.violations}`
+      `faults=${this.#faults} ${more}violations=${this.violations}`
     )
   }
 
   /** The seeds that were the first to hit a bucket, as a corpus file. */
   get corpus(): string {
     return `${CORPUS_HEADER}${formatCorpus(this.#firstHits)}`
+  }
+
+  #sumOf(bucket: string): number {
+    return this.#sums.get(bucket) ?? 0
   }
 }

@@ -15,10 +15,18 @@ const MAX_EVENTS = 4_000
 /** Runs of nodes with a simple state machine: `default` is a mix of everything, the others are runs of one bias alone. */
 export type SwarmProfile = 'default' | Bias
 
-/** `cluster` is the layer of `helios-raft/cluster`: see `layer/`. */
-export type Profile = SwarmProfile | 'cluster'
+/** Runs of `helios-raft/cluster`, which have no plan: see `layer/` and `deployments/`. */
+const LAYER_PROFILES = ['cluster', 'deployments'] as const
 
-export const PROFILES: readonly Profile[] = ['default', ...(Object.keys(BIASES) as Bias[]), 'cluster']
+type LayerProfile = (typeof LAYER_PROFILES)[number]
+
+export type Profile = SwarmProfile | LayerProfile
+
+export const PROFILES: readonly Profile[] = ['default', ...(Object.keys(BIASES) as Bias[]), ...LAYER_PROFILES]
+
+export function isOfLayer(profile: string | undefined): profile is LayerProfile {
+  return LAYER_PROFILES.some((name) => name === profile)
+}
 
 /** Each is as likely as it is often listed. */
 const MIX: readonly (Bias | null)[] = [

@@ -1,0 +1,88 @@
+// Seeded bugs of the members of `helios-raft/cluster`: votes that are dropped or given to the wrong process, and processes that don't see
+// to their own place.
+import type { Seen } from '../../cluster/members/seen.js'
+import { type ClusterRules, clusterRules } from '../../cluster/rules.js'
+import type { LayerBug } from '../layer/layer-bug.js'
+import type { BugTable } from './seeded-bug.js'
+
+/** Where the right rule changes nothing, such a voter loses its vote. */
+function dropping(isDropped: (voter: Seen) => boolean): LayerBug {
+  const wantedVoters: ClusterRules['wantedVoters'] = (seen, wanted) => {
+    const voters = seen.filter(({ votes }) => votes)
+    const left = voters.filter((voter) => !isDropped(voter)).map(({ id }) => id)
+    return clusterRules.wantedVoters(seen, wanted) ?? (left.length > 0 && left.length < voters.length ? left : null)
+  }
+  return { rules: { wantedVoters } }
+}
+
+/** The right rule, with a wrong view of the members. */
+function seeing(mistake: (member: Seen) => Partial<Seen>): LayerBug {
+  const mistaken = (seen: readonly Seen[]): readonly Seen[] => seen.map((one) => ({ ...one, ...mistake(one) }))
+  return { rules: { wantedVoters: (seen, wanted) => clusterRules.wantedVoters(mistaken(seen), wanted) } }
+}
+
+const ofVotes = { hazard: 'H48', profile: 'deployments', internals: {} } as const
+
+export const VOTE_BUGS: BugTable = {
+  'votes-shrink-at-silence': {
+    ...ofVotes,
+    description: 'a voter that is gone and not heard loses its vote without a long wait, although no spare takes it',
+    layer: dropping(({ isGone, isLongGone, isAway }) => isGone && isAway && !isLongGone),
+  },
+  'goodbye-without-spare-drops-vote': {
+    ...ofVotes,
+    description: 'a voter that closes loses its vote, although no spare takes it',
+    layer: dropping(({ isGone, isAway }) => isGone && !isAway),
+  },
+  'below-three-by-itself': {
+    ...ofVotes,
+    description: 'a voter on whose return nobody counts loses its vote, however few are left',
+    layer: dropping(({ isLongGone }) => isLongGone),
+  },
+  'spare-not-caught-up-votes': {
+    ...ofVotes,
+    hazard: 'H46',
+    description: 'a spare is chosen for a vote although it does not answer or has not caught up',
+    layer: seeing(({ votes }) => (votes ? {} : { answers: true, isFit: true })),
+  },
+  'diskless-gets-vote': {
+    ...ofVotes,
+    hazard: 'H19',
+    description: 'a process without a disk counts as a spare',
+    layer: seeing(({ marks }) => (marks?.votes === 'diskless' ? { marks: { ...marks, votes: 'may' } } : {})),
+  },
+  'close-does-not-wait-for-spare': {
+    ...ofVotes,
+    description: 'a voter that closes ends before a spare has its vote',
+    layer: {
+      breakProcess: (_, members) => {
+        const close = members.close.bind(members)
+        members.close = async (leaves) => (leaves ? close(leaves) : undefined)
+      },
+    },
+  },
+  'forgotten-never-asks-again': {
+    ...ofVotes,
+    hazard: 'H45',
+    description: 'a process that was forgotten while it was away waits for a leader that will never speak to it',
+    layer: { breakProcess: ({ node }) => void (node.rejoin = () => {}) },
+  },
+  'closed-spare-gets-vote': {
+    ...ofVotes,
+    hazard: 'H46',
+    description: 'a spare that closes ends at once, and the leader goes on to give it the vote that it had in mind',
+    layer: {
+      breakProcess: (engine, members) => {
+        const { node } = engine
+        const [end, close] = [engine.close.bind(engine), members.close.bind(members)]
+        const change = node.changeMembership.bind(node)
+        engine.close = () => {
+          if (node.status().suffrage === 'learner')
+            members.close = async (leaves) => (leaves ? close(leaves) : undefined)
+          return end()
+        }
+        node.changeMembership = (next) => change(next)
+      },
+    },
+  },
+}

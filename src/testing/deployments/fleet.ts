@@ -1,0 +1,245 @@
+// The processes of a run: started with the options that `openCluster` gives its node, closed, killed and cut off. It decides nothing.
+import { Engine } from '../../cluster/engine.js'
+import { LocalCluster } from '../../cluster/local-cluster.js'
+import { Members } from '../../cluster/members/members.js'
+import { placeOf } from '../../cluster/open.js'
+import type { ClusterOptions } from '../../cluster/options.js'
+import { type ResolvedClusterOptions, resolveClusterOptions } from '../../cluster/resolve-options.js'
+import { clusterRules } from '../../cluster/rules.js'
+import type { Configuration, NodeId } from '../../core/types.js'
+import { isRaftError, textOf } from '../../errors.js'
+import { memoryStorage } from '../../index.js'
+import type { Logger } from '../../interfaces/logger.js'
+import type { Transport } from '../../interfaces/transport.js'
+import type { AnyRaftNode } from '../../node/raft-node.js'
+import type { SimulationRandom } from '../base/prng.js'
+import { Cluster } from '../cluster/cluster.js'
+import type { Place } from '../cluster/process-options.js'
+import { hasLostStore } from '../cluster/wiped-disk.js'
+import { type AppliedEntry, LayerMachine } from '../layer/layer-machine.js'
+import type { Life } from '../layer/member.js'
+import type { LayerCluster } from '../layer/recovery.js'
+import type { LayerRunOptions } from '../layer/run-layer.js'
+import { VirtualNetwork } from '../world/virtual-network.js'
+import { newPod, type Pod } from './pod.js'
+import type { DeploymentSettings } from './settings.js'
+
+/** The name that stands for all processes that run, as that of a headless service does. */
+const SERVICE = 'service.simulated:7000'
+
+export class Fleet {
+  readonly cluster: LayerCluster
+  readonly settings: DeploymentSettings
+  /** All that ever ran, oldest first. */
+  readonly pods: Map<NodeId, Pod> = new Map()
+  /** Called after each event. */
+  onEvent: () => void = () => {}
+  /** Rises whenever something becomes of a process. */
+  changes = 0
+  readonly #random: SimulationRandom
+  readonly #bug: LayerRunOptions['bug']
+  readonly #starts = new Map<NodeId, { readonly resolved: ResolvedClusterOptions; readonly place: Place }>()
+  /** The name of each life that has said hello. */
+  readonly #lives = new Map<number, NodeId>()
+  #lastIndex = 0
+
+  constructor(settings: DeploymentSettings, random: SimulationRandom, options: LayerRunOptions) {
+    const { shape, links, disk } = settings
+    this.settings = settings
+    this.#random = random.fork('options')
+    this.#bug = options.bug
+    const addressesOf = async (address: string): Promise<readonly string[]> =>
+      address === SERVICE ? this.running.map(({ id }) => VirtualNetwork.addressOf(id)) : [address]
+    this.cluster = new Cluster({
+      ...{ shape, random, internals: options.internals, traceWriter: options.writerOf(shape) },
+      stateMachine: () => new LayerMachine((entry) => this.#onApplied(entry)),
+      wrappers: { transport: (transport) => Object.assign(transport, { addressesOf }), ...options.wrappers },
+      placeOf: (id) => this.#starts.get(id)?.place,
+      onLife: (life) => this.#onLife(life),
+    })
+    this.cluster.setLinks(links)
+    this.cluster.setDisks(disk)
+  }
+
+  /** Those that were started, and have not begun to close. */
+  get running(): readonly Pod[] {
+    return [...this.pods.values()].filter(({ state }) => state === 'running')
+  }
+
+  /** The newest that is committed. */
+  get configuration(): Configuration {
+    return this.cluster.invariants.configurations.newest?.configuration ?? { members: [], votersOutgoing: [] }
+  }
+
+  get hasFailed(): boolean {
+    return this.cluster.invariants.violation !== null
+  }
+
+  votes({ id }: Pod): boolean {
+    return this.configuration.members.some((member) => member.id === id && member.suffrage === 'voter')
+  }
+
+  /** Its node runs, reaches the others, and has the store that they know. */
+  isSound({ id, state, hindrance }: Pod): boolean {
+    const disk = this.cluster.process(id)?.disk
+    return state !== 'down' && hindrance === null && disk !== undefined && !hasLostStore(this.configuration, id, disk)
+  }
+
+  /** Runs for that many `aliveMs`, or until the condition holds. Returns whether it does. */
+  async run(alives: number, isDone: () => boolean = () => false): Promise<boolean> {
+    const { cluster } = this
+    await cluster.run(cluster.nowMs + alives * this.settings.aliveMs, () => {
+      this.onEvent()
+      return isDone()
+    })
+    return isDone()
+  }
+
+  /** The same for a condition that is too costly to ask after each event. */
+  async poll(alives: number, isDone: () => boolean): Promise<boolean> {
+    const untilMs = this.cluster.nowMs + alives * this.settings.aliveMs
+    while (!this.hasFailed && this.cluster.nowMs < untilMs) {
+      if (isDone()) return true
+      await this.run(0.05)
+    }
+    return false
+  }
+
+  /** Starts a process under a new name. The first ones are the founders. */
+  async add(votes: Pod['marks']['votes'] = this.#random.pick(this.settings.kinds)): Promise<Pod> {
+    const { zones, leads } = this.settings
+    const marks = { votes, zone: this.#random.pick(zones), leads: this.#random.pick(leads) }
+    const pod = newPod(`n${this.pods.size + 1}`, marks)
+    this.pods.set(pod.id, pod)
+    await this.start(pod)
+    return pod
+  }
+
+  /** With the disk that it had, if it has one. */
+  async start(pod: Pod): Promise<void> {
+    const { cluster } = this
+    const process = cluster.process(pod.id)
+    if (pod.marks.votes === 'diskless') process?.wipe()
+    // A leader takes a new store for the newer one by the time when it was made (H66), and wall clocks differ by up to a second.
+    if (process?.disk.wasWiped === true) process.clocks.setWall(1_000 * process.disk.past.stores.length)
+    const resolved = resolveClusterOptions(this.#optionsOf(pod), () => {})
+    const { bootstrap, join, joinAs, addresses } = await placeOf(resolved)
+    this.#starts.set(pod.id, { resolved, place: { bootstrap, join, joinAs, addresses } })
+    this.#change(pod, { state: 'running', byeIndex: null, leaves: false })
+    if (process === null) cluster.join(pod.id)
+    else process.start()
+    this.#cutLinks()
+  }
+
+  /** Begins to close it. A `leave` may be refused, and then it runs on. */
+  close(pod: Pod, leave = false): void {
+    const { cluster, id } = pod
+    if (cluster === null || pod.state !== 'running') return
+    const { coverage, invariants, nowMs: beganAtMs } = this.cluster
+    const onEnd = (): void => {
+      if (pod.cluster !== cluster) return
+      this.#change(pod, { state: 'down', cluster: null })
+      this.cluster.process(id)?.stop()
+    }
+    this.note(id, leave ? 'leave' : 'close')
+    this.#change(pod, { state: 'closing', leaves: leave })
+    cluster.close({ leave }).then(onEnd, (error: unknown) => {
+      if (!leave || !isRaftError(error))
+        return invariants.fail('call-error', `${id}: close rejected with ${textOf(error)}`)
+      coverage.count(`deployments.leave.${error.code}`)
+      // A refusal comes at once. After any later error the process has ended, and is still a member.
+      if (this.cluster.nowMs > beganAtMs) return onEnd()
+      this.#change(pod, { state: 'running', leaves: false })
+    })
+  }
+
+  kill(pod: Pod): void {
+    this.cluster.inject({ type: 'crash', node: pod.id })
+    this.#change(pod, { state: 'down', cluster: null })
+  }
+
+  /** Null frees it again. */
+  hinder(pod: Pod, hindrance: Pod['hindrance']): void {
+    this.note(pod.id, hindrance ?? 'free')
+    if (hindrance === 'cut') this.cluster.coverage.count('fault.cut')
+    if (hindrance === 'pause') this.cluster.inject({ type: 'pause', node: pod.id, forMs: Number.MAX_SAFE_INTEGER })
+    else if (pod.hindrance === 'pause') this.cluster.inject({ type: 'resume', node: pod.id })
+    this.#change(pod, { hindrance })
+    this.#cutLinks()
+  }
+
+  /** For the trace. */
+  note(id: string, what: string): void {
+    this.cluster.trace.record(this.cluster.nowMs, id, 'deploys', { what })
+  }
+
+  #change(pod: Pod, change: Partial<Pod>): void {
+    Object.assign(pod, change, { changedAtMs: this.cluster.nowMs, heardAtMs: null })
+    this.changes += 1
+  }
+
+  #cutLinks(): void {
+    const { network, ids } = this.cluster
+    network.heal()
+    for (const { id, hindrance } of this.pods.values()) {
+      if (hindrance === 'cut') network.partition([[id], ids.filter((other) => other !== id)])
+    }
+  }
+
+  /** Store and transport only stand for those that the simulated process makes. */
+  #optionsOf({ id, marks: { votes, zone, leads } }: Pod): ClusterOptions {
+    const { cluster } = this
+    const { aliveMs, voters } = this.settings
+    const transport = { address: VirtualNetwork.addressOf(id), whoIsAt: async () => id } as unknown as Transport
+    const storage = votes === 'diskless' ? undefined : memoryStorage()
+    const common = { id, aliveMs, voters, zone, leads, transport, storage, votes: votes === 'may' }
+    const founders = cluster.ids.filter((each) => cluster.isListed(each))
+    // A founder without its disk learns only from other founders that the cluster exists. If none is left, its operator leaves `members` out.
+    const isAlone =
+      cluster.process(id)?.disk.wasWiped === true && !this.running.some((pod) => founders.includes(pod.id))
+    if (!founders.includes(id) || isAlone) return { ...common, join: SERVICE }
+    const members = Object.fromEntries(founders.map((each) => [each, VirtualNetwork.addressOf(each)]))
+    return { ...common, members, join: cluster.wasFounded ? SERVICE : undefined }
+  }
+
+  /** As `openCluster` does. */
+  #onLife({ node, clock, stateMachine: { state } }: Life): () => void {
+    const [pod, start] = [this.pods.get(node.id), this.#starts.get(node.id)]
+    if (pod === undefined || start === undefined) throw new RangeError(`${node.id} was not started by the fleet`)
+    const { aliveMs, marks, founders } = start.resolved
+    const engine = new Engine({
+      ...{ clock, state, aliveMs, node: node as unknown as AnyRaftNode, logger: this.#loggerOf(node.id) },
+      rules: { ...clusterRules, ...this.#bug?.rules },
+      wrap: (command) => command,
+    })
+    const members = new Members(engine, marks, founders)
+    this.#bug?.breakProcess?.(engine, members)
+    return () => {
+      engine.begin()
+      members.begin()
+      pod.cluster = new LocalCluster(engine, {}, members)
+    }
+  }
+
+  /** What a process logs is in the written trace, and not in its hash. */
+  #loggerOf(id: NodeId): Logger {
+    const log = (fields: object, text: string): void =>
+      this.cluster.trace.writer?.record(this.cluster.nowMs, id, 'logs', { text, fields: JSON.stringify(fields) })
+    return { debug: log, info: log, warn: log, error: log }
+  }
+
+  #onApplied({ index, command, answer }: AppliedEntry): void {
+    if (index <= this.#lastIndex) return
+    this.#lastIndex = index
+    if (command[0] !== 'processes') return
+    const [, said] = command
+    const isAlive = answer.type === 'alive'
+    if (said.type === 'hello' && isAlive) this.#lives.set(answer.process, said.id)
+    const pod = this.pods.get(said.type === 'hello' ? said.id : (this.#lives.get(said.process) ?? ''))
+    // The goodbye of a life that was taken for dead before says nothing.
+    if (said.type === 'silent' && !isAlive) this.#lives.delete(said.process)
+    if (pod === undefined) return
+    if (said.type === 'bye' && pod.state === 'closing') pod.byeIndex = index
+    if (said.type !== 'silent' && isAlive) pod.heardAtMs ??= this.cluster.nowMs
+  }
+}

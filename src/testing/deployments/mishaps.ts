@@ -1,0 +1,91 @@
+// What befalls the processes of a deployment. Most of it ends by itself later, while the run goes on with something else.
+import type { SimulationRandom } from '../base/prng.js'
+import type { Allowance } from './allowance.js'
+import type { Fleet } from './fleet.js'
+import type { Pod } from './pod.js'
+
+/** In `aliveMs`. */
+const TURN = 1
+const REPAIRED = 30
+
+export class Mishaps {
+  readonly #fleet: Fleet
+  readonly #allowance: Allowance
+  readonly #random: SimulationRandom
+  #open = 0
+
+  constructor(fleet: Fleet, allowance: Allowance, random: SimulationRandom) {
+    this.#fleet = fleet
+    this.#allowance = allowance
+    this.#random = random
+  }
+
+  /** Whoever is to come back has done so. */
+  get areOver(): boolean {
+    return this.#open === 0
+  }
+
+  async kill(): Promise<void> {
+    const pod = await this.#victim()
+    if (pod === null) return
+    this.#fleet.kill(pod)
+    if (this.#random.chance(0.6)) this.#later(() => this.#fleet.start(pod))
+  }
+
+  async hinder(hindrance: 'cut' | 'pause', chosen?: Pod): Promise<void> {
+    const pod = chosen ?? (await this.#victim())
+    if (pod === null || (pod === chosen && !this.#allowance.mayHarm(pod))) return
+    this.#fleet.hinder(pod, hindrance)
+    this.#later(async () => this.#fleet.hinder(pod, null), pod === chosen ? 2 : 0.5)
+  }
+
+  async loseDisk(): Promise<void> {
+    const pod = await this.#victim()
+    if (pod === null) return
+    this.#fleet.kill(pod)
+    this.#fleet.cluster.process(pod.id)?.wipe()
+    this.#later(() => this.#fleet.start(pod))
+  }
+
+  /** Each disk is copied as it is now, for `putDiskBack`. */
+  copyDisks(): void {
+    for (const { id } of this.#fleet.running) this.#fleet.cluster.process(id)?.disk.takeCopy()
+  }
+
+  /** Nothing else happens until it is repaired: that would be a second failure. */
+  async putDiskBack(): Promise<void> {
+    const fleet = this.#fleet
+    const { cluster } = fleet
+    const pod = await this.#victim(() => this.areOver && this.#allowance.isCalm)
+    const disk = pod === null || pod.marks.votes === 'diskless' ? undefined : cluster.process(pod.id)?.disk
+    if (pod === null || disk === undefined) return
+    if (disk.past.copy === null) disk.takeCopy()
+    await fleet.run(0.5)
+    if (!this.#allowance.mayHarm(pod)) return
+    fleet.kill(pod)
+    await fleet.run(0.5)
+    cluster.inject({ type: 'putBack', node: pod.id })
+    await fleet.start(pod)
+    if (await fleet.run(REPAIRED, () => disk.past.forgotten === null)) return
+    cluster.invariants.fail('liveness', `no liveness: the old disk of ${pod.id} has not caught up`)
+  }
+
+  /** Often the leader. Null if the cluster bears no harm to it. */
+  async #victim(isTime: () => boolean = () => true): Promise<Pod | null> {
+    const fleet = this.#fleet
+    const free = fleet.running.filter(({ hindrance }) => hindrance === null)
+    const leader = free.find(({ id }) => id === fleet.cluster.leader?.id)
+    const pod = leader !== undefined && this.#random.chance(0.25) ? leader : this.#random.pick(free)
+    return (await fleet.poll(TURN, () => isTime() && this.#allowance.mayHarm(pod))) ? pod : null
+  }
+
+  /** About when it is noticed, when its vote goes, or when it is forgotten. @param atLeast - in `aliveMs` */
+  #later(act: () => Promise<void>, atLeast = 0.5): void {
+    const { cluster, settings } = this.#fleet
+    const silence = Math.max(atLeast, settings.patience)
+    this.#open += 1
+    cluster.timeline.after((silence + this.#random.between(-0.5, 1)) * settings.aliveMs, () => {
+      void act().then(() => (this.#open -= 1))
+    })
+  }
+}

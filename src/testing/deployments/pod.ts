@@ -1,0 +1,36 @@
+// One name in a deployment: the options that its process is started with, and what has really become of it. The judge goes by this, and
+// never by what the cluster believes.
+import type { Marks } from '../../cluster/members/marks.js'
+import type { Cluster } from '../../cluster/types.js'
+import type { NodeId } from '../../core/types.js'
+
+export interface Pod {
+  readonly id: NodeId
+  readonly marks: Omit<Marks, 'voters'>
+  state: 'running' | 'closing' | 'down'
+  /** Of its present life, once its node has started. */
+  cluster: Cluster | null
+  /** What keeps a process that runs from the others. */
+  hindrance: 'cut' | 'pause' | null
+  /** When it last started, ended, or was hindered or freed, ms. */
+  changedAtMs: number
+  /** When the first sign of life after that was applied, ms. */
+  heardAtMs: number | null
+  /** The entry by which its last life said goodbye. */
+  byeIndex: number | null
+  /** It was closed with `leave`. */
+  leaves: boolean
+}
+
+export function newPod(id: NodeId, marks: Pod['marks']): Pod {
+  const life = { cluster: null, hindrance: null, changedAtMs: 0, heardAtMs: null, byeIndex: null, leaves: false }
+  return { id, marks, state: 'down', ...life }
+}
+
+export function mayVote({ marks }: Pod): boolean {
+  return marks.votes === 'may'
+}
+
+export function isReady({ cluster }: Pod): boolean {
+  return cluster?.health().ready === true
+}

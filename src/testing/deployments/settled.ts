@@ -1,0 +1,42 @@
+// Where a cluster must get by itself when nothing happens any more, in the words of the manual and not by the rule that the leader follows.
+import type { Fleet } from './fleet.js'
+import { mayVote, type Pod } from './pod.js'
+import { GONE, LONG_GONE } from './settings.js'
+
+const DEFAULT_VOTERS = 5
+
+/** What is not yet as it must be; null if all is. */
+export function unsettled(fleet: Fleet): string | null {
+  const { configuration, running, cluster } = fleet
+  const members = configuration.members.flatMap(({ id }) => fleet.pods.get(id) ?? [])
+  const outside = running.find((pod) => !members.includes(pod) || !fleet.isSound(pod) || pod.heardAtMs === null)
+  if (outside !== undefined) return `${outside.id} runs, and is no member that is heard`
+  if (cluster.leader?.current?.witness.isChanging !== false) return 'nobody leads, or a change is under way'
+  const stale = members.find((pod) => pod.state === 'down' && !fleet.votes(pod) && isGivenUp(fleet, pod))
+  if (stale !== undefined) return `${stale.id} is gone, and still listed`
+  const voters = members.filter((pod) => fleet.votes(pod))
+  const problem = problemOf(fleet, voters)
+  const ids = (pods: readonly Pod[]): string => pods.map(({ id }) => id).join()
+  return problem === null ? null : `${ids(voters)} vote and ${ids(running.filter(mayVote))} could: ${problem}`
+}
+
+function problemOf(fleet: Fleet, voters: readonly Pod[]): string | null {
+  const able = fleet.running.filter(mayVote)
+  const gone = voters.filter(({ state }) => state === 'down')
+  const alive = voters.length - gone.length
+  const wanted = fleet.settings.voters ?? Math.max(DEFAULT_VOTERS, voters.length + 1 - (voters.length % 2))
+  const hasSpare = able.length > alive
+  if (voters.length > wanted) return `more than ${wanted}`
+  if (hasSpare && gone.length > 0) return 'one is gone, and there is a spare'
+  if (hasSpare && voters.length > 2 && voters.length % 2 === 0) return 'an even number'
+  if (alive < Math.min(able.length, wanted, 2)) return 'what is acknowledged is on one disk'
+  const bears = alive - Math.floor(voters.length / 2) - 1
+  const possible = Math.floor((Math.min(able.length, wanted) - 1) / 2)
+  return bears < possible && gone.every((pod) => isGivenUp(fleet, pod)) ? `they bear ${bears} of ${possible}` : null
+}
+
+/** Whether the run waits until nobody counts on it. A goodbye is in no snapshot, so a leader may take it for a silence. */
+function isGivenUp({ settings }: Fleet, { marks, byeIndex }: Pod): boolean {
+  const isKnownAsClosed = byeIndex !== null && settings.shape.options.snapshot === undefined
+  return settings.patience >= (marks.votes === 'diskless' || isKnownAsClosed ? GONE : LONG_GONE)
+}
