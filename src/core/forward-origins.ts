@@ -8,7 +8,7 @@ import type { NodeId } from './types.js'
 /** Requests of one origin that a leader remembers, and so the most that may be unanswered. Part of the protocol. */
 export const FORWARD_WINDOW = 4_096
 
-/** Most origins that a leader remembers in one term; any others get no answer. Far more than a cluster has members. */
+/** Most origins that a leader remembers in one term; those that have left make room for members. Far more than a cluster has members. */
 export const MAX_FORWARD_ORIGINS = 4_096
 
 /** Null for an earlier boot of that node, whose answers nobody waits for any more, and when there are too many origins. */
@@ -16,10 +16,21 @@ export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOr
   const held = state.forwardOrigins.get(from)
   if (held !== undefined && boot < held.boot) return null
   if (held?.boot === boot) return held
-  if (held === undefined && state.forwardOrigins.size >= MAX_FORWARD_ORIGINS) return null
+  if (held === undefined && state.forwardOrigins.size >= MAX_FORWARD_ORIGINS && !makeRoom(state, from)) return null
   const origin: ForwardOrigin = { boot, highestAccepted: 0, highestSeen: 0, silentUpTo: 0, answers: new Map() }
   state.forwardOrigins.set(from, origin)
   return origin
+}
+
+/**
+ * Nodes come and go, and a term may last for months. The one that left first is forgotten, and only for a member: so the table stays full,
+ * and a late copy from the forgotten one gets no answer as long as that is no member.
+ */
+function makeRoom({ forwardOrigins, progress }: Core['state'], from: NodeId): boolean {
+  if (!progress.has(from)) return false
+  for (const [id, { answers }] of forwardOrigins)
+    if (answers.size === 0 && !progress.has(id)) return forwardOrigins.delete(id)
+  return false
 }
 
 /** Keeps an answer for copies of its request, and drops those that have left the window. */
@@ -45,4 +56,7 @@ export function forgetAnswers({ state }: Pick<Core, 'state'>, peer: NodeId): voi
   if (origin === undefined) return
   origin.silentUpTo = origin.highestSeen
   origin.answers.clear()
+  // Keeps them in the order in which they left.
+  state.forwardOrigins.delete(peer)
+  state.forwardOrigins.set(peer, origin)
 }

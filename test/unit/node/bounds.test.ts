@@ -1,7 +1,7 @@
 // Bounds of what waits inside a node: at each of them something stated happens, and it is not that memory grows.
 import { type LogEntry, RaftError } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { MAX_FORWARD_ORIGINS } from '../../../src/core/forward-origins.js'
+import { forgetAnswers, MAX_FORWARD_ORIGINS } from '../../../src/core/forward-origins.js'
 import type { AppendRange, Envelope } from '../../../src/core/messages.js'
 import type { CoreState } from '../../../src/core/state.js'
 import { EntryCache } from '../../../src/node/log/entry-cache.js'
@@ -147,6 +147,25 @@ describe('origins of forwards', () => {
     expect(leader.log.filter((entry) => entry.type === 'command')).toHaveLength(MAX_FORWARD_ORIGINS)
     leader.receive('origin-1', proposeRequest({ term: 1, number: 2 }))
     expect(leader.take('proposeResponse')).toHaveLength(1)
+  })
+
+  test('H115: make room for a member when thousands have come and gone in one term, at the cost of the one that left first', () => {
+    const leader = new SoloCore()
+    leader.becomeLeader()
+    const isAnswered = (from: string): boolean => {
+      leader.receive(from, proposeRequest({ term: 1, number: 1 }))
+      return leader.take('proposeResponse').length === 1
+    }
+    isAnswered('left-last')
+    for (let at = 1; at < MAX_FORWARD_ORIGINS; at++) {
+      isAnswered(`origin-${at}`)
+      forgetAnswers(leader, `origin-${at}`)
+    }
+    forgetAnswers(leader, 'left-last')
+    expect(isAnswered('b')).toBe(true)
+    expect(leader.state.forwardOrigins.size).toBe(MAX_FORWARD_ORIGINS)
+    expect(leader.state.forwardOrigins.has('left-last')).toBe(true)
+    expect(['origin-1', 'left-last'].map(isAnswered)).toEqual([false, false])
   })
 })
 
