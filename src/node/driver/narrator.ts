@@ -9,6 +9,7 @@ import type { RaftError } from '../../errors.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../agreement/divergence.js'
+import { BoundedMap } from '../platform/bounded-map.js'
 import { LogThrottle } from '../platform/logger.js'
 import { marksOf } from '../rules/marks.js'
 import { entriesText, forgottenText, standstillText } from './old-disk-words.js'
@@ -20,13 +21,15 @@ import type { LogNews, PeerNews, RunningOptions, SnapshotNews, Wire } from '../w
 
 /** How far the wall clock may lag behind log time before that is worth a line, ms. */
 const CLOCK_LAG_MS = 1_000
+/** Peers whose return is worth a line, those lost last: most processes that end never come back under their name. */
+const MAX_UNREACHABLE = 1_024
 
 export class Narrator implements LogNews, PeerNews, SnapshotNews {
   readonly #options: RunningOptions
   readonly #logger: Logger
   readonly #throttle: LogThrottle
   readonly #work: WorkLines
-  readonly #unreachable = new Set<NodeId>()
+  readonly #unreachable = new BoundedMap<NodeId, true>(MAX_UNREACHABLE)
   /** A node begins as a follower, and no change of role says so. */
   #hasSaidRole = false
   #lastIndex: LogIndex
@@ -106,7 +109,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
     if (status === 'up') {
       if (this.#unreachable.delete(peer)) this.#logger.info({ node, peer }, 'Peer recovered')
     } else {
-      this.#unreachable.add(peer)
+      this.#unreachable.set(peer, true)
       this.#work.onPeerLost(peer)
       // Under `openCluster` processes end all day, and the leader warns of one that ended without a word.
       const level = marksOf(this.#options.joinAs) === null ? 'warn' : 'info'

@@ -62,6 +62,7 @@ export class WorkLines {
   }
 
   #tellOfPeers(state: CoreView): void {
+    for (const peer of this.#peers.keys()) if (!state.progress.has(peer)) this.#peers.delete(peer)
     // What is committed this very moment may still be on its way.
     const needed = Math.max(this.#commitIndex, state.termFirstIndex)
     for (const [peer, { matchIndex, state: phase }] of state.progress) {

@@ -71,6 +71,7 @@ export class Outbound {
     for (const lane of this.#lanes.values()) {
       this.#noteAcknowledged(lane)
       if (lane.queue.length > 0) this.#pumpLane(lane)
+      else if (!this.#wire.state.progress.has(lane.peer)) this.#forget(lane)
     }
   }
 

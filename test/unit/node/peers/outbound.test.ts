@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { CoreState } from '../../../../src/core/state.js'
 import { newProgress } from '../../../../src/core/progress.js'
 import { settle } from '../harness.js'
@@ -16,6 +16,16 @@ describe('Outbound', () => {
     ])
     outbound.send([{ to: 'stranger', message: { type: 'requestVoteResponse', term: 5, voteGranted: false } }])
     expect(sent.at(-1)?.to).toEqual({ id: 'stranger' })
+  })
+
+  test('spends no more work on a peer that has left', async () => {
+    const { outbound, state } = await leader()
+    outbound.send([{ to: 'b', message: range(3, 4) }])
+    state.progress.delete('b')
+    outbound.pump()
+    const looks = vi.spyOn(state.progress, 'get')
+    outbound.pump()
+    expect(looks).not.toHaveBeenCalled()
   })
 
   test('cuts by bytes and by count into pieces that are each valid by themselves', async () => {
