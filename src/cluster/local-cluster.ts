@@ -110,7 +110,12 @@ export class LocalCluster implements Cluster {
     const { leave = false } = typeof options === 'object' && options !== null ? options : {}
     if (typeof leave !== 'boolean') refuse(`leave is ${show(leave)}: use true or false`)
     if (leave && this.#closed === null) this.#members.checkLeave()
-    this.#closed ??= this.#close(leave).finally(this.#onClosed)
+    if (this.#closed === null) {
+      // Closing aborts signals at once, and their listeners may call this again.
+      let follow: (closed: Promise<void>) => void = () => {}
+      this.#closed = new Promise((resolve) => (follow = resolve))
+      follow(this.#close(leave).finally(this.#onClosed))
+    }
     await this.#closed
   }
 

@@ -16,6 +16,8 @@ type Places = Pick<AddressBook, 'placesOf'>
 
 /** Means nothing to the peer that receives it, but makes the transport dial. */
 const KNOCK: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
+/** Between two looks at the addresses of `join`, ms. */
+const LOOK_MS = 2_000
 
 export class Founding {
   readonly #wire: Wire
@@ -24,6 +26,9 @@ export class Founding {
   readonly #connected = new Set<NodeId>()
   #timer: Timer | undefined
   #hasFounded = false
+  /** Nothing is founded before the addresses of `join` have had their first chance to answer. */
+  #hasLookedAround = false
+  #nextLookAt = Number.NEGATIVE_INFINITY
   #isClosed = true
   #wasHidden = false
   #isOver: boolean
@@ -129,7 +134,26 @@ export class Founding {
     for (const member of list) {
       if (member.id !== own && !this.#connected.has(member.id)) transport.send(this.#addresses.placesOf(member), KNOCK)
     }
+    if (clock.now() >= this.#nextLookAt) void this.#lookAround(list)
     this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => this.#knock())
+  }
+
+  /** The cluster may live on without any listed node, and then nobody calls here. A hello from an address of `join` shows that. */
+  async #lookAround(list: readonly Member[]): Promise<void> {
+    const { join, clock, transport } = this.#wire.options
+    const isUnlisted = (address: string): boolean => list.every((member) => member.address !== address)
+    const greet = async (name: string): Promise<unknown> => {
+      const addresses = (await transport.addressesOf?.(name)) ?? [name]
+      return Promise.allSettled(addresses.filter(isUnlisted).map(async (address) => transport.whoIsAt?.(address)))
+    }
+    const names = join.filter(isUnlisted)
+    this.#nextLookAt = Number.POSITIVE_INFINITY
+    this.#hasLookedAround ||= names.length === 0
+    if (names.length === 0) return
+    await Promise.allSettled(names.map(greet))
+    this.#nextLookAt = clock.now() + LOOK_MS
+    this.#hasLookedAround = true
+    if (!this.#isClosed) this.#foundOrWait()
   }
 
   #foundOrWait(): void {
@@ -139,7 +163,7 @@ export class Founding {
     if (list === null || this.#hasFounded) return
     const isFounder = founderOf({ members: list }) === own
     // A node that was added later may be all that is left of the cluster that this node was in.
-    const isFree = identity.foundedPeers.length === 0
+    const isFree = this.#hasLookedAround && identity.foundedPeers.length === 0
     if (isFounder && isFree && list.every(({ id }) => this.#isPresent(id))) {
       this.#hasFounded = true
       const storeOf = (id: NodeId): string => identity.heardOf(id)?.storeId ?? identity.storeId

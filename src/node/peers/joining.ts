@@ -152,7 +152,7 @@ export class Joining {
   async #founding(): Promise<void> {
     if (!this.#awaitsFounding()) return
     while (this.#isUnderWay && this.#awaitsFounding()) await this.#pause(FIRST_PAUSE_MS)
-    await this.#pause(FOUNDING_MS)
+    if (this.#isUnderWay) await this.#pause(FOUNDING_MS)
     if (this.#wire.state.log.configurations.length > 0) this.#isUnderWay = false
   }
 
