@@ -1,8 +1,9 @@
 // The cluster as one process holds it: hands out locks, roles and jobs, and closes them all.
+import { RaftError } from '../errors.js'
 import type { StateMachine } from '../interfaces/state-machine.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
-import { checkFunction, oneOf, refuse, show } from '../option-checks.js'
+import { checkFunction, checkKeys, isOptions, oneOf, refuse, show } from '../option-checks.js'
 import type { Engine } from './engine.js'
 import { Jobs } from './jobs.js'
 import { ClusterLock } from './lock.js'
@@ -38,6 +39,7 @@ export class LocalCluster implements Cluster {
   readonly #members: Members
   readonly #onClosed: (() => void) | undefined
   #closed: Promise<void> | null = null
+  #isLeaving = false
 
   /** The engine has begun, or begins with the first call. */
   constructor(
@@ -106,17 +108,21 @@ export class LocalCluster implements Cluster {
   }
 
   async close(options: CloseOptions = {}): Promise<void> {
-    // As a listener of a signal it is given the name of that.
-    const { leave = false } = typeof options === 'object' && options !== null ? options : {}
-    if (typeof leave !== 'boolean') refuse(`leave is ${show(leave)}: use true or false`)
-    if (leave && this.#closed === null) this.#members.checkLeave()
+    const leave = leaveIn(options)
     if (this.#closed === null) {
+      if (leave) this.#members.checkLeave()
+      this.#isLeaving = leave
       // Closing aborts signals at once, and their listeners may call this again.
       let follow: (closed: Promise<void>) => void = () => {}
       this.#closed = new Promise((resolve) => (follow = resolve))
       follow(this.#close(leave).finally(this.#onClosed))
     }
+    // Only who asked for the leave is told that it failed.
+    if (!leave) return this.#closed.catch((error: unknown) => (this.#isLeaving ? undefined : Promise.reject(error)))
     await this.#closed
+    if (this.#isLeaving) return
+    const text = `this process was closed without leave already: on another one, call node.removeMember('${this.node.id}')`
+    throw new RaftError('RAFT_STOPPED', text)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -132,4 +138,13 @@ export class LocalCluster implements Cluster {
       await this.node.stop()
     }
   }
+}
+
+/** As a listener, `close` is given the name of a signal, an event or an error. Those mean nothing. @throws RaftError RAFT_INVALID_OPTION */
+function leaveIn(options: CloseOptions): boolean {
+  if (options === (true as unknown)) refuse('close is given true: write close({ leave: true })')
+  if (!isOptions(options) || options.constructor?.name !== 'Object') return false
+  checkKeys(options, ['leave'], 'option of close')
+  const { leave = false } = options
+  return typeof leave === 'boolean' ? leave : refuse(`leave is ${show(leave)}: use true or false`)
 }

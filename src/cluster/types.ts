@@ -41,7 +41,7 @@ export interface Cluster extends AsyncDisposable {
    * Aborts what is held here, gives all of it back at once, passes its vote on if there is a spare, and stops the node. Tasks have a
    * second to end: after that others may begin, although these still run.
    * @throws RaftError only with `leave`. RAFT_INVALID_CONFIGURATION: the others could not go on, and nothing was closed. RAFT_TIMEOUT: it is
-   *   closed, and may still be a member
+   *   closed, and may still be a member. RAFT_STOPPED: it was closed without `leave` before
    */
   close(options?: CloseOptions): Promise<void>
 }

@@ -4,14 +4,17 @@ import type { Health } from '../types.js'
 import { lossesBorne } from '../../node/rules/losses.js'
 import type { Seen } from './seen.js'
 
-export function healthOf(status: RaftStatus, seen: readonly Seen[]): Omit<Health, 'ready' | 'wanted'> {
-  const voters = seen.filter(({ votes }) => votes)
+/** @param seen - null while this process has not caught up, and so doesn't know who is there */
+export function healthOf(status: RaftStatus, seen: readonly Seen[] | null): Omit<Health, 'ready' | 'wanted'> {
+  const voters = seen?.filter(({ votes }) => votes) ?? []
   const missing = voters.filter(({ answers }) => !answers).map(({ id }) => id)
-  const counts = { voters: voters.length, missing }
+  const counts = { voters: status.configuration.members.filter(({ suffrage }) => suffrage === 'voter').length, missing }
   if (!status.quorumOk) {
     const why = status.explanation === null ? '' : `: ${status.explanation}`
     return { ...counts, bears: -1, text: `This process hears no majority${why}` }
   }
+  if (seen === null)
+    return { ...counts, bears: 0, text: "This process hears a leader, and doesn't know yet who else answers" }
   // A leader is heard, so there is a majority, even if not all of it has said hello yet.
   const bears = Math.max(
     0,

@@ -31,12 +31,13 @@ export class Members {
   health(): Health {
     const { marks, engine, presence } = this.#outlook
     const { status, seen, wanted } = this.#outlook.look()
-    const health = healthOf(status, seen)
-    const isServed = status.ready && status.quorumOk && !engine.life.isOver
+    const isInside = presence.isAlive(status.id)
+    const health = healthOf(status, isInside ? seen : null)
     // It stays so. If readiness fell with each loss, one dead process would take all the others out of their service.
     const isSafe = health.bears > 0 || health.voters < 3 || marks.votes !== 'may'
-    this.#hasBeenSafe ||= isServed && presence.isAlive(status.id) && isSafe
-    return { ...health, wanted, ready: isServed && this.#hasBeenSafe }
+    this.#hasBeenSafe ||= status.ready && status.quorumOk && isInside && isSafe
+    // By its signs of life, which outlast a change of the leader.
+    return { ...health, wanted, ready: this.#hasBeenSafe && engine.life.lease.isValid }
   }
 
   /** @throws RaftError if the others could not go on without this process */
@@ -51,7 +52,8 @@ export class Members {
       voters.length === 0
         ? 'it is the last voter'
         : `the others would have no majority while ${named(down)} ${down.length === 1 ? 'is' : 'are'} down`
-    const text = `'${status.id}' can't leave: ${why}. Start another process with a directory first, or close without leave`
+    const start = down.length === 0 ? 'another process with a directory' : named(down, ' or ')
+    const text = `'${status.id}' can't leave: ${why}. Start ${start} first, or close without leave`
     throw new RaftError('RAFT_INVALID_CONFIGURATION', text)
   }
 

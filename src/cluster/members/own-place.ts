@@ -5,11 +5,14 @@ import type { CallOptions } from '../../node/options/call-options.js'
 import { lastWordOf } from './health.js'
 import { hasMarks, marksOf, withMarks } from '../../node/rules/marks.js'
 import type { Look, Outlook } from './outlook.js'
+import type { Seen } from './seen.js'
 
 /** How long a process that closes waits for others to take its vote, ms: a machine that goes down can't be held up. */
 const GOODBYE_MS = 2_000
 /** The same for one that leaves for good, and wants to know that it is out. */
 const LEAVE_MS = 5_000
+/** How long the other voters have to show that they run, in `aliveMs`. */
+const COUNT = 0.05
 
 export class OwnPlace {
   readonly #outlook: Outlook
@@ -51,8 +54,7 @@ export class OwnPlace {
       else await this.#passVoteOn(signal)
       if (this.#wasSpare) await this.#giveSecondVoteBack(signal)
     }).catch((error: unknown) => logger.debug({ node: node.id, reason: textOf(error) }, 'Closing without a goodbye'))
-    const { status, seen } = this.#outlook.look()
-    const lastWord = status.quorumOk ? lastWordOf(node.id, seen) : null
+    const lastWord = lastWordOf(node.id, await this.#countVoters())
     if (lastWord !== null) logger.warn({ node: node.id }, lastWord)
   }
 
@@ -117,6 +119,24 @@ export class OwnPlace {
     const { node } = this.#outlook.engine
     const isMember = (): boolean => node.status().suffrage !== 'none'
     await this.#change(isMember, () => node.removeMember(node.id, { signal }), signal)
+  }
+
+  /** The members, or none without a majority. A follower would notice a killed voter too late, so it asks how many have its last entry. */
+  async #countVoters(): Promise<readonly Seen[]> {
+    const { engine, presence } = this.#outlook
+    const { node, aliveMs } = engine
+    const { status, seen } = this.#outlook.look()
+    if (!status.quorumOk || status.suffrage !== 'voter') return []
+    const voters = seen.filter(({ votes }) => votes)
+    const others = voters.filter(({ id, answers }) => answers && id !== node.id)
+    const majority = Math.floor(voters.length / 2) + 1
+    if (others.length < majority) return seen
+    const counting = node.replicas(status.lastApplied, majority + 1, { timeoutMs: aliveMs * COUNT })
+    const count = await counting.catch(() => majority + 1)
+    if (count !== majority) return seen
+    const byAge = others.toSorted((one, other) => presence.silentMs(one.id) - presence.silentMs(other.id))
+    const down = byAge.slice(count - 1)
+    return seen.map((one) => (down.includes(one) ? { ...one, answers: false } : one))
   }
 
   /** Many processes may go at once, and the cluster makes one change at a time. */

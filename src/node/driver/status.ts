@@ -105,7 +105,7 @@ const NO_CONFIGURATION: Configuration = Object.freeze({ members: Object.freeze([
 
 /** What beside the core's state goes into a status. */
 interface StatusFacts extends PeerStatusFacts {
-  readonly options: Pick<FixedOptions, 'id' | 'ownAddress'>
+  readonly options: Pick<FixedOptions, 'id' | 'ownAddress' | 'joinAs'>
   readonly wallTimeMs: number
   readonly isReady: boolean
   /** Whether the members have the same state. */
@@ -239,7 +239,7 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   const hint = facts.lastRefusal === null ? '' : ` Last refused peer: ${facts.lastRefusal}`
   if (facts.founding !== null) return `${facts.founding}.${hint}`
   if (configuration === null) {
-    return `This node has no configuration: it waits to be added to a cluster, or to be given a bootstrap list. ${addAgain(options.id)}.${hint}`
+    return `This node has no configuration: it waits to be added to a cluster, or to be given a bootstrap list. ${addAgain(options)}.${hint}`
   }
   const stall = explainStall(state, { id: options.id, settings, now: facts.now })
   if (stall !== null) return stall

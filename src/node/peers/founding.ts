@@ -10,6 +10,8 @@ import type { Timer } from '../../interfaces/clock.js'
 import type { AddressBook } from './address-book.js'
 import type { Identity } from './identity.js'
 import { founderOf } from './store-identity.js'
+import type { FixedOptions } from '../options/options.js'
+import { marksOf } from '../rules/marks.js'
 import type { Wire } from '../wire/wire.js'
 
 type Places = Pick<AddressBook, 'placesOf'>
@@ -62,7 +64,7 @@ export class Founding {
     const { foundedPeers: founded } = this.#identity
     if (founded.length > 0) {
       const belong = founded.length === 1 ? 'belongs' : 'belong'
-      return `Waiting to be added: the cluster was founded without this node's store, and ${founded.join(', ')} ${belong} to it. ${addAgain(this.#wire.options.id)}`
+      return `Waiting to be added: the cluster was founded without this node's store, and ${founded.join(', ')} ${belong} to it. ${addAgain(this.#wire.options)}`
     }
     const missing = list.filter(({ id }) => !this.#isPresent(id)).map(({ id }) => id)
     const founder = founderOf({ members: list })
@@ -177,7 +179,9 @@ export class Founding {
 }
 
 /** What to do about a node that holds nothing and may nevertheless be a member. */
-export function addAgain(id: NodeId): string {
+export function addAgain({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): string {
+  if (marksOf(joinAs) !== null)
+    return `If '${id}' was a member with another disk, the leader makes room for it by itself`
   return `If '${id}' is a member already, its disk was lost: remove '${id}' from the cluster first, then add it again`
 }
 

@@ -12,6 +12,7 @@ import { BoundedMap } from '../platform/bounded-map.js'
 import type { FixedOptions } from '../options/options.js'
 import { type Run, Rivals } from './rivals.js'
 import { madeAt, makeRun, founderOf, nonceOf, identityError, runOf } from './store-identity.js'
+import { marksOf } from '../rules/marks.js'
 import type { Wire } from '../wire/wire.js'
 
 /** Versions of the wire format that this version of the library speaks. */
@@ -232,9 +233,13 @@ export class Identity {
     const heard = this.#heard.get(peer.nodeId)
     const isOther = storeId !== undefined && !this.#wire.rules.isMembersStore(storeId, peer.storeId)
     if (isOther && nonceOf(peer) === '') {
+      const isCaredFor = marksOf(findMember(this.#wire.configuration, peer.nodeId)) !== null
+      const advice = isCaredFor
+        ? 'the leader adds it again as a new one'
+        : `remove '${peer.nodeId}' from the cluster and add it again`
       throw identityError(
         `member '${peer.nodeId}' was added with store '${storeId}' and comes with an empty one, '${peer.storeId}': its disk was wiped ` +
-          `or replaced, and its votes are lost with it; remove '${peer.nodeId}' from the cluster and add it again`,
+          `or replaced, and its votes are lost with it; ${advice}`,
       )
     }
     if (isOther && heard?.storeId === storeId && madeAt(peer) < madeAt(heard)) {

@@ -201,7 +201,7 @@ export class Joining {
     } catch (error) {
       // What a refusal means depends on the member that gave it, and only its code is told to strangers.
       const isRefused = textOf(error).includes('RAFT_IDENTITY')
-      const reason = `${address}: ${textOf(error)}${isRefused ? `. ${addAgain(options.id)}` : ''}`
+      const reason = `${address}: ${textOf(error)}${isRefused ? `. ${addAgain(options)}` : ''}`
       return { address, reason, toldBy: isRefused ? 'member' : 'nobody' }
     }
   }

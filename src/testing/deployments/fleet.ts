@@ -122,7 +122,7 @@ export class Fleet {
     if (pod.marks.votes === 'diskless') process?.wipe()
     // A leader takes a new store for the newer one by the time when it was made (H66), and wall clocks differ by up to a second.
     if (process?.disk.wasWiped === true) process.clocks.setWall(1_000 * process.disk.past.stores.length)
-    const resolved = resolveClusterOptions(this.#optionsOf(pod), () => {})
+    const resolved = await resolveClusterOptions(this.#optionsOf(pod), () => {})
     const { bootstrap, join, joinAs, addresses } = await placeOf(resolved)
     this.#starts.set(pod.id, { resolved, place: { bootstrap, join, joinAs, addresses } })
     this.#change(pod, { state: 'running', byeIndex: null, leaves: false })

@@ -1,6 +1,6 @@
 // One name in a deployment: the options that its process is started with, and what has really become of it. The judge goes by this, and
 // never by what the cluster believes.
-import type { Marks } from '../../cluster/members/marks.js'
+import type { Marks } from '../../node/rules/marks.js'
 import type { Cluster } from '../../cluster/types.js'
 import type { NodeId } from '../../core/types.js'
 

@@ -61,7 +61,7 @@ export function statusOf(
     agreement: { divergence: null, outvotedAt: 0 },
   }
   return runningStatus(state, {
-    options: { id, ownAddress: null },
+    options: { id, ownAddress: null, joinAs: { suffrage: 'voter' } },
     settings: { electionTimeoutMs },
     now,
     wallTimeMs: state.wallTime,

@@ -374,6 +374,23 @@ describe('close', () => {
     expect(fleet.voters).toEqual(['a'])
   })
 
+  it('warns on a follower, too, that has not noticed yet that a voter was killed', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const [killed = '', closed = ''] = fleet.followers
+    await fleet.kill(killed)
+    await fleet.close(closed)
+    expect(fleet.warnings).toContainEqual(expect.stringMatching(`^${closed}: After this 1 of 3 .* '${killed}' is down`))
+  })
+
+  it('refuses options that it does not know, and a leave that comes too late', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const cluster = fleet.of('c')
+    await expect(cluster.close({ leav: true } as never)).rejects.toThrow("unknown option of close 'leav'")
+    await expect(cluster.close(true as never)).rejects.toThrow('write close({ leave: true })')
+    await fleet.close('c', 'SIGTERM' as never)
+    await expect(cluster.close({ leave: true })).rejects.toThrow("call node.removeMember('c')")
+  })
+
   it('with leave takes the process off the list, down to one voter', async () => {
     await fleet.found(['a', 'b', 'c'])
     for (const id of ['a', 'b']) await fleet.close(id, { leave: true })
@@ -404,6 +421,16 @@ describe('health', () => {
     await fleet.kill(other)
     await fleet.run(ALIVE_MS)
     expect(fleet.of('pod').health()).toMatchObject({ bears: -1, ready: false })
+  })
+
+  it('stays ready while the leader changes', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const pod = await fleet.add('pod', DISKLESS)
+    expect(pod.health().ready).toBe(true)
+    await fleet.kill(fleet.leader.node.id)
+    const seen = new Set<boolean>()
+    await fleet.until(() => seen.add(pod.health().ready) && fleet.leader.health().bears === 0)
+    expect([...seen]).toEqual([true])
   })
 
   it('is ready only when the cluster bears another loss, and then stays so', async () => {
