@@ -194,10 +194,7 @@ export class Fleet {
     const storage = votes === 'diskless' ? undefined : memoryStorage()
     const common = { id, aliveMs, voters, zone, leads, transport, storage, votes: votes === 'may' }
     const founders = cluster.ids.filter((each) => cluster.isListed(each))
-    // A founder without its disk learns only from other founders that the cluster exists. If none is left, its operator leaves `members` out.
-    const isAlone =
-      cluster.process(id)?.disk.wasWiped === true && !this.running.some((pod) => founders.includes(pod.id))
-    if (!founders.includes(id) || isAlone) return { ...common, join: SERVICE }
+    if (!founders.includes(id)) return { ...common, join: SERVICE }
     const members = Object.fromEntries(founders.map((each) => [each, VirtualNetwork.addressOf(each)]))
     return { ...common, members, join: cluster.wasFounded ? SERVICE : undefined }
   }
