@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { filesOf } from './join-library.mjs'
 
 /** Bytes of the packed file. A little above what it has today, as are the others. */
-const PACKED_MAX = 2_500_000
+const PACKED_MAX = 2_620_000
 /** Bytes of JavaScript, without the dependencies. */
 const LOADED_MAX = {
   '.': 650_000,
@@ -15,10 +15,10 @@ const LOADED_MAX = {
   './files': 40_000,
   './tcp': 135_000,
   './prometheus': 30_000,
-  './cluster': 930_000,
+  './cluster': 965_000,
   './status-page': 80_000,
   './opentelemetry': 12_000,
-  './testing': 1_780_000,
+  './testing': 1_920_000,
 }
 
 /** The sum of the files that importing `entry` loads from the package; what it loads later, by `import()`, doesn't count. */

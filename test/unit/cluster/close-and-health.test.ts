@@ -1,0 +1,122 @@
+// What a process of openCluster says when it closes or leaves, and about the health of its cluster.
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { ALIVE_MS, Fleet } from './fleet.js'
+
+const DISKLESS = { storage: undefined }
+let fleet: Fleet
+
+beforeEach(() => {
+  fleet = new Fleet()
+})
+afterEach(() => fleet.stop())
+
+describe('close', () => {
+  it('warns with names if it takes the majority with it', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.close('b')
+    expect(fleet.warnings).toEqual([])
+    await fleet.close('c')
+    const text = "c: After this 1 of 3 voters is left, and nothing can be written: 'b' is down. Start 'b' or 'c' again"
+    expect(fleet.warnings).toContain(text)
+  })
+
+  it('tells the others also if the hello of the process is not answered yet', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const opens = vi.spyOn(RaftNode.prototype, 'openSession')
+    opens.mockImplementationOnce(async function (this: RaftNode, options) {
+      opens.mockRestore()
+      const session = await this.openSession(options)
+      fleet.network.cut(fleet.leader.node.id, 'late')
+      return session
+    })
+    const late = await fleet.open('late')
+    await fleet.run(100)
+    const closed = late.close()
+    fleet.network.heal()
+    await fleet.settled(closed)
+    // One that only fell silent stays on the list twenty times as long.
+    await fleet.run(GONE_MS + ALIVE_MS)
+    expect(fleet.members).toEqual(['a', 'b', 'c'])
+  })
+
+  it('gives back a vote that came meanwhile, if a process that was alone could not go on', async () => {
+    await fleet.found(['a'])
+    const { node } = fleet.of('a')
+    const change = node.changeMembership.bind(node)
+    const held = vi.spyOn(node, 'changeMembership').mockRejectedValue(new Error('not yet'))
+    await fleet.add('b')
+    const closed = fleet.of('b').close()
+    await fleet.settled(Promise.all([change(held.mock.lastCall?.[0] ?? []), closed]))
+    await fleet.settled(fleet.of('a').map('m').set('k', 1))
+    expect(fleet.voters).toEqual(['a'])
+  })
+
+  it('warns on a follower, too, that has not noticed yet that a voter was killed', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const [killed = '', closed = ''] = fleet.followers
+    await fleet.kill(killed)
+    await fleet.close(closed)
+    expect(fleet.warnings).toContainEqual(expect.stringMatching(`^${closed}: After this 1 of 3 .* '${killed}' is down`))
+  })
+
+  it('refuses options that it does not know, and a leave that comes too late', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const cluster = fleet.of('c')
+    await expect(cluster.close({ leav: true } as never)).rejects.toThrow("unknown option of close 'leav'")
+    await expect(cluster.close(true as never)).rejects.toThrow('write close({ leave: true })')
+    await fleet.close('c', 'SIGTERM' as never)
+    await expect(cluster.close({ leave: true })).rejects.toThrow("call node.removeMember('c')")
+  })
+
+  it('with leave takes the process off the list, down to one voter', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    for (const id of ['a', 'b']) await fleet.close(id, { leave: true })
+    await fleet.settled(fleet.of('c').map('m').set('k', 1))
+    expect(fleet.members).toEqual(['c'])
+    await expect(fleet.close('c', { leave: true })).rejects.toThrow("'c' can't leave: it is the last voter")
+  })
+
+  it('with leave is refused, and closes nothing, if the others would have no majority', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.close('b')
+    await fleet.run(100)
+    await expect(fleet.close('c', { leave: true })).rejects.toThrow("would have no majority while 'b' is down")
+    await fleet.settled(fleet.of('c').map('m').set('k', 1))
+  })
+})
+
+describe('health', () => {
+  it('says the same on every process', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.add('pod', DISKLESS)
+    const texts = (): readonly string[] => [...new Set([...fleet.running.values()].map((each) => each.health().text))]
+    expect(texts()).toEqual(['3 of 3 voters answer: one more may fail'])
+    const [id = '', other = ''] = fleet.followers
+    await fleet.kill(id)
+    await fleet.run(ALIVE_MS)
+    expect(texts()).toEqual([`2 of 3 voters answer: none may fail. Missing: '${id}'`])
+    await fleet.kill(other)
+    await fleet.run(ALIVE_MS)
+    expect(fleet.of('pod').health()).toMatchObject({ bears: -1, ready: false })
+  })
+
+  it('stays ready while the leader changes', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const pod = await fleet.add('pod', DISKLESS)
+    expect(pod.health().ready).toBe(true)
+    await fleet.kill(fleet.leader.node.id)
+    const seen = new Set<boolean>()
+    await fleet.until(() => seen.add(pod.health().ready) && fleet.leader.health().bears === 0)
+    expect([...seen]).toEqual([true])
+  })
+
+  it('is ready only when the cluster bears another loss, and then stays so', async () => {
+    await fleet.found([...'abcde'])
+    for (const id of ['c', 'd']) await fleet.close(id)
+    await fleet.close('e')
+    const back = await fleet.add('e')
+    expect([back.health().ready, fleet.of('a').health().ready]).toEqual([false, true])
+    await fleet.add('d')
+    expect(back.health().ready).toBe(true)
+  })
+})
