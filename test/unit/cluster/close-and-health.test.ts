@@ -1,6 +1,7 @@
 // What a process of openCluster says when it closes or leaves, and about the health of its cluster.
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ALIVE_MS, Fleet } from './fleet.js'
+import { RaftNode } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { ALIVE_MS, Fleet, GONE_MS } from './fleet.js'
 
 const DISKLESS = { storage: undefined }
 let fleet: Fleet

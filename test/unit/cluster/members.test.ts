@@ -1,6 +1,6 @@
 // Processes that come and go under openCluster: who votes, and who is forgotten.
-import { memoryStorage, RaftNode } from 'helios-raft'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { memoryStorage } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ALIVE_MS, Fleet, GONE_MS, LONG_GONE_MS } from './fleet.js'
 
 const DISKLESS = { storage: undefined }
