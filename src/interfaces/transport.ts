@@ -65,7 +65,7 @@ export interface Transport {
   answersAt?(id: NodeId, address: string): Promise<boolean>
   /**
    * Who answers at `address` now, by its hello. Rejects with the reason, as people read it, when nobody does, or one end refuses the
-   * other. Carries no messages. A node needs it to join a cluster of which it knows only an address.
+   * other; then the text has the code of the refusal. Carries no messages. A node needs it to join a cluster of which it knows only an address.
    */
   whoIsAt?(address: string): Promise<NodeId>
   /**

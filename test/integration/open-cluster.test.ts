@@ -106,6 +106,21 @@ describe('openCluster', () => {
     expect(votersOf(anew)).toBe('abc')
   })
 
+  it('founds no second cluster when its only founder comes back without its disk', async () => {
+    const [a = '', b = '', c = ''] = await freeAddresses(3)
+    const first = await start({ id: 'a', members: { a } })
+    const others = [await start({ id: 'b', listen: b, join: a }), await start({ id: 'c', listen: c, join: a })]
+    await first.map('any').set('key', 1)
+    for (const { node } of others)
+      await node.waitFor(({ suffrage, configuration }) => suffrage === 'voter' && configuration.members.length === 3)
+    await first.node.waitFor(({ commitIndex, lastIndex }) => commitIndex === lastIndex)
+    await stop(first)
+    await rm(join(directory, 'node-a'), { recursive: true })
+    const again = await start({ id: 'a', members: { a }, join: b })
+    await again.node.ready()
+    expect(again.map('any').get('key')).toBe(1)
+  })
+
   it('keeps states of the application beside its own', async () => {
     let sum = 0
     const machine = {

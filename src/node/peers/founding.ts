@@ -6,6 +6,7 @@ import type { Message } from '../../core/messages.js'
 import type { Output, RoleChange } from '../../core/output.js'
 import type { CoreView } from '../../core/state.js'
 import type { Member, NodeId } from '../../core/types.js'
+import { textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { AddressBook } from './address-book.js'
 import type { Identity } from './identity.js'
@@ -29,7 +30,7 @@ export class Founding {
   #timer: Timer | undefined
   #hasFounded = false
   /** Nothing is founded before the addresses of `join` have had their first chance to answer. */
-  #hasLookedAround = false
+  #mayFound = false
   #nextLookAt = Number.NEGATIVE_INFINITY
   #isClosed = true
   #wasHidden = false
@@ -140,21 +141,28 @@ export class Founding {
     this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => this.#knock())
   }
 
-  /** The cluster may live on without any listed node, and then nobody calls here. A hello from an address of `join` shows that. */
+  /**
+   * The cluster may live on without any listed node, and then nobody calls here. A hello from an address of `join` shows that. So does
+   * a refusal there: this node is still a member, with the disk that it has lost.
+   */
   async #lookAround(list: readonly Member[]): Promise<void> {
     const { join, clock, transport } = this.#wire.options
     const isUnlisted = (address: string): boolean => list.every((member) => member.address !== address)
-    const greet = async (name: string): Promise<unknown> => {
+    let isRefused = false
+    const greet = async (name: string): Promise<void> => {
       const addresses = (await transport.addressesOf?.(name)) ?? [name]
-      return Promise.allSettled(addresses.filter(isUnlisted).map(async (address) => transport.whoIsAt?.(address)))
+      const answers = await Promise.allSettled(
+        addresses.filter(isUnlisted).map(async (address) => transport.whoIsAt?.(address)),
+      )
+      isRefused ||= answers.some((answer) => answer.status === 'rejected' && isRefusal(answer.reason))
     }
     const names = join.filter(isUnlisted)
     this.#nextLookAt = Number.POSITIVE_INFINITY
-    this.#hasLookedAround ||= names.length === 0
+    this.#mayFound ||= names.length === 0
     if (names.length === 0) return
     await Promise.allSettled(names.map(greet))
     this.#nextLookAt = clock.now() + LOOK_MS
-    this.#hasLookedAround = true
+    this.#mayFound = !isRefused
     if (!this.#isClosed) this.#foundOrWait()
   }
 
@@ -165,7 +173,7 @@ export class Founding {
     if (list === null || this.#hasFounded) return
     const isFounder = founderOf({ members: list }) === own
     // A node that was added later may be all that is left of the cluster that this node was in.
-    const isFree = this.#hasLookedAround && identity.foundedPeers.length === 0
+    const isFree = this.#mayFound && identity.foundedPeers.length === 0
     if (isFounder && isFree && list.every(({ id }) => this.#isPresent(id))) {
       this.#hasFounded = true
       const storeOf = (id: NodeId): string => identity.heardOf(id)?.storeId ?? identity.storeId
@@ -176,6 +184,11 @@ export class Founding {
     if (text !== null && text !== this.#lastSaid) logger.info({ node: own }, text)
     this.#lastSaid = text
   }
+}
+
+/** Whether `whoIsAt` failed because the node there refuses this one. Only the code is told to strangers. */
+export function isRefusal(error: unknown): boolean {
+  return textOf(error).includes('RAFT_IDENTITY')
 }
 
 /** What to do about a node that holds nothing and may nevertheless be a member. */

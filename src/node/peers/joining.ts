@@ -9,7 +9,7 @@ import { findMember } from '../../core/configuration.js'
 import { textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { isUnspecified } from '../options/member-spec.js'
-import { addAgain } from './founding.js'
+import { addAgain, isRefusal } from './founding.js'
 import type { Wire } from '../wire/wire.js'
 import type { Identity } from './identity.js'
 
@@ -199,8 +199,7 @@ export class Joining {
       const known = configuration?.members.find((member) => member.address === address)
       return { id: (await options.transport.whoIsAt?.(address)) ?? known?.id ?? '', address }
     } catch (error) {
-      // What a refusal means depends on the member that gave it, and only its code is told to strangers.
-      const isRefused = textOf(error).includes('RAFT_IDENTITY')
+      const isRefused = isRefusal(error)
       const reason = `${address}: ${textOf(error)}${isRefused ? `. ${addAgain(options)}` : ''}`
       return { address, reason, toldBy: isRefused ? 'member' : 'nobody' }
     }

@@ -176,13 +176,14 @@ export class VirtualNetwork {
     return this.#current.get(id) ?? null
   }
 
-  /** @internal Who answers `from` at that address now; null for nobody. */
+  /** @internal Who answers `from` at that address now; null for nobody. @throws if one of the two refuses the other */
   reachedAt(from: VirtualTransport, address: string): NodeId | null {
     const target = [...this.#current.values()].find(({ id }) => VirtualNetwork.addressOf(id) === address)
     if (target === undefined || from.local === null || target.local === null) return null
     const isCut = this.isCut(from.id, target.id) || this.isCut(target.id, from.id)
     if (isCut || target.gate.isPaused || this.troubleAt(target.id) !== null) return null
-    return this.#accepts(target, from) && this.#accepts(from, target) ? target.id : null
+    if (this.#accepts(target, from) && this.#accepts(from, target)) return target.id
+    throw new Error('one of the two nodes refuses the other (RAFT_IDENTITY)')
   }
 
   /** @internal A transport listens from now on. */
