@@ -118,7 +118,8 @@ export class Joining {
   }
 
   get #goesOn(): boolean {
-    return this.#isUnderWay && !(this.#isInDoubt && this.#leader !== null)
+    // A node whose answer was lost may have got its vote, and been elected.
+    return this.#isUnderWay && this.#wire.state.role !== 'leader' && !(this.#isInDoubt && this.#leader !== null)
   }
 
   async #run(): Promise<void> {
@@ -151,7 +152,9 @@ export class Joining {
   /** A node that founds its cluster with others is brought in by the founder, and asks only if that doesn't happen. */
   async #founding(): Promise<void> {
     if (!this.#awaitsFounding()) return
-    while (this.#isUnderWay && this.#awaitsFounding()) await this.#pause(FIRST_PAUSE_MS)
+    // The hellos of the other founders say that they have no cluster for as long as their connections last.
+    while (this.#isUnderWay && this.#awaitsFounding() && this.#wire.configuration === null)
+      await this.#pause(FIRST_PAUSE_MS)
     if (this.#isUnderWay) await this.#pause(FOUNDING_MS)
     if (this.#wire.state.log.configurations.length > 0) this.#isUnderWay = false
   }

@@ -170,6 +170,17 @@ describe('a voter', () => {
     expect([fleet.members.includes(id), fleet.voters.length]).toEqual([true, 3])
   })
 
+  it('that founded the cluster and was forgotten while it was cut off comes in again without a restart', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const [id = ''] = fleet.followers
+    await fleet.add('spare', { join: fleet.leader.node.id })
+    fleet.cutOff(id)
+    await fleet.until(() => !fleet.voters.includes(id))
+    await fleet.settled(fleet.leader.node.removeMember(id))
+    fleet.network.heal()
+    await fleet.until(() => fleet.members.includes(id))
+  })
+
   it('of five is not merely lost for its silence, until two stay away for long', async () => {
     await fleet.found([...'abcde'])
     const gone = fleet.followers.slice(0, 2)
