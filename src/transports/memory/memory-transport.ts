@@ -90,7 +90,8 @@ export class MemoryTransport implements Transport {
     const { links } = this.#exchange
     const isThere = peer !== undefined && links.reaches(this.#id, address) && links.reaches(address, this.#id)
     if (!this.#isRunning || !isThere) throw new Error(`no node '${address}' answers on this network`)
-    if (!peer.#accepts(this) || !this.#accepts(peer)) throw new Error('one of the two nodes refuses the other (RAFT_IDENTITY)')
+    if (!peer.#accepts(this) || !this.#accepts(peer))
+      throw new Error('one of the two nodes refuses the other (RAFT_IDENTITY)')
     return address
   }
 

@@ -248,7 +248,8 @@ describe('VirtualNetwork', () => {
     })
     expect(await a.whoIsAt(VirtualNetwork.addressOf('b'))).toBe('b')
     lab.network.cut('b', 'a')
-    for (const id of ['b', 'c', 'nobody']) {
+    await expect(a.whoIsAt(VirtualNetwork.addressOf('c'))).rejects.toThrow('RAFT_IDENTITY')
+    for (const id of ['b', 'nobody']) {
       await expect(a.whoIsAt(VirtualNetwork.addressOf(id))).rejects.toThrow('nobody answers there')
     }
     expect(lab.run()).toEqual([])
