@@ -135,7 +135,10 @@ describe('watch', () => {
       [away.node.id],
       others.map(({ node }) => node.id),
     )
-    for (let at = 0; at < 100; at++) await map.set(`key ${at % 7}`, at)
+    // A leader keeps its log for a peer that it has heard lately, so how many writes it takes depends on the machine.
+    const isLeftBehind = (): boolean =>
+      others.every(({ node }) => node.status().firstIndex > away.node.status().lastIndex + 1)
+    for (let at = 0; at < 100 || !isLeftBehind(); at++) await map.set(`key ${at % 7}`, at)
     await map.delete('first')
     processes.network.heal()
     await away.node.waitFor(() => watched.size === map.size)
