@@ -1,6 +1,5 @@
 // What `openCluster` does with a folder that is damaged (H88), over TCP and with real files.
 import { mkdir, mkdtemp, open, readdir, readFile, rename, rm, truncate } from 'node:fs/promises'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MemoryNetwork, RaftError } from 'helios-raft'
@@ -8,6 +7,7 @@ import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { WalLogStore, walStorage } from 'helios-raft/wal'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Counter } from '../support/counter.js'
+import { freeAddresses } from '../support/free-addresses.js'
 
 type Opened = Awaited<ReturnType<typeof openCluster>>
 
@@ -46,11 +46,8 @@ async function stop(...ids: string[]): Promise<void> {
 
 /** Starts the members, on free ports of loopback, and gives them something to keep. */
 async function found(ids = IDS, options: () => Partial<ClusterOptions> = () => ({})): Promise<void> {
-  const servers = ids.map(() => createServer())
-  await Promise.all(servers.map((server) => new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))))
-  const ports = servers.map((server) => (server.address() as { readonly port: number }).port)
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
-  members = Object.fromEntries(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]))
+  const addresses = await freeAddresses(ids.length)
+  members = Object.fromEntries(ids.map((id, at) => [id, addresses[at] ?? '']))
   const all = await Promise.all(ids.map((id) => start(id, options())))
   await all[0]?.map('kept').set('colour', 'green')
   await Promise.all(all.map((cluster) => cluster.sync(PATIENT)))

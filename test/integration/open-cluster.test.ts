@@ -2,13 +2,13 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { consoleLogger, memoryStorage } from 'helios-raft'
 import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { freeAddresses } from '../support/free-addresses.js'
 
 type Opened = Awaited<ReturnType<typeof openCluster>>
 
@@ -35,19 +35,6 @@ async function start(options: ClusterOptions): Promise<Opened> {
 async function stop(cluster: Opened): Promise<void> {
   open.delete(cluster)
   await cluster.close()
-}
-
-/** Addresses of loopback at which nobody listens. */
-async function freeAddresses(count: number): Promise<readonly string[]> {
-  const servers = Array.from({ length: count }, () => createServer())
-  const ports = await Promise.all(
-    servers.map(async (server) => {
-      await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-      return (server.address() as { readonly port: number }).port
-    }),
-  )
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
-  return ports.map((port) => `127.0.0.1:${port}`)
 }
 
 async function membersAt(): Promise<Readonly<Record<string, string>>> {

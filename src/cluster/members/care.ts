@@ -3,7 +3,7 @@
 import type { MemberSpec } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
 import { named } from './health.js'
-import type { Look, Outlook } from './outlook.js'
+import { isBusy, type Look, type Outlook } from './outlook.js'
 import type { Seen } from './seen.js'
 
 /** Most members without a vote that are kept while they are away. Deployments under new names leave some behind each time. */
@@ -31,9 +31,8 @@ export class Care {
       try {
         if (await this.#step(look)) continue
       } catch (error) {
-        const isPassing = isRaftError(error, 'RAFT_CONFIGURATION_PENDING') || isRaftError(error, 'RAFT_TRANSFERRING')
         const isCalledOff = this.#signal.aborted || isRaftError(error, 'RAFT_ABORTED')
-        if (!isPassing && !isCalledOff) this.#warn('step', `The members can't be changed yet: ${textOf(error)}`)
+        if (!isBusy(error) && !isCalledOff) this.#warn('step', `The members can't be changed yet: ${textOf(error)}`)
       }
       await this.#outlook.news(this.#signal)
     }

@@ -2,13 +2,13 @@
 import type { RaftStatus } from '../../node/driver/status.js'
 import type { Health } from '../types.js'
 import { lossesBorne } from '../../node/rules/losses.js'
-import type { Seen } from './seen.js'
+import { type Seen, votersIn } from './seen.js'
 
 /** @param seen - null while this process has not caught up, and so doesn't know who is there */
 export function healthOf(status: RaftStatus, seen: readonly Seen[] | null): Omit<Health, 'ready' | 'wanted'> {
   const voters = seen?.filter(({ votes }) => votes) ?? []
   const missing = voters.filter(({ answers }) => !answers).map(({ id }) => id)
-  const counts = { voters: status.configuration.members.filter(({ suffrage }) => suffrage === 'voter').length, missing }
+  const counts = { voters: votersIn(status.configuration).length, missing }
   if (!status.quorumOk) {
     const why = status.explanation === null ? '' : `: ${status.explanation}`
     return { ...counts, bears: -1, text: `This process hears no majority${why}` }

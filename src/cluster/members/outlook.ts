@@ -1,11 +1,12 @@
 // What the parts of this room share: the members as this process sees them, how many should vote, and a way to wait for news of them.
 import type { Configuration } from '../../core/types.js'
+import { isRaftError } from '../../errors.js'
 import type { RaftStatus } from '../../node/driver/status.js'
 import type { Engine } from '../engine.js'
 import { Waits } from '../waits.js'
 import { type Marks, marksOf } from '../../node/rules/marks.js'
 import { Presence } from './presence.js'
-import { type Seen, seenBy } from './seen.js'
+import { type Seen, seenBy, votersIn } from './seen.js'
 
 /** With three, a cluster that was scaled to five would bear one loss and not two. */
 const DEFAULT_VOTERS = 5
@@ -69,7 +70,7 @@ export class Outlook {
   areVotesMoving({ configuration }: RaftStatus): boolean {
     const committed = this.#committed ?? configuration
     const isJoint = [configuration, committed].some(({ votersOutgoing }) => votersOutgoing.length > 0)
-    return isJoint || votersIn(configuration) !== votersIn(committed)
+    return isJoint || votersIn(configuration).join() !== votersIn(committed).join()
   }
 
   /** Resolves when a process has come or closed, or members or leader have changed; else after a while, or when the signal aborts. */
@@ -85,6 +86,7 @@ export class Outlook {
   }
 }
 
-function votersIn({ members }: Configuration): string {
-  return members.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? id : [])).join()
+/** Whether a change was refused only because the leader is busy with another one, or with a hand-over. */
+export function isBusy(error: unknown): boolean {
+  return isRaftError(error, 'RAFT_CONFIGURATION_PENDING') || isRaftError(error, 'RAFT_TRANSFERRING')
 }

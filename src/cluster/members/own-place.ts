@@ -4,7 +4,7 @@ import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { lastWordOf } from './health.js'
 import { hasMarks, marksOf, withMarks } from '../../node/rules/marks.js'
-import type { Look, Outlook } from './outlook.js'
+import { isBusy, type Look, type Outlook } from './outlook.js'
 import type { Seen } from './seen.js'
 
 /** How long a process that closes waits for others to take its vote, ms: a machine that goes down can't be held up. */
@@ -146,7 +146,7 @@ export class OwnPlace {
         await ask()
         return
       } catch (error) {
-        if (!isRaftError(error, 'RAFT_CONFIGURATION_PENDING') && !isRaftError(error, 'RAFT_TRANSFERRING')) throw error
+        if (!isBusy(error)) throw error
         await this.#outlook.news(signal)
       }
     }

@@ -1,6 +1,6 @@
 // The members as one process sees them at a moment: who answers, and who is gone. The leader hears all of them itself. The others go by
 // the signs of life in the log, and so notice a killed process some seconds later.
-import type { Member } from '../../core/types.js'
+import type { Configuration, Member } from '../../core/types.js'
 import type { PeerStatus } from '../../node/driver/peer-status.js'
 import type { RaftStatus } from '../../node/driver/status.js'
 import { type Marks, marksOf } from '../../node/rules/marks.js'
@@ -79,4 +79,8 @@ function silenceOf(id: string, peer: PeerStatus | undefined, { presence, aliveMs
   if (peer.lastContactMs !== null) return peer.lastContactMs
   // While there was no leader nobody could be heard, so a new one first gives everybody the time to answer.
   return ledMs < aliveMs ? ledMs : Math.max(ledMs, presence.silentMs(id))
+}
+
+export function votersIn({ members }: Configuration): readonly string[] {
+  return members.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? id : []))
 }

@@ -2,6 +2,7 @@
 import { findMember } from '../../core/configuration.js'
 import { currentConfiguration } from '../../core/core.js'
 import { leaseEnd } from '../../core/lease.js'
+import { isVoter } from '../../core/quorum.js'
 import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogIndex, Member, NodeId, Role, Term } from '../../core/types.js'
 import type { RaftError, RaftErrorCode } from '../../errors.js'
@@ -250,7 +251,7 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
     const within = `within ${settings.electionTimeoutMs} ms`
     if (state.role === 'leader') return `This leader heard no quorum of ${votersText(state)} ${within}.${hint}`
     // A learner holds no election, so it remembers its last leader however long that is gone.
-    return votersOf(state).includes(options.id)
+    return isVoter(state.quorum, options.id)
       ? `The leader '${state.leaderId}' was not heard ${within}: an election is near.${hint}`
       : `The leader '${state.leaderId}' was not heard ${within}, and ${explainNoVote(state, facts)}${hint}`
   }
