@@ -7,6 +7,7 @@ import { reportError } from '../node/platform/last-resort.js'
 import { ignore } from '../node/platform/promises.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { DueTicker } from '../state-machines/due-ticker.js'
+import { LastWords } from './last-words.js'
 import { Life, type LifeOptions, type Link } from './life.js'
 import { clusterRules, type ClusterRules } from './rules.js'
 import { SilenceWatch } from './silence.js'
@@ -57,6 +58,7 @@ export class Engine {
   readonly #ticker: DueTicker
   readonly #tasks = new Set<Promise<void>>()
   #closed: Promise<void> | null = null
+  #lastWords: LastWords | null = null
 
   constructor({ rules = clusterRules, maxClockDriftRatio = DRIFT_RATIO, ...options }: EngineOptions) {
     const { node, clock, logger, state } = options
@@ -117,7 +119,7 @@ export class Engine {
 
   /**
    * Tells the cluster of something that has ended here. It is tried until it is done or this life of the process is over, because
-   * nobody else can free it. Resolves then, or after some seconds.
+   * nobody else can free it. Resolves then, or after some seconds. It also works while the cluster closes: see `LastWords`.
    */
   async insist<Name extends PartName>(life: ProcessKey, part: Name, command: CommandOf<Name>): Promise<void> {
     const { waits } = this.life
@@ -131,7 +133,12 @@ export class Engine {
         }
       }
     }
-    await waits.settled(tell(), { timeoutMs: CALL_TIMEOUT_MS })
+    if (!this.life.isOver) await waits.settled(tell(), { timeoutMs: CALL_TIMEOUT_MS })
+    // Listeners of the signals get here before `close` has returned.
+    else if (this.#lastWords === null) await Promise.resolve()
+    // A job that the close has cut short neither failed nor is done: the goodbye marks it as broken.
+    const session = part === 'orders' ? null : this.life.session
+    await this.#lastWords?.say(session, this.#options.wrap([part, life, command] as never))
   }
 
   /** For another state machine of the same node. @param command - as that of the node takes it. @throws RaftError as `propose` of a session */
@@ -162,9 +169,13 @@ export class Engine {
     }
   }
 
-  /** Aborts what is held, gives its tasks a moment to end, and gives all back with one entry. The node runs on. */
-  close(): Promise<void> {
+  /**
+   * Aborts what is held, gives its tasks a moment to end, and gives all back with one entry. The node runs on.
+   * @param whole - the closing that this is the first step of
+   */
+  close(whole?: Promise<void>): Promise<void> {
     this.#closed ??= this.#close()
+    this.#lastWords ??= new LastWords(this.clock, whole ?? this.#closed, () => this.#tasks.size > 0)
     return this.#closed
   }
 

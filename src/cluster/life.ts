@@ -74,6 +74,11 @@ export class Life {
     return this.#over.signal
   }
 
+  /** For what is said between the end and the goodbye. */
+  get session(): Link['session'] | null {
+    return this.#session
+  }
+
   /** May be called again. */
   begin(): void {
     if (this.#timer !== null || this.isOver) return

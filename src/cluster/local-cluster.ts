@@ -115,7 +115,7 @@ export class LocalCluster implements Cluster {
       // Closing aborts signals at once, and their listeners may call this again.
       let follow: (closed: Promise<void>) => void = () => {}
       this.#closed = new Promise((resolve) => (follow = resolve))
-      follow(this.#close(leave).finally(this.#onClosed))
+      follow(this.#close(leave, this.#closed).finally(this.#onClosed))
     }
     // Only who asked for the leave is told that it failed.
     if (!leave) return this.#closed.catch((error: unknown) => (this.#isLeaving ? undefined : Promise.reject(error)))
@@ -130,8 +130,8 @@ export class LocalCluster implements Cluster {
   }
 
   /** Tasks and locks, then the vote, then the leadership and the node. */
-  async #close(leaves: boolean): Promise<void> {
-    await this.#engine.close()
+  async #close(leaves: boolean, closed: Promise<void>): Promise<void> {
+    await this.#engine.close(closed)
     try {
       await this.#members.close(leaves)
     } finally {

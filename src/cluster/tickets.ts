@@ -60,7 +60,9 @@ export class Tickets {
         // This life of the process is over, and with it the place among those who wait: it asks again.
       } catch (error) {
         // It may stand among them all the same.
-        void this.#leave(mine)
+        const hasLeft = this.#leave(mine)
+        // After a close or the `stop` of a role the process may end, and must not be next in line. Other errors come on time.
+        if (this.#engine.life.isOver || this.#part === 'roles') await hasLeft
         throw error
       }
     }

@@ -1,0 +1,47 @@
+// What ends here while the cluster closes, such as a lock that is given back. Its call must not settle before the others know,
+// because the program may end with that call, and they would wait for its silence.
+import type { Clock } from '../interfaces/clock.js'
+import type { Link } from './life.js'
+import { Waits } from './waits.js'
+
+/** The goodbye frees everything at once, and stands in the queue after these. So there are not many; further calls wait for it. */
+const MAX_WORDS = 1_024
+/** Longest wait for an answer, and for the end of the closing. */
+const CALL = { timeoutMs: 5_000 }
+
+export class LastWords {
+  /** Those of the life have ended by now. */
+  readonly #waits: Waits
+  readonly #closed: Promise<unknown>
+  readonly #hasTasks: () => boolean
+  #count = 0
+
+  /** @param closed - settles when nothing is left to do before the process may end */
+  constructor(clock: Clock, closed: Promise<unknown>, hasTasks: () => boolean) {
+    this.#waits = new Waits(clock)
+    this.#closed = closed
+    this.#hasTasks = hasTasks
+  }
+
+  /**
+   * Resolves when the closing is over. While tasks run it resolves as soon as the entry is applied: the caller may be one of them, and
+   * the closing waits for those.
+   * @param session - null if there is nothing to say but the goodbye
+   */
+  async say(session: Link['session'] | null, entry: unknown): Promise<void> {
+    const isSaid = session === null || (await this.#propose(session, entry))
+    if (!(isSaid && this.#hasTasks())) await this.#waits.settled(this.#closed, CALL)
+  }
+
+  async #propose(session: Link['session'], entry: unknown): Promise<boolean> {
+    this.#count += 1
+    if (this.#count > MAX_WORDS) return false
+    try {
+      await session.propose(entry, CALL)
+      return true
+    } catch {
+      // The goodbye frees it, if anything does.
+      return false
+    }
+  }
+}
