@@ -54,7 +54,7 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
 }
 
 async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: WaitReport): Promise<Cluster> {
-  const { node: given, states, aliveMs } = resolved
+  const { node: given, states, aliveMs, signals } = resolved
   const disk = resolved.folder === null ? null : await DamagedDisk.of(resolved.folder)
   const usual = { addresses: given.addresses, ...(await placeOf(resolved)) }
   const place = disk?.placeFor(usual) ?? usual
@@ -88,7 +88,8 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
   members.begin()
   waits.follow(node, clock)
   if (resolved.entrance === 'alone') sayWhere(node, logger)
-  const onClosed = resolved.signals ? closeAtSignals({ close: () => cluster.close(), logger }) : undefined
+  const finish = typeof signals === 'function' ? signals : undefined
+  const onClosed = signals === false ? undefined : closeAtSignals({ finish, close: () => cluster.close(), logger })
   const cluster: Cluster = new LocalCluster(engine, states, members, onClosed)
   return cluster
 }

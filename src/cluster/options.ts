@@ -55,10 +55,10 @@ export interface ClusterOptions {
   /** A leader hands over to a voter that should `rather` lead, and one that should `seldom` to any other. @defaultValue no preference */
   leads?: 'rather' | 'seldom' | undefined
   /**
-   * Closes at SIGTERM and SIGINT, and then ends the process; a second signal ends it at once. A program that has work of its own to finish
-   * first, such as requests, listens to the signals itself and calls `close()`. @defaultValue false
+   * Closes at SIGTERM and SIGINT, and then ends the process; a second signal ends it at once. A function is awaited before the cluster
+   * closes, for work that has to be finished first: `() => new Promise((done) => server.close(done))`. @defaultValue false
    */
-  signals?: boolean | undefined
+  signals?: boolean | (() => unknown) | undefined
   /** State machines of your own, by name. Give them all from the first start on. @defaultValue none */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- each has commands and results of its own
   states?: Readonly<Record<string, StateMachine<any, any>>> | undefined

@@ -40,7 +40,7 @@ export interface ResolvedClusterOptions {
   readonly address: string | null
   readonly states: NonNullable<ClusterOptions['states']>
   readonly aliveMs: number
-  readonly signals: boolean
+  readonly signals: NonNullable<ClusterOptions['signals']>
   readonly node: Partial<RaftNodeOptions>
 }
 
@@ -87,7 +87,9 @@ export async function resolveClusterOptions(
   if (checkMs('aliveMs', aliveMs) < MIN_ALIVE_MS) {
     refuse(`aliveMs is ${aliveMs}: use at least ${MIN_ALIVE_MS}, since nobody is heard while a new leader is elected`)
   }
-  if (typeof signals !== 'boolean') refuse(`signals is ${show(signals)}: use true or false`)
+  if (typeof signals !== 'boolean' && typeof signals !== 'function') {
+    refuse(`signals is ${show(signals)}: use true or false, or a function to run before the cluster closes`)
+  }
   checkObject('node', node, 'an object with options of RaftNode')
   for (const [key, name] of OWN) if (key in node) refuse(`node.${key} is not for openCluster: give it as ${name}`)
   if (node.codec !== undefined) checkCodec(node.codec)

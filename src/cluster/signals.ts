@@ -10,6 +10,8 @@ const SIGNALS = ['SIGTERM', 'SIGINT'] as const
 const ECHO_MS = 500
 
 interface Closable {
+  /** What the application has to finish while the cluster still serves it. */
+  readonly finish: (() => unknown) | undefined
   readonly close: () => Promise<void>
   readonly logger: Logger
 }
@@ -41,8 +43,18 @@ async function closeAll(): Promise<void> {
   process.on('uncaughtException', (error: unknown) => {
     if (first !== undefined && !isOfClosing(error)) reportError(first.logger, {}, 'Uncaught while closing', error)
   })
+  // All of them first: a request may use several clusters.
+  await Promise.all([...open].map(finish))
   // One that was being opened may come meanwhile.
   while (open.size > 0) await Promise.all([...open].map(close))
+}
+
+async function finish(cluster: Closable): Promise<void> {
+  try {
+    await cluster.finish?.()
+  } catch (error) {
+    reportError(cluster.logger, {}, 'The function of the option signals failed', error)
+  }
 }
 
 async function close(cluster: Closable): Promise<void> {

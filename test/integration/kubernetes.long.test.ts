@@ -147,6 +147,9 @@ async function started(pods: readonly Pod[]): Promise<void> {
   for (const pod of pods) await pod.ready()
 }
 
+/** The exit code of a pod that has closed, and then ends as the signal would have ended it. */
+const BY_SIGNAL = null
+
 /** One more pod, then one fewer. The pause before SIGTERM lasts until no client can still mean the old pod. */
 async function rollDeployment(endpoints: Pod[], clients: Clients): Promise<void> {
   for (const [at, old] of [...endpoints].entries()) {
@@ -154,7 +157,7 @@ async function rollDeployment(endpoints: Pod[], clients: Clients): Promise<void>
     await started([next])
     endpoints[at] = next
     await clients.goOn()
-    expect(await old.machine.stop('SIGTERM')).toBe(0)
+    expect(await old.machine.stop('SIGTERM')).toBe(BY_SIGNAL)
     await clients.goOn()
   }
 }
@@ -162,7 +165,7 @@ async function rollDeployment(endpoints: Pod[], clients: Clients): Promise<void>
 /** The last pod first, and each comes back at another address. */
 async function rollCore(core: readonly Pod[], clients: Clients): Promise<void> {
   for (const pod of core.toReversed()) {
-    expect(await pod.machine.stop('SIGTERM')).toBe(0)
+    expect(await pod.machine.stop('SIGTERM')).toBe(BY_SIGNAL)
     pod.machine.move()
     publish(core)
     await started([pod])
@@ -213,12 +216,13 @@ it.runIf(hasMachines)(
     publish([...core, ...more])
     await started(more)
     await says('5 of 5 voters')
-    expect(await Promise.all(more.map(({ machine }) => machine.stop('SIGTERM')))).toEqual([0, 0])
+    expect(await Promise.all(more.map(({ machine }) => machine.stop('SIGTERM')))).toEqual([BY_SIGNAL, BY_SIGNAL])
     await says('3 of 3 voters')
 
     for (const pod of [...core, ...endpoints]) {
       const counts = await Promise.all(clients.acknowledged.map((_, client) => pod.ask('GET', `/${client}`)))
       expect(counts).toEqual(clients.acknowledged.map((count) => `200 ${count}`))
+      expect(pod.machine.output).not.toContain('was silent for too long')
     }
   },
   360_000,

@@ -13,7 +13,14 @@ async function open(id, beforeClose) {
     console.log(`${id} is closed`)
   }
   const transport = new MemoryNetwork().transport(id)
-  return openCluster({ id, storage, transport, signals: true, node: { logger: consoleLogger('error') } })
+  const signals = how === 'finishes' && id === 'b' ? finish : true
+  return openCluster({ id, storage, transport, signals, node: { logger: consoleLogger('error') } })
+}
+
+async function finish() {
+  await first.map('requests').set('last', 1)
+  console.log('finished')
+  throw new Error('of the last request')
 }
 
 const first = await open('a', () => {})

@@ -34,6 +34,15 @@ describe.skipIf(process.platform === 'win32')('signals: true', () => {
     expect(await ended).toEqual({ by: 143, printed: 'runs\nheard\na is closed\nb is closed\n' })
   })
 
+  it('lets a function finish while all clusters serve, and closes them although it fails', async () => {
+    const { child, ended } = await started('finishes')
+    child.kill('SIGINT')
+    const { by, printed } = await ended
+    expect(by).toBe('SIGINT')
+    expect(printed).toContain('The function of the option signals failed')
+    expect(printed.match(/^(finished|. is closed)$/gm)).toEqual(['finished', 'a is closed', 'b is closed'])
+  })
+
   it('takes a signal that comes twice in a moment for one', async () => {
     const { child, ended } = await started()
     // Both wait for the process, and come together.
