@@ -101,14 +101,21 @@ export class Jobs {
 
   #begin({ key, process, ticket, token, forMs }: Begun): Claim {
     const { life, clock } = this.#engine
-    const abort = new AbortController()
-    const forget = life.lease.hold((reason) => abort.abort(reason))
-    const timer: Timer = clock.schedule(clock.now() + forMs, () => {
+    let until = clock.now() + forMs
+    const stop = (): void => {
+      until = Number.POSITIVE_INFINITY
+      timer.cancel()
+    }
+    const endIfOver = (): void => {
+      if (clock.now() < until) return
+      stop()
       abort.abort(new RaftError('RAFT_TIMEOUT', 'the time of the job is over: another process may run it'))
       // Until then nobody else may, whatever log time says.
       void this.#engine.insist(process, 'orders', { type: 'finish', key, ticket, isDone: false })
-    })
-    const stop = (): void => timer.cancel()
+    }
+    const abort = life.lease.controller(endIfOver)
+    const forget = life.lease.hold((reason) => abort.abort(reason))
+    const timer: Timer = clock.schedule(until, endIfOver)
     const end = (): void => {
       forget()
       stop()

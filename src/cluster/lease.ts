@@ -1,5 +1,5 @@
 // Until when this process may hold anything. Aborts all that is held when that is over, without a word from anybody: a process that
-// is cut off, or was suspended, hears nothing.
+// is cut off, or was suspended, hears nothing. No timer fires in a process that computes, so a signal also reads the clock when it is asked.
 import { RaftError } from '../errors.js'
 import type { Clock, Timer } from '../interfaces/clock.js'
 
@@ -14,6 +14,8 @@ export class Lease {
   readonly #held = new Set<Abort>()
   #until = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
+  /** Why all is being aborted, while it is: a listener of one signal may ask another one. */
+  #ending: RaftError | null = null
 
   constructor(clock: Clock, leaseMs: number) {
     this.#clock = clock
@@ -33,9 +35,23 @@ export class Lease {
     this.#until = Number.NEGATIVE_INFINITY
     this.#timer?.cancel()
     this.#timer = null
-    const all = [...this.#held]
-    this.#held.clear()
-    for (const abort of all) abort(reason)
+    this.#ending = reason
+    for (const abort of this.#held) {
+      this.#held.delete(abort)
+      abort(reason)
+    }
+    this.#ending = null
+  }
+
+  /**
+   * Makes the signal of a `Held`: abort it in `hold`. Its `aborted`, `reason` and `throwIfAborted` end a lease that is over before they answer.
+   * @param look - called then, too, until the signal aborts: for what has an end of its own
+   */
+  controller(look?: () => void): AbortController {
+    return lookingController(() => {
+      this.#endIfOver()
+      look?.()
+    })
   }
 
   /** Calls `abort` when the lease is over. Only while it is valid. Returns a function that forgets it. */
@@ -50,14 +66,35 @@ export class Lease {
     const now = this.#clock.now()
     this.#timer = this.#clock.schedule(Math.min(this.#until, now + this.#leaseMs / LOOKS), () => {
       this.#timer = null
-      if (this.isValid) this.#watch()
-      else
-        this.end(
-          new RaftError(
-            'RAFT_TIMEOUT',
-            'this process had no answer from the cluster for too long: what it held may be given to others',
-          ),
-        )
+      this.#endIfOver()
+      this.#watch()
     })
   }
+
+  #endIfOver(): void {
+    if (this.#held.size === 0 || this.isValid) return
+    const text = 'this process had no answer from the cluster for too long: what it held may be given to others'
+    this.end(this.#ending ?? new RaftError('RAFT_TIMEOUT', text))
+  }
+}
+
+/** The signal is one of the platform, with three properties of its own: `fetch` and others take no imitation. */
+function lookingController(look: () => void): AbortController {
+  const controller = new AbortController()
+  const { signal } = controller
+  const inherited: object = Object.getPrototypeOf(signal)
+  const read = (name: keyof AbortSignal): unknown => Reflect.get(inherited, name, signal)
+  const ask = (name: keyof AbortSignal): unknown => {
+    if (read('aborted') === false) look()
+    return read(name)
+  }
+  const throwIfAborted = (): void => {
+    if (ask('aborted') === true) throw read('reason')
+  }
+  Object.defineProperties(signal, {
+    aborted: { get: () => ask('aborted'), configurable: true },
+    reason: { get: () => ask('reason'), configurable: true },
+    throwIfAborted: { value: throwIfAborted, configurable: true, writable: true },
+  })
+  return controller
 }

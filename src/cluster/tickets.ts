@@ -82,7 +82,7 @@ export class Tickets {
 
   #hold(mine: Ticket, token: number, signal: AbortSignal | undefined): Holding {
     const { life } = this.#engine
-    const abort = new AbortController()
+    const abort = life.lease.controller()
     const end = (reason: unknown): void => {
       forget()
       if (signal !== undefined) unwatchAbort(signal, end)

@@ -75,7 +75,10 @@ export interface Health {
 export interface Held {
   /** Only ever grows, over all locks, roles and jobs: what is protected refuses a smaller one than it has seen. */
   readonly token: number
-  /** Aborts when it is no longer held, and before any other process can have it. */
+  /**
+   * Aborts when it is no longer held, and before any other process can have it. `aborted` and `throwIfAborted()` read the clock, so they are
+   * right also after the process has computed or stood still, before any timer has fired: ask right before a write.
+   */
   readonly signal: AbortSignal
 }
 

@@ -23,6 +23,7 @@ describe('the profile of the cluster layer', () => {
     ['job-free-too-early', 'once-in-time', 1n],
     ['silence-too-short', 'one-holder', 1n],
     ['held-without-drift', 'one-holder', 6n],
+    ['held-until-timer', 'one-holder', 14n],
     ['waiter-that-left-is-granted', 'granted-in-order', 1n],
     ['jobs-not-in-snapshot', 'same-results', 4n],
   ] as const)('finds the seeded bug %s', async (bug, due, firstSeed) => {

@@ -25,6 +25,11 @@ export const CLUSTER_LAYER_BUGS: BugTable = {
     description: 'a process holds what it has for as long as others wait, although its clock may be slower than theirs',
     layer: { rules: { leaseMs: (aliveMs) => aliveMs } },
   },
+  'held-until-timer': {
+    ...ofLock,
+    description: 'a signal aborts by a timer alone, so that a task which stood still is told that it still holds',
+    layer: { breakEngine: ({ life }) => void (life.lease.controller = () => new AbortController()) },
+  },
   'silence-too-short': {
     ...ofLock,
     description: 'the leader gives up a process after half the time that it may be silent',

@@ -12,7 +12,10 @@ export interface Given {
   readonly by: NodeId
   readonly gate: ProcessGate
   readonly token: number
+  /** Only its own process may ask it, because asking can abort it. */
   readonly signal: AbortSignal
+  /** Whether the listeners of the signal were called. */
+  readonly isTold: () => boolean
 }
 
 /** By how much log time may go faster than true time: the clock of a leader by a tenth, and log time by a tenth of that. */
@@ -46,7 +49,10 @@ export class HeldJudge {
     if (given.gate.isDead || !this.#isNewer(given)) return
     const others = (this.#held.get(given.what) ?? []).filter(isHeld)
     this.#held.set(given.what, [...others, given])
-    for (const other of others) this.#expectAborted(other, given)
+    for (const other of others) {
+      this.#expectAborted(other, given)
+      if (other.gate.isPaused) this.#expectAnswer(other, given)
+    }
   }
 
   /** A job has ended: its signal doesn't abort then, and another process may have it. */
@@ -96,6 +102,17 @@ export class HeldJudge {
     return false
   }
 
+  /** A task that goes on after its process stood still asks its signal before any timer has fired. */
+  #expectAnswer(other: Given, given: Given): void {
+    other.gate.enterFirst(() => {
+      if (other.signal.aborted) return
+      this.#invariants.fail(
+        'one-holder',
+        `${other.by} wakes and still holds ${given.what}, which ${given.by} was given`,
+      )
+    })
+  }
+
   /**
    * A process that stands still can't abort anything, and does nothing either. When it wakes it has to, before all that is due at that
    * moment has run.
@@ -112,6 +129,6 @@ export class HeldJudge {
   }
 }
 
-function isHeld({ gate, signal }: Given): boolean {
-  return !gate.isDead && !signal.aborted
+function isHeld({ gate, isTold }: Given): boolean {
+  return !gate.isDead && !isTold()
 }

@@ -1,5 +1,5 @@
 // Harm to whoever holds something: its answers come late, its clock is slow and those of the others are fast, and then it is cut off, until
-// others have been given what it held. Chance alone hardly ever brings this together.
+// others have been given what it held. In some runs it also stands still that long. Chance alone hardly ever brings this together.
 import type { NodeId } from '../../core/types.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { HeldJudge } from './held-judge.js'
@@ -14,10 +14,12 @@ interface HolderHarmOptions {
 
 export class HolderHarm {
   readonly #options: HolderHarmOptions
+  readonly #pauses: boolean
   #isEnded = false
 
   constructor(options: HolderHarmOptions) {
     this.#options = options
+    this.#pauses = options.random.fork('pauses').chance(0.2)
   }
 
   begin(): void {
@@ -44,7 +46,9 @@ export class HolderHarm {
     // Soon after the answers that were held back.
     this.#later(lateMs + aliveMs * random.between(0.02, 0.15), () => {
       cluster.inject({ type: 'partition', groups: [[holder], others] })
-      this.#later(aliveMs * random.between(0.5, 2.5), () => cluster.inject({ type: 'heal' }))
+      const forMs = aliveMs * random.between(0.5, 2.5)
+      if (this.#pauses) cluster.inject({ type: 'pause', node: holder, forMs })
+      this.#later(forMs, () => cluster.inject({ type: 'heal' }))
     })
   }
 

@@ -8,6 +8,8 @@ export interface LayerBug {
   readonly rules?: Partial<ClusterRules> | undefined
   /** Breaks the replicated state of each life of a process, before its node starts. */
   readonly breakState?: ((state: ClusterState) => void) | undefined
+  /** The same for what locks, roles and jobs stand on; in runs of the profile `cluster`. */
+  readonly breakEngine?: ((engine: Engine) => void) | undefined
   /** The same for what sees to its place among the members; in runs of the profile `deployments`. */
   readonly breakProcess?: ((engine: Engine, members: Members) => void) | undefined
 }

@@ -66,6 +66,7 @@ export class Member {
       maxClockDriftRatio,
       wrap: (command) => command,
     })
+    bug?.breakEngine?.(this.#engine)
     this.cluster = new LocalCluster(this.#engine)
   }
 
@@ -188,16 +189,18 @@ export class Member {
   #given(what: string, { token, signal }: Held) {
     const { timeline, trace, coverage } = this.#world
     const { gate } = this.#life
+    let isTold = signal.aborted
     if (!gate.isDead) {
       trace.record(timeline.nowMs, this.id, 'begins', { what, token })
       coverage.count(`layer.begins.${what.split(' ')[0]}`)
       signal.addEventListener('abort', () => {
+        isTold = true
         if (gate.isDead) return
         trace.record(timeline.nowMs, this.id, 'aborted', { what, token })
         if (isRaftError(signal.reason, 'RAFT_TIMEOUT')) coverage.count('layer.leaseEnded')
       })
     }
-    return { what, by: this.id, gate, token, signal }
+    return { what, by: this.id, gate, token, signal, isTold: () => isTold }
   }
 
   /** Takes its time, whatever its signal says: some tasks don't look. */

@@ -42,6 +42,11 @@ export class ProcessGate {
     this.#held.push({ kind, run })
   }
 
+  /** For a paused process: `run` is the first thing that it does when it wakes, as the rest of a turn that took long. */
+  enterFirst(run: () => void): void {
+    this.#held.unshift({ kind: 'timer', run })
+  }
+
   /** Effects of the process so far: messages sent and writes begun. */
   get effectCount(): number {
     return this.#effectCount

@@ -1,8 +1,9 @@
 // A process must have stopped before another one has what it held, without a word from anybody. Each rule that this hangs on is
 // also tried in a wrong form, and must then be missed.
-import { describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type ClusterRules, clusterRules } from '../../../src/cluster/rules.js'
-import { Stage } from './stage.js'
+import type { Held } from '../../../src/cluster/types.js'
+import { type Process, Stage } from './stage.js'
 
 interface Try {
   readonly rules?: Partial<ClusterRules>
@@ -79,5 +80,66 @@ describe('a holder whom nobody hears', () => {
   it('would be too late if the leader were impatient', async () => {
     const isSilent: ClusterRules['isSilent'] = ({ heardAt, now, aliveMs }) => now - heardAt >= aliveMs / 2
     expect(await isLate({ rules: { isSilent } })).toBe(true)
+  })
+})
+
+describe('a holder in which no timer fires', () => {
+  let stage: Stage
+  let holder: Process
+  beforeEach(async () => {
+    stage = new Stage()
+    await stage.startAll()
+    holder = stage.followers[0]!
+  })
+  afterEach(() => stage.stop())
+
+  type Take = (task: (held: Held) => Promise<void>) => unknown
+  const lock: Take = (task) => holder.cluster.lock('door').run({}, task)
+  const role: Take = (task) => holder.cluster.lead('mailer', task)
+  const job: Take = (task) => holder.cluster.once('report', { forMs: 60_000 }, task)
+
+  async function signalOf(take: Take): Promise<AbortSignal> {
+    const given = new Promise<AbortSignal>((resolve) => void take(({ signal }) => new Promise(() => resolve(signal))))
+    return stage.settled(given)
+  }
+
+  async function computeFor(ms: number): Promise<void> {
+    stage.pause(holder)
+    await stage.run(ms)
+  }
+
+  it.each(Object.entries({ lock, role, job }))('is told by the clock that its %s is gone', async (_, take) => {
+    const signal = await signalOf(take)
+    let events = 0
+    signal.addEventListener('abort', () => (events += 1))
+    await computeFor(300)
+    expect(signal.aborted).toBe(false)
+    await computeFor(5_000)
+    expect([events, signal.aborted, events]).toEqual([0, true, 1])
+  })
+
+  it.each<[string, (signal: AbortSignal) => unknown]>([
+    ['throwIfAborted', (signal) => signal.throwIfAborted()],
+    ['reason', (signal) => Promise.reject(signal.reason)],
+    ['fetch', (signal) => fetch('data:,written', { signal })],
+  ])('is told so by %s, too', async (_, ask) => {
+    const signal = await signalOf(lock)
+    await computeFor(5_000)
+    await expect((async () => ask(signal))()).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
+  })
+
+  it('is told that the time of its job is over while its lease lasts', async () => {
+    const signal = await signalOf((task) => holder.cluster.once('report', { forMs: 200 }, task))
+    const other = await signalOf(lock)
+    await computeFor(300)
+    expect([signal.reason?.message, other.aborted]).toEqual([expect.stringContaining('time of the job is over'), false])
+  })
+
+  it('finds all its signals aborted in the listener of the first one, for the same reason', async () => {
+    const [first, second] = [await signalOf(lock), await signalOf(job)]
+    let reason: unknown
+    first.addEventListener('abort', () => (reason = second.reason))
+    await stage.settled(holder.cluster.close())
+    expect(reason).toMatchObject({ code: 'RAFT_STOPPED' })
   })
 })

@@ -147,12 +147,12 @@ class Lives {
     this.#holds.push(hold)
   }
 
-  /** A process that stands still does nothing with what it holds. */
+  /** The signal of a process that stands still is right, too. */
   #judge(hold: Hold): void {
     if (hold.held.signal.aborted) return
     for (const { lock, process, held } of this.#holds) {
       const isOther = lock === hold.lock && held !== hold.held
-      if (!isOther || held.signal.aborted || process.clock.isPaused) continue
+      if (!isOther || held.signal.aborted) continue
       this.#problems.push(`${process.id} and ${hold.process.id} have ${lock} at ${this.#stage.clock.now()}`)
     }
   }
