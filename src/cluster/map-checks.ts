@@ -27,17 +27,17 @@ export function checkVersion(name: string, version: number | undefined): void {
 }
 
 /** @throws RaftError RAFT_TOO_LARGE */
-export function checkValueBytes(key: string, { length }: Uint8Array): void {
+export function checkValueBytes({ length }: Uint8Array): void {
   if (length <= MAP_LIMITS.valueBytes) return
   const advice = 'keep large things in a file or a store, and their name here'
   throw new RaftError(
     'RAFT_TOO_LARGE',
-    `the value of '${key}' takes ${length} bytes, and a map holds up to ${MAP_LIMITS.valueBytes}: ${advice}`,
+    `the value takes ${length} bytes, and a map holds up to ${MAP_LIMITS.valueBytes}: ${advice}`,
   )
 }
 
 /** The same call succeeds only when somebody has deleted something. */
-export function fullError(map: string, limit: FullLimit): RaftError {
+export function fullError(limit: FullLimit): RaftError {
   const { maps, keys, bytes, keysOfProcess } = MAP_LIMITS
   const texts: Readonly<Record<FullLimit, string>> = {
     maps: `there are ${maps} maps already: use keys with a prefix in one of them`,
@@ -45,5 +45,5 @@ export function fullError(map: string, limit: FullLimit): RaftError {
     bytes: `all maps together hold ${bytes} bytes at most: delete keys, or store smaller values`,
     keysOfProcess: `this process holds ${keysOfProcess} keys by whileAlive already: delete some`,
   }
-  return new RaftError('RAFT_OVERLOADED', `map '${map}' can't take the key: ${texts[limit]}`, { retryable: false })
+  return new RaftError('RAFT_OVERLOADED', texts[limit], { retryable: false })
 }

@@ -19,11 +19,14 @@ export interface UpdatedKey {
   write(bytes: Uint8Array, ifVersion: number): Promise<boolean>
 }
 
+/** Its `cause` is an error of the application, which gets it back as it is. */
+export class ThrownByChange extends Error {}
+
 export class MapUpdates {
   /** By map and key, while one is under way. */
   readonly #waiting = new Map<string, Update[]>()
 
-  /** Resolves with the value that was written. Rejects with what `change` throws. */
+  /** Resolves with the value that was written. Rejects with a `ThrownByChange` if `change` throws. */
   update(target: UpdatedKey, change: ValueChange): Promise<unknown> {
     const name = `${target.map.length}:${target.map}${target.key}`
     return new Promise((resolve, reject) => {
@@ -75,7 +78,7 @@ function changedBy({ map }: UpdatedKey, updates: readonly Update[], first: unkno
   let next = first
   return updates.flatMap((update) => {
     try {
-      const bytes = bytesOfValue(map, update.change(next))
+      const bytes = bytesOfValue(map, resultOf(update, next))
       const { value, isFrozen } = storedValue(bytes)
       next = isFrozen ? value : storedValue(bytes).value
       return [{ update, bytes, value }]
@@ -84,4 +87,12 @@ function changedBy({ map }: UpdatedKey, updates: readonly Update[], first: unkno
       return []
     }
   })
+}
+
+function resultOf({ change }: Update, value: unknown): unknown {
+  try {
+    return change(value)
+  } catch (cause) {
+    throw new ThrownByChange('the function of update threw', { cause })
+  }
 }

@@ -2,9 +2,10 @@
 import type { RaftError } from '../errors.js'
 import { checkFunction, checkGivenKeys, checkMethods } from '../option-checks.js'
 import type { Engine } from './engine.js'
+import { failedCall } from './failed-call.js'
 import { checkSetOptions, checkValueBytes, checkVersion, fullError } from './map-checks.js'
 import { MapResets } from './map-reset.js'
-import { MapUpdates } from './map-updates.js'
+import { MapUpdates, ThrownByChange } from './map-updates.js'
 import { MapWatcher, type Waiting, type WatchContext } from './map-watcher.js'
 import { checkName } from './names.js'
 import type { ClusterState } from './state/cluster-state.js'
@@ -111,12 +112,16 @@ class ClusterMap<V> implements ReplicatedMap<V> {
     checkName('the key', key)
     checkSetOptions(options)
     const { ttlMs, whileAlive, ifVersion } = options
-    const answer = await this.#write(key, bytesOfValue(this.#name, value), {
-      ...(ttlMs === undefined ? {} : { ttlMs: Math.ceil(ttlMs) }),
-      ...(whileAlive ? { whileAlive } : {}),
-      ...(ifVersion === undefined ? {} : { ifVersion }),
-    })
-    return answer.type === 'changed' ? answer.version : null
+    try {
+      const answer = await this.#write(key, bytesOfValue(this.#name, value), {
+        ...(ttlMs === undefined ? {} : { ttlMs: Math.ceil(ttlMs) }),
+        ...(whileAlive ? { whileAlive } : {}),
+        ...(ifVersion === undefined ? {} : { ifVersion }),
+      })
+      return answer.type === 'changed' ? answer.version : null
+    } catch (error) {
+      throw failedCall(`map '${this.#name}': set of '${key}'`, error)
+    }
   }
 
   async delete(key: string, options: { readonly ifVersion?: number | undefined } = {}): Promise<boolean> {
@@ -125,8 +130,12 @@ class ClusterMap<V> implements ReplicatedMap<V> {
     const { ifVersion } = options
     checkVersion('ifVersion', ifVersion)
     const asked = ifVersion === undefined ? {} : { ifVersion }
-    const answer = await this.#maps.engine.propose('maps', { type: 'delete', map: this.#name, key, ...asked })
-    return answer.type === 'changed'
+    try {
+      const answer = await this.#maps.engine.propose('maps', { type: 'delete', map: this.#name, key, ...asked })
+      return answer.type === 'changed'
+    } catch (error) {
+      throw failedCall(`map '${this.#name}': delete of '${key}'`, error)
+    }
   }
 
   async update(key: string, change: (value: V | undefined) => V): Promise<V> {
@@ -141,7 +150,11 @@ class ClusterMap<V> implements ReplicatedMap<V> {
         return answer.type === 'changed'
       },
     }
-    return (await this.#maps.updates.update(target, change as (value: unknown) => unknown)) as V
+    try {
+      return (await this.#maps.updates.update(target, change as (value: unknown) => unknown)) as V
+    } catch (error) {
+      throw error instanceof ThrownByChange ? error.cause : failedCall(`map '${this.#name}': update of '${key}'`, error)
+    }
   }
 
   watch(options: WatchOptions = {}): AsyncIterable<Change<V>> {
@@ -167,9 +180,9 @@ class ClusterMap<V> implements ReplicatedMap<V> {
     value: Uint8Array,
     options: Omit<Extract<MapCommand, { readonly type: 'set' }>, 'type' | 'map' | 'key' | 'value'>,
   ): Promise<MapAnswer> {
-    checkValueBytes(key, value)
+    checkValueBytes(value)
     const answer = await this.#maps.engine.propose('maps', { type: 'set', map: this.#name, key, value, ...options })
-    if (answer.type === 'full') throw fullError(this.#name, answer.limit)
+    if (answer.type === 'full') throw fullError(answer.limit)
     return answer
   }
 }

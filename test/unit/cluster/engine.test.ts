@@ -1,4 +1,5 @@
 // What all of the layer stands on: log time that passes while nobody writes, and commands that the state takes.
+import { RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type Process, Stage } from './stage.js'
 
@@ -30,6 +31,36 @@ describe('the engine', () => {
   ])('refuses what could stop every node: $command', async ({ command }) => {
     const proposed = all[0]!.node.propose(command)
     await expect(stage.settled(proposed)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+  })
+
+  it.each(['set', 'delete', 'update'] as const)(
+    'names the map, the key and the caller of a failed %s',
+    async (call) => {
+      const [process] = stage.followers
+      const map = process!.cluster.map('pages')
+      async function publish(): Promise<void> {
+        await (call === 'set'
+          ? map.set('home', 1)
+          : call === 'delete'
+            ? map.delete('home')
+            : map.update('home', () => 1))
+      }
+      stage.cutOff(process!)
+      const error = (await stage.settled(publish().catch((thrown: unknown) => thrown))) as Error
+      expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'unknown', retryable: false })
+      expect(error.message).toMatch(
+        `map 'pages': ${call} of 'home' failed: the deadline passed before the call was answered`,
+      )
+      expect(error.stack).toContain('publish')
+    },
+  )
+
+  it('passes on what the function of update throws, even an error of this library', async () => {
+    const own = new RaftError('RAFT_ABORTED', 'of the application')
+    const fails = (): never => {
+      throw own
+    }
+    await expect(all[0]!.cluster.map('pages').update('home', fails)).rejects.toBe(own)
   })
 
   it('goes on after a call that was given up, however many come behind it', async () => {
