@@ -54,6 +54,8 @@ export interface RaftErrorOptions {
   leader?: Member | null | undefined
   /** Of a command in a session whose outcome is unknown: the number to repeat. */
   sequence?: number | undefined
+  /** @defaultValue none */
+  subcode?: 'RAFT_BUSY' | undefined
 }
 
 /** Thrown by nodes, stores, transports and tools alike. Its message is one line, whatever names and addresses are in it. */
@@ -68,6 +70,8 @@ export class RaftError extends Error {
   readonly leader: Member | null
   /** Of a session's propose: the number to repeat. */
   declare readonly sequence?: number
+  /** Tells one cause of a `code` from the others. RAFT_BUSY, with RAFT_TIMEOUT: the cluster answers, and another call has the lock. */
+  declare readonly subcode?: 'RAFT_BUSY'
 
   constructor(code: RaftErrorCode, message: string, options: RaftErrorOptions = {}) {
     super(oneLine(message), options.cause === undefined ? undefined : { cause: options.cause })
@@ -77,6 +81,7 @@ export class RaftError extends Error {
     this.retryable = this.outcome === 'rejected' && (options.retryable ?? RETRYABLE.has(code))
     this.leader = options.leader ?? null
     if (options.sequence !== undefined) this.sequence = options.sequence
+    if (options.subcode !== undefined) this.subcode = options.subcode
     Object.defineProperty(this, BRAND, { value: true })
   }
 }
@@ -90,15 +95,21 @@ export class NotLeaderError extends RaftError {
 }
 
 /**
- * Whether `error` is a RaftError, with one of `codes` if any are given. Checks a brand, not the class, so that it holds
- * across copies of the package.
+ * Whether `error` is a RaftError, with one of `codes` if any are given; its `subcode` counts, too. Checks a brand, not the class, so
+ * that it holds across copies of the package.
  */
 export function isRaftError<C extends RaftErrorCode = RaftErrorCode>(
   error: unknown,
   ...codes: readonly C[]
-): error is RaftError & { readonly code: C } {
+): error is RaftError & { readonly code: C }
+export function isRaftError(
+  error: unknown,
+  ...codes: readonly (RaftErrorCode | 'RAFT_BUSY')[]
+): error is RaftError & { readonly subcode: 'RAFT_BUSY' | undefined }
+export function isRaftError(error: unknown, ...codes: readonly string[]): boolean {
   if (typeof error !== 'object' || error === null || !(BRAND in error)) return false
-  return codes.length === 0 || codes.includes((error as unknown as RaftError).code as C)
+  const { code, subcode } = error as unknown as RaftError
+  return codes.length === 0 || codes.includes(code) || (subcode !== undefined && codes.includes(subcode))
 }
 
 /** The message of whatever was thrown. Internal: not exported from the root. */

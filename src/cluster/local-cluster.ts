@@ -6,7 +6,7 @@ import type { AnyRaftNode } from '../node/raft-node.js'
 import { checkFunction, checkKeys, isOptions, oneOf, refuse, show } from '../option-checks.js'
 import type { Engine } from './engine.js'
 import { Jobs } from './jobs.js'
-import { ClusterLock } from './lock.js'
+import { ClusterLocks } from './lock.js'
 import { ClusterMaps } from './map.js'
 import { Members } from './members/members.js'
 import { checkName } from './names.js'
@@ -32,7 +32,7 @@ export class LocalCluster implements Cluster {
   readonly node: AnyRaftNode
   readonly #engine: Engine
   readonly #states: ClusterStates
-  readonly #locks: Tickets
+  readonly #locks: ClusterLocks
   readonly #roles: ConstructorParameters<typeof RoleStanding>[0]
   readonly #maps: ClusterMaps
   readonly #jobs: Jobs
@@ -51,7 +51,7 @@ export class LocalCluster implements Cluster {
     this.node = engine.node
     this.#engine = engine
     this.#states = states
-    this.#locks = new Tickets(engine, 'locks')
+    this.#locks = new ClusterLocks(engine)
     this.#roles = { engine, tickets: new Tickets(engine, 'roles'), turns: new RoleTurns(engine) }
     this.#maps = new ClusterMaps(engine)
     this.#jobs = new Jobs(engine)
@@ -68,7 +68,7 @@ export class LocalCluster implements Cluster {
   }
 
   lock(name: string): Lock {
-    return new ClusterLock(this.#engine, this.#locks, checkName('the name of the lock', name))
+    return this.#locks.lock(checkName('the name of the lock', name))
   }
 
   lead(role: string, task: (held: Held) => Promise<void> | void): Standing {

@@ -1,18 +1,56 @@
-// A lock, as an application holds it: runs a task while it has the lock, or hands the lock out.
-import { RaftError } from '../errors.js'
+// A lock, as an application holds it: runs a task while it has the lock, or hands the lock out. Says why a call did not get it.
+import { isRaftError, RaftError } from '../errors.js'
+import type { Timer } from '../interfaces/clock.js'
+import { BoundedMap } from '../node/platform/bounded-map.js'
 import { checkFunction, checkKeys, refuse, show } from '../option-checks.js'
+import { oneLine } from '../values.js'
 import { CALL_TIMEOUT_MS, type Engine } from './engine.js'
-import type { Holding, Tickets } from './tickets.js'
+import { failedCall } from './failed-call.js'
+import { type Holding, Tickets } from './tickets.js'
 import type { Held, HeldLock, Lock, LockOptions } from './types.js'
 
-export class ClusterLock implements Lock {
+/** A call that has waited so long for the same holder in its own process is logged, ms. */
+const OWN_HOLDER_MS = 5_000
+/** Names of locks that are remembered as logged; beyond it the oldest may be logged again. */
+const MAX_WARNED = 256
+/** Whether it does can't be known: a task may also start a call that it doesn't wait for, and that one gets the lock after it. */
+const WAITS_FOR_ITSELF =
+  "If the task that has the lock awaits this call, it waits for itself: a lock can't be taken twice"
+
+type Task<T> = (held: Held) => Promise<T> | T
+
+/** What the locks of a process have in common. */
+export class ClusterLocks {
+  readonly engine: Engine
+  readonly tickets: Tickets
+  readonly #warned = new BoundedMap<string, true>(MAX_WARNED)
+
+  constructor(engine: Engine) {
+    this.engine = engine
+    this.tickets = new Tickets(engine, 'locks')
+  }
+
+  lock(name: string): Lock {
+    return new ClusterLock(this, name)
+  }
+
+  /** Once for each lock: calls that merely follow long tasks would fill the log. */
+  warnOfOwnHolder(name: string): void {
+    if (this.#warned.has(name)) return
+    this.#warned.set(name, true)
+    const text = `A call has waited ${OWN_HOLDER_MS / 1_000} s for the lock '${name}', which this process has itself`
+    this.engine.logger.warn({ node: this.engine.node.id }, oneLine(`${text}. ${WAITS_FOR_ITSELF}`))
+  }
+}
+
+class ClusterLock implements Lock {
+  readonly #locks: ClusterLocks
   readonly #engine: Engine
-  readonly #tickets: Tickets
   readonly #name: string
 
-  constructor(engine: Engine, tickets: Tickets, name: string) {
-    this.#engine = engine
-    this.#tickets = tickets
+  constructor(locks: ClusterLocks, name: string) {
+    this.#locks = locks
+    this.#engine = locks.engine
     this.#name = name
   }
 
@@ -23,7 +61,10 @@ export class ClusterLock implements Lock {
     return holder === null || process === undefined ? null : { id: process.id, token: holder.token }
   }
 
-  async run<T>(options: LockOptions, task: (held: Held) => Promise<T> | T): Promise<T> {
+  async run<T>(first: LockOptions | Task<T>, second?: Task<T>): Promise<T> {
+    const isTaskFirst = typeof first === 'function'
+    if (isTaskFirst && second !== undefined) refuse('run is given its task first: write run(options, task)')
+    const [options, task] = isTaskFirst ? [{}, first] : [first, second as Task<T>]
     checkKeys(options, ['waitMs', 'signal'], 'option of run')
     checkFunction('the second argument of run', task, 'the function to run while this process has the lock')
     const { waitMs = Number.POSITIVE_INFINITY, signal } = options
@@ -37,17 +78,68 @@ export class ClusterLock implements Lock {
   }
 
   async tryAcquire(): Promise<HeldLock | null> {
-    const held = await this.#tickets.take(this.#name, { waits: false, timeoutMs: CALL_TIMEOUT_MS })
-    if (held === null) return null
-    const release = held.giveBack
-    return { token: held.token, signal: held.signal, release, [Symbol.asyncDispose]: release }
+    try {
+      const held = await this.#locks.tickets.take(this.#name, { waits: false, timeoutMs: CALL_TIMEOUT_MS })
+      if (held === null) return null
+      const release = held.giveBack
+      return { token: held.token, signal: held.signal, release, [Symbol.asyncDispose]: release }
+    } catch (error) {
+      throw failedCall(`lock '${this.#name}': tryAcquire`, error)
+    }
   }
 
   async #take(waitMs: number, signal: AbortSignal | undefined): Promise<Holding> {
+    const { clock, state } = this.#engine
     // Who doesn't wait needs an answer all the same.
     const waits = waitMs > 0
-    const held = await this.#tickets.take(this.#name, { waits, timeoutMs: waits ? waitMs : CALL_TIMEOUT_MS, signal })
-    if (held !== null) return held
-    throw new RaftError('RAFT_TIMEOUT', `the lock '${this.#name}' is taken, and this call does not wait for it`)
+    /** Log time less the time of the clock, once the cluster has answered that the lock is taken. */
+    let offsetMs: number | null = null
+    let timer = null as Timer | null
+    const onAsked = (isFree: boolean): void => {
+      offsetMs = isFree ? null : state.logTime - clock.now()
+      timer?.cancel()
+      if (waits && !isFree) timer = this.#watchOwnHolder()
+    }
+    try {
+      const timeoutMs = waits ? waitMs : CALL_TIMEOUT_MS
+      const held = await this.#locks.tickets.take(this.#name, { waits, timeoutMs, signal, onAsked })
+      if (held !== null) return held
+    } catch (error) {
+      if (!isRaftError(error, 'RAFT_TIMEOUT') || offsetMs === null) throw failedCall(`lock '${this.#name}': run`, error)
+      this.#checkAnswered(waitMs)
+    } finally {
+      timer?.cancel()
+    }
+    throw this.#busy(waitMs, clock.now() + (offsetMs ?? 0))
+  }
+
+  #watchOwnHolder(): Timer | null {
+    const { clock, node } = this.#engine
+    const { holder } = this
+    if (holder?.id !== node.id) return null
+    return clock.schedule(clock.now() + OWN_HOLDER_MS, () => {
+      if (this.holder?.token === holder.token) this.#locks.warnOfOwnHolder(this.#name)
+    })
+  }
+
+  /** Without a majority nobody can give the lock back, and its holder may have tried long ago. @throws RaftError RAFT_TIMEOUT */
+  #checkAnswered(waitMs: number): void {
+    const { node, life } = this.#engine
+    const { quorumOk, explanation } = node.status()
+    if (quorumOk && life.lease.isValid) return
+    const text = `lock '${this.#name}': run failed: ${waitMs} ms are over, and the cluster does not answer this process`
+    throw new RaftError('RAFT_TIMEOUT', explanation === null ? text : `${text}: ${explanation}`)
+  }
+
+  #busy(waitMs: number, logTime: number): RaftError {
+    const { holder } = this
+    let text = `the lock '${this.#name}' ${waitMs > 0 ? `was not free within ${waitMs} ms` : 'is not free'}`
+    if (holder !== null) {
+      // A token is the log time at which it was given, unless more than a thousand are given in a second.
+      const heldFor = `has had it for ${Math.max(0, Math.round((logTime - holder.token) / 100) / 10)} s`
+      const isOwn = holder.id === this.#engine.node.id
+      text += isOwn ? `: this process, '${holder.id}', ${heldFor}. ${WAITS_FOR_ITSELF}` : `: '${holder.id}' ${heldFor}`
+    }
+    return new RaftError('RAFT_TIMEOUT', text, { subcode: 'RAFT_BUSY' })
   }
 }

@@ -15,11 +15,34 @@ export interface Cluster extends AsyncDisposable {
   sync(options?: CallOptions): Promise<void>
   /** The map of this name. It is there when somebody writes to it. */
   map<V = unknown>(name: string): ReplicatedMap<V>
-  /** The lock of this name: one process at a time has it. */
+  /**
+   * The lock of this name: one call at a time has it, in all processes together.
+   * @example
+   * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+   * import { openCluster } from 'helios-raft/cluster'
+   *
+   * const cluster = await openCluster({ storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
+   * const report = await cluster.lock('report').run({ waitMs: 3_000 }, async ({ token, signal }) => {
+   *   // Pass `signal` on to what takes long, and `token` to what you write.
+   *   return 'written'
+   * })
+   * console.log(report) // written
+   */
   lock(name: string): Lock
   /**
    * Runs `task` in one of the processes that stand for `role`, as long as that one lives and keeps it. A task that returns keeps the
    * role until its signal aborts; one that throws gives it up, is logged, and this process stands for the role again after a pause.
+   * @example
+   * import { setTimeout as sleep } from 'node:timers/promises'
+   * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+   * import { openCluster } from 'helios-raft/cluster'
+   *
+   * const cluster = await openCluster({ storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
+   * const standing = cluster.lead('mailer', async ({ signal }) => {
+   *   while (!signal.aborted) await sleep(1_000, null, { signal }) // send the mail here
+   * })
+   * await standing.stop()
+   * console.log(cluster.leaderOf('mailer')) // null
    */
   lead(role: string, task: (held: Held) => Promise<void> | void): Standing
   /** The id of the process that has the role, as far as this process has heard; null for none. */
@@ -39,7 +62,7 @@ export interface Cluster extends AsyncDisposable {
   health(): Health
   /**
    * Aborts what is held here, gives all of it back at once, passes its vote on if there is a spare, and stops the node. Tasks have a
-   * second to end: after that others may begin, although these still run.
+   * second to end: after that others may begin, although these still run. Calls that wait reject with RAFT_STOPPED.
    * @throws RaftError only with `leave`. RAFT_INVALID_CONFIGURATION: the others could not go on, and nothing was closed. RAFT_TIMEOUT: it is
    *   closed, and may still be a member. RAFT_STOPPED: it was closed without `leave` before
    */
@@ -105,7 +128,10 @@ export interface Standing {
 
 /** Options of `run` of a lock. */
 export interface LockOptions {
-  /** How long to wait for the lock, ms. Then the call rejects with RAFT_TIMEOUT. @defaultValue no end */
+  /**
+   * How long to wait for the lock, ms. Then the call rejects with RAFT_TIMEOUT, whose `subcode` is RAFT_BUSY if the cluster answers.
+   * @defaultValue no end
+   */
   readonly waitMs?: number | undefined
   /** Ends the wait with RAFT_ABORTED, and aborts the signal of a task that runs. */
   readonly signal?: AbortSignal | undefined
@@ -120,11 +146,21 @@ export interface HeldLock extends Held, AsyncDisposable {
 /** A lock of the whole cluster, from `cluster.lock(name)`. */
 export interface Lock {
   /**
-   * Runs the task when this call has the lock, and gives it back when the task has settled. Who asks first has it first.
-   * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_OVERLOADED (too many wait), RAFT_STOPPED; what the task throws
+   * Runs the task when this call has the lock, and gives it back when the task has settled. Settles when others may have it.
+   * Who asks first has it first, so a task that awaits its own lock waits for itself.
+   * @throws RaftError RAFT_OVERLOADED (too many wait), RAFT_STOPPED (the cluster was closed); what the task throws
+   */
+  run<T>(task: (held: Held) => Promise<T> | T): Promise<T>
+  /**
+   * With options, the task runs only if the lock is free within `waitMs`, and before `signal` aborts.
+   * @throws RaftError RAFT_TIMEOUT with the `subcode` RAFT_BUSY: the lock was not free within `waitMs`. RAFT_TIMEOUT without it, or
+   *   RAFT_NO_LEADER: the cluster did not answer. RAFT_ABORTED, RAFT_OVERLOADED (too many wait), RAFT_STOPPED; what the task throws
    */
   run<T>(options: LockOptions, task: (held: Held) => Promise<T> | T): Promise<T>
-  /** Null if another call has the lock, here or elsewhere. @throws RaftError as `propose` of a session */
+  /**
+   * Null if another call has the lock, here or elsewhere.
+   * @throws RaftError RAFT_TIMEOUT or RAFT_NO_LEADER: the cluster did not answer within 5 s. RAFT_OVERLOADED, RAFT_STOPPED
+   */
   tryAcquire(): Promise<HeldLock | null>
   /** Who has it, as far as this process has heard. */
   readonly holder: { readonly id: string; readonly token: number } | null
@@ -132,7 +168,11 @@ export interface Lock {
 
 /** A state machine of the application, beside those of the cluster. */
 export interface ClusterPart<Command, Result> {
-  /** Resolves once the command is applied here. It is applied once, whatever happens meanwhile. @throws RaftError as `propose` of a session */
+  /**
+   * Resolves once the command is applied here. It is applied once, whatever happens meanwhile.
+   * @throws RaftError RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_ABORTED, RAFT_OVERLOADED, RAFT_TOO_LARGE, RAFT_STOPPED, RAFT_SESSION_EXPIRED. If its
+   *   `outcome` is `unknown`, the command may be applied all the same
+   */
   propose(command: Command, options?: CallOptions): Promise<Result>
   /** The state machine as it was given: read its state here. */
   readonly machine: StateMachine<Command, Result>

@@ -1,5 +1,6 @@
 // Locks in whole clusters of three processes, whose holders are closed, killed, cut off or stand still.
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { isRaftError, type RaftError } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Held } from '../../../src/cluster/types.js'
 import { type Process, Stage } from './stage.js'
 
@@ -60,7 +61,7 @@ describe('a lock', () => {
 
   it('gives what the task returns or throws, and is free after both', async () => {
     const lock = a!.cluster.lock('door')
-    expect(await stage.settled(lock.run({}, () => 7))).toBe(7)
+    expect(await stage.settled(lock.run(() => 7))).toBe(7)
     const failed = lock.run({}, () => Promise.reject(new Error('of the task')))
     await expect(stage.settled(failed)).rejects.toThrow('of the task')
     expect(lock.holder).toBeNull()
@@ -133,5 +134,59 @@ describe('a lock', () => {
     await stage.run(10_000)
     expect(held.signal.aborted).toBe(false)
     expect(stage.followers[0]!.cluster.lock('door').holder?.token).toBe(held.token)
+  })
+})
+
+describe('a call that does not get its lock', () => {
+  const failureOf = async (call: Promise<unknown>): Promise<RaftError> =>
+    (await stage.settled(call.catch((error: unknown) => error))) as RaftError
+
+  it.each([
+    [3_000, /^the lock 'door' was not free within 3000 ms: 'a' has had it for 12(\.1)? s$/],
+    [0, /^the lock 'door' is not free: 'a' has had it for 9(\.1)? s$/],
+  ])('within %i ms says who has it and since when, and keeps the code of a timeout', async (waitMs, text) => {
+    await hold(a!)
+    await stage.run(9_000)
+    async function restock(): Promise<void> {
+      await b!.cluster.lock('door').run({ waitMs }, () => {})
+    }
+    const error = await failureOf(restock())
+    expect(error.message).toMatch(text)
+    expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', subcode: 'RAFT_BUSY', retryable: true })
+    expect([isRaftError(error, 'RAFT_BUSY'), isRaftError(error, 'RAFT_TIMEOUT')]).toEqual([true, true])
+    expect(error.stack).toContain('restock')
+  })
+
+  it.each(['before', 'after'])('is not busy if the majority was lost %s it asked', async (when) => {
+    await hold(a!)
+    if (when === 'before') stage.cutOff(b!)
+    const failure = b!.cluster.lock('door').run({ waitMs: 1_000 }, () => {})
+    await stage.run(100)
+    stage.cutOff(b!)
+    const error = await failureOf(failure)
+    expect(error.message).toMatch(/^lock 'door': run failed: /)
+    expect(error.message).not.toContain('session')
+    expect([isRaftError(error, 'RAFT_BUSY'), isRaftError(error, 'RAFT_TIMEOUT')]).toEqual([false, true])
+  })
+
+  it('inside the same lock says that it waits for itself: in its error, and once in the log', async () => {
+    const warn = vi.spyOn(a!.engine.logger, 'warn')
+    const lock = a!.cluster.lock('door')
+    const nested = (): Promise<RaftError> => failureOf(lock.run(() => lock.run({ waitMs: 6_000 }, () => {})))
+    expect((await nested()).message).toMatch(/this process, 'a', has had it for 6(\.1)? s\. .* it waits for itself/)
+    await nested()
+    expect(warn.mock.calls).toEqual([[{ node: 'a' }, expect.stringMatching(/the lock 'door'.* it waits for itself/)]])
+    warn.mockRestore()
+  })
+
+  it('at once, because the task that made it has the lock, gets it after that task', async () => {
+    const lock = a!.cluster.lock('door')
+    const { later } = await stage.settled(lock.run(() => ({ later: lock.run(() => 7) })))
+    expect(await stage.settled(later)).toBe(7)
+  })
+
+  it('because its options come after its task is told so', async () => {
+    const swapped = a!.cluster.lock('door').run((() => {}) as never, { waitMs: 1 } as never)
+    await expect(swapped).rejects.toThrow('write run(options, task)')
   })
 })
