@@ -22,6 +22,7 @@ export type RaftErrorCode =
   | 'RAFT_IDENTITY'
   | 'RAFT_NOT_MEMBER'
   | 'RAFT_VERSION'
+  | 'RAFT_JOB_FAILED'
   | 'RAFT_STATE_MACHINE'
   | 'RAFT_STORAGE'
   | 'RAFT_LOCKED'

@@ -118,22 +118,27 @@ export class Engine {
   }
 
   /**
-   * Tells the cluster of something that has ended here. It is tried until it is done or this life of the process is over, because
-   * nobody else can free it. Resolves then, or after some seconds. It also works while the cluster closes: see `LastWords`.
+   * The same, tried until it is done. Null when that life of the process is over, or the cluster is closed.
+   * @throws RaftError RAFT_TOO_LARGE
    */
-  async insist<Name extends PartName>(life: ProcessKey, part: Name, command: CommandOf<Name>): Promise<void> {
-    const { waits } = this.life
-    const tell = async (): Promise<void> => {
-      while (!this.life.isOver) {
-        try {
-          await this.proposeIn(life, part, command, { timeoutMs: Number.POSITIVE_INFINITY })
-          return
-        } catch {
-          await waits.pause(RETRY_MS)
-        }
+  async tell<Name extends PartName>(life: ProcessKey, part: Name, command: CommandOf<Name>): Promise<AnswerOf<Name> | null> {
+    while (!this.life.isOver) {
+      try {
+        return await this.proposeIn(life, part, command, { timeoutMs: Number.POSITIVE_INFINITY })
+      } catch (error) {
+        if (isRaftError(error, 'RAFT_TOO_LARGE')) throw error
+        await this.life.waits.pause(RETRY_MS)
       }
     }
-    if (!this.life.isOver) await waits.settled(tell(), { timeoutMs: CALL_TIMEOUT_MS })
+    return null
+  }
+
+  /**
+   * Tells the cluster of something that has ended here, which nobody else can free. Resolves when it is told, or after some seconds. It
+   * also works while the cluster closes: see `LastWords`.
+   */
+  async insist<Name extends PartName>(life: ProcessKey, part: Name, command: CommandOf<Name>): Promise<void> {
+    if (!this.life.isOver) await this.life.waits.settled(this.tell(life, part, command), { timeoutMs: CALL_TIMEOUT_MS })
     // Listeners of the signals get here before `close` has returned.
     else if (this.#lastWords === null) await Promise.resolve()
     // A job that the close has cut short neither failed nor is done: the goodbye marks it as broken.
@@ -158,8 +163,12 @@ export class Engine {
   }
 
   /** Runs a task of the application. Closing waits for it, though not for long. */
-  async run<T>({ token, signal }: Held, task: (held: Held) => Promise<T> | T): Promise<T> {
-    const running = (async () => task({ token, signal }))()
+  run<T>({ token, signal }: Held, task: (held: Held) => Promise<T> | T): Promise<T> {
+    return this.track((async () => task({ token, signal }))())
+  }
+
+  /** The same for one that has begun. */
+  async track<T>(running: Promise<T>): Promise<T> {
     const settled = running.then(ignore, ignore)
     this.#tasks.add(settled)
     try {

@@ -1,4 +1,4 @@
-// `helios-raft/cluster`: locks, roles, jobs and maps for the processes of an application.
+// `helios-raft/cluster`: locks, roles, jobs, maps and queues for the processes of an application.
 export { type KeyvStore, keyvStore } from './keyv.js'
 export {
   type CronTask,
@@ -9,6 +9,21 @@ export {
 } from './node-cron.js'
 export { openCluster } from './open.js'
 export type { ClusterOptions } from './options.js'
+export { JobError, type JobErrorOptions } from './queues/job-error.js'
+export type {
+  AddedJob,
+  AddOptions,
+  JobInfo,
+  JobOptions,
+  JobState,
+  Queue,
+  QueueSummary,
+  RunJob,
+  RunningJob,
+  ScheduleRule,
+  Working,
+  WorkOptions,
+} from './queues/types.js'
 export type {
   Change,
   CloseOptions,
@@ -24,4 +39,5 @@ export type {
   SetOptions,
   Standing,
   WatchOptions,
+  Writes,
 } from './types.js'

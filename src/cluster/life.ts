@@ -198,10 +198,11 @@ export class Life {
 
   /** Not through the session, where it would stand behind all else. It may come late or twice: it says only that this process lived. */
   async #beat(process: ProcessKey): Promise<void> {
-    const { node, clock, aliveMs, wrap } = this.#options
+    const { node, clock, state, aliveMs, wrap } = this.#options
     const saidAt = clock.now()
+    const beat = { type: 'beat', process, ...(state.versionInForce < state.version && { knows: state.version }) } as const
     try {
-      const { result } = await node.propose(wrap(['processes', { type: 'beat', process }]), { timeoutMs: aliveMs })
+      const { result } = await node.propose(wrap(['processes', beat]), { timeoutMs: aliveMs })
       if ((result as ProcessAnswer).type === 'alive' && process === this.#process) this.#onAnswered(saidAt)
     } catch (error) {
       // Otherwise the next one may get through.

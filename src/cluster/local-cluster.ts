@@ -1,4 +1,4 @@
-// The cluster as one process holds it: hands out locks, roles and jobs, and closes them all.
+// The cluster as one process holds it: hands out locks, roles, jobs, maps and queues, and closes them all.
 import { RaftError } from '../errors.js'
 import type { StateMachine } from '../interfaces/state-machine.js'
 import type { CallOptions } from '../node/options/call-options.js'
@@ -10,6 +10,9 @@ import { ClusterLocks } from './lock.js'
 import { ClusterMaps } from './map.js'
 import { Members } from './members/members.js'
 import { checkName } from './names.js'
+import { ClusterQueues } from './queues/cluster-queues.js'
+import { ClusterQueue } from './queues/queue.js'
+import type { AddedJob, Queue, QueueSummary } from './queues/types.js'
 import { RoleTurns } from './role-turns.js'
 import { RoleStanding } from './standing.js'
 import { Tickets } from './tickets.js'
@@ -23,7 +26,9 @@ import type {
   Lock,
   ReplicatedMap,
   Standing,
+  Writes,
 } from './types.js'
+import { write } from './write.js'
 
 /** State machines of the application, by name. */
 export type ClusterStates = Readonly<Record<string, StateMachine<never, unknown>>>
@@ -36,6 +41,7 @@ export class LocalCluster implements Cluster {
   readonly #roles: ConstructorParameters<typeof RoleStanding>[0]
   readonly #maps: ClusterMaps
   readonly #jobs: Jobs
+  readonly #queues: ClusterQueues
   readonly #members: Members
   readonly #onClosed: (() => void) | undefined
   #closed: Promise<void> | null = null
@@ -55,6 +61,7 @@ export class LocalCluster implements Cluster {
     this.#roles = { engine, tickets: new Tickets(engine, 'roles'), turns: new RoleTurns(engine) }
     this.#maps = new ClusterMaps(engine)
     this.#jobs = new Jobs(engine)
+    this.#queues = new ClusterQueues(engine)
     this.#members = members
     this.#onClosed = onClosed
   }
@@ -65,6 +72,18 @@ export class LocalCluster implements Cluster {
 
   map<V = unknown>(name: string): ReplicatedMap<V> {
     return this.#maps.map(name)
+  }
+
+  queue<Data = unknown, Result = void>(name: string): Queue<Data, Result> {
+    return new ClusterQueue(this.#queues, name)
+  }
+
+  queues(): readonly QueueSummary[] {
+    return this.#queues.summaries()
+  }
+
+  write(collect: (writes: Writes) => void): Promise<readonly AddedJob<unknown>[] | null> {
+    return write(this.#queues, collect)
   }
 
   lock(name: string): Lock {
@@ -129,9 +148,13 @@ export class LocalCluster implements Cluster {
     await this.close()
   }
 
-  /** Tasks and locks, then the vote, then the leadership and the node. */
+  /** The jobs of queues, then tasks and locks, then the vote, then the leadership and the node. */
   async #close(leaves: boolean, closed: Promise<void>): Promise<void> {
+    const drained = this.#queues.drain()
+    // Without jobs, signals abort in the turn of the call.
+    if (drained !== null) await drained
     await this.#engine.close(closed)
+    this.#queues.leave()
     try {
       await this.#members.close(leaves)
     } finally {

@@ -1,21 +1,43 @@
-// What a caller may give to a replicated map, and how it hears of a bound.
+// What a caller may give to a replicated map, as the command that it becomes, and how the caller hears of a bound.
 import { RaftError } from '../errors.js'
 import { checkCount, checkGivenKeys, refuse, show } from '../option-checks.js'
+import { MAX_SPAN_MS } from './state/command-form.js'
 import { MAP_LIMITS } from './state/map-limits.js'
-import type { FullLimit } from './state/maps.js'
+import { bytesOfValue } from './state/map-value.js'
+import type { FullLimit, MapCommand } from './state/maps.js'
 import type { SetOptions } from './types.js'
 
-/** Three thousand years: log time and it stay a whole number together. */
-const MAX_TTL_MS = 1e14
+type Place = Pick<MapCommand, 'map' | 'key'>
+
+/** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
+export function setCommandOf(place: Place, given: unknown, options: SetOptions): MapCommand {
+  checkSetOptions(options)
+  const { ttlMs, whileAlive, ifVersion } = options
+  const value = bytesOfValue(place.map, given)
+  checkValueBytes(value)
+  return {
+    ...{ type: 'set', ...place, value },
+    ...(ttlMs === undefined ? {} : { ttlMs: Math.ceil(ttlMs) }),
+    ...(whileAlive ? { whileAlive } : {}),
+    ...(ifVersion === undefined ? {} : { ifVersion }),
+  }
+}
 
 /** @throws RaftError RAFT_INVALID_OPTION */
-export function checkSetOptions(options: SetOptions): void {
+export function deleteCommandOf(place: Place, options: { readonly ifVersion?: number | undefined }): MapCommand {
+  checkGivenKeys(options, ['ifVersion'], 'option of delete')
+  const { ifVersion } = options
+  checkVersion('ifVersion', ifVersion)
+  return { type: 'delete', ...place, ...(ifVersion === undefined ? {} : { ifVersion }) }
+}
+
+function checkSetOptions(options: SetOptions): void {
   checkGivenKeys(options, ['ttlMs', 'ifVersion', 'whileAlive'], 'option of set')
   const { ttlMs, whileAlive } = options
   checkVersion('ifVersion', options.ifVersion)
-  if (ttlMs !== undefined && !(typeof ttlMs === 'number' && ttlMs > 0 && ttlMs <= MAX_TTL_MS))
+  if (ttlMs !== undefined && !(typeof ttlMs === 'number' && ttlMs > 0 && ttlMs <= MAX_SPAN_MS))
     refuse(
-      `ttlMs is ${show(ttlMs)}: use a number of ms above 0 and up to ${MAX_TTL_MS}, or leave it out for a key that stays`,
+      `ttlMs is ${show(ttlMs)}: use a number of ms above 0 and up to ${MAX_SPAN_MS}, or leave it out for a key that stays`,
     )
   if (whileAlive !== undefined && typeof whileAlive !== 'boolean')
     refuse(`whileAlive is ${show(whileAlive)}: use true or false`)

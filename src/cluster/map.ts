@@ -3,7 +3,7 @@ import type { RaftError } from '../errors.js'
 import { checkFunction, checkGivenKeys, checkMethods } from '../option-checks.js'
 import type { Engine } from './engine.js'
 import { failedCall } from './failed-call.js'
-import { checkSetOptions, checkValueBytes, checkVersion, fullError } from './map-checks.js'
+import { checkValueBytes, checkVersion, deleteCommandOf, fullError, setCommandOf } from './map-checks.js'
 import { MapResets } from './map-reset.js'
 import { MapUpdates, ThrownByChange } from './map-updates.js'
 import { MapWatcher, type Waiting, type WatchContext } from './map-watcher.js'
@@ -11,7 +11,6 @@ import { checkName } from './names.js'
 import type { ClusterState } from './state/cluster-state.js'
 import type { MapEntry } from './state/map-entry.js'
 import type { MapTable } from './state/map-table.js'
-import { bytesOfValue } from './state/map-value.js'
 import type { MapAnswer, MapCommand } from './state/maps.js'
 import type { Change, ReplicatedMap, SetOptions, WatchOptions } from './types.js'
 
@@ -110,14 +109,8 @@ class ClusterMap<V> implements ReplicatedMap<V> {
 
   async set(key: string, value: V, options: SetOptions = {}): Promise<number | null> {
     checkName('the key', key)
-    checkSetOptions(options)
-    const { ttlMs, whileAlive, ifVersion } = options
     try {
-      const answer = await this.#write(key, bytesOfValue(this.#name, value), {
-        ...(ttlMs === undefined ? {} : { ttlMs: Math.ceil(ttlMs) }),
-        ...(whileAlive ? { whileAlive } : {}),
-        ...(ifVersion === undefined ? {} : { ifVersion }),
-      })
+      const answer = await this.#write(setCommandOf({ map: this.#name, key }, value, options))
       return answer.type === 'changed' ? answer.version : null
     } catch (error) {
       throw failedCall(`map '${this.#name}': set of '${key}'`, error)
@@ -126,12 +119,8 @@ class ClusterMap<V> implements ReplicatedMap<V> {
 
   async delete(key: string, options: { readonly ifVersion?: number | undefined } = {}): Promise<boolean> {
     checkName('the key', key)
-    checkGivenKeys(options, ['ifVersion'], 'option of delete')
-    const { ifVersion } = options
-    checkVersion('ifVersion', ifVersion)
-    const asked = ifVersion === undefined ? {} : { ifVersion }
     try {
-      const answer = await this.#maps.engine.propose('maps', { type: 'delete', map: this.#name, key, ...asked })
+      const answer = await this.#write(deleteCommandOf({ map: this.#name, key }, options))
       return answer.type === 'changed'
     } catch (error) {
       throw failedCall(`map '${this.#name}': delete of '${key}'`, error)
@@ -145,8 +134,9 @@ class ClusterMap<V> implements ReplicatedMap<V> {
       map: this.#name,
       key,
       read: () => this.entryOf(key),
-      write: async (bytes: Uint8Array, ifVersion: number) => {
-        const answer = await this.#write(key, bytes, { ifVersion, keepsEnd: true })
+      write: async (value: Uint8Array, ifVersion: number) => {
+        checkValueBytes(value)
+        const answer = await this.#write({ type: 'set', map: this.#name, key, value, ifVersion, keepsEnd: true })
         return answer.type === 'changed'
       },
     }
@@ -175,13 +165,8 @@ class ClusterMap<V> implements ReplicatedMap<V> {
     return this.#table?.entries ?? NO_ENTRIES
   }
 
-  async #write(
-    key: string,
-    value: Uint8Array,
-    options: Omit<Extract<MapCommand, { readonly type: 'set' }>, 'type' | 'map' | 'key' | 'value'>,
-  ): Promise<MapAnswer> {
-    checkValueBytes(value)
-    const answer = await this.#maps.engine.propose('maps', { type: 'set', map: this.#name, key, value, ...options })
+  async #write(command: MapCommand): Promise<MapAnswer> {
+    const answer = await this.#maps.engine.propose('maps', command)
     if (answer.type === 'full') throw fullError(answer.limit)
     return answer
   }

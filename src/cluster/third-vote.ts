@@ -58,10 +58,15 @@ function waryTransport(onRefusal: (refusal: RaftError) => void): typeof TcpTrans
   }
 }
 
+/** Of a cluster without states, in the releases whose members have no marks. */
+const OLDER_VERSION = 2
+
 function refusalAtDoor({ members, stateVersion = 1 }: Configuration): RaftError | null {
   const [states] = members.flatMap((member) => marksOf(member)?.states ?? [])
   if (states !== undefined) return refusalOf(states, 'It has not joined')
-  if (stateVersion <= combine({ cluster: new ClusterState() }).version) return null
+  // The versions of all parts are added up, so an older release with one state of its own has the number of this release with none.
+  const isOlder = members.every((member) => marksOf(member) === null)
+  if (stateVersion <= (isOlder ? OLDER_VERSION : combine({ cluster: new ClusterState() }).version)) return null
   // An older release doesn't name its states.
   const text = 'This cluster runs a newer release than helios-raft vote, or has states of its own. It has not joined'
   return new RaftError('RAFT_VERSION', `${text}. Use the release of the servers; for states: ${INSTEAD}`)

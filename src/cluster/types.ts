@@ -3,8 +3,9 @@
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import type { StateMachine } from '../interfaces/state-machine.js'
+import type { AddedJob, AddOptions, Queue, QueueSummary } from './queues/types.js'
 
-/** The processes of an application as one cluster: each of them opens it, and they hold locks, roles, jobs and maps in common. */
+/** The processes of an application as one cluster: each of them opens it, and they hold locks, roles, jobs, maps and queues in common. */
 export interface Cluster extends AsyncDisposable {
   /** The node of this process: status, membership, backups and events. */
   readonly node: AnyRaftNode
@@ -56,17 +57,51 @@ export interface Cluster extends AsyncDisposable {
   once(key: string, options: { readonly forMs: number }, task: (held: Held) => Promise<void> | void): Promise<boolean>
   /** How the last run of a job went, as far as this process has heard; null when there was none, or it is forgotten. */
   runOf(key: string): JobRun | null
+  /**
+   * The queue of this name: jobs that are kept on disk until some process has run them.
+   * @example
+   * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+   * import { openCluster } from 'helios-raft/cluster'
+   *
+   * const cluster = await openCluster({ storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
+   * const mails = cluster.queue('mails')
+   * mails.work(async ({ data }) => console.log('sending', data))
+   * const job = await mails.add('welcome', { id: 'welcome-17' })
+   * await job.result() // sending welcome
+   * await cluster.close()
+   */
+  queue<Data = unknown, Result = void>(name: string): Queue<Data, Result>
+  /** The queues that have a job, a worker or a schedule, or are paused, by name, as far as this process has heard. */
+  queues(): readonly QueueSummary[]
+  /**
+   * Changes keys of maps and adds jobs in one entry of the log: all of it happens, or nothing. Resolves with the jobs in the order of their
+   * calls, or with null if a key had another version than `ifVersion`. It takes up to 1,000 calls and about 1 MB.
+   * @throws RaftError as `set` of a map and `add` of a queue
+   */
+  write(collect: (writes: Writes) => void): Promise<readonly AddedJob<unknown>[] | null>
   /** A state machine of `states`. What is proposed is applied once. */
   state<Command, Result>(name: string): ClusterPart<Command, Result>
   /** How many more losses the cluster bears, and whether this process is ready, as it knows that now. */
   health(): Health
   /**
-   * Aborts what is held here, gives all of it back at once, passes its vote on if there is a spare, and stops the node. Tasks have a
-   * second to end: after that others may begin, although these still run. Calls that wait reject with RAFT_STOPPED.
+   * Lets the jobs of queues end, for up to `closeMs` of their worker. Then it aborts what is held here, gives all of it back at once, passes
+   * its vote on if there is a spare, and stops the node. Tasks have a second to end: after that others may begin, although these still run.
+   * Calls that wait reject with RAFT_STOPPED.
    * @throws RaftError only with `leave`. RAFT_INVALID_CONFIGURATION: the others could not go on, and nothing was closed. RAFT_TIMEOUT: it is
    *   closed, and may still be a member. RAFT_STOPPED: it was closed without `leave` before
    */
   close(options?: CloseOptions): Promise<void>
+}
+
+/** What the function of `write` collects its calls with. They return nothing, and are made without `await`. */
+export interface Writes {
+  /** Each key may be changed once. */
+  map<V = unknown>(name: string): {
+    set(key: string, value: V, options?: SetOptions): void
+    delete(key: string, options?: { readonly ifVersion?: number | undefined }): void
+  }
+  /** A job whose `id` is there already isn't added, and doesn't hold up the rest. */
+  queue<Data = unknown>(name: string): { add(data: Data, options?: AddOptions): void }
 }
 
 /** Options of `close`. */

@@ -6,6 +6,7 @@ import type { Inquiry } from './inquiry.js'
 import { overviewOf } from './overview.js'
 import type { PageNode, Recorder } from './recorder.js'
 import { documentOf, POLICY } from './view/document.js'
+import type { PageQueue } from './view/queues.js'
 
 /** What is read of a request, which node:http, express and others have. */
 export interface PageRequest {
@@ -39,6 +40,7 @@ interface HandlerOptions {
   /** Null when the page can't ask the others. */
   readonly inquiry: Inquiry | null
   readonly clock: Clock
+  readonly queues: () => readonly PageQueue[]
 }
 
 export class PageHandler {
@@ -89,14 +91,14 @@ export class PageHandler {
   }
 
   async #make(): Promise<string> {
-    const { node, recorder, inquiry, clock } = this.#options
+    const { node, recorder, inquiry, clock, queues } = this.#options
     const { configuration } = node.status()
     const others = configuration.members.filter(({ id }) => id !== node.id)
     const answers = inquiry === null ? null : await inquiry.ask(others)
     const overview = overviewOf(node.status(), answers)
     const away = overview.members.flatMap(({ member, standing }) => (standing.kind === 'away' ? member.id : []))
     if (overview.leader !== null) recorder.observe(overview.leader, away)
-    return documentOf(overview, recorder, { now: clock.now(), wallTime: clock.wallTime() })
+    return documentOf(overview, recorder, { now: clock.now(), wallTime: clock.wallTime(), queues: queues() })
   }
 }
 

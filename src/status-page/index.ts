@@ -1,11 +1,20 @@
 // helios-raft/status-page: a page that shows a cluster to people, for any HTTP server.
 import { systemClock } from '../node/platform/system-clock.js'
-import { checkFunction, checkGivenKeys, checkMethods, checkMs, checkObject } from '../option-checks.js'
+import { checkFunction, checkGivenKeys, checkMethods, checkMs, checkObject, isOptions } from '../option-checks.js'
 import { PageHandler, type PageRequest, type PageResponse } from './handler.js'
 import { type MembersToAsk, Inquiry, type Others } from './inquiry.js'
 import { type PageNode, Recorder } from './recorder.js'
+import type { PageQueue } from './view/queues.js'
 
-export type { MembersToAsk, Others, PageNode, PageRequest, PageResponse }
+export type { MembersToAsk, Others, PageNode, PageQueue, PageRequest, PageResponse }
+
+/** What `openCluster` returns. Given that in place of its node, the page shows the queues, too. */
+export interface PageCluster {
+  /** The node of this process. */
+  readonly node: PageNode
+  /** Called for each page that is made. */
+  queues(): readonly PageQueue[]
+}
 
 /** Options of `statusPage`. */
 export interface StatusPageOptions {
@@ -29,9 +38,11 @@ const recorders = new WeakMap<PageNode, Recorder>()
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function statusPage(
-  node: PageNode,
+  source: PageNode | PageCluster,
   options: StatusPageOptions = {},
 ): (request: PageRequest, response: PageResponse) => Promise<void> {
+  const cluster = isOptions(source) && 'queues' in source ? source : null
+  const node = cluster?.node ?? (source as PageNode)
   checkMethods('the first argument of statusPage', node, ['status', 'on'])
   checkObject('the second argument of statusPage', options, '{ others, timeoutMs }')
   checkGivenKeys(options, ['others', 'timeoutMs'], 'option of statusPage')
@@ -40,6 +51,6 @@ export function statusPage(
   const inquiry = others === undefined ? null : new Inquiry(others, checkMs('timeoutMs', timeoutMs))
   let recorder = recorders.get(node)
   if (recorder === undefined) recorders.set(node, (recorder = new Recorder(node, systemClock)))
-  const handler = new PageHandler({ node, recorder, inquiry, clock: systemClock })
+  const handler = new PageHandler({ node, recorder, inquiry, clock: systemClock, queues: () => cluster?.queues() ?? [] })
   return (request, response) => handler.answer(request, response)
 }

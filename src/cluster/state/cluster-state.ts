@@ -10,7 +10,10 @@ import { Maps } from './maps.js'
 import { Orders } from './orders.js'
 import type { PartContext, ProcessKey, StatePart } from './part.js'
 import { Processes, type ProcessAnswer, type ProcessCommand } from './processes.js'
+import { QUEUES_VERSION } from './queues/limits.js'
+import { Queues } from './queues/queues.js'
 import { decodeRecords, encodeRecords } from './records.js'
+import { Writes } from './writes.js'
 
 interface Parts {
   readonly locks: Locks
@@ -19,15 +22,20 @@ interface Parts {
   readonly maps: Maps
   /** Of `once`. */
   readonly orders: Orders
+  readonly queues: Queues
+  readonly writes: Writes
 }
 
 /** Their order is that of a snapshot, and of what is due at one entry: new ones go behind the others. */
 function makeParts(tell: StateNews['tell']): Parts {
+  const [maps, queues] = [new Maps(tell), new Queues(tell)]
   return {
     locks: new Locks(tell, 'first'),
     roles: new Locks(tell, 'fewest'),
-    maps: new Maps(tell),
+    maps,
     orders: new Orders(),
+    queues,
+    writes: new Writes(maps, queues),
   }
 }
 
@@ -56,15 +64,21 @@ interface Whole {
 }
 
 export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer> {
-  readonly version: number = 1
+  readonly version: number = QUEUES_VERSION
   /** What happens here, for this node alone. */
   readonly news: StateNews = new StateNews()
   #whole: Whole = this.#make()
   #logTime = 0
+  #versionInForce = 1
 
   /** Timestamp of the last entry, ms since 1970. */
   get logTime(): number {
     return this.#logTime
+  }
+
+  /** As of the last entry. */
+  get versionInForce(): number {
+    return this.#versionInForce
   }
 
   get processes(): Processes {
@@ -78,6 +92,8 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   readonly apply = (command: ClusterCommand, entry: ApplyContext): ClusterAnswer => {
     const context = this.#contextOf(entry)
     this.#logTime = entry.timestamp
+    if ((entry.version ?? 1) > this.#versionInForce) this.news.tell('raised')
+    this.#versionInForce = entry.version ?? 1
     for (const part of this.#all()) part.takeDue(context)
     const answer = this.#answer(command, context)
     this.news.flush()
@@ -86,7 +102,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
 
   /** What isn't made here would stop every node that applies it. @throws RaftError RAFT_INVALID_OPTION */
   beforePropose(command: ClusterCommand): ClusterCommand {
-    if (isCommand(command)) return command
+    if (isCommand(command, this.#versionInForce)) return command
     return refuse(`${show(command)} is no command of the cluster: use the methods of what openCluster returns`)
   }
 
@@ -98,12 +114,13 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
 
   digest(): string {
     const { processes, lastToken } = this.#whole
-    return [lastToken, processes.digest, ...this.#all().map((part) => part.digest)].join(' ')
+    return [lastToken, processes.digest, ...this.#all().flatMap((part) => part.digest || [])].join(' ')
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
     const { processes, parts, lastToken } = this.#whole
-    const sections = Object.entries(parts).map(([name, part]) => [name, part.save()] as const)
+    const used = Object.entries(parts).filter(([, part]) => part.digest !== '')
+    const sections = used.map(([name, part]) => [name, part.save()] as const)
     return encodeRecords(recordsOf([['processes', processes.save()], ...sections], lastToken))
   }
 
@@ -121,6 +138,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     if (!isWhole) throw new RaftError('RAFT_CORRUPTION', 'a snapshot of the cluster state has no end')
     this.#whole = whole
     this.#logTime = meta?.lastIncludedTimestamp ?? 0
+    this.#versionInForce = meta?.configuration.stateVersion ?? 1
     this.news.emit('restored')
   }
 
@@ -137,8 +155,9 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     if (command[0] === 'tick') return { type: 'none' }
     if (command[0] === 'processes') {
       if (this.processes.isOfNewCluster(command[1])) this.parts.maps.foundedAnew(context)
+      const isClosed = command[1].type === 'bye'
       return this.processes.apply(command[1], (process) => {
-        for (const part of this.#all()) part.processEnded(process, context)
+        for (const part of this.#all()) part.processEnded(process, context, isClosed)
       })
     }
     const [name, process, asked] = command

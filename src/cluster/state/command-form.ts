@@ -1,6 +1,7 @@
 // What a command must look like, for whoever proposes one by the node itself: one that a part can't read would stop every node that
 // applies it, again at each start.
 import { isBytes } from '../../values.js'
+import { QUEUES_VERSION } from './queues/limits.js'
 
 type Test = (value: unknown) => boolean
 
@@ -13,8 +14,25 @@ const perhaps =
   (value) =>
     value === undefined || test(value)
 
+/** Log time and it are still a date together. */
+const span: Test = (value) => count(value) && (value as number) <= MAX_SPAN_MS
+const listOf =
+  (part: string, types: readonly string[]): Test =>
+  (value) =>
+    Array.isArray(value) && value.every((each) => hasForm(part, each) && types.includes((each as { type: string }).type))
+
+/** Three thousand years. */
+export const MAX_SPAN_MS = 1e14
+
 const TICKETS = { ask: { lock: text, ticket: count, waits: flag }, leave: { ticket: count } }
 const IN_MAP = { map: text, key: text, ifVersion: perhaps(count) }
+const OF_JOB = { queue: text, id: text }
+const OF_SCHEDULE = { queue: text, name: text }
+const TEMPLATE = {
+  ...{ queue: text, data: isBytes, attempts: perhaps(count), retryMs: perhaps(span), timeoutMs: perhaps(span) },
+  ...{ priority: perhaps(Number.isSafeInteger), group: perhaps(text) },
+}
+const RUN_ENDS: readonly unknown[] = ['done', 'failed', 'returned', 'stalled']
 
 /** By part and type: the fields that are read. */
 const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, Test>>>>>> = {
@@ -35,12 +53,31 @@ const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<str
     finish: { key: text, ticket: count, isDone: flag },
     withdraw: { key: text, ticket: count },
   },
+  queues: {
+    add: { ...TEMPLATE, id: perhaps(text), inMs: perhaps(span) },
+    room: { queue: text, worker: count, room: count, atOnceInAll: perhaps(count), atOncePerGroup: perhaps(count) },
+    finish: {
+      ...{ ...OF_JOB, token: count, how: (how) => RUN_ENDS.includes(how) },
+      ...{ result: perhaps(isBytes), error: perhaps(text), stack: perhaps(text) },
+    },
+    progress: { ...OF_JOB, token: count, progress: isBytes },
+    cancel: OF_JOB,
+    retry: OF_JOB,
+    pause: { queue: text, isPaused: flag },
+    schedule: { ...TEMPLATE, name: text, everyMs: perhaps(span) },
+    unschedule: OF_SCHEDULE,
+    knows: OF_SCHEDULE,
+    date: { ...OF_SCHEDULE, question: count, dueAt: perhaps(span) },
+  },
+  writes: { write: { changes: listOf('maps', ['set', 'delete']), jobs: listOf('queues', ['add']) } },
 }
 
-export function isCommand(command: unknown): boolean {
+/** @param version - that is in force */
+export function isCommand(command: unknown, version: number): boolean {
   if (!Array.isArray(command)) return false
   const [part, process, asked] = command as readonly unknown[]
   if (part === 'tick') return true
+  if (version < QUEUES_VERSION && (part === 'queues' || part === 'writes')) return false
   const isOfProcesses = part === 'processes'
   return (isOfProcesses || count(process)) && hasForm(String(part), isOfProcesses ? process : asked)
 }

@@ -2,6 +2,8 @@
 // listener may read the state. Entries from before a start are told again at the next one.
 import { GuardedEmitter } from '../../node/platform/guarded-emitter.js'
 import type { ProcessKey } from './part.js'
+import type { Job } from './queues/job.js'
+import type { Schedule } from './queues/queue-table.js'
 
 export interface StateEvents {
   /** A process was heard, for the first time or again. */
@@ -14,6 +16,16 @@ export interface StateEvents {
   granted: (process: ProcessKey, ticket: number) => void
   /** A change of the map of that name, which has this version now. Key null: its history began anew. */
   changed: (map: string, key: string | null, version: number) => void
+  /** A job of a queue is new, or has changed. */
+  job: (job: Job) => void
+  /** A job of a queue was cancelled. This is how it was before. */
+  cancelled: (job: Job) => void
+  /** A schedule waits for the date of its next run. */
+  undated: (schedule: Schedule) => void
+  /** A process says that it can apply a version that isn't in force yet. */
+  knows: (process: ProcessKey) => void
+  /** Another version is in force. */
+  raised: () => void
   /** The whole state was replaced: whoever waits for an event may have missed it. */
   restored: () => void
 }

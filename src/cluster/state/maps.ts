@@ -75,15 +75,32 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   }
 
   apply(command: MapCommand, process: ProcessKey, { timestamp }: PartContext): MapAnswer {
+    const refusal = command.type === 'set' && !isWhole(command) ? 'other' : this.refusalOf([command], process)
+    if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'full', limit: refusal }
     const table = this.#tables.get(command.map)
     const before = table?.entries.get(command.key)
-    const { ifVersion } = command
-    if (ifVersion !== undefined && ifVersion !== (before?.version ?? 0)) return { type: 'other' }
-    if (command.type === 'set')
-      return isWhole(command) ? this.#set(command, { process, timestamp, before }) : { type: 'other' }
+    if (command.type === 'set') return this.#set(command, { process, timestamp, before })
     if (table === undefined || before === undefined) return { type: 'other' }
     this.#end(before, 'delete')
     return { type: 'changed', version: table.version }
+  }
+
+  /** Why one of these commands, each for another key, would be refused; null if none would. Room that some of them free isn't counted. */
+  refusalOf(commands: readonly MapCommand[], process: ProcessKey): FullLimit | 'other' | null {
+    const more = { keys: 0, bytes: 0, keysOfProcess: 0, maps: new Set<string>() }
+    for (const command of commands) {
+      const before = this.#tables.get(command.map)?.entries.get(command.key)
+      if (command.ifVersion !== undefined && command.ifVersion !== (before?.version ?? 0)) return 'other'
+      if (command.type === 'delete') continue
+      more.bytes += Math.max(0, command.key.length + command.value.length - (before?.size ?? 0))
+      if (before === undefined) more.keys += 1
+      if (command.whileAlive && !command.keepsEnd && before?.owner !== process) more.keysOfProcess += 1
+      if (!this.#tables.has(command.map)) more.maps.add(command.map)
+    }
+    if (more.keysOfProcess + (this.#owned.get(process)?.size ?? 0) > MAP_LIMITS.keysOfProcess) return 'keysOfProcess'
+    if (more.bytes + this.#bytes > MAP_LIMITS.bytes) return 'bytes'
+    if (more.keys + this.#keys > MAP_LIMITS.keys) return 'keys'
+    return more.maps.size + this.#tables.size > MAP_LIMITS.maps ? 'maps' : null
   }
 
   processEnded(process: ProcessKey): void {
@@ -131,26 +148,12 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   #set(command: SetCommand, { process, timestamp, before }: SetPlace): MapAnswer {
     const { key, value, ttlMs, whileAlive, keepsEnd } = command
     const owner = keepsEnd ? (before?.owner ?? 0) : whileAlive ? process : 0
-    const limit = this.#limitOf(command, before, owner)
-    if (limit !== null) return { type: 'full', limit }
     const endsAt = keepsEnd ? (before?.endsAt ?? 0) : ttlMs === undefined ? 0 : Math.floor(timestamp) + ttlMs
     const table = this.#tables.get(command.map) ?? this.#addTable(command.map)
     if (before !== undefined) this.#forget(before)
     const entry = this.#put(table, { key, version: table.version + 1, endsAt, owner }, value)
     this.#changed(table, { type: 'set', key, entry, previous: before ?? null })
     return { type: 'changed', version: entry.version }
-  }
-
-  #limitOf({ map, key, value }: SetCommand, before: MapEntry | undefined, owner: ProcessKey): FullLimit | null {
-    if (owner !== 0 && owner !== before?.owner) {
-      const { size } = this.#owned.get(owner) ?? { size: 0 }
-      if (size >= MAP_LIMITS.keysOfProcess) return 'keysOfProcess'
-    }
-    const more = key.length + value.length - (before === undefined ? 0 : before.size)
-    if (more > 0 && this.#bytes + more > MAP_LIMITS.bytes) return 'bytes'
-    if (before !== undefined) return null
-    if (this.#keys >= MAP_LIMITS.keys) return 'keys'
-    return !this.#tables.has(map) && this.#tables.size >= MAP_LIMITS.maps ? 'maps' : null
   }
 
   #end(entry: MapEntry, type: Ending): void {

@@ -16,13 +16,16 @@ export interface PartContext extends ApplyContext {
 export interface StatePart<Command, Answer> {
   /** `process` has proposed the command, and lives. */
   apply(command: Command, process: ProcessKey, context: PartContext): Answer
-  /** All that hangs on this life of a process is free. */
-  processEnded(process: ProcessKey, context: PartContext): void
+  /** All that hangs on this life of a process is free. `isClosed`: it ended in good order. */
+  processEnded(process: ProcessKey, context: PartContext, isClosed: boolean): void
   /** Log time at which something ends; null for never. The leader sees to it that log time gets there, also when nobody writes. */
   nextDue(): number | null
   /** Ends what is due by `context.timestamp`: at most a stated number at each entry. Called before each command. */
   takeDue(context: PartContext): void
-  /** The same for equal states, and as good as always another one for others. Kept up to date, since it is read between two entries. */
+  /**
+   * The same for equal states, and as good as always another one for others. Kept up to date, since it is read between two entries.
+   * Empty while a part that version 1 doesn't have is as it was made: it is then left out of digests and snapshots.
+   */
   readonly digest: string
   /** Its state at the call, as plain objects for `load`. They are encoded while later commands are applied. */
   save(): Iterable<object>

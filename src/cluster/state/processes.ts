@@ -14,7 +14,8 @@ export type ProcessCommand =
       /** Of the status of its node: tells a cluster from another one that began with the same backup. */
       readonly foundingId: string
     }
-  | { readonly type: 'beat'; readonly process: ProcessKey }
+  /** `knows` is the newest version that the process can apply, as long as an older one is in force. It changes no state. */
+  | { readonly type: 'beat'; readonly process: ProcessKey; readonly knows?: number | undefined }
   /** It closed the cluster. */
   | { readonly type: 'bye'; readonly process: ProcessKey }
   /** It was silent after this beat. If another one came first, this does nothing. */
@@ -81,6 +82,7 @@ export class Processes {
     if (command.type === 'beat') {
       this.#put({ ...held, beats: held.beats + 1 })
       this.#tell('heard', held.process)
+      if (command.knows !== undefined) this.#tell('knows', held.process)
       return { type: 'alive', process: held.process }
     }
     if (command.type === 'silent' && command.beats !== held.beats) return { type: 'alive', process: held.process }

@@ -6,6 +6,7 @@ import { events } from './events.js'
 import { figures } from './figures.js'
 import { html, Markup } from './markup.js'
 import { logsTable, membersTable, metadataTable } from './members.js'
+import { type PageQueue, queuesTable } from './queues.js'
 import { SCRIPT } from './script.js'
 import { ALL_SHAPES } from './shapes.js'
 import { STYLE } from './style.js'
@@ -28,14 +29,15 @@ export const POLICY: string = [
   "frame-ancestors 'none'",
 ].join('; ')
 
-interface Times {
+interface Moment {
   /** Of the clock of the recorder, ms. */
   readonly now: number
   /** Since 1970, ms. */
   readonly wallTime: number
+  readonly queues?: readonly PageQueue[]
 }
 
-export function documentOf(overview: Overview, recorder: Recorder, { now, wallTime }: Times): string {
+export function documentOf(overview: Overview, recorder: Recorder, { now, wallTime, queues = [] }: Moment): string {
   const { id, clusterId } = overview.self
   const { tone, title } = verdictOf(overview)
   return html`<!doctype html>
@@ -48,7 +50,7 @@ export function documentOf(overview: Overview, recorder: Recorder, { now, wallTi
 <main data-page="${PAGE}">${verdict(overview)}
 ${figures(overview, recorder, now)}
 ${membersTable(overview)}
-${logsTable(overview)}
+${queuesTable(queues)}${logsTable(overview)}
 ${events(recorder.timeline, id, wallTime)}
 ${metadataTable(overview)}</main>
 <script>${new Markup(SCRIPT)}</script></body></html>

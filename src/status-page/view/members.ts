@@ -4,11 +4,10 @@ import { marksOf, withoutMarks } from '../../node/rules/marks.js'
 import type { MemberView, Overview } from '../overview.js'
 import { html, type Markup } from './markup.js'
 import { shape } from './shapes.js'
+import { type Cell, table, tableRow } from './table.js'
 import { bytes, count, counted, duration } from './words.js'
 
 const UNKNOWN = '–'
-
-type Cell = readonly [title: string, content: string | Markup]
 
 export function membersTable(overview: Overview): Markup {
   const rows = overview.members.map((view) => row(view, cellsOf(view, overview)))
@@ -31,22 +30,9 @@ export function metadataTable({ members }: Overview): Markup | null {
   return rows.length === 0 ? null : table('metadata', 'Metadata', ['Member', 'Metadata'], rows)
 }
 
-function table(id: string, title: string, columns: readonly string[], rows: readonly Markup[]): Markup {
-  // The roles are said, because a table that is shown as cards would lose them.
-  return html`<section aria-labelledby="${id}"><h2 id="${id}">${title}</h2>
-<table role="table" aria-labelledby="${id}"><thead role="rowgroup"><tr role="row">${columns.map(
-    (column) => html`<th role="columnheader" scope="col">${column}</th>`,
-  )}</tr></thead>
-<tbody role="rowgroup">${rows}</tbody></table></section>`
-}
-
 function row({ member, standing }: MemberView, cells: readonly Cell[], isWhole: boolean = true): Markup {
   const place = isWhole ? html`<small>${member.address}</small>` : null
-  return html`<tr role="row" class="${standing.kind}"><th role="rowheader" scope="row"><span class="id">${member.id}</span>${place}</th>${cells.map(
-    ([title, content]) =>
-      html`<td role="cell"><span class="title" aria-hidden="true">${title}</span><span>${content}</span></td>`,
-  )}</tr>
-`
+  return tableRow(standing.kind, html`<span class="id">${member.id}</span>${place}`, cells)
 }
 
 function cellsOf(view: MemberView, { leaderId }: Overview): readonly Cell[] {

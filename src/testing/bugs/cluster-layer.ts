@@ -4,7 +4,7 @@ import type { ClusterState } from '../../cluster/state/cluster-state.js'
 import type { BugTable } from './seeded-bug.js'
 
 /** Breaks the parts of the state, also those that a snapshot brings in their place. */
-function broken(breakParts: (parts: ClusterState['parts']) => void): (state: ClusterState) => void {
+export function broken(breakParts: (parts: ClusterState['parts']) => void): (state: ClusterState) => void {
   return (state) => {
     breakParts(state.parts)
     state.news.on('restored', () => breakParts(state.parts))

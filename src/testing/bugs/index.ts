@@ -9,6 +9,7 @@ import { LOG_FILE_BUGS } from './log-files.js'
 import { LOG_TIME_BUGS } from './log-time.js'
 import { MEMBERSHIP_BUGS } from './membership.js'
 import { OLD_DISK_BUGS } from './old-disks.js'
+import { QUEUE_BUGS } from './queues.js'
 import { READ_BUGS } from './reads.js'
 import { REPLICATION_BUGS } from './replication.js'
 import { RETURN_BUGS } from './returns.js'
@@ -42,6 +43,7 @@ export const BUGS: BugTable = Object.freeze({
   ...VERSION_BUGS,
   ...TRANSPORT_BUGS,
   ...CLUSTER_LAYER_BUGS,
+  ...QUEUE_BUGS,
   ...VOTE_BUGS,
 })
 

@@ -99,6 +99,12 @@ export type Check =
   | 'granted-in-order'
   /** A job began again before its time was over. */
   | 'once-in-time'
+  /** A job of a queue was lost, added twice, or taken from a process that lives. */
+  | 'job-kept'
+  /** A job of a queue was tried too often, or failed too early. */
+  | 'job-attempts'
+  /** A job of a queue began against a limit, or waits although a worker is free. */
+  | 'job-handed-out'
   /** A watcher was told something else than what became of the map. */
   | 'watch-complete'
   // Processes that come and go

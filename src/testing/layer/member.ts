@@ -1,5 +1,5 @@
-// One life of a process of the application: the shipped layer on its node, and tasks that take locks, lead roles, run jobs, write the map
-// and follow it. All of it ends with the process, because nothing reaches a dead one.
+// One life of a process of the application: the shipped layer on its node, and tasks that take locks, lead roles, run jobs, use a queue,
+// write the map and follow it. All of it ends with the process, because nothing reaches a dead one.
 import { Engine } from '../../cluster/engine.js'
 import { LocalCluster } from '../../cluster/local-cluster.js'
 import { clusterRules } from '../../cluster/rules.js'
@@ -18,6 +18,8 @@ import type { HeldJudge } from './held-judge.js'
 import type { LayerBug } from './layer-bug.js'
 import type { LayerMachine } from './layer-machine.js'
 import type { Follower, MapJudge } from './map-judge.js'
+import type { QueueJudge } from './queue-judge.js'
+import { QueueUser } from './queue-user.js'
 
 export type Life = Incarnation<ClusterCommand, ClusterAnswer, LayerMachine>
 
@@ -29,6 +31,10 @@ export interface MemberWorld {
   readonly invariants: Invariants
   readonly held: HeldJudge
   readonly map: MapJudge
+  /** Null in runs without a queue. */
+  readonly queue: QueueJudge | null
+  /** Kills a process, and starts it again soon. */
+  readonly replace: (id: string) => void
   readonly aliveMs: number
   readonly maxClockDriftRatio: number
   readonly bug: LayerBug | undefined
@@ -39,6 +45,8 @@ export interface MemberWorld {
 const LOCKS = ['a', 'b']
 const ROLES = ['mailer', 'cleaner']
 const JOBS = ['report', 'backup']
+/** Share of the steps with a queue in which a process closes, as at a deployment. */
+const CLOSE_RATIO = 0.05
 const KEYS = ['k1', 'k2', 'k3', 'k4']
 
 export class Member {
@@ -48,6 +56,7 @@ export class Member {
   readonly #random: SimulationRandom
   readonly #engine: Engine
   readonly #follower: Follower
+  readonly #queueUser: QueueUser | null
 
   constructor(world: MemberWorld, life: Life, { random, follower }: { random: SimulationRandom; follower: Follower }) {
     this.#world = world
@@ -68,6 +77,7 @@ export class Member {
     })
     bug?.breakEngine?.(this.#engine)
     this.cluster = new LocalCluster(this.#engine)
+    this.#queueUser = world.queue && this.#userOf(world.queue)
   }
 
   /** The node has started. */
@@ -79,13 +89,18 @@ export class Member {
     void this.#repeat('try', () => this.#tryLock())
     void this.#repeat('once', () => this.#once())
     void this.#repeat('map', () => this.#write())
+    const user = this.#queueUser
+    if (user === null) return
+    user.begin()
+    void this.#repeat('queue', () => (this.#random.chance(CLOSE_RATIO) ? this.#close() : user.act()))
   }
 
-  /** Takes each lock once. Rejects as `run` does. */
+  /** Takes each lock once, and ends the schedule of the queue. Rejects as `run` does. */
   async takeEach(waitMs: number): Promise<void> {
     for (const lock of LOCKS) {
       await this.cluster.lock(lock).run({ waitMs }, (held) => this.#begins(`lock ${lock}`, held))
     }
+    await this.#queueUser?.end()
   }
 
   /** Whether this process knows somebody who leads each role. */
@@ -167,6 +182,33 @@ export class Member {
       const ends = [{}, { ttlMs: aliveMs * random.between(0.1, 2) }, { whileAlive: true }][kind % 3]
       await shared.set(key, random.integer(0, 9), ends)
     }
+  }
+
+  #userOf(judge: QueueJudge): QueueUser {
+    const { held, isOver } = this.#world
+    return new QueueUser({
+      ...{ engine: this.#engine, queue: this.cluster.queue(judge.name), judge, isOver },
+      random: this.#random.fork('queue'),
+      holds: (job) => {
+        const given = this.#given(`queued ${job.id}`, job)
+        held.begins(given)
+        return () => held.ends(given)
+      },
+      work: () => this.#work(),
+      kill: () => this.#replace(),
+    })
+  }
+
+  /** Without time for its jobs, so that it gives some back. */
+  async #close(): Promise<void> {
+    if (this.#world.isOver()) return
+    await this.#engine.close()
+    this.#replace()
+  }
+
+  #replace(): void {
+    const { timeline, replace } = this.#world
+    timeline.after(0, () => this.#life.gate.isDead || replace(this.id))
   }
 
   async #follow(): Promise<void> {

@@ -21,7 +21,7 @@ export interface RecoveryOptions {
 /** Constants of the layer that a bound must leave room for, ms: deadlines of calls, and pauses after a task that failed. */
 const OWN_TIMES_MS = 20_000
 
-/** Runs until each of these processes has taken each lock, knows who leads, and has followed the map to its end. */
+/** Runs until each of these processes has taken each lock, knows who leads, has seen each job end, and has followed the map to its end. */
 export async function expectService(options: RecoveryOptions, ids: readonly NodeId[], when: string): Promise<void> {
   const { cluster, memberOf, followerOf, map, aliveMs, electionTimeoutMs } = options
   const withinMs = OWN_TIMES_MS + 10 * aliveMs + 20 * electionTimeoutMs
@@ -40,7 +40,9 @@ export async function expectService(options: RecoveryOptions, ids: readonly Node
     const state = cluster.process(id)?.current?.stateMachine.state
     if (waiting.has(id)) return 'did not get each lock'
     if (memberOf(id)?.knowsLeaders !== true) return 'knows nobody who leads a role'
-    if (state?.nextDue() !== null) return 'has keys whose time does not end'
+    if (state?.nextDue() !== null) return 'has keys or jobs whose time does not come'
+    const isOpen = [...state.parts.queues.tables()].some(({ counts }) => counts.waiting + counts.running > 0)
+    if (isOpen) return 'has jobs that do not end'
     return followerOf(id).version < map.version
       ? `follows the map up to ${followerOf(id).version} of ${map.version}`
       : null

@@ -1,4 +1,4 @@
-// One run of the profile `cluster`: processes with the shipped layer of locks, roles, jobs and maps, harm to them, and then service again.
+// One run of the profile `cluster`: processes with the shipped layer of locks, roles, jobs, maps and queues, harm to them, and then service again.
 import type { NodeId } from '../../core/types.js'
 import type { Internals } from '../../node/rules/internals.js'
 import { SimulationRandom } from '../base/prng.js'
@@ -18,10 +18,13 @@ import { drawLayer, type LayerSettings } from './layer-settings.js'
 import { Follower, MapJudge } from './map-judge.js'
 import { type Life, Member, type MemberWorld } from './member.js'
 import { OrderJudge } from './order-judge.js'
+import { QueueJudge } from './queue-judge.js'
 import { expectService, type LayerCluster, type RecoveryOptions } from './recovery.js'
 
 /** Share of runs in which a process is killed at the end, and doesn't come back. */
 const GONE_RATIO = 0.3
+/** Share of runs with a queue. Its entries would crowd out the rest if all had one. */
+const QUEUE_RATIO = 0.5
 
 export interface LayerRunOptions {
   readonly bug?: LayerBug | undefined
@@ -72,6 +75,11 @@ class LayerRun {
       ...{ timeline, trace, coverage, invariants, aliveMs },
       held: new HeldJudge(timeline, invariants),
       map: new MapJudge('settings', invariants),
+      queue: random.fork('queue').chance(QUEUE_RATIO) ? new QueueJudge(invariants, coverage) : null,
+      replace: (node) => {
+        this.cluster.inject({ type: 'crash', node })
+        timeline.after(aliveMs / 10, () => this.cluster.inject({ type: 'restart', node }))
+      },
       maxClockDriftRatio: clockRates.fastest / clockRates.slowest - 1,
       bug: options.bug,
       isOver: () => this.#isOver,
@@ -143,5 +151,6 @@ class LayerRun {
     this.#lastIndex = entry.index
     this.#order.applied(entry)
     this.#world.map.applied(entry)
+    this.#world.queue?.applied(entry)
   }
 }

@@ -1,0 +1,93 @@
+// What a caller may give to a queue, as the commands that it becomes, and how the caller hears of a bound.
+import { encodePlain } from '../../codec/msgpack.js'
+import { RaftError } from '../../errors.js'
+import { checkCount, checkFunction, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
+import { checkName } from '../names.js'
+import { MAX_SPAN_MS } from '../state/command-form.js'
+import type { AddCommand, FullQueues, JobTemplate } from '../state/queues/commands.js'
+import { QUEUE_LIMITS } from '../state/queues/limits.js'
+import type { AddOptions, JobOptions, ScheduleRule, WorkOptions } from './types.js'
+
+const JOB_OPTIONS = ['attempts', 'retryMs', 'timeoutMs', 'priority', 'group']
+const ADD_OPTIONS = ['id', 'inMs', ...JOB_OPTIONS]
+const NOTHING = new Uint8Array(0)
+
+/** Empty for undefined. @param what - for errors. @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
+export function bytesOf(what: string, value: unknown, most: number = QUEUE_LIMITS.valueBytes): Uint8Array {
+  if (value === undefined) return NOTHING
+  const wayOut = 'use a number, a text or an object literal in its place'
+  const bytes = encodePlain(value, { codec: what, bytes: true, nonFinite: true, wayOut })
+  if (bytes.length <= most) return bytes
+  const advice = 'keep large things in a file or a store, and their name here'
+  throw new RaftError('RAFT_TOO_LARGE', `${what} takes ${bytes.length} bytes, and may take ${most}: ${advice}`)
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
+export function addCommandOf(queue: string, data: unknown, options: AddOptions): AddCommand {
+  checkOptions(options, ADD_OPTIONS, 'add')
+  const id = options.id === undefined ? undefined : checkName('the id of the job', options.id)
+  return { type: 'add', queue, id, inMs: spanOf('inMs', options.inMs, 0), ...templateIn(queue, data, options) }
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
+export function templateOf(queue: string, data: unknown, options: JobOptions): JobTemplate {
+  checkOptions(options, JOB_OPTIONS, 'schedule')
+  return templateIn(queue, data, options)
+}
+
+function templateIn(queue: string, data: unknown, options: JobOptions): JobTemplate {
+  const { attempts, priority, group } = options
+  if (attempts !== undefined) checkCount('attempts', attempts, 1)
+  if (priority !== undefined && !Number.isSafeInteger(priority)) {
+    refuse(`priority is ${show(priority)}: use a whole number; jobs with smaller ones run first`)
+  }
+  if (group !== undefined) checkName('group', group)
+  const times = { retryMs: spanOf('retryMs', options.retryMs, 0), timeoutMs: spanOf('timeoutMs', options.timeoutMs, 1) }
+  return { data: bytesOf(`the data of a job of queue '${queue}'`, data), attempts, priority, group, ...times }
+}
+
+/** The interval in whole ms; undefined for a rule with `next`. @throws RaftError RAFT_INVALID_OPTION */
+export function intervalOf(rule: ScheduleRule): number | undefined {
+  const use = "{ everyMs }, or for a cron pattern { next: (after) => new Cron('0 9 * * 1').nextRun(after) } with the package croner"
+  const { everyMs, next } = checkObject('the rule of the schedule', rule, use)
+  checkGivenKeys(rule, ['everyMs', 'next'], 'field of the rule')
+  if ((everyMs === undefined) === (next === undefined)) refuse(`the rule of the schedule needs everyMs or next: use ${use}`)
+  if (next !== undefined) checkFunction('next', next, 'a function that returns the first date after the one it is given')
+  return spanOf('everyMs', everyMs as number | undefined, 1)
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION */
+export function checkWorkOptions(options: WorkOptions): void {
+  checkOptions(options, ['atOnce', 'atOnceInAll', 'atOncePerGroup', 'closeMs'], 'work')
+  for (const name of ['atOnce', 'atOnceInAll', 'atOncePerGroup'] as const) {
+    if (options[name] !== undefined) checkCount(name, options[name], 1)
+  }
+  const { jobsOfProcess } = QUEUE_LIMITS
+  if ((options.atOnce ?? 0) > jobsOfProcess) {
+    refuse(`atOnce is ${options.atOnce}: a process runs up to ${jobsOfProcess} jobs at a time, so start more processes`)
+  }
+  spanOf('closeMs', options.closeMs, 0)
+}
+
+/** The same call succeeds only when jobs have ended, or something was removed. */
+export function fullError(limit: FullQueues): RaftError {
+  const { queues, schedules, openJobs, openBytes } = QUEUE_LIMITS
+  const texts: Readonly<Record<FullQueues, string>> = {
+    queues: `there are ${queues} queues already: use one queue, and a group for each customer`,
+    schedules: `there are ${schedules} schedules already: unschedule some`,
+    openJobs: `${openJobs} jobs wait or run in all queues together: add it later, or start more workers`,
+    openBytes: `the jobs that wait or run in all queues take ${openBytes} bytes: add it later, or start more workers`,
+  }
+  return new RaftError('RAFT_OVERLOADED', texts[limit], { retryable: false })
+}
+
+function checkOptions(options: object, known: readonly string[], call: string): void {
+  checkObject(`the options of ${call}`, options, `an object with ${known.join(', ')}`)
+  checkGivenKeys(options, known, `option of ${call}`)
+}
+
+function spanOf(name: string, ms: number | undefined, least: number): number | undefined {
+  if (ms === undefined) return undefined
+  if (typeof ms === 'number' && ms >= least && ms <= MAX_SPAN_MS) return Math.ceil(ms)
+  return refuse(`${name} is ${show(ms)}: use a number of ms from ${least} to ${MAX_SPAN_MS}`)
+}

@@ -1,0 +1,99 @@
+// What the queues of one process have in common: the way to the cluster, the workers, and those that wait for news.
+import { availableParallelism } from 'node:os'
+import { checkFunction } from '../../option-checks.js'
+import type { Engine } from '../engine.js'
+import { BlockWatch } from './block-watch.js'
+import { checkWorkOptions } from './checks.js'
+import { JobNews } from './job-news.js'
+import { QueueLink } from './queue-link.js'
+import { ScheduleRules } from './schedule-rules.js'
+import { Threads } from './threads.js'
+import type { AddedJob, QueueSummary, RunJob, Working, WorkOptions } from './types.js'
+import { QueueWorker } from './worker.js'
+
+const AT_ONCE = 10
+/** Docker ends a process ten seconds after its SIGTERM. */
+const CLOSE_MS = 5_000
+
+export class ClusterQueues {
+  readonly link: QueueLink
+  readonly news: JobNews
+  readonly rules: ScheduleRules
+  readonly #blocks: BlockWatch
+  readonly #workers = new Map<number, QueueWorker>()
+  #lastWorker = 0
+  #isClosing = false
+
+  constructor(engine: Engine) {
+    this.link = new QueueLink(engine)
+    this.news = new JobNews(engine)
+    this.rules = new ScheduleRules(this.link)
+    this.#blocks = new BlockWatch(engine)
+    const { news } = engine.state
+    news.on('job', (job) => job.run && this.#workers.get(job.run.worker)?.given(job, job.run))
+    news.on('cancelled', ({ run }) => run && this.#workers.get(run.worker)?.cancelled(run))
+    news.on('restored', () => {
+      for (const worker of this.#workers.values()) worker.lookAgain()
+    })
+    // The node has failed, and nobody may call `close`.
+    engine.life.over.addEventListener('abort', () => this.#isClosing || queueMicrotask(() => this.leave()))
+  }
+
+  summaries(): readonly QueueSummary[] {
+    const all = [...this.link.engine.state.parts.queues.tables()].map(({ name, counts, workers, isPaused }) => {
+      return { name, counts: { ...counts }, room: [...workers].reduce((sum, { room }) => sum + room, 0), isPaused }
+    })
+    return all.sort((one, other) => (one.name < other.name ? -1 : 1))
+  }
+
+  addedOf(job: { readonly queue: string; readonly id: string; readonly number: number }, added: boolean): AddedJob<unknown> {
+    return { id: job.id, added, result: (options = {}) => this.news.resultOf(job, options) }
+  }
+
+  /** @throws RaftError RAFT_INVALID_OPTION */
+  work(queue: string, run: RunJob<unknown, unknown> | URL, options: WorkOptions): Working {
+    if (!isUrl(run)) {
+      checkFunction('the first argument of work', run, "a function, or new URL('./job.js', import.meta.url) for threads")
+    }
+    checkWorkOptions(options)
+    const { engine } = this.link
+    const threads = isUrl(run) ? new Threads(run, engine.clock) : null
+    const { atOnceInAll, atOncePerGroup, closeMs = CLOSE_MS } = options
+    const { atOnce = threads === null ? AT_ONCE : Math.max(1, availableParallelism() - 1) } = options
+    // As a role that is stood for after the close, it never begins.
+    if (this.#isClosing || engine.life.isOver) return workingOf(() => Promise.resolve())
+    this.#lastWorker += 1
+    const number = this.#lastWorker
+    const worker = new QueueWorker(this.link, {
+      room: { type: 'room', queue, worker: number, room: atOnce, atOnceInAll, atOncePerGroup },
+      work: threads?.run ?? this.#blocks.around(queue, run as RunJob<unknown, unknown>),
+      threads,
+      closeMs,
+      onGone: () => void (engine.life.isOver || this.#workers.delete(number)),
+    })
+    this.#workers.set(number, worker)
+    return workingOf(() => worker.stop())
+  }
+
+  /** The first step of a close: no job begins any more, and those that run get their time. Null if there is nothing to wait for. */
+  drain(): Promise<unknown> | null {
+    this.#isClosing = true
+    const all = [...this.#workers.values()]
+    return all.some(({ isBusy }) => isBusy) ? Promise.all(all.map((worker) => worker.drain())) : null
+  }
+
+  /** The last step: ends the threads. */
+  leave(): void {
+    for (const worker of this.#workers.values()) worker.leave()
+    this.#workers.clear()
+  }
+}
+
+function workingOf(stop: () => Promise<void>): Working {
+  return { stop, [Symbol.asyncDispose]: stop }
+}
+
+/** Also one of another realm, as in Jest. */
+function isUrl(value: unknown): value is URL {
+  return typeof value === 'object' && typeof (value as Partial<URL> | null)?.href === 'string'
+}

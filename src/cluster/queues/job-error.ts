@@ -1,0 +1,42 @@
+// What a job throws, and what of it is kept.
+import { textOf } from '../../errors.js'
+import type { RunEnd } from '../state/queues/commands.js'
+import { QUEUE_LIMITS } from '../state/queues/limits.js'
+
+/** Options of `JobError`. */
+export interface JobErrorOptions {
+  /** False: the job has failed, whatever attempts are left. @defaultValue true */
+  readonly retry?: boolean | undefined
+  /** The error that led to this one. */
+  readonly cause?: unknown
+}
+
+/** Thrown by a job of a queue to say that another attempt is of no use: `new JobError('no such user', { retry: false })`. */
+export class JobError extends Error {
+  override readonly name: string = 'JobError'
+  /** False: the job has failed, whatever attempts are left. */
+  readonly retry: boolean
+
+  constructor(message: string, options: JobErrorOptions = {}) {
+    super(message, 'cause' in options ? { cause: options.cause } : undefined)
+    this.retry = options.retry !== false
+  }
+}
+
+const MESSAGE_CHARACTERS = 1_024
+
+/** By fields, because the error may come from another thread, or from another copy of this package. */
+export function failureOf(thrown: unknown): RunEnd & { readonly how: 'failed' } {
+  const { stack, retry, message } = Object(thrown) as { stack?: unknown; retry?: unknown; message?: unknown }
+  return {
+    how: 'failed',
+    error: cut(typeof message === 'string' && message !== '' ? message : textOf(thrown), MESSAGE_CHARACTERS),
+    stack: typeof stack === 'string' ? cut(stack, QUEUE_LIMITS.noteSize - MESSAGE_CHARACTERS) : '',
+    isFinal: retry === false,
+  }
+}
+
+/** Half a character can't be stored, and cutting may leave one. */
+function cut(text: string, characters: number): string {
+  return text.slice(0, characters).replace(/\p{Surrogate}/gu, '\uFFFD')
+}

@@ -1,0 +1,133 @@
+// One run of a job in this process: what its function is given, why its signal aborts, and how the run ended. The first reason to
+// abort decides the end, whatever the function does after it: one that returns early because it was told to has not done the job.
+import { RaftError } from '../../errors.js'
+import type { Timer } from '../../interfaces/clock.js'
+import type { Engine } from '../engine.js'
+import type { RunEnd } from '../state/queues/commands.js'
+import type { Job, Run } from '../state/queues/job.js'
+import { QUEUE_LIMITS } from '../state/queues/limits.js'
+import { bytesOf } from './checks.js'
+import { failureOf } from './job-error.js'
+import { valueOf } from './job-news.js'
+import type { RunJob, RunningJob } from './types.js'
+
+/** A function that ignores its signal for so long isn't waited for any more, and a thread is ended, ms. */
+export const IGNORED_MS = 5_000
+/** Least time between two entries with progress, ms. */
+const PROGRESS_MS = 200
+
+export class JobRun {
+  readonly job: Job
+  readonly #run: Run
+  readonly #engine: Engine
+  /** Made when the function asks for its signal, which costs more than all the rest of a run. */
+  #controller: AbortController | null = null
+  #aborted: { readonly reason: RaftError; readonly end: RunEnd } | null = null
+  #until = Number.POSITIVE_INFINITY
+  #timer: Timer | null = null
+  #progressTimer: Timer | null = null
+  #nextProgress: Uint8Array | null = null
+  #settle: ((end: RunEnd) => void) | null = null
+
+  constructor(engine: Engine, job: Job, run: Run) {
+    this.#engine = engine
+    this.job = job
+    this.#run = run
+  }
+
+  /** Call it while the lease is valid. Never rejects. */
+  async perform(work: RunJob<unknown, unknown>): Promise<RunEnd> {
+    const { life, clock } = this.#engine
+    const forget = life.lease.hold((reason) => this.abort(reason, { how: life.isOver ? 'returned' : 'stalled' }))
+    if (this.job.timeoutMs > 0) {
+      this.#until = clock.now() + this.job.timeoutMs
+      this.#timer = clock.schedule(this.#until, () => this.#timeOut())
+    }
+    const end = await new Promise<RunEnd>((resolve) => {
+      this.#settle = resolve
+      void this.#call(work).then(resolve)
+    })
+    this.#settle = null
+    forget()
+    this.#timer?.cancel()
+    this.#progressTimer?.cancel()
+    return end
+  }
+
+  abort(reason: RaftError, end: RunEnd): void {
+    if (this.#aborted !== null || this.#settle === null) return
+    const { life, clock } = this.#engine
+    this.#aborted = { reason, end }
+    this.#controller?.abort(reason)
+    this.#timer?.cancel()
+    this.#timer = life.isOver ? null : clock.schedule(clock.now() + IGNORED_MS, () => this.#settle?.(end))
+  }
+
+  /** The cluster is closed: nothing of this run keeps the program alive. */
+  leave(): void {
+    this.#settle?.({ how: 'returned' })
+  }
+
+  async #call(work: RunJob<unknown, unknown>): Promise<RunEnd> {
+    let result: unknown
+    try {
+      result = await work(this.#given())
+    } catch (error) {
+      return this.#aborted?.end ?? failureOf(error)
+    }
+    if (this.#aborted !== null) return this.#aborted.end
+    try {
+      return { how: 'done', result: result === undefined ? undefined : bytesOf('what the job returned', result) }
+    } catch (error) {
+      // Its work is done: another attempt would do it twice, and fail alike.
+      return { ...failureOf(error), isFinal: true }
+    }
+  }
+
+  #given(): RunningJob<unknown> {
+    const { id, data, failures } = this.job
+    const signal = (): AbortSignal => this.#signal()
+    return {
+      id,
+      data: valueOf(data),
+      attempt: failures + 1,
+      token: this.#run.token,
+      progress: (value) => this.#progress(bytesOf('the progress of a job', value, QUEUE_LIMITS.noteSize)),
+      get signal() {
+        return signal()
+      },
+    }
+  }
+
+  #signal(): AbortSignal {
+    if (this.#controller === null) {
+      const { life, clock } = this.#engine
+      this.#controller = life.lease.controller(() => void (clock.now() >= this.#until && this.#timeOut()))
+      if (this.#aborted !== null) this.#controller.abort(this.#aborted.reason)
+    }
+    return this.#controller.signal
+  }
+
+  #timeOut(): void {
+    const error = `it took longer than its timeoutMs of ${this.job.timeoutMs}`
+    this.abort(new RaftError('RAFT_TIMEOUT', `the job is aborted, because ${error}`), { how: 'failed', error })
+  }
+
+  #progress(progress: Uint8Array): void {
+    if (this.#settle === null || this.#aborted !== null) return
+    this.#nextProgress = progress
+    if (this.#progressTimer === null) this.#tellProgress()
+  }
+
+  #tellProgress(): void {
+    const { clock } = this.#engine
+    const progress = this.#nextProgress
+    this.#nextProgress = null
+    this.#progressTimer = progress === null ? null : clock.schedule(clock.now() + PROGRESS_MS, () => this.#tellProgress())
+    if (progress === null) return
+    const { queue, id } = this.job
+    const { process, token } = this.#run
+    // The next one, or the end of the run, tells more.
+    this.#engine.proposeIn(process, 'queues', { type: 'progress', queue, id, token, progress }).catch(() => {})
+  }
+}

@@ -1,0 +1,116 @@
+// `cluster.queue(name)`: reads the state of its own node at once, and writes through the cluster.
+import { checkGivenKeys, checkMethods, oneOf, refuse, show } from '../../option-checks.js'
+import { failedCall } from '../failed-call.js'
+import { checkName } from '../names.js'
+import type { Added, QueueAnswer, QueueCommand } from '../state/queues/commands.js'
+import type { Job } from '../state/queues/job.js'
+import { QueueTable } from '../state/queues/queue-table.js'
+import { addCommandOf, fullError, intervalOf, templateOf } from './checks.js'
+import type { ClusterQueues } from './cluster-queues.js'
+import { dateAfter } from './schedule-rules.js'
+import type * as Public from './types.js'
+
+/** Leaves room for the time in the ids of its jobs. */
+const SCHEDULE_NAME_LENGTH = 1_000
+const EMPTY = new QueueTable('')
+
+export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
+  readonly name: string
+  readonly #queues: ClusterQueues
+
+  constructor(queues: ClusterQueues, name: string) {
+    this.#queues = queues
+    this.name = checkName('the name of the queue', name)
+  }
+
+  get counts(): Readonly<Record<Public.JobState, number>> {
+    return { ...this.#table.counts }
+  }
+
+  async add(data: Data, options: Public.AddOptions = {}): Promise<Public.AddedJob<Result>> {
+    const { id, number, isNew } = (await this.#propose(addCommandOf(this.name, data, options))) as Added
+    return this.#queues.addedOf({ queue: this.name, id, number }, isNew) as Public.AddedJob<Result>
+  }
+
+  work(run: Public.RunJob<Data, Result> | URL, options: Public.WorkOptions = {}): Public.Working {
+    return this.#queues.work(this.name, run as Public.RunJob<unknown, unknown> | URL, options)
+  }
+
+  get(id: string): Public.JobInfo<Data, Result> | undefined {
+    const job = this.#table.jobs.get(id)
+    return job && this.#infoOf(job)
+  }
+
+  list(state: Public.JobState): Iterable<Public.JobInfo<Data, Result>> {
+    const states = Object.keys(EMPTY.counts)
+    if (!states.includes(state)) refuse(`list is given ${show(state)}: use ${oneOf(states)}`)
+    return this.#list(state)
+  }
+
+  async cancel(id: string): Promise<boolean> {
+    return await this.#isYes({ type: 'cancel', queue: this.name, id: checkName('the id of the job', id) })
+  }
+
+  async retry(id: string): Promise<boolean> {
+    return await this.#isYes({ type: 'retry', queue: this.name, id: checkName('the id of the job', id) })
+  }
+
+  async schedule(name: string, rule: Public.ScheduleRule, data: Data, options: Public.JobOptions = {}): Promise<void> {
+    if (checkName('the name of the schedule', name).length > SCHEDULE_NAME_LENGTH) {
+      refuse(`the name of the schedule has ${name.length} characters: use up to ${SCHEDULE_NAME_LENGTH}`)
+    }
+    const everyMs = intervalOf(rule)
+    const template = templateOf(this.name, data, options)
+    const next = everyMs === undefined && 'next' in rule ? (after: Date) => rule.next(after) : null
+    // A rule that is wrong is told here, and not later in a log.
+    if (next !== null) dateAfter(next, Math.floor(this.#queues.link.engine.clock.wallTime()))
+    this.#queues.rules.set({ queue: this.name, name }, next)
+    await this.#propose({ type: 'schedule', queue: this.name, name, everyMs, ...template })
+  }
+
+  async unschedule(name: string): Promise<boolean> {
+    const queue = this.name
+    return await this.#isYes({ type: 'unschedule', queue, name: checkName('the name of the schedule', name) })
+  }
+
+  async pause(): Promise<void> {
+    await this.#propose({ type: 'pause', queue: this.name, isPaused: true })
+  }
+
+  async resume(): Promise<void> {
+    await this.#propose({ type: 'pause', queue: this.name, isPaused: false })
+  }
+
+  watch(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterable<Public.JobInfo<Data, Result>> {
+    checkGivenKeys(options, ['signal'], 'option of watch')
+    const { signal } = options
+    if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
+    return this.#queues.news.watch(this.name, signal) as AsyncIterable<Public.JobInfo<Data, Result>>
+  }
+
+  get #table(): QueueTable {
+    return this.#queues.link.engine.state.parts.queues.table(this.name) ?? EMPTY
+  }
+
+  *#list(state: Public.JobState): Generator<Public.JobInfo<Data, Result>> {
+    for (const job of this.#table.jobs.values()) if (job.state === state) yield this.#infoOf(job)
+  }
+
+  #infoOf(job: Job): Public.JobInfo<Data, Result> {
+    return this.#queues.news.infoOf(job) as Public.JobInfo<Data, Result>
+  }
+
+  async #isYes(command: QueueCommand): Promise<boolean> {
+    return (await this.#propose(command)).type === 'yes'
+  }
+
+  async #propose(command: QueueCommand): Promise<QueueAnswer> {
+    try {
+      const answer = await this.#queues.link.propose('queues', command)
+      if (answer.type === 'full') throw fullError(answer.limit)
+      return answer
+    } catch (error) {
+      throw failedCall(`queue '${this.name}': ${command.type}`, error)
+    }
+  }
+}

@@ -1,0 +1,75 @@
+// What a worker thread runs: it loads the module of the jobs, and runs one job at a time. It is text and no file, so that bundlers
+// can't leave it out, and it runs both as a module and as a script, since a thread inherits that choice.
+
+export type ToThread =
+  | { readonly type: 'run'; readonly id: string; readonly data: unknown; readonly attempt: number; readonly token: number }
+  | { readonly type: 'abort'; readonly token: number; readonly code: unknown; readonly message: string }
+
+export interface ThrownInThread {
+  readonly message: string
+  readonly stack?: string
+  readonly retry?: boolean
+}
+
+export type FromThread =
+  | { readonly type: 'ready' }
+  | { readonly type: 'progress'; readonly token: number; readonly value: unknown }
+  | { readonly type: 'done'; readonly result: unknown }
+  | { readonly type: 'failed'; readonly error: ThrownInThread }
+
+export interface ThreadData {
+  readonly url: string
+  /** 1 once the signal of the run has aborted: a thread that computes reads no messages. */
+  readonly aborted: Int32Array
+}
+
+export const THREAD_PROGRAM: string = `
+import('node:worker_threads').then(async ({ parentPort: port, workerData: { url, aborted } }) => {
+  const fail = (error, more) => {
+    const { message = String(error), stack, retry } = Object(error)
+    port.postMessage({ type: 'failed', error: { message: String(message), stack: String(stack ?? ''), retry: retry !== false, ...more } })
+  }
+  let work
+  try {
+    const loaded = await import(url)
+    work = loaded.default?.default ?? loaded.default
+    if (typeof work !== 'function') throw new Error('its default export is no function: export default async (job) => { ... }')
+  } catch (error) {
+    return fail(error)
+  }
+  let current = null
+  const run = async ({ id, data, attempt, token }) => {
+    const controller = new AbortController()
+    const { signal } = controller
+    const own = (current = { token, controller })
+    const ask = (name) => {
+      if (current === own && Atomics.load(aborted, 0) === 1 && !own.isAsked) {
+        own.isAsked = true
+        controller.abort(new Error('the job is aborted'))
+      }
+      return Reflect.get(AbortSignal.prototype, name, signal)
+    }
+    const throwIfAborted = () => { if (ask('aborted')) throw ask('reason') }
+    Object.defineProperties(signal, { aborted: { get: () => ask('aborted') }, throwIfAborted: { value: throwIfAborted } })
+    const progress = (value) => port.postMessage({ type: 'progress', token, value })
+    let result
+    try {
+      result = await work({ id, data, attempt, token, signal, progress })
+    } catch (error) {
+      return fail(error)
+    } finally {
+      current = null
+    }
+    try {
+      port.postMessage({ type: 'done', result })
+    } catch (error) {
+      fail(new Error('what the job returned cannot leave its thread: ' + error.message), { retry: false })
+    }
+  }
+  port.on('message', (told) => {
+    if (told.type === 'run') run(told)
+    else if (told.token === current?.token) current.controller.abort(Object.assign(new Error(told.message), { code: told.code }))
+  })
+  port.postMessage({ type: 'ready' })
+})
+`

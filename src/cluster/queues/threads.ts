@@ -1,0 +1,129 @@
+// Runs jobs in worker threads, one at a time in each, so that the node goes on while they compute. Threads are started as they are
+// needed and then kept. One that fails, or ignores its signal, is ended, and the next job gets a new one.
+import { existsSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { Worker } from 'node:worker_threads'
+import type { RaftError } from '../../errors.js'
+import type { Clock, Timer } from '../../interfaces/clock.js'
+import { refuse } from '../../option-checks.js'
+import { IGNORED_MS } from './job-run.js'
+import { type FromThread, THREAD_PROGRAM, type ThreadData, type ToThread } from './thread-program.js'
+import type { RunningJob } from './types.js'
+
+export class Threads {
+  readonly #url: string
+  readonly #clock: Clock
+  readonly #all = new Set<Thread>()
+  #idle: Thread[] = []
+
+  /** @throws RaftError RAFT_INVALID_OPTION: there is no such file */
+  constructor(url: URL, clock: Clock) {
+    if (url.protocol === 'file:' && !existsSync(fileURLToPath(url.href))) {
+      refuse(`work is given ${url.href}, and there is no such file: name the module as it is after the build, with its ending`)
+    }
+    this.#url = url.href
+    this.#clock = clock
+  }
+
+  /** Before any job is taken: a module that can't be loaded would use up the attempts of all. Rejects with why it can't. */
+  async open(): Promise<void> {
+    this.#idle.push(await this.#start())
+  }
+
+  readonly run = async (job: RunningJob<unknown>): Promise<unknown> => {
+    this.#idle = this.#idle.filter((each) => this.#all.has(each))
+    const thread = this.#idle.pop() ?? (await this.#start())
+    try {
+      job.signal.throwIfAborted()
+      return await thread.run(job, this.#clock)
+    } finally {
+      this.#idle.push(thread)
+    }
+  }
+
+  /** Doesn't wait: a thread inside a native call ends only when that returns. */
+  close(): void {
+    for (const thread of this.#all) thread.end(new Error('its worker has stopped'))
+  }
+
+  async #start(): Promise<Thread> {
+    const thread: Thread = new Thread(this.#url, () => this.#all.delete(thread))
+    this.#all.add(thread)
+    try {
+      await thread.answer()
+    } catch (error) {
+      thread.end(error)
+      throw error
+    }
+    return thread
+  }
+}
+
+class Thread {
+  readonly #worker: Worker
+  readonly #aborted = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
+  readonly #onEnd: () => void
+  #waiting: { readonly resolve: (value: unknown) => void; readonly reject: (error: unknown) => void } | null = null
+  #job: RunningJob<unknown> | null = null
+
+  constructor(url: string, onEnd: () => void) {
+    const workerData: ThreadData = { url, aborted: this.#aborted }
+    this.#onEnd = onEnd
+    this.#worker = new Worker(THREAD_PROGRAM, { eval: true, workerData })
+    this.#worker.on('message', (told: FromThread) => this.#heard(told))
+    this.#worker.on('error', (error) => this.end(error))
+    this.#worker.on('exit', (code) => this.end(new Error(`its thread ended with exit code ${code}`)))
+  }
+
+  /** What the thread says next of its start, or of its job. */
+  answer(): Promise<unknown> {
+    return new Promise((resolve, reject) => (this.#waiting = { resolve, reject }))
+  }
+
+  async run(job: RunningJob<unknown>, clock: Clock): Promise<unknown> {
+    const { id, data, attempt, token, signal } = job
+    let timer = null as Timer | null
+    const onAbort = (): void => {
+      const { code, message } = signal.reason as RaftError
+      Atomics.store(this.#aborted, 0, 1)
+      this.#send({ type: 'abort', token, code, message })
+      timer = clock.schedule(clock.now() + IGNORED_MS, () => this.end(signal.reason))
+    }
+    Atomics.store(this.#aborted, 0, 0)
+    this.#job = job
+    signal.addEventListener('abort', onAbort)
+    this.#send({ type: 'run', id, data, attempt, token })
+    try {
+      return await this.answer()
+    } finally {
+      this.#job = null
+      timer?.cancel()
+      signal.removeEventListener('abort', onAbort)
+    }
+  }
+
+  end(reason: unknown): void {
+    this.#onEnd()
+    this.#waiting?.reject(reason)
+    this.#worker.unref()
+    void this.#worker.terminate()
+  }
+
+  #send(told: ToThread): void {
+    this.#worker.postMessage(told)
+  }
+
+  #heard(told: FromThread): void {
+    if (told?.type === 'ready') this.#waiting?.resolve(undefined)
+    else if (told?.type === 'done') this.#waiting?.resolve(told.result)
+    else if (told?.type === 'failed') this.#waiting?.reject(Object.assign(new Error(), told.error))
+    else if (told?.type === 'progress' && told.token === this.#job?.token) {
+      try {
+        this.#job.progress(told.value)
+      } catch (error) {
+        // On the event loop this would have been thrown into the job.
+        this.end(error)
+      }
+    }
+  }
+}

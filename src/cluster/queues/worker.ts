@@ -1,0 +1,188 @@
+// One call of `work`: tells the cluster in each life of this process how many jobs it takes, runs those that it is given, and tells how
+// each ended. It hears of a job when its own node applies the entry that gives it.
+import { isRaftError, RaftError } from '../../errors.js'
+import { reportError } from '../../node/platform/last-resort.js'
+import { LogThrottle } from '../../node/platform/logger.js'
+import { CALL_TIMEOUT_MS, type Engine } from '../engine.js'
+import type { ProcessKey } from '../state/part.js'
+import type { RoomCommand, RunEnd } from '../state/queues/commands.js'
+import type { Job, Run } from '../state/queues/job.js'
+import { QUEUE_LIMITS } from '../state/queues/limits.js'
+import { failureOf } from './job-error.js'
+import { JobRun } from './job-run.js'
+import type { QueueLink } from './queue-link.js'
+import type { Threads } from './threads.js'
+import type { RunJob } from './types.js'
+
+/** How long a close waits for the cluster to hear of jobs that have ended, ms. Those that it doesn't hear of run again. */
+const TELL_MS = 1_000
+
+export interface WorkerPlan {
+  readonly room: RoomCommand
+  readonly work: RunJob<unknown, unknown>
+  /** Where `work` runs the jobs, if not here. */
+  readonly threads: Threads | null
+  readonly closeMs: number
+  /** Nothing is given to it any more. */
+  readonly onGone: () => void
+}
+
+export class QueueWorker {
+  readonly #engine: Engine
+  readonly #plan: WorkerPlan
+  readonly #stopping = new AbortController()
+  readonly #throttle: LogThrottle
+  /** By token, from when a job is given until the cluster has heard how it ended. Null before it begins, and after its function has ended. */
+  readonly #runs = new Map<number, JobRun | null>()
+  #busy = 0
+  #life: ProcessKey | null = null
+  #stopped: Promise<void> | null = null
+
+  constructor(link: QueueLink, plan: WorkerPlan) {
+    this.#engine = link.engine
+    this.#plan = plan
+    this.#throttle = new LogThrottle(link.engine.clock)
+    void this.#begin(link)
+  }
+
+  /** A job that the state lists as running with a worker of this number, in whatever process. */
+  given(job: Job, run: Run): void {
+    if (run.process !== this.#life) return
+    if (!this.#runs.has(run.token)) void this.#take(job, run)
+    else if (run.recall !== null) this.cancelled(run)
+  }
+
+  cancelled({ token }: Run): void {
+    this.#runs.get(token)?.abort(new RaftError('RAFT_ABORTED', 'the job was cancelled'), { how: 'returned' })
+  }
+
+  /** A snapshot took the place of entries, which may have given or cancelled jobs. */
+  lookAgain(): void {
+    if (this.#life === null) return
+    for (const job of this.#engine.state.parts.queues.jobsOf(this.#life)) {
+      if (job.run?.worker === this.#plan.room.worker) this.given(job, job.run)
+    }
+  }
+
+  stop(): Promise<void> {
+    this.#stopped ??= this.#stop()
+    return this.#stopped
+  }
+
+  /** Whether a close would have to wait. */
+  get isBusy(): boolean {
+    return this.#runs.size > 0
+  }
+
+  /** Gives the jobs that run their time. The end of the life of this process then aborts the rest, and gives them back. */
+  async drain(): Promise<void> {
+    void this.stop()
+    await this.#until(() => this.#busy === 0, this.#plan.closeMs)
+    await this.#until(() => this.#runs.size === this.#busy, TELL_MS)
+  }
+
+  /** The cluster is closed. */
+  leave(): void {
+    for (const run of this.#runs.values()) run?.leave()
+    this.#plan.threads?.close()
+  }
+
+  async #begin(link: QueueLink): Promise<void> {
+    const { logger, node } = this.#engine
+    const { signal } = this.#stopping
+    try {
+      await this.#plan.threads?.open()
+    } catch (error) {
+      const fields = { node: node.id, queue: this.#plan.room.queue }
+      const text = 'The module of a worker could not be loaded: this process takes no jobs of its queue'
+      if (!signal.aborted && !this.#engine.life.isOver) reportError(logger, fields, text, error)
+      return this.stop()
+    }
+    await link.inEachLife((life) => this.#offer(life), signal)
+  }
+
+  async #offer(life: ProcessKey): Promise<void> {
+    if (this.#stopping.signal.aborted) return
+    const { room } = this.#plan
+    this.#life = life
+    const answer = await this.#engine.tell(life, 'queues', room)
+    if (answer === null || (answer.type === 'room' && answer.room === room.room)) return
+    const { queues, jobsOfProcess } = QUEUE_LIMITS
+    const fields = { node: this.#engine.node.id, queue: room.queue }
+    const text =
+      answer.type === 'room'
+        ? `A worker runs only ${answer.room} jobs at a time, because a process runs up to ${jobsOfProcess} in all: lower atOnce of the others`
+        : `A worker takes no jobs, because there are ${queues} queues already: use fewer, and call work again`
+    this.#engine.logger.warn(fields, text)
+  }
+
+  async #stop(): Promise<void> {
+    this.#stopping.abort()
+    const { room, threads, onGone } = this.#plan
+    const told = this.#life === null ? null : this.#engine.tell(this.#life, 'queues', { ...room, room: 0 })
+    const gone = Promise.resolve(told)
+      .then(() => this.#until(() => this.#runs.size === 0))
+      .finally(onGone)
+    await this.#until(() => this.#busy === 0)
+    // After a close they have a moment more to end.
+    if (!this.#engine.life.isOver) threads?.close()
+    await this.#engine.life.waits.settled(gone, { timeoutMs: CALL_TIMEOUT_MS })
+  }
+
+  /** Also resolves when the cluster is closed. */
+  async #until(isSo: () => boolean, timeoutMs?: number): Promise<void> {
+    const options = { what: 'jobs', topic: this, timeoutMs }
+    await this.#engine.life.waits.until(() => isSo() || undefined, options).catch(() => {})
+  }
+
+  async #take(job: Job, run: Run): Promise<void> {
+    const { waits } = this.#engine.life
+    this.#runs.set(run.token, null)
+    this.#busy += 1
+    // Not inside of `apply`.
+    await Promise.resolve()
+    const end = await this.#perform(job, run)
+    this.#runs.set(run.token, null)
+    this.#busy -= 1
+    if (this.#stopped !== null) waits.changed(this)
+    if (end.how === 'failed') this.#sayFailed(job, end)
+    await this.#finish(job, run, end)
+    this.#runs.delete(run.token)
+    if (this.#stopped !== null) waits.changed(this)
+  }
+
+  async #perform(job: Job, run: Run): Promise<RunEnd> {
+    const { life, state } = this.#engine
+    const isWanted = (): boolean => {
+      const now = state.parts.queues.table(job.queue)?.jobs.get(job.id)?.run
+      return now?.token === run.token && now.recall === null && !this.#stopping.signal.aborted && !life.isOver
+    }
+    // Nothing begins while nobody answers this process: the others may take it for dead.
+    while (isWanted() && !life.lease.isValid) {
+      const options = { what: 'an answer', signal: this.#stopping.signal }
+      await life.waits.until(() => life.lease.isValid || !isWanted() || undefined, options).catch(() => {})
+    }
+    if (!isWanted()) return { how: 'returned' }
+    const jobRun = new JobRun(this.#engine, job, run)
+    this.#runs.set(run.token, jobRun)
+    return this.#engine.track(jobRun.perform(this.#plan.work))
+  }
+
+  async #finish({ queue, id }: Job, { process, token }: Run, end: RunEnd): Promise<void> {
+    try {
+      await this.#engine.tell(process, 'queues', { type: 'finish', queue, id, token, ...end })
+    } catch (error) {
+      if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
+      // The node was given a lower limit for commands.
+      const { error: text } = failureOf(error)
+      await this.#engine.insist(process, 'queues', { type: 'finish', queue, id, token, how: 'failed', error: text ?? '', isFinal: true })
+    }
+  }
+
+  #sayFailed({ queue, id, failures, attempts }: Job, { error, stack, isFinal }: RunEnd & { how: 'failed' }): void {
+    const isLast = isFinal === true || failures + 1 >= attempts
+    const text = isLast ? 'A job has failed' : 'A job threw an error, and will be tried again'
+    const fields = { node: this.#engine.node.id, queue, job: id, attempt: failures + 1, reason: error }
+    if (this.#throttle.allows(`${text} ${error}`)) this.#engine.logger.warn({ ...fields, ...(stack && { stack }) }, text)
+  }
+}

@@ -1,0 +1,81 @@
+// The jobs of all queues, and each order in which they are looked up. Every change of a job goes through `put` or `remove`, which keep
+// those orders, the counts and the digest in step.
+import type { StateNews } from '../events.js'
+import { Fingerprint } from '../fingerprint.js'
+import { type Job, sizeOf } from './job.js'
+import { ENDED_JOB_BYTES, QUEUE_LIMITS, REMEMBERED_MS } from './limits.js'
+import type { QueueTable } from './queue-table.js'
+import { SortedBlocks } from './sorted-blocks.js'
+import type { Workers } from './workers.js'
+
+const byTime = (one: Job, other: Job): number => one.at - other.at || one.place - other.place
+
+export class Jobs {
+  readonly #tell: StateNews['tell']
+  readonly #workers: Workers
+  readonly #delayed = new SortedBlocks(byTime)
+  readonly #done = { jobs: new SortedBlocks(byTime), bytes: 0 }
+  readonly #failed = { jobs: new SortedBlocks(byTime), bytes: 0 }
+  readonly #fingerprint = new Fingerprint()
+  /** Of the jobs that wait, run or are delayed. */
+  readonly open: { jobs: number; bytes: number } = { jobs: 0, bytes: 0 }
+
+  constructor(tell: StateNews['tell'], workers: Workers) {
+    this.#tell = tell
+    this.#workers = workers
+  }
+
+  get digest(): string {
+    return `${this.open.jobs}/${this.open.bytes}/${this.#done.bytes + this.#failed.bytes}/${this.#fingerprint.text}`
+  }
+
+  get firstDelayed(): Job | undefined {
+    return this.#delayed.first
+  }
+
+  /** A job that has ended and is to be forgotten now, for its age or for room. */
+  firstToForget(now: number): Job | undefined {
+    const [done, failed] = [this.#done, this.#failed]
+    // Of the kind that takes more, so that a flood of one kind doesn't push out the other.
+    if (done.bytes + failed.bytes > QUEUE_LIMITS.endedBytes) return (done.bytes >= failed.bytes ? done : failed).jobs.first
+    if ((done.jobs.first?.at ?? now) + REMEMBERED_MS.done <= now) return done.jobs.first
+    return (failed.jobs.first?.at ?? now) + REMEMBERED_MS.failed <= now ? failed.jobs.first : undefined
+  }
+
+  /** In place of the job of its id, if there is one. */
+  put(table: QueueTable, job: Job): void {
+    this.load(table, job)
+    this.#tell('job', job)
+  }
+
+  /** The same without telling anybody. */
+  load(table: QueueTable, job: Job): void {
+    const before = table.jobs.get(job.id)
+    if (before !== undefined) this.#count(table, before, -1)
+    table.jobs.set(job.id, job)
+    this.#count(table, job, 1)
+  }
+
+  remove(table: QueueTable, job: Job): void {
+    this.#count(table, job, -1)
+    table.jobs.delete(job.id)
+  }
+
+  #count(table: QueueTable, job: Job, by: 1 | -1): void {
+    const { state } = job
+    table.counts[state] += by
+    this.#fingerprint[by === 1 ? 'add' : 'remove'](job.queue, job.id, state, job.run?.token ?? job.place, job.stalls)
+    const change = by === 1 ? 'add' : 'delete'
+    if (state === 'done' || state === 'failed') {
+      const ended = state === 'done' ? this.#done : this.#failed
+      ended.jobs[change](job)
+      ended.bytes += by * (sizeOf(job) + ENDED_JOB_BYTES)
+      return
+    }
+    this.open.jobs += by
+    this.open.bytes += by * sizeOf(job)
+    if (state === 'delayed') this.#delayed[change](job)
+    else table.line.count(job, by)
+    this.#workers.count(job, by)
+  }
+}

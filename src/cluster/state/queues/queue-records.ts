@@ -1,0 +1,87 @@
+// Queues in a snapshot: each begins with what holds for all of it and its workers, and its schedules and jobs follow.
+import { bytesOfKept, type KeptBytes, keptBytes } from '../map-value.js'
+import type { ProcessKey } from '../part.js'
+import type { Job, JobStage, Run } from './job.js'
+import type { QueueTable, Schedule } from './queue-table.js'
+
+export interface TableRecord {
+  readonly table: string
+  readonly isPaused: boolean
+  readonly atOnceInAll: number
+  readonly atOncePerGroup: number
+}
+
+export interface WorkerRecord {
+  readonly process: ProcessKey
+  readonly worker: number
+  readonly room: number
+  readonly turn: number
+}
+
+/** A list, because there may be a million. */
+type JobRecord = readonly [
+  id: string,
+  number: number,
+  data: Uint8Array,
+  attempts: number,
+  retryMs: number,
+  timeoutMs: number,
+  priority: number,
+  group: string,
+  addedAt: number,
+  state: JobStage,
+  place: number,
+  at: number,
+  failures: number,
+  stalls: number,
+  run: (Omit<Run, 'progress'> & { readonly progress: Uint8Array }) | null,
+  result: Uint8Array,
+  error: Job['error'],
+]
+
+export type QueueRecord = { readonly lastNumber: number } | TableRecord | WorkerRecord | Schedule | JobRecord
+
+/** As they are at the call. Only references to the jobs are copied then. */
+export function recordsOf(lastNumber: number, tables: Iterable<QueueTable>): Iterable<QueueRecord> {
+  const captured = [...tables].map(({ name, isPaused, atOnceInAll, line, workers, schedules, jobs }) => {
+    const first: QueueRecord[] = [
+      { table: name, isPaused, atOnceInAll, atOncePerGroup: line.atOncePerGroup },
+      ...[...workers].map(({ process, worker, room, turn }) => ({ process, worker, room, turn })),
+      ...schedules.values(),
+    ]
+    return { first, jobs: [...jobs.values()] }
+  })
+  return (function* () {
+    yield { lastNumber }
+    for (const { first, jobs } of captured) {
+      yield* first
+      for (const job of jobs) yield recordOf(job)
+    }
+  })()
+}
+
+const NO_BYTES = new Uint8Array(0)
+const copyOf = (kept: KeptBytes): Uint8Array => (kept.length === 0 ? NO_BYTES : new Uint8Array(bytesOfKept(kept)))
+
+function recordOf(job: Job): JobRecord {
+  const { id, number, attempts, retryMs, timeoutMs, priority, group, addedAt, state, place, at, failures, stalls } = job
+  const run = job.run && { ...job.run, progress: copyOf(job.run.progress) }
+  // biome-ignore format: one line for what was given, one for what became of it
+  return [
+    id, number, copyOf(job.data), attempts, retryMs, timeoutMs, priority, group, addedAt,
+    state, place, at, failures, stalls, run, copyOf(job.result), job.error,
+  ]
+}
+
+export function jobOf(queue: string, record: JobRecord): Job {
+  // biome-ignore format: as above
+  const [
+    id, number, data, attempts, retryMs, timeoutMs, priority, group, addedAt,
+    state, place, at, failures, stalls, run, result, error,
+  ] = record
+  // biome-ignore format: as above
+  return {
+    queue, id, number, data: keptBytes(data), attempts, retryMs, timeoutMs, priority, group, addedAt,
+    state, place, at, failures, stalls, run: run && { ...run, progress: keptBytes(run.progress) }, result: keptBytes(result), error,
+  }
+}

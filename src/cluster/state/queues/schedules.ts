@@ -1,0 +1,82 @@
+// The schedules of all queues, and when each is due. A rule that is more than an interval stays in the processes that gave it, and one of
+// them is asked for each date: time zones differ between versions of Node.js, so nothing replicated may know them.
+import type { StateNews } from '../events.js'
+import { Fingerprint } from '../fingerprint.js'
+import type { ProcessKey } from '../part.js'
+import type { ScheduleCommand } from './commands.js'
+import type { Moment } from './job.js'
+import type { QueueTable, Schedule } from './queue-table.js'
+import { SortedBlocks } from './sorted-blocks.js'
+
+export class Schedules {
+  readonly #tell: StateNews['tell']
+  readonly #due = new SortedBlocks<Schedule>((one, other) => one.dueAt - other.dueAt || one.question - other.question)
+  readonly #fingerprint = new Fingerprint()
+  readonly total: { count: number; bytes: number } = { count: 0, bytes: 0 }
+
+  constructor(tell: StateNews['tell']) {
+    this.#tell = tell
+  }
+
+  get digest(): string {
+    return `${this.total.count}/${this.#fingerprint.text}`
+  }
+
+  get first(): Schedule | undefined {
+    return this.#due.first
+  }
+
+  /** Each start of a program says its schedules again: that neither puts a run off nor loses one that is overdue. */
+  declare(table: QueueTable, command: ScheduleCommand, process: ProcessKey, { now, number }: Moment): void {
+    const { queue, name, everyMs = 0, data, attempts, retryMs, timeoutMs, priority, group } = command
+    const before = table.schedules.get(name)
+    const isOverdue = before !== undefined && before.dueAt <= now
+    const after = before !== undefined && (isOverdue || everyMs > 0) ? before.after : now
+    const others = before?.knownTo.filter((each) => each !== process) ?? []
+    this.put(table, {
+      ...{ queue, name, everyMs, after, question: number, lastJob: before?.lastJob ?? '' },
+      template: { data: new Uint8Array(data), attempts, retryMs, timeoutMs, priority, group },
+      dueAt: everyMs > 0 ? after + everyMs : 0,
+      knownTo: everyMs > 0 ? [] : [process, ...others],
+    })
+  }
+
+  /** Its run has been added. However many were missed, the next one is in the future. */
+  advance(table: QueueTable, schedule: Schedule, lastJob: string, { now, number }: Moment): void {
+    const { everyMs, dueAt } = schedule
+    const after = everyMs > 0 ? now - ((now - dueAt) % everyMs) : now
+    this.put(table, { ...schedule, question: number, after, dueAt: everyMs > 0 ? after + everyMs : 0, lastJob })
+  }
+
+  processEnded(table: QueueTable, process: ProcessKey): void {
+    for (const schedule of [...table.schedules.values()]) {
+      const knownTo = schedule.knownTo.filter((each) => each !== process)
+      if (knownTo.length < schedule.knownTo.length) this.put(table, { ...schedule, knownTo })
+    }
+  }
+
+  put(table: QueueTable, schedule: Schedule): void {
+    this.load(table, schedule)
+    if (schedule.dueAt === 0) this.#tell('undated', schedule)
+  }
+
+  load(table: QueueTable, schedule: Schedule): void {
+    const before = table.schedules.get(schedule.name)
+    if (before !== undefined) this.#count(before, -1)
+    table.schedules.set(schedule.name, schedule)
+    this.#count(schedule, 1)
+  }
+
+  remove(table: QueueTable, schedule: Schedule): void {
+    this.#count(schedule, -1)
+    table.schedules.delete(schedule.name)
+  }
+
+  #count(schedule: Schedule, by: 1 | -1): void {
+    const { queue, name, question, dueAt, knownTo, template } = schedule
+    this.total.count += by
+    this.total.bytes += by * template.data.length
+    this.#fingerprint[by === 1 ? 'add' : 'remove'](queue, name, question, dueAt, knownTo.length)
+    if (dueAt > 0) this.#due[by === 1 ? 'add' : 'delete'](schedule)
+  }
+}

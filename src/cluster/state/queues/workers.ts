@@ -1,0 +1,75 @@
+// The workers of all queues: how much room each has, and which jobs it runs.
+import { Fingerprint } from '../fingerprint.js'
+import type { ProcessKey } from '../part.js'
+import type { Job } from './job.js'
+import { QUEUE_LIMITS } from './limits.js'
+import type { QueueTable, Worker } from './queue-table.js'
+
+export class Workers {
+  readonly #all = new Map<ProcessKey, Map<number, Worker>>()
+  readonly #fingerprint = new Fingerprint()
+
+  get digest(): string {
+    return this.#fingerprint.text
+  }
+
+  get(process: ProcessKey, worker: number): Worker | undefined {
+    return this.#all.get(process)?.get(worker)
+  }
+
+  /** By number: a node that began with a snapshot has them in another order. */
+  of(process: ProcessKey): readonly Worker[] {
+    return [...(this.#all.get(process)?.values() ?? [])].sort((one, other) => one.worker - other.worker)
+  }
+
+  /** Gives a worker the room that it asks for, or as much as its process has left, and returns that. */
+  setRoom(table: QueueTable, { process, worker, room, turn }: Omit<Worker, 'table' | 'jobs'>): number {
+    const own = this.get(process, worker) ?? { table, process, worker, room: 0, turn, jobs: new Set<string>() }
+    let left: number = QUEUE_LIMITS.jobsOfProcess
+    for (const other of this.#all.get(process)?.values() ?? []) {
+      if (other !== own) left -= Math.max(other.room, other.jobs.size)
+    }
+    this.#leave(own)
+    own.room = Math.max(0, Math.min(room, left))
+    this.#enter(own)
+    return own.room
+  }
+
+  /** Counts a job in at the worker that runs it, or out again. */
+  count({ id, run }: Job, by: 1 | -1): void {
+    const own = run === null ? undefined : this.get(run.process, run.worker)
+    if (run === null || own === undefined) return
+    this.#leave(own)
+    if (by === 1) own.jobs.add(id)
+    else own.jobs.delete(id)
+    own.turn = Math.max(own.turn, run.token)
+    this.#enter(own)
+  }
+
+  /** Forgets a worker that has stopped, once its last job has ended. */
+  forgetIfOver(process: ProcessKey, worker: number): void {
+    const own = this.get(process, worker)
+    if (own === undefined || own.room > 0 || own.jobs.size > 0) return
+    this.#leave(own)
+    own.table.workers.delete(own)
+    const others = this.#all.get(process)
+    others?.delete(worker)
+    if (others?.size === 0) this.#all.delete(process)
+  }
+
+  #leave(own: Worker): void {
+    if (!own.table.workers.has(own)) return
+    own.table.free.delete(own)
+    this.#fingerprint.remove(own.process, own.worker, own.room)
+  }
+
+  #enter(own: Worker): void {
+    const { table, process, worker, room, jobs } = own
+    if (!table.workers.has(own)) {
+      table.workers.add(own)
+      this.#all.set(process, (this.#all.get(process) ?? new Map<number, Worker>()).set(worker, own))
+    }
+    if (jobs.size < room) table.free.add(own)
+    this.#fingerprint.add(process, worker, room)
+  }
+}

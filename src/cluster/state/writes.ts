@@ -1,0 +1,56 @@
+// Changes of maps and new jobs in one entry: all of them, or none. It has no state of its own. Both parts say first whether they would
+// refuse anything, and only then is anything applied.
+import type { FullLimit, MapCommand, Maps } from './maps.js'
+import type { PartContext, ProcessKey, StatePart } from './part.js'
+import type { AddCommand, Added, FullQueues } from './queues/commands.js'
+import type { Queues } from './queues/queues.js'
+
+export interface WriteCommand {
+  readonly type: 'write'
+  /** At most one for each key. */
+  readonly changes: readonly MapCommand[]
+  readonly jobs: readonly AddCommand[]
+}
+
+export type WriteAnswer =
+  /** Shorter than the answers of `add`, and without the ids that were given: a thousand may be kept together. */
+  | { readonly type: 'written'; readonly jobs: readonly (readonly [number: number, isNew: boolean])[] }
+  /** A key has another version than was asked for. */
+  | { readonly type: 'other' }
+  | { readonly type: 'mapsFull'; readonly limit: FullLimit }
+  | { readonly type: 'queuesFull'; readonly limit: FullQueues }
+
+export class Writes implements StatePart<WriteCommand, WriteAnswer> {
+  readonly digest: string = ''
+  readonly #maps: Maps
+  readonly #queues: Queues
+
+  constructor(maps: Maps, queues: Queues) {
+    this.#maps = maps
+    this.#queues = queues
+  }
+
+  apply({ changes, jobs }: WriteCommand, process: ProcessKey, context: PartContext): WriteAnswer {
+    const refusal = this.#maps.refusalOf(changes, process)
+    if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'mapsFull', limit: refusal }
+    const limit = this.#queues.limitOf(jobs)
+    if (limit !== null) return { type: 'queuesFull', limit }
+    for (const change of changes) this.#maps.apply(change, process, context)
+    const added = jobs.map((job) => this.#queues.apply(job, process, context) as Added)
+    return { type: 'written', jobs: added.map(({ number, isNew }) => [number, isNew]) }
+  }
+
+  processEnded(): void {}
+
+  nextDue(): null {
+    return null
+  }
+
+  takeDue(): void {}
+
+  save(): readonly object[] {
+    return []
+  }
+
+  load(): void {}
+}

@@ -1,0 +1,76 @@
+// `cluster.write`: collects changes of maps and new jobs, and proposes them as one entry.
+import { RaftError } from '../errors.js'
+import { isThenable } from '../node/platform/promises.js'
+import { checkFunction, refuse } from '../option-checks.js'
+import { failedCall } from './failed-call.js'
+import { deleteCommandOf, fullError as mapsFullError, setCommandOf } from './map-checks.js'
+import { checkName } from './names.js'
+import { addCommandOf, fullError as queuesFullError } from './queues/checks.js'
+import type { ClusterQueues } from './queues/cluster-queues.js'
+import type { AddedJob } from './queues/types.js'
+import type { MapCommand } from './state/maps.js'
+import type { AddCommand } from './state/queues/commands.js'
+import { idOf } from './state/queues/job.js'
+import type { Writes } from './types.js'
+
+/** The size is bounded by `limits.commandBytes` of the node. */
+const MAX_PARTS = 1_000
+
+export async function write(queues: ClusterQueues, collect: (writes: Writes) => void): Promise<readonly AddedJob<unknown>[] | null> {
+  checkFunction('the argument of write', collect, '(writes) => { writes.map(name).set(…); writes.queue(name).add(…) }')
+  const { changes, jobs } = collected(collect)
+  try {
+    const answer = await queues.link.propose('writes', { type: 'write', changes, jobs })
+    if (answer.type === 'other') return null
+    if (answer.type === 'mapsFull') throw mapsFullError(answer.limit)
+    if (answer.type === 'queuesFull') throw queuesFullError(answer.limit)
+    return answer.jobs.map(([number, isNew], at) => {
+      const { queue, id = idOf(number) } = jobs[at] as AddCommand
+      return queues.addedOf({ queue, id, number }, isNew)
+    })
+  } catch (error) {
+    throw failedCall('write', error)
+  }
+}
+
+function collected(collect: (writes: Writes) => unknown): { changes: MapCommand[]; jobs: AddCommand[] } {
+  const changes = new Map<string, MapCommand>()
+  const jobs: AddCommand[] = []
+  let isOver = false
+  const checkRoom = (): void => {
+    if (isOver) refuse('the function of write has returned already: make all its calls at once, without await')
+    if (changes.size + jobs.length < MAX_PARTS) return
+    throw new RaftError('RAFT_TOO_LARGE', `one write takes up to ${MAX_PARTS} changes and jobs: split it`)
+  }
+  const change = (command: MapCommand): void => {
+    checkRoom()
+    const place = `${command.map.length}/${command.map}/${command.key}`
+    if (changes.has(place)) refuse(`this write changes '${command.key}' of map '${command.map}' twice: leave one out`)
+    changes.set(place, command)
+  }
+  const returned = collect({
+    map(name) {
+      const map = checkName('the name of a map', name)
+      const placeOf = (key: string) => ({ map, key: checkName('the key', key) })
+      return {
+        set: (key, value, options = {}) => change(setCommandOf(placeOf(key), value, options)),
+        delete: (key, options = {}) => change(deleteCommandOf(placeOf(key), options)),
+      }
+    },
+    queue(name) {
+      checkName('the name of the queue', name)
+      const add = (data: unknown, options = {}): void => {
+        checkRoom()
+        jobs.push(addCommandOf(name, data, options))
+      }
+      return { add }
+    },
+  })
+  isOver = true
+  if (isThenable(returned)) {
+    // Its later calls are refused, and this error says why.
+    returned.then(undefined, () => {})
+    refuse('the function of write is async: await what you need before, and make all its calls at once')
+  }
+  return { changes: [...changes.values()], jobs }
+}

@@ -1,0 +1,351 @@
+// Queues, in whole clusters on virtual time.
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { JobError, type JobInfo, type Queue, type RunningJob } from '../../../src/cluster/index.js'
+import { type Process, Stage } from './stage.js'
+
+let stage: Stage
+let all: Process[]
+let warnings: string[]
+/** The queue as the processes a, b and c hold it. */
+let a: Queue<any, any>, b: Queue<any, any>, c: Queue<any, any>
+
+beforeEach(async () => {
+  warnings = []
+  const note = (fields: object, text: string): void => void warnings.push(`${text} ${JSON.stringify(fields)}`)
+  stage = new Stage(undefined, { logger: { debug() {}, info() {}, warn: note, error: note } })
+  all = await stage.startAll()
+  ;[a, b, c] = all.map(({ cluster }) => cluster.queue<any, any>('mails')) as [typeof a, typeof a, typeof a]
+})
+afterEach(() => stage.stop())
+
+const sleep = (ms: number): Promise<void> =>
+  new Promise((resolve) => void stage.clock.schedule(stage.clock.now() + ms, resolve))
+
+/** A function for `work` whose runs end when the test says so. */
+function byHand() {
+  const runs: (RunningJob<any> & { end: (result?: unknown) => void })[] = []
+  const run = (job: RunningJob<any>) => new Promise((end) => void runs.push({ ...job, end }))
+  return { runs, run, data: () => runs.map(({ data }) => data) }
+}
+
+describe('a job', () => {
+  it('runs in another process, and its result comes back to a third', async () => {
+    b.work(({ data, attempt }) => ({ sum: data.x + 1, attempt }))
+    const job = await stage.settled(a.add({ x: 1 }))
+    expect(await stage.settled(job.result())).toEqual({ sum: 2, attempt: 1 })
+    await stage.run(200)
+    expect(c.get(job.id)).toMatchObject({ state: 'done', data: { x: 1 }, result: { sum: 2 }, failures: 0 })
+    expect(c.counts).toEqual({ waiting: 0, delayed: 0, running: 0, done: 1, failed: 0 })
+    expect(all[2]!.cluster.queues()).toEqual([{ name: 'mails', counts: c.counts, room: 10, isPaused: false }])
+  })
+
+  it('costs two entries, however many workers are idle', async () => {
+    for (const queue of [a, b, c, a, b, c]) queue.work(() => {})
+    await stage.run(1_000)
+    const commands: string[] = []
+    const { queues } = stage.leader.state.parts
+    const apply = queues.apply.bind(queues)
+    queues.apply = (command, ...rest) => (commands.push(command.type), apply(command, ...rest))
+    await stage.settled((await stage.settled(a.add(1))).result())
+    await stage.run(5_000)
+    expect(commands).toEqual(['add', 'finish'])
+  })
+
+  it('with an id counts once, until it has failed', async () => {
+    const added = await stage.settled(Promise.all([a, b, c].map((queue) => queue.add('first', { id: 'x' }))))
+    expect(added.filter((job) => job.added)).toHaveLength(1)
+    a.work(({ data }) => (data === 'bad' ? Promise.reject(new JobError('no', { retry: false })) : data))
+    expect(await stage.settled(Promise.all(added.map((job) => job.result())))).toEqual(['first', 'first', 'first'])
+    expect((await stage.settled(a.add('second', { id: 'x' }))).added).toBe(false)
+    await expect(stage.settled((await stage.settled(a.add('bad', { id: 'y' }))).result())).rejects.toThrow('has failed: no')
+    expect(await stage.settled((await stage.settled(a.add('good', { id: 'y' }))).result())).toBe('good')
+  })
+
+  it('runs by priority, then in the order of adding, and not before its time', async () => {
+    const options = [{ inMs: 3_000, priority: -9 }, {}, { priority: 1 }, { priority: -1 }, {}]
+    await stage.settled(Promise.all(options.map((each, at) => a.add(at, each))))
+    const ran: number[] = []
+    b.work(({ data }) => void ran.push(data), { atOnce: 1 })
+    await stage.run(2_500)
+    expect(ran).toEqual([3, 1, 4, 2])
+    await stage.run(800)
+    expect(ran).toEqual([3, 1, 4, 2, 0])
+  })
+
+  it('is tried again after growing pauses, then says why it failed, and can be retried', async () => {
+    const began: number[] = []
+    b.work(({ attempt }) => {
+      began.push(stage.clock.now())
+      if (attempt < 4) throw new Error(`half a character \ud83d in run ${attempt}`)
+    })
+    const job = await stage.settled(a.add(null, { attempts: 3 }))
+    const error = await stage.settled(job.result().catch((thrown: unknown) => thrown))
+    expect(error).toMatchObject({ code: 'RAFT_JOB_FAILED', cause: { message: 'half a character \uFFFD in run 3' } })
+    expect(began.slice(1).map((at, before) => Math.round((at - began[before]!) / 1_000))).toEqual([1, 4])
+    expect([...a.list('failed')]).toMatchObject([{ id: job.id, failures: 3, error: { stack: expect.stringContaining('queue.test.ts') } }])
+    expect(warnings.filter((text) => text.startsWith('A job has failed'))).toHaveLength(1)
+    expect(await stage.settled(c.retry(job.id))).toBe(true)
+    await stage.runUntil(() => a.get(job.id)?.state === 'done')
+    expect(await stage.settled(c.retry(job.id))).toBe(false)
+  })
+
+  it('fails for good if what it returns cannot be kept', async () => {
+    let runs = 0
+    b.work(({ data }) => ((runs += 1), data === 'date' ? new Date() : 'x'.repeat(1_000_001)))
+    await expect(stage.settled((await stage.settled(a.add('date'))).result())).rejects.toThrow('what the job returned')
+    await expect(stage.settled((await stage.settled(a.add('large'))).result())).rejects.toThrow('may take 1000000')
+    expect(runs).toBe(2)
+  })
+
+  it('that is out of time has failed, also if it ignores its signal or then returns', async () => {
+    const { runs, run } = byHand()
+    b.work(run)
+    const job = await stage.settled(a.add(1, { timeoutMs: 1_000, attempts: 2, retryMs: 0 }))
+    await stage.run(1_200)
+    expect(runs[0]!.signal.reason).toMatchObject({ code: 'RAFT_TIMEOUT' })
+    runs[0]!.end('late')
+    await expect(stage.settled(job.result())).rejects.toThrow('longer than its timeoutMs of 1000')
+    expect(runs).toHaveLength(2)
+  })
+
+  it('tells its progress five times a second at most, and the last one for sure', async () => {
+    b.work(async ({ progress }) => {
+      for (let step = 1; step <= 100; step++) await sleep(10).then(() => progress(step))
+      await sleep(1_000)
+    })
+    const seen: JobInfo<any, any>[] = []
+    const changes = c.watch()
+    await stage.settled(a.add(1))
+    await stage.settled(
+      (async () => {
+        for await (const job of changes) if (seen.push(job) && job.state === 'done') break
+      })(),
+    )
+    const told = seen.flatMap(({ progress }) => progress ?? [])
+    expect([told.length <= 7, told[0], told.at(-1)]).toEqual([true, 1, 100])
+    expect(seen.slice(0, 2)).toMatchObject([{ state: 'waiting' }, { state: 'running', by: 'b' }])
+  })
+
+  it('is cancelled from any process, and one that is added in its place waits for its end', async () => {
+    const { runs, run, data } = byHand()
+    b.work(run, { atOnce: 5 })
+    const [running, later] = await stage.settled(Promise.all([a.add('old', { id: 'x' }), a.add(0, { inMs: 500 })]))
+    const results = Promise.allSettled([running.result(), later.result()])
+    expect(await stage.settled(Promise.all([c.cancel('x'), c.cancel(later.id), c.cancel('none')]))).toEqual([true, true, false])
+    expect(await stage.settled(results)).toMatchObject(Array(2).fill({ reason: { code: 'RAFT_JOB_FAILED' } }))
+    const again = await stage.settled(a.add('new', { id: 'x' }))
+    await stage.run(1_000)
+    expect([runs[0]!.signal.aborted, again.added, data(), a.get(later.id)]).toEqual([true, true, ['old'], undefined])
+    runs[0]!.end('of the old one')
+    await stage.runUntil(() => runs.length === 2)
+    runs[1]!.end('of the new one')
+    expect(await stage.settled(again.result())).toBe('of the new one')
+  })
+})
+
+describe('workers', () => {
+  it('keep to the limits for a process, for all and for a group', async () => {
+    const { runs, run, data } = byHand()
+    for (const queue of [a, b]) queue.work(run, { atOnce: 2, atOnceInAll: 3, atOncePerGroup: 1 })
+    await stage.run(500)
+    await stage.settled(Promise.all(['g1', 'g2', 'h1', 'x1', 'y1'].map((name) => c.add(name, { group: name[0] }))))
+    await stage.run(500)
+    expect(data().sort()).toEqual(['g1', 'h1', 'x1'])
+    runs.find((each) => each.data === 'h1')!.end()
+    await stage.run(500)
+    runs.find((each) => each.data === 'g1')!.end()
+    await stage.run(500)
+    expect(data().slice(3)).toEqual(['y1', 'g2'])
+  })
+
+  it('begin nothing while the queue is paused', async () => {
+    const { run, data } = byHand()
+    await stage.settled(a.pause())
+    b.work(run)
+    await stage.settled(a.add(1))
+    await stage.run(1_000)
+    expect(data()).toEqual([])
+    await stage.settled(c.resume())
+    await stage.runUntil(() => data().length === 1)
+  })
+
+  it('that stop end their jobs first, and give back what was on its way', async () => {
+    const { runs, run, data } = byHand()
+    const [follower] = stage.followers
+    const queue = follower!.cluster.queue<string, unknown>('mails')
+    const working = queue.work(run)
+    await stage.settled(a.add('first'))
+    await stage.run(500)
+    stage.delay(follower!, 100)
+    const second = await stage.settled(stage.leader.cluster.queue('mails').add('second'))
+    let isStopped = false
+    void working.stop().then(() => (isStopped = true))
+    await stage.run(1_000)
+    expect([isStopped, data(), a.get(second.id)]).toMatchObject([false, ['first'], { state: 'waiting', stalls: 0 }])
+    runs[0]!.end()
+    await stage.runUntil(() => isStopped)
+    expect(queue.counts).toMatchObject({ done: 1, waiting: 1, running: 0 })
+  })
+
+  it('say when a job holds up the event loop, and which', async () => {
+    const { clock } = all[1]!
+    const now = clock.now.bind(clock)
+    b.work(async ({ data }) => {
+      await sleep(data === 'heavy' ? 10 : 500)
+      if (data === 'heavy') clock.now = () => now() + 400
+    })
+    await stage.settled(Promise.all([a.add('light', { id: 'light' }), a.add('heavy', { id: 'heavy' })]))
+    await stage.runUntil(() => a.counts.done === 2)
+    expect(warnings).toEqual([expect.stringMatching(/stood still.*new URL.*"job":"'heavy' of queue 'mails'","blockedMs":4\d\d/)])
+  })
+})
+
+describe('when a process ends', () => {
+  it('a close waits for its jobs, then gives them back without a stall', async () => {
+    const { runs, run } = byHand()
+    b.work(run, { closeMs: 2_000 })
+    await stage.settled(Promise.all([a.add(1, { id: 'quick' }), a.add(2, { id: 'slow' })]))
+    await stage.run(500)
+    const closed = all[1]!.cluster.close()
+    await stage.run(1_500)
+    runs[0]!.end()
+    await stage.settled(a.add(3, { id: 'late' }))
+    expect(runs[1]!.signal.aborted).toBe(false)
+    // As a loop that looks at its signal does: it has not done the job.
+    runs[1]!.signal.addEventListener('abort', () => runs[1]!.end())
+    await stage.settled(closed)
+    await stage.run(1_000)
+    expect(['quick', 'slow', 'late'].map((id) => a.get(id))).toMatchObject([
+      { state: 'done' },
+      { state: 'waiting', stalls: 0, failures: 0 },
+      { state: 'waiting' },
+    ])
+    expect(runs).toHaveLength(2)
+  })
+
+  it('one that is cut off aborts before another has the job, and works again when it is back', async () => {
+    const [first, second] = [byHand(), byHand()]
+    b.work(first.run)
+    const job = await stage.settled(a.add(1))
+    await stage.runUntil(() => first.runs.length === 1)
+    c.work(second.run, { atOnce: 1 })
+    await stage.run(500)
+    let secondRunsAtAbort = -1
+    first.runs[0]!.signal.addEventListener('abort', () => (secondRunsAtAbort = second.runs.length))
+    stage.cutOff(all[1]!)
+    await stage.runUntil(() => second.runs.length === 1)
+    expect([secondRunsAtAbort, second.runs[0]!.token > first.runs[0]!.token]).toEqual([0, true])
+    first.runs[0]!.end('late')
+    stage.heal(all[1]!)
+    await stage.settled(a.add(2))
+    await stage.runUntil(() => first.runs.length === 2)
+    expect(a.get(job.id)).toMatchObject({ state: 'running', by: 'c', stalls: 1 })
+  })
+
+  it('a job that has killed three is put aside, and those that ran beside it are not', async () => {
+    await stage.settled(Promise.all(['good', 'poison', 'fine'].map((id) => a.add(id, { id }))))
+    let [process, kills] = [all[1]!, 0]
+    while (a.counts.waiting + a.counts.running > 0) {
+      let isPoisoned = false
+      process.cluster.queue('mails').work(({ data }) => {
+        isPoisoned ||= data === 'poison'
+        return sleep(data === 'poison' ? 100_000 : 1_000)
+      })
+      await stage.runUntil(() => isPoisoned || a.counts.waiting + a.counts.running === 0)
+      if (!isPoisoned) break
+      kills += 1
+      await stage.kill(process)
+      process = await stage.start('b')
+      await stage.run(3_000)
+    }
+    expect([kills, a.counts.done]).toEqual([3, 2])
+    expect(a.get('poison')).toMatchObject({ state: 'failed', error: { message: 'its process ended 3 times while it ran' } })
+  })
+})
+
+describe('a schedule', () => {
+  it('that all processes give is one, and saying it again puts nothing off', async () => {
+    const ran: string[] = []
+    a.work(({ id }) => void ran.push(id))
+    const everywhere = () => stage.settled(Promise.all([a, b, c].map((queue) => queue.schedule('digest', { everyMs: 2_000 }, 1))))
+    await everywhere()
+    await stage.run(1_500)
+    await everywhere()
+    await stage.run(5_000)
+    const times = ran.map((id) => Number(id.replace('digest@', '')))
+    expect(times.map((at) => at - times[0]!)).toEqual([0, 2_000, 4_000])
+    expect(await stage.settled(Promise.all([b.unschedule('digest'), b.unschedule('digest')]))).toEqual([true, false])
+    await stage.run(5_000)
+    expect(ran).toHaveLength(3)
+  })
+
+  it('piles nothing up while nobody works', async () => {
+    await stage.settled(a.schedule('digest', { everyMs: 500 }, 1))
+    await stage.run(5_000)
+    expect(a.counts.waiting).toBe(1)
+  })
+
+  it('asks the process that gave its rule last, another when that ends, and makes up once for what nobody could date', async () => {
+    const asked: string[] = []
+    const ruleOf = (id: string) => ({ next: (after: Date) => (asked.push(id), new Date(after.getTime() + 1_000)) })
+    a.work(() => {})
+    await stage.settled(b.schedule('digest', ruleOf('b'), 1))
+    await stage.settled(c.schedule('digest', ruleOf('c'), 1))
+    await stage.run(300)
+    asked.length = 0
+    await stage.run(3_000)
+    expect(new Set(asked)).toEqual(new Set(['c']))
+    await stage.kill(all[2]!)
+    await stage.runUntil(() => asked.includes('b'))
+    const restarted = await stage.start('c')
+    await stage.run(2_000)
+    await stage.kill(all[1]!)
+    await stage.run(10_000)
+    const before = a.counts.done
+    await stage.settled(restarted.cluster.queue('mails').schedule('digest', ruleOf('c'), 1))
+    await stage.run(700)
+    expect(a.counts.done).toBe(before + 1)
+  })
+})
+
+describe('write', () => {
+  it('changes a map and adds jobs in one entry, or does neither', async () => {
+    const { cluster } = all[0]!
+    const order = () =>
+      cluster.write((writes) => {
+        writes.queue('mails').add('thanks')
+        writes.map('orders').set('17', { pieces: 2 }, { ifVersion: 0 })
+      })
+    const [first, second] = await stage.settled(Promise.all([order(), order()]))
+    expect([second, cluster.map('orders').get('17'), a.counts.waiting]).toEqual([null, { pieces: 2 }, 1])
+    b.work(({ data }) => data)
+    expect(await stage.settled(first![0]!.result())).toBe('thanks')
+  })
+
+  it.each<[string, (writes: any) => unknown]>([
+    ['is async', async (writes) => writes.queue('mails').add(1)],
+    ["changes 'k' of map 'm' twice", (writes) => [writes.map('m').set('k', 1), writes.map('m').delete('k')]],
+    ['up to 1000 changes and jobs', (writes) => Array.from({ length: 1_001 }, () => writes.queue('mails').add(1))],
+    ['the data of a job', (writes) => [writes.map('m').set('k', 1), writes.queue('mails').add(new Map())]],
+  ])('writes nothing, and says: %s', async (text, collect) => {
+    await expect(all[0]!.cluster.write(collect)).rejects.toThrow(text)
+    await stage.run(500)
+    expect([a.counts.waiting, all[0]!.cluster.map('m').size]).toEqual([0, 0])
+  })
+})
+
+it.each<[string, () => unknown]>([
+  ["unknown option of add 'delay'", () => a.add(1, { delay: 5 } as never)],
+  ['attempts is 0', () => a.add(1, { attempts: 0 })],
+  ['inMs is NaN', () => a.add(1, { inMs: Number.NaN })],
+  ['the id of the job is 17', () => a.add(1, { id: 17 as never })],
+  ['may take 1000000', () => a.add('x'.repeat(1_000_000))],
+  ["the first argument of work is './job.js'", () => a.work('./job.js' as never)],
+  ['there is no such file', () => a.work(new URL('./none.js', import.meta.url))],
+  ['up to 1000 jobs at a time', () => a.work(() => {}, { atOnce: 1_001 })],
+  ['croner', () => a.schedule('s', '0 9 * * 1' as never, 1)],
+  ['return a later Date', () => a.schedule('s', { next: (after) => after }, 1)],
+  ["list is given 'active'", () => a.list('active' as never)],
+])('a wrong call is told: %s', async (text, call) => {
+  await expect((async () => call())()).rejects.toThrow(text)
+})
