@@ -32,6 +32,11 @@ export class DamagedDisk {
     return new DamagedDisk(folder, await asideOf(folder))
   }
 
+  /** Whether another process has set the folder aside since, so that `placeFor` is out of date. @throws RaftError RAFT_STORAGE */
+  async hasChanged(): Promise<boolean> {
+    return (await asideOf(this.folder)) !== this.#aside
+  }
+
   /** `place`, without the list that founds a cluster if something lies aside. Its addresses are still of use. */
   placeFor(place: Place): Place {
     if (this.#aside === null || place.bootstrap === undefined) return place

@@ -14,6 +14,7 @@ import { LocalCluster } from './local-cluster.js'
 import { withMarks } from '../node/rules/marks.js'
 import { Members } from './members/members.js'
 import type { ClusterOptions } from './options.js'
+import { Predecessor } from './predecessor.js'
 import { type ResolvedClusterOptions, resolveClusterOptions } from './resolve-options.js'
 import { closeAtSignals } from './signals.js'
 import { ClusterState } from './state/cluster-state.js'
@@ -27,7 +28,8 @@ const PART = 'cluster'
  * Makes this process a part of a cluster. Resolves when it runs and listens; what is called then waits, within its deadline, until
  * the cluster answers. If the node fails for good, for instance because its disk is full, whatever is held here is aborted, and the
  * error is thrown as one that nobody caught, unless somebody listens to `fatal` of `node`.
- * @throws RaftError RAFT_INVALID_OPTION, and as `start` of a RaftNode
+ * @throws RaftError RAFT_INVALID_OPTION; RAFT_LOCKED if this process has the folder open already, or another one keeps it for `aliveMs`; and
+ *   as `start` of a RaftNode
  * @example
  * import { MemoryNetwork, memoryStorage } from 'helios-raft'
  * import { openCluster } from 'helios-raft/cluster'
@@ -56,7 +58,9 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
 async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: WaitReport): Promise<Cluster> {
   const { node: given, states, aliveMs, signals } = resolved
   const disk = resolved.folder === null ? null : await DamagedDisk.of(resolved.folder)
-  const usual = { addresses: given.addresses, ...(await placeOf(resolved)) }
+  const predecessor = new Predecessor(resolved, disk, logger)
+  predecessor.outlastAt(resolved.storage.logStore)
+  const usual = { addresses: given.addresses, ...(await predecessor.outlast(() => placeOf(resolved))) }
   const place = disk?.placeFor(usual) ?? usual
   const state = new ClusterState()
   const machine = combine({ ...states, [PART]: state })
@@ -84,6 +88,9 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
     return begin({ ...resolved, storage: walStorage({ directory: disk.folder }) }, logger, waits)
   }
   await disk?.afterStart(node, place, logger)
+  const onEnding = predecessor.succeed()
+  engine.life.over.addEventListener('abort', onEnding)
+  node.waitFor(() => false).catch(onEnding)
   engine.begin()
   members.begin()
   waits.follow(node, clock)
@@ -134,7 +141,10 @@ function sayWhere(node: RaftNode, logger: Logger): void {
   const { configuration, address } = node.status()
   if (configuration.members.length > 1) return
   const text = `This process is the whole cluster, at ${address}. Others come in with join: '${address}', and an id of their own`
-  logger.warn({ node: node.id }, text)
+  logger.warn(
+    { node: node.id },
+    `${text}. If other copies of this program say the same, each runs every job: give each an id, and list all of them in members`,
+  )
 }
 
 /** As an error event without a listener: a process that lives on without its cluster does harm in silence. */

@@ -35,6 +35,13 @@ const FIRST_GLANCE_MS = 10
 const PROVEN_MS = 500
 const SIGN_LOST = 'the file by which this process shows that it lives was removed or changed'
 
+const owners = new WeakMap<object, string>()
+
+/** Who has the directory, such as `process 7`, if `take` was refused with this error because somebody does. */
+export function ownerIn(error: unknown): string | undefined {
+  return owners.get(error as object)
+}
+
 /** What a store holds. It can be taken again after it was released, each time by a new `Claim`. */
 export class DirectoryLock implements StorePlace {
   warnings: readonly string[] = []
@@ -333,7 +340,9 @@ function described(id: string, text = ''): string {
 
 function inUse(directory: string, owner = 'another process'): RaftError {
   const advice = 'Stop the other node, or give this one a directory of its own'
-  return new RaftError('RAFT_LOCKED', `The directory '${directory}' is in use by ${owner}. ${advice}.`)
+  const error = new RaftError('RAFT_LOCKED', `The directory '${directory}' is in use by ${owner}. ${advice}.`)
+  owners.set(error, owner)
+  return error
 }
 
 function undecided(directory: string, id: string): RaftError {

@@ -1,0 +1,97 @@
+// Somebody has the folder or the port of a process that starts. After a restart that is the process before it, which is about to end: so
+// this waits. If it stays, it is a copy with the same settings or a first cluster in this very process, and the error says what helps.
+import { setTimeout as pause } from 'node:timers/promises'
+import { isRaftError, RaftError } from '../errors.js'
+import type { LogStore } from '../interfaces/log-store.js'
+import type { Logger } from '../interfaces/logger.js'
+import { ownerIn } from '../stores/files/directory-lock.js'
+import { hasCode, oneLine } from '../values.js'
+import type { DamagedDisk } from './damaged-disk.js'
+import type { ResolvedClusterOptions } from './resolve-options.js'
+
+const RETRY_MS = 100
+/** Key of the folders that clusters of this process have open. It is global, since a hot reload may load this module again. */
+const OPEN: unique symbol = Symbol.for('helios-raft/open-folders') as never
+
+const COPIES =
+  'If that is another copy of this program, as with pm2 -i, give each copy an id of its own and list all of them in members: ' +
+  "id: 'app-' + process.env.NODE_APP_INSTANCE, members: { 'app-0': '127.0.0.1:7100', 'app-1': '127.0.0.1:7101', 'app-2': '127.0.0.1:7102' }. " +
+  'They may share the directory. Without members each would be a cluster of its own, and run every job'
+
+/** Of one start. */
+export class Predecessor {
+  readonly #options: Pick<ResolvedClusterOptions, 'id' | 'aliveMs'>
+  readonly #disk: DamagedDisk | null
+  readonly #logger: Logger
+  /** When the waiting is over; null until it has begun. */
+  #until: number | null = null
+
+  constructor(options: ResolvedClusterOptions, disk: DamagedDisk | null, logger: Logger) {
+    this.#options = options
+    this.#disk = disk
+    this.#logger = logger
+  }
+
+  /** Tries `take` again while the folder or the port is in use, for `aliveMs`. @throws RaftError RAFT_LOCKED; what `take` throws */
+  async outlast<T>(take: () => Promise<T>): Promise<T> {
+    for (;;) {
+      try {
+        return await take()
+      } catch (error) {
+        await this.#waitAfter(error)
+      }
+    }
+  }
+
+  /** The same for the start of a node, which can be made only once. A store that `directory` didn't make is left alone. */
+  outlastAt(logStore: LogStore): void {
+    if (this.#disk === null) return
+    const open = logStore.open.bind(logStore)
+    logStore.open = () => this.outlast(open)
+  }
+
+  /** The node has started. Returns what to call when it begins to end: from then on the next one waits for it. */
+  succeed(): () => void {
+    const folder = this.#disk?.folder
+    if (folder === undefined) return () => {}
+    const open = openFolders().set(folder, this)
+    return () => void (open.get(folder) === this && open.delete(folder))
+  }
+
+  async #waitAfter(error: unknown): Promise<void> {
+    const { id, aliveMs } = this.#options
+    const [owner, folder] = [ownerIn(error), this.#disk?.folder]
+    if (owner === undefined && !(isRaftError(error) && hasCode(error.cause, 'EADDRINUSE'))) throw error
+    if (folder !== undefined && openFolders().has(folder)) throw openAlready(folder)
+    const taken =
+      owner === undefined ? 'The port of this process is taken' : `The directory '${folder}' is in use by ${owner}`
+    const seconds = `${aliveMs / 1_000} s`
+    if (this.#until === null) {
+      this.#until = performance.now() + aliveMs
+      this.#logger.warn(
+        { node: id },
+        oneLine(`${taken}. Waiting up to ${seconds} for that process to end, as in a restart`),
+      )
+    }
+    await pause(RETRY_MS)
+    // Who sets the folder aside is starting, not ending. And this start would not know that it must found nothing (H88).
+    if (performance.now() < this.#until && (await this.#disk?.hasChanged()) !== true) return
+    if (owner === undefined) throw error
+    throw new RaftError(
+      'RAFT_LOCKED',
+      `${taken}, which has the id '${id}' too, and has not ended. ${COPIES}. Otherwise stop that process.`,
+    )
+  }
+}
+
+function openFolders(): Map<string, object> {
+  const global = globalThis as { [OPEN]?: Map<string, object> }
+  global[OPEN] ??= new Map()
+  return global[OPEN]
+}
+
+function openAlready(folder: string): RaftError {
+  const text = `This process has a cluster open in '${folder}' already: openCluster was called twice, as by a hot reload`
+  const advice = 'Keep the first one with `await (globalThis.cluster ??= openCluster(options))`, or close it before'
+  return new RaftError('RAFT_LOCKED', `${text}. ${advice}.`)
+}

@@ -1,0 +1,109 @@
+// `openCluster` where somebody has the folder or the port already: the process before a restart, a copy, or this process itself.
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
+import { walStorage } from 'helios-raft/wal'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
+import { freeAddresses } from '../support/free-addresses.js'
+import { poll } from '../support/poll.js'
+
+const open: Cluster[] = []
+let said: string[] = []
+let directory = ''
+
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'helios-predecessor-'))
+  said = []
+})
+afterEach(async () => {
+  await Promise.all(open.splice(0).map((cluster) => cluster.close()))
+  await rm(directory, { recursive: true, force: true })
+})
+
+/** Unless `aliveMs` is given, it would wait for longer than a test may take. */
+async function start(options: ClusterOptions = {}): Promise<Cluster> {
+  const say = (_: object, text: string): void => void said.push(text)
+  const logger = { debug() {}, info() {}, warn: say, error: say }
+  const cluster = await openCluster({ directory, aliveMs: 600_000, node: { logger }, ...options })
+  open.push(cluster)
+  return cluster
+}
+
+/** To `openCluster`, a cluster with a store of its own making is like another process. */
+const startOther = (options: ClusterOptions = {}): Promise<Cluster> =>
+  start({ directory: undefined, storage: walStorage({ directory: join(directory, 'node-a') }), ...options })
+
+const waits = (): readonly string[] => said.filter((text) => text.includes('Waiting up to'))
+const untilItWaits = (): Promise<unknown> => poll(async () => waits().length > 0)
+
+describe('a start that overlaps with the end of the process before', () => {
+  it.each([
+    ['folder', /^The directory '.*node-a' is in use by process \d+\. Waiting up to 600 s/],
+    ['port', /^The port of this process is taken\. Waiting up to 600 s/],
+  ])('waits for the %s, and says so once', async (what, warning) => {
+    const [listen] = what === 'port' ? await freeAddresses(1) : []
+    const before = await startOther({ listen })
+    const next = start({ listen })
+    await untilItWaits()
+    await before.map('kept').set('last', 1)
+    await before.close()
+
+    await (await next).sync()
+    expect((await next).map('kept').get('last')).toBe(1)
+    expect(waits()).toEqual([expect.stringMatching(warning)])
+    expect(said).not.toContain('Start failed')
+  })
+
+  it('gives up when the folder was set aside meanwhile, since it might found an empty cluster', async () => {
+    const { logStore } = walStorage({ directory: join(directory, 'node-a') })
+    await logStore.open()
+    onTestFinished(() => logStore.close())
+    const next = start().catch((error: unknown) => error)
+    await untilItWaits()
+    await mkdir(join(directory, 'node-a.damaged-1'))
+    expect(await next).toMatchObject({ code: 'RAFT_LOCKED' })
+  })
+})
+
+describe('a copy with the same settings', () => {
+  it('is told to take an id and members, and then the copies run a job once', async () => {
+    const first = await startOther()
+    const refused = start({ aliveMs: 1_000 })
+    await expect(refused).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
+    await expect(refused).rejects.toThrow(/give each copy an id of its own and list all of them in members/)
+    await first.close()
+
+    const addresses = await freeAddresses(3)
+    const members = Object.fromEntries(addresses.map((address, at) => [`app-${at}`, address]))
+    const copies = await Promise.all(Object.keys(members).map((id) => start({ id, members })))
+    const ran = await Promise.all(copies.map((copy) => copy.once('billing', { forMs: 60_000 }, () => {})))
+    expect(ran.toSorted()).toEqual([false, false, true])
+  })
+})
+
+describe('a second openCluster in one process', () => {
+  it.each(['a free port', 'a fixed port'])('with %s is told at once how to keep the first', async (port) => {
+    const [listen] = port === 'a fixed port' ? await freeAddresses(1) : []
+    const first = await start({ listen })
+    const second = start({ listen })
+    await expect(second).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
+    await expect(second).rejects.toThrow(/^This process has a cluster open in .*globalThis\.cluster \?\?=/)
+    expect(waits()).toEqual([])
+    await first.map('any').set('key', 1)
+  })
+
+  it('waits for a first one that is closing', async () => {
+    const first = await start()
+    await new Promise<void>((begun) => first.lead('mailer', () => (begun(), untilItWaits().then(() => {}))))
+    void first.close()
+    await (await start()).sync()
+  })
+
+  it('takes a port that is in use for that of another process, once the node of the first was stopped', async () => {
+    const [listen] = await freeAddresses(1)
+    await (await start({ listen })).node.stop()
+    await startOther({ listen })
+    await expect(start({ listen, aliveMs: 1_000 })).rejects.toThrow('the port is taken')
+  })
+})
