@@ -116,9 +116,8 @@ describe('a lock', () => {
     await stage.run(100)
     stage.pause(a!)
     const { held: next } = await other
-    expect(held.signal.aborted).toBe(false)
-    stage.resume(a!)
     expect(held.signal.aborted).toBe(true)
+    stage.resume(a!)
     await stage.settled(ended)
     const again = a!.cluster.lock('door').run({}, ({ token }) => token)
     await stage.run(3_000)
