@@ -13,6 +13,7 @@ import { clusterRules, type ClusterRules } from './rules.js'
 import { SilenceWatch } from './silence.js'
 import type { AnswerOf, ClusterAnswer, ClusterState, CommandOf, PartName } from './state/cluster-state.js'
 import type { ProcessKey } from './state/part.js'
+import { TimeJumps } from './time-jumps.js'
 import type { Held } from './types.js'
 import { Waits } from './waits.js'
 
@@ -51,6 +52,7 @@ export class Engine {
   readonly logger: Logger
   readonly state: ClusterState
   readonly life: Life
+  readonly jumps: TimeJumps
   readonly rules: ClusterRules
   readonly aliveMs: number
   readonly #options: LifeOptions
@@ -72,6 +74,7 @@ export class Engine {
     state.news.report = (error) =>
       reportError(logger, { node: node.id }, 'The cluster layer failed to hear of an entry', error)
     this.life = new Life(this.#options)
+    this.jumps = new TimeJumps({ ...options, onKnown: () => this.life.waits.changed(this.jumps) })
     this.#silence = new SilenceWatch(this.#options)
     this.#ticker = new DueTicker({
       ...{ node, clock },

@@ -1,6 +1,7 @@
 // `once`: a job runs in the first process that asks for its key. Takes the key, runs the task, and notes how it went.
 import { RaftError } from '../errors.js'
 import type { Timer } from '../interfaces/clock.js'
+import type { CallOptions } from '../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
 import { checkFunction, checkKeys, refuse, show } from '../option-checks.js'
 import { CALL_TIMEOUT_MS, type Engine } from './engine.js'
@@ -43,9 +44,6 @@ export class Jobs {
     checkKeys(options, ['forMs'], 'option of once')
     checkFunction('the third argument of once', task, 'the function to run if this process is the first')
     const { forMs } = options
-    if (!(typeof forMs === 'number' && forMs > 0 && Number.isFinite(forMs))) {
-      refuse(`forMs is ${show(forMs)}: use a number of ms above 0, for how long no other process may run the job`)
-    }
     const claim = await this.#claim(key, forMs)
     if (claim === null) return false
     const { process, ticket, held, end } = claim
@@ -70,9 +68,10 @@ export class Jobs {
   /** Null when another one has it. */
   async #claim(key: string, forMs: number): Promise<Claim | null> {
     const { life, node } = this.#engine
-    const left = this.#engine.deadline({ timeoutMs: Math.max(CALL_TIMEOUT_MS, Math.min(forMs, LONGEST_WAIT_MS)) })
+    const left = this.#engine.deadline({ timeoutMs: longestWaitMs(forMs) })
     for (;;) {
       const { process } = await life.linked(left())
+      if (await this.#isStillTaken(key, left())) return null
       this.#lastTicket += 1
       const ticket = this.#lastTicket
       try {
@@ -83,6 +82,11 @@ export class Jobs {
           throw new RaftError('RAFT_OVERLOADED', 'the cluster remembers too many jobs already')
         // Null: the life of the process was over before, and nobody has taken the job for it.
         if (answer?.type !== 'claimed') continue
+        // Log time may have jumped at this very entry.
+        if (await this.#isStillTaken(key, left())) {
+          await this.#engine.insist(process, 'orders', { type: 'withdraw', key, ticket })
+          return null
+        }
         // Null: this process was taken for dead before it could begin, and another one may have run it.
         const begin = (): Claim | null | undefined => {
           const order = this.#engine.state.parts.orders.get(key)
@@ -97,6 +101,13 @@ export class Jobs {
         throw error
       }
     }
+  }
+
+  /** Whether the time of the last run is over by a jump of log time alone. */
+  #isStillTaken(key: string, call: CallOptions): Promise<boolean> {
+    const { life, jumps } = this.#engine
+    const what = 'the other processes to show whether log time has jumped rightly'
+    return life.waits.until(() => jumps.isTaken(key), { ...call, what, topic: jumps })
   }
 
   #begin({ key, process, ticket, token, forMs }: Begun): Claim {
@@ -125,4 +136,12 @@ export class Jobs {
     watchAbort(life.over, stop)
     return { process, ticket, held: { token, signal: abort.signal }, end }
   }
+}
+
+/** How long a call for a job waits for the cluster. @throws RaftError RAFT_INVALID_OPTION */
+export function longestWaitMs(forMs: number): number {
+  if (!(typeof forMs === 'number' && forMs > 0 && Number.isFinite(forMs))) {
+    refuse(`forMs is ${show(forMs)}: use a number of ms above 0, for how long no other process may run the job`)
+  }
+  return Math.max(CALL_TIMEOUT_MS, Math.min(forMs, LONGEST_WAIT_MS))
 }

@@ -11,8 +11,8 @@ describe('the profile of the cluster layer', () => {
     expect(await runSeed(1n, { profile: 'cluster' })).toMatchObject({ traceHash })
   })
 
-  it.each([226n, 1301n])(
-    'lets a job come early in seed %s, where a node starts and leads with a clock that is ahead',
+  it.each([77n, 226n, 1301n])(
+    'begins jobs as promised in seed %s, where a node starts and leads with a clock that is ahead',
     async (seed) => {
       expect(await runSeed(seed, { profile: 'cluster' })).toMatchObject({ violation: null })
     },
@@ -21,6 +21,7 @@ describe('the profile of the cluster layer', () => {
   // Each hunt begins at a seed that finds the bug.
   it.each([
     ['job-free-too-early', 'once-in-time', 1n],
+    ['job-freed-by-jump', 'once-in-time', 77n],
     ['silence-too-short', 'one-holder', 1n],
     ['held-without-drift', 'one-holder', 6n],
     ['held-until-timer', 'one-holder', 14n],
@@ -28,7 +29,7 @@ describe('the profile of the cluster layer', () => {
     ['jobs-not-in-snapshot', 'same-results', 4n],
   ] as const)('finds the seeded bug %s', async (bug, due, firstSeed) => {
     let found: string | null = null
-    for (let seed: bigint = firstSeed; seed <= 40n && found === null; seed++) {
+    for (let seed: bigint = firstSeed; seed <= firstSeed + 40n && found === null; seed++) {
       const { check } = await runSeed(seed, { profile: 'cluster', bug })
       found = check
     }

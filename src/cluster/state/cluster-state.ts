@@ -57,6 +57,9 @@ export type ClusterAnswer =
   | { readonly type: 'ended' }
   | { readonly type: 'none' }
 
+/** The shortest time between two entries that is told as a `gap`, ms. */
+const GAP_MS = 1_000
+
 interface Whole {
   readonly processes: Processes
   readonly parts: Parts
@@ -91,6 +94,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
 
   readonly apply = (command: ClusterCommand, entry: ApplyContext): ClusterAnswer => {
     const context = this.#contextOf(entry)
+    if (entry.timestamp - this.#logTime > GAP_MS) this.news.emit('gap', entry.timestamp)
     this.#logTime = entry.timestamp
     if ((entry.version ?? 1) > this.#versionInForce) this.news.tell('raised')
     this.#versionInForce = entry.version ?? 1

@@ -26,6 +26,8 @@ export interface StateEvents {
   knows: (process: ProcessKey) => void
   /** Another version is in force. */
   raised: () => void
+  /** The next entry has this timestamp, more than a second after the last one. Told before it is applied. */
+  gap: (timestamp: number) => void
   /** The whole state was replaced: whoever waits for an event may have missed it. */
   restored: () => void
 }

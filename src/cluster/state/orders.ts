@@ -80,7 +80,7 @@ export class Orders implements StatePart<OrderCommand, OrderAnswer> {
 
   takeDue(): void {}
 
-  save(): readonly object[] {
+  save(): readonly Order[] {
     return [...this.#orders.values()]
   }
 

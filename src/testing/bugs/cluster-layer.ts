@@ -89,6 +89,11 @@ export const CLUSTER_LAYER_BUGS: BugTable = {
       }),
     },
   },
+  'job-freed-by-jump': {
+    ...ofLock,
+    description: 'a process asks for a job whose time is over only because log time has jumped',
+    layer: { breakEngine: ({ jumps }) => void (jumps.isTaken = () => false) },
+  },
   'watch-goes-on-behind-gap': {
     ...ofSnapshot,
     description:

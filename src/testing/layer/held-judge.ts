@@ -1,9 +1,11 @@
 // What tasks hold, by the true time of the simulation: at no moment do two processes have an unaborted signal of one lock or role, tokens
 // only grow, and no job begins again before its time is over.
 import type { NodeId } from '../../core/types.js'
+import type { ProcessKey } from '../../cluster/state/part.js'
 import type { Invariants } from '../judge/invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { Timeline } from '../world/timeline.js'
+import type { AppliedEntry } from './layer-machine.js'
 
 /** What somebody was given. */
 export interface Given {
@@ -16,6 +18,15 @@ export interface Given {
   readonly signal: AbortSignal
   /** Whether the listeners of the signal were called. */
   readonly isTold: () => boolean
+}
+
+/** A call of `once`. Its moments are true time. */
+interface JobCall {
+  readonly askedAt: number
+  readonly forMs: number
+  readonly aliveMs: number
+  /** When its process last got its state from a snapshot, which says nothing of jumps before it. */
+  readonly restoredAt: number
 }
 
 /** By how much log time may go faster than true time: the clock of a leader by a tenth, and log time by a tenth of that. */
@@ -33,6 +44,8 @@ export class HeldJudge {
   readonly #held = new Map<string, readonly Given[]>()
   readonly #lastToken = new Map<string, number>()
   readonly #jobs = new Map<string, { readonly askedAt: number; readonly by: NodeId }>()
+  /** The entries at which each life of a process was heard first and last. */
+  readonly #lives = new Map<ProcessKey, { readonly first: number; readonly last: number }>()
 
   constructor(timeline: Timeline, invariants: Invariants) {
     this.#timeline = timeline
@@ -42,6 +55,12 @@ export class HeldJudge {
   /** Processes that hold something now. */
   get holders(): readonly NodeId[] {
     return [...new Set([...this.#held.values()].flatMap((all) => all.filter(isHeld).map(({ by }) => by)))]
+  }
+
+  /** Called once for each entry, in their order. */
+  applied({ index, command, answer }: AppliedEntry): void {
+    if (command[0] !== 'processes' || command[1].type === 'silent' || answer.type !== 'alive') return
+    this.#lives.set(answer.process, { first: this.#lives.get(answer.process)?.first ?? index, last: index })
   }
 
   /** A task begins. It holds what it was given until its signal aborts, also after it has ended. */
@@ -64,32 +83,35 @@ export class HeldJudge {
     )
   }
 
-  /** A job of `once` begins. `askedAt` is when the process asked for it, in true time. */
-  beginsJob(given: Given, { askedAt, forMs }: { readonly askedAt: number; readonly forMs: number }): void {
+  /** A job of `once` begins. */
+  beginsJob(given: Given, call: JobCall): void {
+    const { askedAt, forMs } = call
     if (given.gate.isDead) return
     this.begins(given)
     const before = this.#jobs.get(given.what)
     this.#jobs.set(given.what, { askedAt, by: given.by })
     const { nowMs } = this.#timeline
     if (before === undefined) return
-    const passedMs = nowMs - before.askedAt + this.#leapsSince(before.askedAt)
+    const passedMs = nowMs - before.askedAt + this.#leapsSince(before.askedAt, call)
     if (passedMs >= forMs / FASTEST_LOG_TIME - WALL_SKEW_MS) return
     const times = `${before.by} had asked for it at ${before.askedAt}, for ${forMs} ms`
     this.#invariants.fail('once-in-time', `${given.by} begins ${given.what} at ${nowMs}, and ${times}`)
   }
 
   /**
-   * By how much log time has leapt ahead, ms. A leader that has had no entry since its start believes its wall clock,
-   * however wrong that is. The check `log-time-pace` sees to it that no other leader does.
+   * By how much log time has leapt ahead without the caller having to notice, ms. A leader that has had no entry since its start believes
+   * its wall clock, however wrong that is. The check `log-time-pace` sees to it that no other leader does.
    */
-  #leapsSince(atMs: number): number {
+  #leapsSince(atMs: number, { aliveMs, restoredAt }: JobCall): number {
     const { committed } = this.#invariants
     let leapsMs = 0
     for (let index = committed.lastIndexAt(atMs); index < committed.lastIndex; index++) {
       const [last, next] = [committed.at(index), committed.at(index + 1)]
       if (last === undefined || next === undefined) continue
       const leapMs = next.entry.timestamp - last.entry.timestamp - (next.committedAtMs - last.committedAtMs)
-      if (leapMs > WALL_SKEW_MS) leapsMs += leapMs
+      if (leapMs <= WALL_SKEW_MS) continue
+      const isLivedThrough = [...this.#lives.values()].some((life) => life.first <= index && index < life.last)
+      leapsMs += isLivedThrough && restoredAt < next.committedAtMs ? Math.min(leapMs, aliveMs) : leapMs
     }
     return leapsMs
   }

@@ -1,5 +1,6 @@
 // Harm to whoever holds something: its answers come late, its clock is slow and those of the others are fast, and then it is cut off, until
 // others have been given what it held. In some runs it also stands still that long. Chance alone hardly ever brings this together.
+// In a few runs a node starts with its clock ahead instead, beside one survivor, and may lead: jobs must not be free by that.
 import type { NodeId } from '../../core/types.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { HeldJudge } from './held-judge.js'
@@ -15,17 +16,21 @@ interface HolderHarmOptions {
 export class HolderHarm {
   readonly #options: HolderHarmOptions
   readonly #pauses: boolean
+  readonly #startsAhead: boolean
+  #aheadMs = 0
   #isEnded = false
 
   constructor(options: HolderHarmOptions) {
     this.#options = options
     this.#pauses = options.random.fork('pauses').chance(0.2)
+    this.#startsAhead = options.random.fork('starts ahead').chance(0.1)
   }
 
   begin(): void {
     const { random, aliveMs } = this.#options
     this.#later(random.between(aliveMs / 2, 3 * aliveMs), () => {
-      this.#strike()
+      if (this.#startsAhead) this.#startAhead()
+      else this.#strike()
       this.begin()
     })
   }
@@ -49,6 +54,24 @@ export class HolderHarm {
       const forMs = aliveMs * random.between(0.5, 2.5)
       if (this.#pauses) cluster.inject({ type: 'pause', node: holder, forMs })
       this.#later(forMs, () => cluster.inject({ type: 'heal' }))
+    })
+  }
+
+  /** The survivor is cut off first, so that its log is too short for it to lead. */
+  #startAhead(): void {
+    const { cluster, random, aliveMs } = this.#options
+    const survivor = random.shuffle(cluster.ids).find((id) => id !== cluster.leader?.id)
+    if (survivor === undefined) return
+    const others = cluster.ids.filter((id) => id !== survivor)
+    cluster.inject({ type: 'partition', groups: [[survivor], others] })
+    this.#later(0.3 * aliveMs, () => {
+      this.#aheadMs += 60_000
+      for (const node of others) {
+        cluster.inject({ type: 'crash', node })
+        cluster.inject({ type: 'wallClock', node, aheadMs: this.#aheadMs })
+        cluster.inject({ type: 'restart', node })
+      }
+      cluster.inject({ type: 'heal' })
     })
   }
 

@@ -57,6 +57,7 @@ export class Member {
   readonly #engine: Engine
   readonly #follower: Follower
   readonly #queueUser: QueueUser | null
+  #restoredAt = Number.NEGATIVE_INFINITY
 
   constructor(world: MemberWorld, life: Life, { random, follower }: { random: SimulationRandom; follower: Follower }) {
     this.#world = world
@@ -65,6 +66,7 @@ export class Member {
     this.#follower = follower
     const { aliveMs, maxClockDriftRatio, bug } = world
     bug?.breakState?.(life.stateMachine.state)
+    life.stateMachine.state.news.on('restored', () => (this.#restoredAt = world.timeline.nowMs))
     this.#engine = new Engine({
       node: life.node as unknown as AnyRaftNode,
       clock: life.clock,
@@ -163,7 +165,7 @@ export class Member {
     const askedAt = timeline.nowMs
     const hasRun = await this.cluster.once(JOBS[job] as string, { forMs }, async (held) => {
       const given = this.#given(`job ${JOBS[job]}`, held)
-      judge.beginsJob(given, { askedAt, forMs })
+      judge.beginsJob(given, { askedAt, forMs, aliveMs, restoredAt: this.#restoredAt })
       await this.#work()
       judge.ends(given)
     })

@@ -150,6 +150,7 @@ class LayerRun {
     if (entry.index <= this.#lastIndex) return
     this.#lastIndex = entry.index
     this.#order.applied(entry)
+    this.#world.held.applied(entry)
     this.#world.map.applied(entry)
     this.#world.queue?.applied(entry)
   }

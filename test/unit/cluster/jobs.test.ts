@@ -94,3 +94,59 @@ describe('once', () => {
     expect([await again(), signals[0]!.aborted]).toEqual([true, true])
   })
 })
+
+describe('once, when log time leaps', () => {
+  const HOUR_MS = 3_600_000
+  const FOR_MS = 20_000
+  const ask = ({ cluster }: Process): Promise<boolean> => cluster.once('report', { forMs: FOR_MS }, () => {})
+  const asked = (process: Process): Promise<boolean> => stage.settled(ask(process))
+
+  /** Two processes are killed. One of them comes back after `downMs` and leads, before the third can. */
+  async function restartBesideSurvivor(downMs: number, aheadMs: number): Promise<readonly [Process, Process]> {
+    const [survivor, gone] = stage.followers as [Process, Process]
+    const { leader } = stage
+    stage.cutOff(survivor)
+    // With an entry more, only this one can win.
+    await stage.settled(leader.engine.tick())
+    await stage.kill(leader)
+    await stage.kill(gone)
+    stage.heal(survivor)
+    await stage.run(downMs)
+    stage.clock.wallOffset += aheadMs
+    return [await stage.start(leader.id), survivor]
+  }
+
+  it('runs no job again because a node has started with its clock ahead', async () => {
+    await asked(all[0]!)
+    const [restarted, survivor] = await restartBesideSurvivor(500, HOUR_MS)
+    expect(await asked(restarted)).toBe(false)
+    expect(restarted.state.logTime - restarted.cluster.runOf('report')!.takenAt).toBeGreaterThan(HOUR_MS)
+    expect(await asked(survivor)).toBe(false)
+    await stage.run(FOR_MS - 4_000)
+    expect([await asked(restarted), await asked(survivor)]).toEqual([false, false])
+    await stage.run(5_000)
+    expect(await asked(restarted)).toBe(true)
+  })
+
+  it('gives a job back that it asked for before the leap, and got by it', async () => {
+    await asked(all[0]!)
+    const [, survivor] = await restartBesideSurvivor(500, HOUR_MS)
+    expect(await asked(survivor)).toBe(false)
+  })
+
+  it('runs it on time in a process that saw the time pass', async () => {
+    await asked(all[0]!)
+    const [, survivor] = await restartBesideSurvivor(FOR_MS, 0)
+    expect(await asked(survivor)).toBe(true)
+  })
+
+  it('goes by the wall clock after all processes were down, also if one stays away', async () => {
+    await asked(all[0]!)
+    for (const process of all) await stage.kill(process)
+    stage.clock.wallOffset += HOUR_MS
+    const [first] = [await stage.start('a'), await stage.start('b')]
+    const startedAt = stage.clock.now()
+    expect(await asked(first)).toBe(true)
+    expect(stage.clock.now() - startedAt).toBeLessThan(3_000)
+  })
+})
