@@ -1,6 +1,20 @@
-// The jobs of node-cron 4 in one process each: what it asks a coordinator for is what `once` does. Remembers in a map which runs have begun
-// and when the next one is due, so that the next run can tell of those that were lost.
+// The jobs of node-cron 4 in one process each. A process that is asked for a run takes a lock of its own, which shows that it lives for as
+// long as the run takes, and then tries to write the run into the task's `Runs`. The one that succeeds runs it under `once`, where `runOf`
+// and processes of earlier releases see it.
+import { isRaftError, RaftError, textOf } from '../errors.js'
 import { checkFunction, checkKeys } from '../option-checks.js'
+import {
+  type Asking,
+  type Decision,
+  decide,
+  isDecided,
+  NO_RUNS,
+  type Run,
+  runOfKey,
+  type Runs,
+  withoutRun,
+} from './cron-runs.js'
+import { longestWaitMs } from './jobs.js'
 import type { Cluster } from './types.js'
 
 /** What node-cron asks, by its own names. */
@@ -17,7 +31,7 @@ export interface LostRun {
   readonly name: string
   /** When it was due. Several in a row that were missed are told as one: this is the first. */
   readonly date: Date
-  /** `broken`: its process ended, or was silent for too long, while it ran. `missed`: no process was there, or no majority of them. */
+  /** `broken`: its process ended, or was silent for too long, after it had taken the run. `missed`: no process was there, or no majority of them. */
   readonly reason: 'broken' | 'missed'
 }
 
@@ -27,92 +41,205 @@ export interface CronTask {
   readonly name?: string | undefined
   getNextRun(): Date | null
   match(date: Date): boolean
+  on?(event: 'task:stopped' | 'task:failed', listener: () => void): void
 }
 
 /** Options of `runCoordinator`. */
 export interface RunCoordinatorOptions {
-  /** `cron.getTasks`: only the tasks know when a run was due that nobody began. @defaultValue missed runs are not told */
+  /**
+   * `cron.getTasks`: only the tasks know when a run was due that nobody began, and whether they have `noOverlap`.
+   * @defaultValue missed runs are not told, and `noOverlap` holds within each process only
+   */
   readonly tasks?: (() => ReadonlyMap<string, CronTask>) | undefined
-  /** Told in the process that does the next run of the task. @defaultValue a warning of the process */
+  /** Told in the process that takes the next run of the task. @defaultValue a warning of the process */
   readonly onLost?: ((run: LostRun) => void) | undefined
 }
 
-/** What is known of the runs of one task. */
-interface Runs {
-  /** Keys of those that have begun and not ended. */
-  readonly open: readonly string[]
-  /** When the next one is due, ms since 1970; null when nobody knows. */
-  readonly nextAt: number | null
+type CronCluster = Pick<Cluster, 'once' | 'runOf' | 'map' | 'lock'>
+
+/** A run that this process asks for, or has. */
+interface OwnRun extends Run {
+  readonly task: CronTask | undefined
+  readonly lock: string
+  /** Called by what happens to the run in node-cron. Before it has begun, each of them keeps it from beginning. */
+  readonly on: Record<'complete' | 'task:stopped' | 'task:failed', () => void>
+  isCalledOff: boolean
 }
 
 const MAP = 'node-cron'
-/** Behind the name of the task and a colon. */
-const DATE_LENGTH = '2026-01-01T00:00:00.000Z'.length
-const ignore = (): void => undefined
+const LOST = { broken: 'was broken off: its process ended while it ran', missed: 'was missed: nobody was there' }
+/** Thrown to end an `update` without a write. */
+const DECIDED = new Error('another process has decided the run')
 
 /**
  * For `cron.setRunCoordinator(...)` of node-cron 4. Then a task with a `name` and `distributed: true` runs in one process at a time due.
+ * With `noOverlap: true` a run is skipped while an earlier one is at work in any process.
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function runCoordinator(
-  cluster: Pick<Cluster, 'once' | 'runOf' | 'map'>,
+  cluster: Pick<Cluster, 'once' | 'runOf' | 'map' | 'lock'>,
   options: RunCoordinatorOptions = {},
 ): RunCoordinator {
   checkKeys(options, ['tasks', 'onLost'], 'option of runCoordinator')
-  const { tasks, onLost = warnOf } = options
+  const { tasks, onLost = warnOfLost } = options
   checkFunction('onLost', onLost, 'a function that is told of each lost run')
-  const ends = new Map<string, () => void>()
+  if (typeof tasks === 'function') return new Coordinator(cluster, tasks, onLost)
+  // What `cron.getTasks()` returns is kept up to date, and serves as well.
+  return new Coordinator(cluster, () => tasks ?? new Map(), onLost)
+}
 
-  const begin = async (key: string): Promise<void> => {
-    const [name, dueAt] = [key.slice(0, -DATE_LENGTH - 1), Date.parse(key.slice(-DATE_LENGTH))]
-    const task = [...(tasks?.().values() ?? [])].find((each) => each.name === name)
-    const before = cluster.map<Runs>(MAP).get(name)
-    const over = (before?.open ?? []).filter((each) => each !== key && cluster.runOf(each)?.outcome !== 'running')
-    const nextAt = task?.getNextRun()?.getTime() ?? null
-    await cluster.map<Runs>(MAP).update(name, (runs) => ({
-      open: [...(runs?.open ?? []).filter((each) => !over.includes(each)), key],
-      nextAt: nextAt === null ? null : Math.max(nextAt, runs?.nextAt ?? 0),
-    }))
-    for (const each of over) {
-      // One that has ended by itself could not say so here.
-      const outcome = cluster.runOf(each)?.outcome ?? 'broken'
-      if (outcome === 'broken') onLost({ name, date: new Date(each.slice(-DATE_LENGTH)), reason: 'broken' })
-    }
-    const expected = before?.nextAt ?? null
-    if (expected === null || expected >= dueAt) return
-    const date = new Date(expected)
-    // Another process may have begun it a moment ago, and the schedule may be another one by now.
-    const isMissed = cluster.runOf(`${name}:${date.toISOString()}`) === null && task?.match(date) === true
-    if (isMissed) onLost({ name, date, reason: 'missed' })
+class Coordinator implements RunCoordinator {
+  readonly #cluster: CronCluster
+  readonly #tasks: () => ReadonlyMap<string, CronTask>
+  readonly #onLost: (run: LostRun) => void
+  readonly #own = new Map<string, OwnRun>()
+  /** One listener for each, however many of its runs overlap. */
+  readonly #followed = new WeakSet<CronTask>()
+
+  constructor(cluster: CronCluster, tasks: () => ReadonlyMap<string, CronTask>, onLost: (run: LostRun) => void) {
+    this.#cluster = cluster
+    this.#tasks = tasks
+    this.#onLost = onLost
   }
 
-  const end = async (key: string): Promise<void> => {
-    await cluster.map<Runs>(MAP).update(key.slice(0, -DATE_LENGTH - 1), (runs) => {
-      return { open: (runs?.open ?? []).filter((each) => each !== key), nextAt: runs?.nextAt ?? null }
+  readonly shouldRun = (key: string, ttlMs: number): Promise<boolean> =>
+    new Promise((resolve, reject) => {
+      this.#ask(runOfKey(key), ttlMs, () => resolve(true)).then(() => resolve(false), reject)
+    })
+
+  readonly onComplete = (key: string): void => this.#own.get(key)?.on.complete()
+
+  /** Calls `begin` if this process runs it, and resolves when that run has ended. */
+  async #ask(asked: Run, forMs: number, begin: () => void): Promise<void> {
+    const { key, name } = asked
+    const waitMs = longestWaitMs(forMs)
+    if (this.#own.has(key) || isDecided(this.#cluster.map<Runs>(MAP).get(name) ?? NO_RUNS, asked)) return
+    const callOff = (): void => void (run.isCalledOff = true)
+    const on = { complete: callOff, 'task:stopped': callOff, 'task:failed': callOff }
+    const lock = `${MAP} ${globalThis.crypto.randomUUID()}`
+    const run: OwnRun = { ...asked, task: this.#taskOf(name), lock, on, isCalledOff: false }
+    this.#own.set(key, run)
+    try {
+      await this.#cluster.lock(lock).run({ waitMs }, async () => {
+        if (run.isCalledOff || !(await this.#take(run))) return
+        if (await this.#cluster.once(key, { forMs }, ({ signal }) => this.#work(run, signal, begin))) return
+        // A process of an earlier release was faster. While it is at work, the run stays open for it.
+        if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
+      })
+    } finally {
+      this.#own.delete(key)
+    }
+  }
+
+  #taskOf(name: string): CronTask | undefined {
+    const task = [...this.#tasks().values()].find((each) => each.name === name)
+    if (task === undefined || this.#followed.has(task)) return task
+    this.#followed.add(task)
+    for (const event of ['task:stopped', 'task:failed'] as const) {
+      task.on?.(event, () => {
+        for (const run of this.#own.values()) if (run.task === task) run.on[event]()
+      })
+    }
+    return task
+  }
+
+  /** Resolves with whether this process has the run. */
+  async #take(run: OwnRun): Promise<boolean> {
+    // A key that isn't of node-cron says neither which task it is of, nor when it was due.
+    if (Number.isNaN(run.dueAt) || run.name === '') return true
+    let decision = null as Decision | null
+    try {
+      await this.#cluster.map<Runs>(MAP).update(run.name, (runs = NO_RUNS) => {
+        if (isDecided(runs, run) || this.#cluster.runOf(run.key) !== null) throw DECIDED
+        decision = decide(runs, run, this.#askingOf(run))
+        return decision.runs
+      })
+    } catch (error) {
+      if (error === DECIDED) return false
+      // The maps are full. The run matters more than what is remembered of it, and `once` still gives it to one process.
+      if (isRaftError(error, 'RAFT_OVERLOADED', 'RAFT_TOO_LARGE') && !hasNoOverlap(run.task)) return true
+      throw error
+    }
+    const { broken = [], missed = null, skippedFor = null } = decision ?? {}
+    for (const each of broken) void this.#tell(each, 'broken')
+    if (missed !== null) void this.#tell(missed, 'missed')
+    if (skippedFor !== null)
+      warn(run, `was skipped: that of ${new Date(skippedFor.dueAt).toISOString()} is still at work`)
+    return skippedFor === null
+  }
+
+  #askingOf({ task, lock }: OwnRun): Asking {
+    const cluster = this.#cluster
+    return {
+      ...{ lock, noOverlap: hasNoOverlap(task), nextAt: nextAtOf(task) },
+      stateOf: (key, its) => {
+        const outcome = cluster.runOf(key)?.outcome
+        if (outcome === 'running' || (its !== undefined && cluster.lock(its).holder !== null)) return 'running'
+        // `failed` says only that `once` gave up on it. Without a lock nothing shows that it has ended badly.
+        return outcome === 'done' || (outcome === 'failed' && its === undefined) ? 'ended' : 'broken'
+      },
+      // The schedule may be another one by now.
+      isMissed: ({ key, dueAt }) =>
+        !this.#own.has(key) && cluster.runOf(key) === null && task?.match(new Date(dueAt)) === true,
+    }
+  }
+
+  async #tell({ name, dueAt }: Run, reason: LostRun['reason']): Promise<void> {
+    const lost = { name, date: new Date(dueAt), reason }
+    try {
+      await Promise.resolve(this.#onLost(lost))
+    } catch (error) {
+      warn({ name, dueAt }, `${LOST[reason]}, and onLost failed: ${textOf(error)}`)
+    }
+  }
+
+  /** Resolves when the run has ended and that is written. If it rejects, the run stays open, and the next one tells of it. */
+  #work(run: OwnRun, signal: AbortSignal, begin: () => void): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const fail = (text: string): void => reject(new RaftError('RAFT_ABORTED', `the run '${run.key}' ${text}`))
+      if (run.isCalledOff) return fail('did not begin: its task was stopped')
+      // Another process may have told of it, or begun the next run beside it.
+      if (this.#cluster.lock(run.lock).holder === null)
+        return fail('did not begin: this process was silent for too long')
+      let ended: Promise<void> | null = null
+      const end = (): void => resolve((ended ??= this.#end(run)))
+      run.on.complete = end
+      run.on['task:failed'] = () => fail('has lost its child process')
+      // node-cron never completes a run that was stopped in its random delay. That one must not hold up the others for ever.
+      run.on['task:stopped'] = () => (signal.aborted ? end() : signal.addEventListener('abort', end))
+      begin()
     })
   }
 
-  return {
-    shouldRun: (key, ttlMs) =>
-      new Promise((resolve, reject) => {
-        const task = async (): Promise<void> => {
-          const ended = new Promise<void>((over) => ends.set(key, over))
-          // The run matters more than what is remembered of it.
-          await begin(key).catch(ignore)
-          resolve(true)
-          await ended
-          await end(key).catch(ignore)
-        }
-        cluster.once(key, { forMs: ttlMs }, task).then((hasRun) => resolve(hasRun), reject)
-      }),
-    onComplete: (key) => {
-      ends.get(key)?.()
-      ends.delete(key)
-    },
+  /** Waits as long as the cluster is away: a run that stays open is told as broken. */
+  async #end(run: OwnRun): Promise<void> {
+    // While it ran, node-cron left out the runs of this process without asking.
+    const skippedUntil = hasNoOverlap(run.task) ? nextAtOf(run.task) : null
+    for (;;) {
+      try {
+        await this.#cluster.map<Runs>(MAP).update(run.name, (runs = NO_RUNS) => withoutRun(runs, run, skippedUntil))
+        return
+      } catch (error) {
+        if (!isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_NO_LEADER')) return
+      }
+    }
   }
 }
 
-function warnOf({ name, date, reason }: LostRun): void {
-  const what = reason === 'broken' ? 'was broken off: its process ended while it ran' : 'was missed: nobody was there'
-  process.emitWarning(`The run of '${name}' at ${date.toISOString()} ${what}`, 'HeliosRaftWarning')
+/** node-cron has no call for it. A function's task keeps it in its runner, that of a file in its options. */
+function hasNoOverlap(task: CronTask | undefined): boolean {
+  const { runner, options } = (task ?? {}) as Record<string, { readonly noOverlap?: unknown } | undefined>
+  return Boolean(runner?.noOverlap ?? options?.noOverlap)
+}
+
+function nextAtOf(task: CronTask | undefined): number | null {
+  return task?.getNextRun()?.getTime() ?? null
+}
+
+function warnOfLost({ name, date, reason }: LostRun): void {
+  warn({ name, dueAt: date.getTime() }, LOST[reason])
+}
+
+function warn({ name, dueAt }: Omit<Run, 'key'>, what: string): void {
+  process.emitWarning(`The run of '${name}' at ${new Date(dueAt).toISOString()} ${what}`, 'HeliosRaftWarning')
 }

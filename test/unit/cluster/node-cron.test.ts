@@ -1,0 +1,303 @@
+// The coordinator for node-cron in whole clusters, with the tasks of node-cron itself. The test stands in for its timers.
+import { fileURLToPath } from 'node:url'
+import cron, { type ScheduledTask, type TaskOptions } from 'node-cron'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import type { Runs } from '../../../src/cluster/cron-runs.js'
+import { type RunCoordinator, runCoordinator } from '../../../src/cluster/node-cron.js'
+import { RaftError } from '../../../src/errors.js'
+import { type Process, Stage } from './stage.js'
+
+const TTL_MS = 3_000
+const MINUTE_MS = 60_000
+
+let stage: Stage
+let all: [Process, Process, Process]
+/** Such as `broken 3`. */
+let lost: string[]
+let warnings: string[]
+/** Of the wall clock that the tasks go by. */
+let minute: number
+
+beforeEach(async () => {
+  stage = new Stage()
+  await stage.startAll()
+  all = [...stage.followers, stage.leader] as typeof all
+  lost = []
+  warnings = []
+  minute = 0
+  vi.spyOn(process, 'emitWarning').mockImplementation((text) => void warnings.push(String(text)))
+})
+afterEach(async () => {
+  vi.restoreAllMocks()
+  await stage.stop()
+})
+
+const keyOf = (at: number): string => `billing:${new Date(at * MINUTE_MS).toISOString()}`
+
+/** One process's task, which is due each minute. */
+class Server {
+  readonly task: ScheduledTask
+  readonly coordinator: RunCoordinator
+
+  constructor(
+    cluster: Parameters<typeof runCoordinator>[0],
+    { file, ...options }: TaskOptions & { readonly file?: string } = {},
+  ) {
+    this.task = cron.createTask('* * * * *', file ?? (() => {}), { name: 'billing', ...options })
+    this.task.getNextRun = () => new Date((minute + 1) * MINUTE_MS)
+    this.coordinator = runCoordinator(cluster, {
+      tasks: () => new Map([[this.task.id, this.task]]),
+      onLost: ({ reason, date }) => void lost.push(`${reason} ${date.getTime() / MINUTE_MS}`),
+    })
+  }
+
+  ask(at: number, ttlMs = TTL_MS): Promise<boolean> {
+    minute = Math.max(minute, at)
+    return this.coordinator.shouldRun(keyOf(at), ttlMs)
+  }
+
+  begin(at: number): Promise<boolean> {
+    return stage.settled(this.ask(at))
+  }
+
+  async complete(at: number): Promise<void> {
+    this.coordinator.onComplete(keyOf(at))
+    await stage.run(200)
+  }
+
+  async run(at: number): Promise<boolean> {
+    const isMine = await this.begin(at)
+    await this.complete(at)
+    return isMine
+  }
+
+  emit(event: string): void {
+    ;(this.task as unknown as { emitter: { emit(event: string): void } }).emitter.emit(event)
+  }
+}
+
+const servers = (options?: ConstructorParameters<typeof Server>[1]): [Server, Server, Server] =>
+  all.map(({ cluster }) => new Server(cluster, options)) as [Server, Server, Server]
+
+/** The cluster of a process, with some calls replaced. */
+function changed({ cluster }: Process, calls: Partial<Parameters<typeof runCoordinator>[0]>) {
+  const [once, runOf, map, lock] = [cluster.once, cluster.runOf, cluster.map, cluster.lock]
+  const own = { once: once.bind(cluster), runOf: runOf.bind(cluster), map: map.bind(cluster), lock: lock.bind(cluster) }
+  return { ...own, ...calls }
+}
+
+/** Lets the time of `once` pass, and has it forget what is over. */
+async function forgetJobs(): Promise<void> {
+  await stage.run(TTL_MS + 500)
+  for (const key of ['x', 'y', 'z']) await stage.settled(all[2].cluster.once(key, { forMs: 1 }, () => {}))
+}
+
+describe('a run of node-cron', () => {
+  it('is given to one process, and leaves no lock behind', async () => {
+    const each = servers()
+    const answers = await stage.settled(Promise.all(each.map((server) => server.ask(1))))
+    expect(answers.filter(Boolean)).toHaveLength(1)
+    await each[answers.indexOf(true)]!.complete(1)
+    expect([all[2].cluster.runOf(keyOf(1))?.outcome, all[2].state.parts.locks.save()]).toEqual(['done', []])
+  })
+
+  it('is not given again to a process whose clock is behind by more than the lease', async () => {
+    const [one, late] = servers()
+    await one.run(1)
+    await forgetJobs()
+    expect([all[1].cluster.runOf(keyOf(1)), await late.run(1)]).toEqual([null, false])
+  })
+
+  it('is remembered until 64 others have come', async () => {
+    const [one] = servers()
+    const past = Array.from({ length: 64 }, (_, at) => (at + 1) * MINUTE_MS)
+    await stage.settled(all[0].cluster.map<Runs>('node-cron').set('billing', { open: [], nextAt: null, past }))
+    expect([await one.run(1), await one.run(65), await one.run(2), await one.run(1)]).toEqual([
+      false,
+      true,
+      false,
+      true,
+    ])
+  })
+
+  it('runs although the maps are full, unless it must not overlap', async () => {
+    const update = () => Promise.reject(new RaftError('RAFT_OVERLOADED', 'full'))
+    const full = changed(all[0], { map: () => ({ get: () => undefined, update }) as never })
+    expect(await new Server(full).run(1)).toBe(true)
+    await expect(new Server(full, { noOverlap: true }).run(2)).rejects.toThrow('full')
+  })
+
+  it('is shared with a process of an earlier release, which knows only once and two fields', async () => {
+    const [old] = all
+    const [, one] = servers({ noOverlap: true })
+    void old.cluster.once(keyOf(1), { forMs: MINUTE_MS }, () => new Promise(() => {}))
+    await stage.settled(old.cluster.map('node-cron').set('billing', { open: [keyOf(1)], nextAt: 2 * MINUTE_MS }))
+    expect([await one.run(1), await one.run(2)]).toEqual([false, false])
+    await stage.kill(old)
+    await stage.run(3_000)
+    expect([await one.begin(3), lost]).toEqual([true, ['broken 1']])
+    expect(await stage.settled(all[2].cluster.once(keyOf(3), { forMs: TTL_MS }, () => {}))).toBe(false)
+  })
+
+  it('runs under a key of another form, too', async () => {
+    const asked = all.map(({ cluster }) => runCoordinator(cluster).shouldRun('billing', TTL_MS))
+    expect((await stage.settled(Promise.all(asked))).filter(Boolean)).toHaveLength(1)
+  })
+
+  it('is refused with a lease of no length', async () => {
+    await expect(servers()[0].ask(1, 0)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+  })
+})
+
+describe('noOverlap', () => {
+  it.each([
+    ['a function', {}],
+    ['a file', { file: fileURLToPath(import.meta.url) }],
+  ])('of the task of %s holds over all processes, also after the lease', async (_, options) => {
+    const [one, other] = servers({ noOverlap: true, ...options })
+    await one.begin(1)
+    expect(await other.run(2)).toBe(false)
+    await forgetJobs()
+    expect(await other.run(3)).toBe(false)
+    await one.complete(1)
+    expect([await one.run(3), await other.run(4), lost]).toEqual([false, true, []])
+    expect(warnings[0]).toMatch(/'billing' at \S+00:02:00.000Z was skipped: that of \S+00:01:00.000Z is still at work/)
+  })
+
+  it('is not assumed of other tasks', async () => {
+    const [one, other] = servers()
+    expect([await one.begin(1), await other.begin(2)]).toEqual([true, true])
+  })
+
+  it('does not tell as missed what node-cron has left out by itself', async () => {
+    const [one] = servers({ noOverlap: true })
+    await one.begin(1)
+    minute = 3
+    await one.complete(1)
+    expect([await one.run(4), lost]).toEqual([true, []])
+  })
+
+  it('ends with the child process of a task, which is told', async () => {
+    const [one, other] = servers({ noOverlap: true })
+    await one.begin(1)
+    one.emit('task:failed')
+    await stage.run(200)
+    expect([await other.run(2), lost]).toEqual([true, ['broken 1']])
+  })
+
+  it('lasts only for the lease in a task that was stopped, and may never complete', async () => {
+    const [one, other] = servers({ noOverlap: true })
+    await one.begin(1)
+    one.emit('task:stopped')
+    expect(await other.run(2)).toBe(false)
+    await stage.run(TTL_MS)
+    expect([await other.run(3), lost]).toEqual([true, []])
+  })
+})
+
+describe('a lost run', () => {
+  it.each([
+    ['before it was granted', false],
+    ['right after it was granted', true],
+  ])('is told when its process died %s, also the first of a task', async (_, isGranted) => {
+    const never = (): Promise<never> => new Promise(() => {})
+    const { cluster } = all[0]
+    const once = isGranted ? (key: string, options: { forMs: number }) => cluster.once(key, options, never) : never
+    void new Server(changed(all[0], { once })).ask(1)
+    await stage.run(500)
+    await stage.kill(all[0])
+    await stage.run(3_000)
+    const [, one, other] = servers()
+    expect([await one.run(2), await other.run(3), lost]).toEqual([true, true, ['broken 1']])
+  })
+
+  it('is told once when runs that have waited begin together', async () => {
+    const [dying, ...others] = servers()
+    await dying.begin(1)
+    await stage.kill(all[0])
+    await stage.run(3_000)
+    stage.cutOff(all[1])
+    minute = 5
+    const waiting = others.flatMap((server) => [3, 4, 5].map((at) => server.ask(at, MINUTE_MS)))
+    await stage.run(6_000)
+    stage.heal(all[1])
+    expect((await stage.settled(Promise.all(waiting))).filter(Boolean)).toHaveLength(3)
+    expect(lost).toEqual(['broken 1', 'missed 2'])
+  })
+
+  it('does not come late after it was told as missed', async () => {
+    const [one, late] = servers()
+    await one.run(1)
+    await one.run(3)
+    expect([await late.run(2), lost]).toEqual([false, ['missed 2']])
+  })
+
+  it('is not one that this process still waits for', async () => {
+    const [one] = servers()
+    await one.run(1)
+    expect([await stage.settled(Promise.all([one.ask(3), one.ask(2)])), lost]).toEqual([[true, true], []])
+  })
+
+  it('is not one that takes longer than the lease, until its process dies', async () => {
+    const [slow, other] = servers()
+    await slow.begin(1)
+    await forgetJobs()
+    await other.run(2)
+    expect(lost).toEqual([])
+    await stage.kill(all[0])
+    await stage.run(3_000)
+    await other.run(3)
+    expect(lost).toEqual(['broken 1'])
+  })
+
+  it('is not one that ended while there was no majority', async () => {
+    const [one, other] = servers()
+    await one.begin(1)
+    for (const process of all) stage.cutOff(process)
+    await stage.run(1_000)
+    // Somebody else's write is under way, so that a single attempt would be lost with it.
+    void all[0].cluster
+      .map<Runs>('node-cron')
+      .update('billing', (runs) => runs!)
+      .catch(() => {})
+    await one.complete(1)
+    await stage.run(12_000)
+    for (const process of all) stage.heal(process)
+    await stage.run(2_000)
+    expect([await other.run(2), lost]).toEqual([true, []])
+  })
+
+  it('is not one that ended right before its process closed', async () => {
+    const [one, other] = servers()
+    await one.begin(1)
+    one.coordinator.onComplete(keyOf(1))
+    await stage.settled(all[0].cluster.close())
+    expect([await other.run(2), lost]).toEqual([true, []])
+  })
+
+  it('does not begin in a process that was taken for dead after it had taken it', async () => {
+    const { cluster } = all[0]
+    let goOn = (): void => {}
+    const woken = new Promise<void>((resolve) => (goOn = resolve))
+    const late = new Server(changed(all[0], { once: (...given) => woken.then(() => cluster.once(...given)) })).ask(1)
+    await stage.run(500)
+    stage.pause(all[0])
+    await stage.run(3_000)
+    await servers()[1].run(2)
+    stage.resume(all[0])
+    goOn()
+    await expect(stage.settled(late)).rejects.toThrow('silent for too long')
+    expect(lost).toEqual(['broken 1'])
+  })
+
+  it('becomes a warning when onLost fails, and the next run begins', async () => {
+    await servers()[0].begin(1)
+    await stage.settled(all[0].cluster.close())
+    const onLost = (): never => {
+      throw new Error('no mail')
+    }
+    const coordinator = runCoordinator(all[1].cluster, { onLost })
+    expect(await stage.settled(coordinator.shouldRun(keyOf(2), TTL_MS))).toBe(true)
+    expect(warnings).toEqual([expect.stringMatching(/was broken off.*onLost failed: .*no mail/)])
+  })
+})
