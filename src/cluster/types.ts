@@ -52,7 +52,20 @@ export interface Cluster extends AsyncDisposable {
    * Runs the task in the first process that asks for `key`, and in no other until `forMs` is over, also when it fails or its process
    * ends. The signal of the task aborts after `forMs`, too: until then no other process has the job, whatever log time does. Resolves with
    * whether it ran here, when it has ended.
-   * @throws RaftError as `propose` of a session: it didn't run here. What the task throws
+   * @param key - the same in all processes. For a job on a schedule: its name and the time at which it was due, not the time of the call
+   * @throws RaftError RAFT_TIMEOUT or RAFT_NO_LEADER (no majority answered within `forMs`, 5 s at least and 30 s at most), RAFT_OVERLOADED (too
+   *   many jobs are remembered), RAFT_STOPPED, RAFT_INVALID_OPTION: it didn't run here. What the task throws
+   * @example
+   * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+   * import { openCluster } from 'helios-raft/cluster'
+   *
+   * const cluster = await openCluster({ id: 'a', storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
+   * const day = new Date().toISOString().slice(0, 10)
+   * await cluster.once(`report ${day}`, { forMs: 48 * 3_600_000 }, ({ signal }) => {
+   *   signal.throwIfAborted() // right before a write
+   *   console.log('sent') // sent
+   * })
+   * await cluster.close()
    */
   once(key: string, options: { readonly forMs: number }, task: (held: Held) => Promise<void> | void): Promise<boolean>
   /** How the last run of a job went, as far as this process has heard; null when there was none, or it is forgotten. */

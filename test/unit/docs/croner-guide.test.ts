@@ -1,0 +1,24 @@
+// The croner program of the cron guide, with croner itself on a clock that the test moves: whenever its timer fires, the key is the same.
+import { readFileSync } from 'node:fs'
+import { runInNewContext } from 'node:vm'
+import { Cron } from 'croner'
+import { afterEach, expect, it, vi } from 'vitest'
+
+const guide = readFileSync(new URL('../../../docs/how-to/run-a-cron-job-once.md', import.meta.url), 'utf8')
+const DUE_AT = Date.parse('2030-01-01T12:00:00.000Z')
+
+afterEach(() => void vi.useRealTimers())
+
+it.each([0, 1, 999, 1_400, 59_999])(
+  'names a run by when it was due, on a server that is %i ms late',
+  async (lateMs) => {
+    const [, program = ''] = /^(new Cron\(.*?)^```/ms.exec(guide) ?? []
+    const keys: string[] = []
+    const cluster = { once: (key: string) => void keys.push(key) }
+    vi.useFakeTimers({ now: DUE_AT - 100 })
+    runInNewContext(program.replace("'* * * * * *'", "'* * * * *'"), { Cron, Date, cluster, warn: console.error })
+    vi.setSystemTime(Date.now() + lateMs)
+    await vi.advanceTimersByTimeAsync(100)
+    expect(keys).toEqual(['billing 2030-01-01T12:00:00.000Z'])
+  },
+)
