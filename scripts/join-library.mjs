@@ -10,6 +10,7 @@ export const JOINED = 'joined'
 /** Tests are not in a hurry, and some of them read the files beside their own. */
 const KEPT = ['./testing']
 const IMPORT = /^(?:import|export)\s(?:[\w$*{},\s]+\sfrom\s+)?['"](\.[^'"]+)['"]/gm
+const NEIGHBOUR = /new URL\('(\.[^']*)', import\.meta\.url\)/g
 
 /** What the bundler itself adds. */
 const HELPERS = '@oxc-project/runtime/'
@@ -20,6 +21,24 @@ export const isPackage = (id) => /^[@a-z]/i.test(id) && !/^[a-z]:[\\/]/i.test(id
 /** For the bundler. */
 export function failOnWarning(level, log) {
   if (level !== 'debug' && level !== 'info') throw new Error(log.message)
+}
+
+/**
+ * For the bundler, whose output lies in `folder`: a file that a module names by `new URL('./file.js', import.meta.url)` is still found from
+ * there. Other uses of `import.meta` would mean another place than they do in a clone, so they fail the build.
+ */
+export function movedTo(folder) {
+  const handler = (code, file) => {
+    if (code.replaceAll(NEIGHBOUR, '').replaceAll('createRequire(import.meta.url)', '').includes('import.meta'))
+      throw new Error(`${file} is moved by the bundler: use import.meta only as new URL('./file.js', import.meta.url)`)
+    const moved = code.replaceAll(NEIGHBOUR, (_, path) => {
+      const target = relative(folder, join(dirname(file), path)).replaceAll(sep, '/')
+      return `new URL('${target}${path.endsWith('/') ? '/' : ''}', import.meta.url)`
+    })
+    // No line has moved, so the source map still holds.
+    return { code: moved, map: null }
+  }
+  return { name: 'moved', transform: { filter: { code: 'import.meta.' }, handler } }
 }
 
 /** The files that an entry loads at once, itself too. What it loads later, by `import()`, doesn't count. */
@@ -44,7 +63,7 @@ export async function joinLibrary(stage) {
     input: Object.fromEntries([...users.keys()].map((file) => [nameOf(file), file])),
     platform: 'node',
     external: isPackage,
-    plugins: [{ name: 'maps-of-the-compiler', load: withItsMap }],
+    plugins: [{ name: 'maps-of-the-compiler', load: withItsMap }, movedTo(join(dist, JOINED))],
     onLog: failOnWarning,
   })
   await bundle.write({

@@ -7,6 +7,7 @@ import { join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
+import { COMMONJS } from './compiler.mjs'
 import { problemsOfSize } from './package-size.mjs'
 import { JOINED } from './join-library.mjs'
 import { LINK, packLibrary, unpack } from './packed-library.mjs'
@@ -20,6 +21,7 @@ const WANTED = [
   /^examples\/[\w-]+\/README\.md$/,
   /^examples\/quickstart\/src\/\w+\.ts$/,
   /^dist\/.+\.(js|d\.ts)(\.map)?$/,
+  /^dist\/commonjs\/[\w-]+\.(cjs|d\.cts)$/,
   /^src\/.+\.ts$/,
   /^src\/.*(tsconfig\.json|README\.md)$/,
 ]
@@ -43,7 +45,7 @@ function problemsOfContents(contents, paths) {
     ...paths.filter((path) => !isWanted(path)).map((path) => `${path} has no business in the package`),
     ...NEEDED.filter((path) => !held.has(path)).map((path) => `${path} is missing`),
     ...paths
-      .filter((path) => path.startsWith('dist/') && !path.startsWith(`dist/${JOINED}/`) && !held.has(sourceOf(path)))
+      .filter((path) => path.startsWith('dist/') && ![JOINED, COMMONJS].includes(path.split('/')[1]) && !held.has(sourceOf(path)))
       .map((path) => `${path} is left over from a source that is gone: delete dist and build again`),
     ...paths
       .filter((path) => readFileSync(join(contents, path), 'utf8').includes(root.replace(/[\\/]$/, '')))
@@ -103,7 +105,7 @@ async function problemsByPublint(tarball) {
 
 function problemsByAttw(tarball) {
   const attw = join(root, 'node_modules/@arethetypeswrong/cli/dist/index.js')
-  const args = [attw, tarball, '--profile', 'esm-only', '--no-color', '--no-emoji', '--format', 'ascii']
+  const args = [attw, tarball, '--no-color', '--no-emoji', '--format', 'ascii']
   const { status, stdout, stderr } = run(process.execPath, args)
   return status === 0 ? [] : [`attw ended with ${status}:\n${stdout}${stderr}`]
 }

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { COMPILER } from './compiler.mjs'
+import { COMPILER, isCommonJsStale } from './compiler.mjs'
 import { noteInstalled } from './installed.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -15,8 +15,12 @@ const isLinkedByNpm = project !== undefined && !isProjectOfNpm
 
 /** Checks no types: where a package manager ignores our lockfile, other versions of them must not keep the package from its user. */
 function compile() {
-  const options = { cwd: root, stdio: 'inherit' }
-  const { status, error } = spawnSync(process.execPath, [COMPILER, '-b', 'src', '--noCheck'], options)
+  const status = run([COMPILER, '-b', 'src', '--noCheck'])
+  return status === 0 && isCommonJsStale() ? run([join(root, 'scripts/commonjs.mjs')]) : status
+}
+
+function run(args) {
+  const { status, error } = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' })
   if (error) throw error
   return status ?? 1
 }

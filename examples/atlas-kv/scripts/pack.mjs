@@ -12,8 +12,8 @@ import { joinPrograms, PROGRAMS } from './packed-programs.mjs'
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const source = join(root, 'examples/atlas-kv')
 const LIBRARY = 'helios-raft'
-/** What only a debugger or the next build reads. Programs that have Atlas inside want the types. */
-const NOT_RUN = /\.(map|tsbuildinfo|joined)$/
+/** What only a debugger, the next build or Jest reads. Programs that have Atlas inside want the types. */
+const NOT_RUN = /\.(map|tsbuildinfo|joined)$|dist[\\/]commonjs$/
 
 const manifestIn = (directory) => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
 
