@@ -4,6 +4,7 @@
 import type { NodeId, Term } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import type { Logger } from '../interfaces/logger.js'
+import { microtask } from '../timers.js'
 import type { LeadershipTask } from './manual/running.js'
 import { reportError } from './platform/last-resort.js'
 
@@ -42,7 +43,7 @@ export class LeadershipTasks {
     const registered: Registered = { task, term: 0, abort: null, isOver: false }
     this.#registered.add(registered)
     // Later, so that the caller has the function that ends the task before it begins.
-    queueMicrotask(() => this.#beginOrAbort(registered))
+    microtask(() => this.#beginOrAbort(registered))
     return () => {
       registered.isOver = true
       this.#registered.delete(registered)

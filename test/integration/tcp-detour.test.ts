@@ -1,7 +1,18 @@
 // A connected peer is reachable: while a lane has no connection of its own, the one of the other lane carries both.
 import { encodeMessage } from 'helios-raft'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { bulk, control, frame, helloOfStart, KIND, Node, Stranger, StrangeServer, until } from './tcp-support.js'
+import {
+  bulk,
+  control,
+  frame,
+  helloOfStart,
+  KIND,
+  Node,
+  onFakeTimersOnly,
+  Stranger,
+  StrangeServer,
+  until,
+} from './tcp-support.js'
 
 const cleanups: (() => unknown)[] = []
 
@@ -161,7 +172,7 @@ describe('TcpTransport and the places of a peer', () => {
 
   it('tries the next place at once when the first refuses', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
-    const [a, b, gone] = [await started('a'), await started('b'), new Node('b')]
+    const [a, b, gone] = [await started('a', onFakeTimersOnly()), await started('b'), new Node('b')]
     const address = await gone.transport.listen()
     await gone.transport.stop()
     a.transport.send({ id: 'b', address, otherAddresses: [b.address] }, control(1))
@@ -173,7 +184,7 @@ describe('TcpTransport and the places of a peer', () => {
 
   it('finds two members that have each other’s addresses', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
-    const [a, b, c] = [await started('a'), await started('b'), await started('c')]
+    const [a, b, c] = [await started('a', onFakeTimersOnly()), await started('b'), await started('c')]
     const reach = (): boolean => {
       a.transport.send({ id: 'b', address: c.address }, control(1))
       a.transport.send({ id: 'c', address: b.address }, control(1))

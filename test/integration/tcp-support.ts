@@ -4,6 +4,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 import { crc32 } from 'node:zlib'
 import { RaftError, type Message, type TransportLocal } from 'helios-raft'
 import { TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
+import { platformOf, TCP_PLATFORM, type TcpPlatform } from '../../src/transports/tcp/platform.js'
 
 export const KIND = { controlHello: 0, bulkHello: 1, message: 2, ping: 3, pong: 4, refused: 5 } as const
 
@@ -45,6 +46,15 @@ export async function until(condition: () => boolean, what: string): Promise<voi
     if (now() > deadline) throw new Error(`waited in vain until ${what}`)
     await new Promise((resolve) => setImmediate(resolve))
   }
+}
+
+/** Options of a transport whose timers fire only when the test advances its fake ones, and never because real time has passed. */
+export function onFakeTimersOnly(): Partial<TcpTransportOptions> {
+  const after: TcpPlatform['after'] = (ms, fire) => {
+    const timer = setTimeout(fire, ms)
+    return { cancel: () => clearTimeout(timer) }
+  }
+  return { [TCP_PLATFORM]: { ...platformOf({}), after, now: () => performance.now() } } as Partial<TcpTransportOptions>
 }
 
 export function control(number: number): Message {

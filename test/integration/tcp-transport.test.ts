@@ -3,7 +3,7 @@ import { createServer } from 'node:net'
 import { encodeMessage, type Message } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { bulk, control, frame, KIND, Node, Stranger, StrangeServer, until } from './tcp-support.js'
+import { bulk, control, frame, KIND, Node, onFakeTimersOnly, Stranger, StrangeServer, until } from './tcp-support.js'
 
 const cleanups: (() => unknown)[] = []
 
@@ -231,7 +231,7 @@ describe('TcpTransport, connections', () => {
 
   it('dials a dead address again only after a pause, and drops what waited', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
-    const a = await started('a')
+    const a = await started('a', onFakeTimersOnly())
     const gone = new Node('b')
     const address = await gone.transport.listen()
     await gone.transport.stop()

@@ -2,12 +2,14 @@
 import { BROWSER_SAFE, NODE_ONLY } from './builtins.js'
 
 /** What every room but the core may use. */
-export const GROUND = ['errors.ts', 'values.ts']
+export const GROUND = ['errors.ts', 'values.ts', 'timers.ts', 'process-wide.ts']
 
 export const library = [
   { zone: 'core', values: [], types: [], packages: [], builtins: BROWSER_SAFE },
   { zone: 'interfaces', values: [], types: ['core'], packages: [], builtins: BROWSER_SAFE },
   { zone: 'values.ts', values: [], types: [], packages: [], builtins: BROWSER_SAFE },
+  { zone: 'timers.ts', values: [], types: [], packages: [], builtins: BROWSER_SAFE },
+  { zone: 'process-wide.ts', values: [], types: [], packages: [], builtins: BROWSER_SAFE },
   { zone: 'errors.ts', values: ['values.ts'], types: ['core'], packages: [], builtins: BROWSER_SAFE },
   { zone: 'option-checks.ts', values: GROUND, types: [], packages: [], builtins: BROWSER_SAFE },
   {

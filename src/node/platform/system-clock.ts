@@ -1,13 +1,14 @@
 // The clocks and timers of the platform. This is the only file of a node that uses them (H106): all others are given a Clock, so
 // that a test or a simulator can control time.
 import type { Clock, Timer } from '../../interfaces/clock.js'
+import { after, immediately, monotonicNow } from '../../timers.js'
 import { linuxUptime, wakingClock } from './waking-clock.js'
 
 /** Longest delay of setTimeout: a longer one would fire at once (H107). */
 export const MAX_DELAY_MS: number = 2 ** 31 - 1
 
 const wallTime = (): number => Date.now()
-const now = wakingClock({ now: () => performance.now(), wallTime, uptime: linuxUptime })
+const now = wakingClock({ now: monotonicNow, wallTime, uptime: linuxUptime })
 
 /** `performance.now` with the time that a machine slept, `Date.now` and `setTimeout`. A timer keeps the process alive until it fires or is cancelled. */
 export const systemClock: Clock = Object.freeze({
@@ -22,24 +23,24 @@ export const systemClock: Clock = Object.freeze({
 class SystemTimer {
   readonly #atMs: number
   readonly #fire: () => void
-  #timeout: ReturnType<typeof setTimeout>
+  #cancel: () => void
 
   constructor(atMs: number, fire: () => void) {
     this.#atMs = atMs
     this.#fire = fire
-    this.#timeout = this.#wait()
+    this.#cancel = this.#wait()
   }
 
   cancel(): void {
-    clearTimeout(this.#timeout)
+    this.#cancel()
   }
 
-  #wait(): ReturnType<typeof setTimeout> {
+  #wait(): () => void {
     const delayMs = Math.min(Math.max(0, Math.ceil(this.#atMs - now())), MAX_DELAY_MS)
-    return setTimeout(() => {
+    return after(delayMs, () => {
       if (now() >= this.#atMs) this.#fire()
-      else this.#timeout = this.#wait()
-    }, delayMs)
+      else this.#cancel = this.#wait()
+    })
   }
 }
 
@@ -50,8 +51,7 @@ class SystemTimer {
  */
 export function turnScheduler(clock: Clock): (turn: () => void) => void {
   if (clock !== systemClock) return (turn) => void clock.schedule(clock.now(), turn)
-  if (typeof setImmediate === 'function') return (turn) => void setImmediate(turn)
-  return messageChannelScheduler()
+  return immediately ?? messageChannelScheduler()
 }
 
 /** Browsers have no setImmediate and delay nested timeouts: a message to oneself is their shortest macrotask. */

@@ -9,6 +9,7 @@ import type { PendingCalls } from '../calls/pending-call.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { Proposals } from '../proposals/proposals.js'
 import type { Wire } from '../wire/wire.js'
+import { microtask } from '../../timers.js'
 import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './session-step.js'
 
 /** Most calls that may wait in one session. */
@@ -63,7 +64,7 @@ export class SessionQueue implements SessionStepOwner {
     this.#reserve(step)
     this.#waiting.push(step)
     // What is called in the same turn goes with it.
-    queueMicrotask(() => this.#pump())
+    microtask(() => this.#pump())
     return step.promise
   }
 

@@ -1,24 +1,24 @@
 // Messages under way in a memory network. Everything that is due is delivered in one macrotask, so that a message costs
 // no timer. Control goes first, because it never waits behind bulk (H94). Within a lane from one node to another
 // nothing overtakes. Nothing is ever delivered within the call that sends it (H99).
+import { after, immediately, monotonicNow } from '../../timers.js'
 
 /** Something that arrives. */
 interface Parcel {
-  /** On the clock of `performance.now()`; 0 means as soon as possible. */
+  /** On the clock of `monotonicNow`; 0 means as soon as possible. */
   readonly dueAtMs: number
   readonly deliver: () => void
 }
 
 /** A macrotask as soon as possible: a timer of 0 ms takes 1 to 4 ms where setImmediate takes none. */
-const soon: (run: () => void) => void =
-  typeof setImmediate === 'function' ? (run) => void setImmediate(run) : (run) => void setTimeout(run, 0)
+const soon: (run: () => void) => void = immediately ?? ((run) => void after(0, run))
 
 export class Mailbox {
   #immediate: { control: Parcel[]; bulk: Parcel[] } = { control: [], bulk: [] }
   #isScheduled = false
   /** By due time; what is due at the same time keeps its order. */
   readonly #delayed: Parcel[] = []
-  #timer: ReturnType<typeof setTimeout> | null = null
+  #cancelTimer: (() => void) | null = null
   #timerAtMs = 0
 
   post(lane: 'control' | 'bulk', parcel: Parcel): void {
@@ -46,15 +46,15 @@ export class Mailbox {
   }
 
   #setTimer(atMs: number): void {
-    if (this.#timer !== null && this.#timerAtMs <= atMs) return
-    if (this.#timer !== null) clearTimeout(this.#timer)
+    if (this.#cancelTimer !== null && this.#timerAtMs <= atMs) return
+    this.#cancelTimer?.()
     this.#timerAtMs = atMs
-    this.#timer = setTimeout(() => this.#deliverDue(), Math.max(0, Math.ceil(atMs - performance.now())))
+    this.#cancelTimer = after(Math.max(0, Math.ceil(atMs - monotonicNow())), () => this.#deliverDue())
   }
 
   #deliverDue(): void {
-    this.#timer = null
-    const now = performance.now()
+    this.#cancelTimer = null
+    const now = monotonicNow()
     const later = this.#delayed.findIndex(({ dueAtMs }) => dueAtMs > now)
     const due = this.#delayed.splice(0, later === -1 ? this.#delayed.length : later)
     const [next] = this.#delayed

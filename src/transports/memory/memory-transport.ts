@@ -6,6 +6,7 @@ import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
+import { monotonicNow } from '../../timers.js'
 import type { Links } from './links.js'
 import type { Mailbox } from './mailbox.js'
 
@@ -75,7 +76,7 @@ export class MemoryTransport implements Transport {
     const delayMs = links.latencyMs()
     // A message after a delayed one is delayed too.
     const isDelayed = delayMs > 0 || link.lastDueMs[lane] > 0
-    const dueAtMs = !isDelayed ? 0 : Math.max(link.lastDueMs[lane], performance.now() + delayMs)
+    const dueAtMs = !isDelayed ? 0 : Math.max(link.lastDueMs[lane], monotonicNow() + delayMs)
     link.lastDueMs[lane] = dueAtMs
     const deliver = (): void => {
       link.queuedBytes -= bytes.byteLength
@@ -141,7 +142,7 @@ export class MemoryTransport implements Transport {
     // What a run sent before it stopped still arrives, but nobody meets a run that is gone.
     if (!sender.#isRunning) return false
     const [own, theirs] = [this.#linkTo(sender), sender.#linkTo(this)]
-    const now = performance.now()
+    const now = monotonicNow()
     if (own.state === 'refused' && now < own.retryAtMs) return false
     const isAccepted = this.#accepts(sender) && sender.#accepts(this)
     for (const end of [own, theirs]) {

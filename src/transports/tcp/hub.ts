@@ -8,6 +8,7 @@ import type { NodeId } from '../../core/types.js'
 import { RaftError, textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Destination, TransportLocal } from '../../interfaces/transport.js'
+import { microtask } from '../../timers.js'
 import { Connection, type ConnectionOwner, type Dialled, type Ending, ITSELF, OwnHello } from './connection.js'
 import type { Ledger } from './counters.js'
 import { FRAME_HEADER_BYTES, sealFrame } from './frame.js'
@@ -311,7 +312,7 @@ export class Hub implements ConnectionOwner {
   }
 
   #report(id: NodeId, status: 'up' | 'closed' | 'reset'): void {
-    queueMicrotask(() => {
+    microtask(() => {
       if (!this.#isStopped) this.#context.local.peerStatus(id, status)
     })
   }

@@ -2,6 +2,7 @@
 // virtual sockets and a virtual clock. Not part of the public API: reached by a symbol in the options.
 import { connect, createServer, type NetConnectOpts } from 'node:net'
 import type { Timer } from '../../interfaces/clock.js'
+import { after, monotonicNow } from '../../timers.js'
 import { KEEP_ALIVE_MS } from './limits.js'
 import { Names } from './names.js'
 import type { HostPort } from './options.js'
@@ -73,11 +74,8 @@ function systemPlatform(): TcpPlatform {
     connect: (place) => connect({ ...place, ...SOCKET_OPTIONS, lookup }),
     listen,
     lookUp: (host) => names.all(host),
-    now: () => performance.now(),
-    after: (ms, fire) => {
-      const timer = setTimeout(fire, ms)
-      return { cancel: () => clearTimeout(timer) }
-    },
+    now: monotonicNow,
+    after: (ms, fire) => ({ cancel: after(ms, fire) }),
     every: (ms, fire) => {
       const timer = setInterval(fire, ms)
       return { cancel: () => clearInterval(timer) }

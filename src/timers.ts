@@ -1,0 +1,88 @@
+// The timers of the platform, also while a test of the application has fake ones. Those of Jest, Vitest and Sinon stand still until the test
+// advances them, and a test that awaits a cluster would hang. So what waits here waits on both kinds, and the first one counts: a test may
+// advance its timers, leave them alone, or switch between fake and real ones while a node runs.
+
+type Globals = typeof globalThis
+type Name = 'setTimeout' | 'clearTimeout' | 'setImmediate' | 'queueMicrotask'
+
+/** All three use @sinonjs/fake-timers, which gives each fake its clock. That keeps the originals, as `_setTimeout` and so on. */
+interface Fake {
+  readonly clock?: { readonly [N in Name as `_${N}`]?: Globals[N] }
+}
+
+const realSetTimeout = original('setTimeout')
+const realClearTimeout = original('clearTimeout')
+const realSetImmediate = original('setImmediate')
+const realQueueMicrotask = original('queueMicrotask')
+
+/** What makes the readings of fake and real clocks one time that never falls, ms. It stays 0 without fake timers. */
+let offsetMs = 0
+let lastSource = performance
+let lastReadMs = performance.now()
+
+/** `performance.now`, which goes on from where it was when a test puts another one in its place. */
+export function monotonicNow(): number {
+  const source = performance
+  const readMs = source.now()
+  if (source !== lastSource || readMs < lastReadMs) offsetMs += lastReadMs - readMs
+  lastSource = source
+  lastReadMs = readMs
+  return readMs + offsetMs
+}
+
+/** `setTimeout`. Returns what cancels it. */
+export function after(delayMs: number, fire: () => void): () => void {
+  if (!isFake(setTimeout)) {
+    const timer = realSetTimeout(fire, delayMs)
+    return () => realClearTimeout(timer)
+  }
+  const dueMs = monotonicNow() + delayMs
+  const clearFake = clearTimeout
+  const cancel = (): void => {
+    clearFake(fake)
+    realClearTimeout(real)
+  }
+  const end = (): void => {
+    cancel()
+    fire()
+  }
+  const fake = setTimeout(end, delayMs)
+  const real = realSetTimeout(() => {
+    // The time has passed, whatever a clock says that stands still.
+    const lackingMs = dueMs - monotonicNow()
+    if (lackingMs > 0 && isFake(performance)) offsetMs += lackingMs
+    end()
+  }, delayMs)
+  return cancel
+}
+
+/** `setImmediate`; null in a browser, which has none. */
+export const immediately: ((run: () => void) => void) | null =
+  typeof realSetImmediate === 'function' ? (run) => onBoth(realSetImmediate, globalThis.setImmediate, run) : null
+
+/** `queueMicrotask`, which Jest fakes too. */
+export function microtask(run: () => void): void {
+  realQueueMicrotask(run)
+}
+
+function onBoth(real: (run: () => void) => unknown, present: typeof real, run: () => void): void {
+  if (!isFake(present)) return void real(run)
+  let hasRun = false
+  const runOnce = (): void => {
+    if (hasRun) return
+    hasRun = true
+    run()
+  }
+  present(runOnce)
+  real(runOnce)
+}
+
+/** The library may be loaded while the timers are fake. */
+function original<N extends Name>(name: N): Globals[N] {
+  const present = globalThis[name]
+  return ((present as Fake | undefined)?.clock?.[`_${name}`] as Globals[N] | undefined) ?? present
+}
+
+function isFake(value: object | undefined): boolean {
+  return (value as Fake | undefined)?.clock !== undefined
+}
