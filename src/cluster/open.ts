@@ -3,10 +3,11 @@
 import { isRaftError, RaftError } from '../errors.js'
 import { combine, consoleLogger, RaftNode } from '../index.js'
 import type { Logger } from '../interfaces/logger.js'
+import type { Transport } from '../interfaces/transport.js'
 import { refuse } from '../option-checks.js'
 import type { RaftNodeOptions } from '../node/raft-node.js'
 import { systemClock } from '../node/platform/system-clock.js'
-import { TcpTransport } from '../transports/tcp/index.js'
+import type { TcpTransport } from '../transports/tcp/index.js'
 import { walStorage } from '../stores/wal/index.js'
 import { DamagedDisk, startAgain, watchRestore } from './damaged-disk.js'
 import { Engine } from './engine.js'
@@ -129,11 +130,16 @@ export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<
 /** Where the others reach this process, if nobody has said it: where it listens. */
 async function ownAddress({ id, transport }: ResolvedClusterOptions): Promise<string> {
   // Other transports may find nodes by their ids.
-  if (!(transport instanceof TcpTransport)) return typeof transport.address === 'string' ? transport.address : id
+  if (!isTcp(transport)) return typeof transport.address === 'string' ? transport.address : id
   const address = await transport.listen()
   if (!/^(0\.0\.0\.0|\[::\]):/.test(address)) return address
   const example = `listen: '10.0.0.4${address.slice(address.lastIndexOf(':'))}', its own address or name`
   return refuse(`this process listens on ${address}, and the others have to know where that is: give ${example}`)
+}
+
+/** By its shape, since it may come from another copy of the library. A transport of the application may have a `listen` that means something else. */
+function isTcp(transport: Transport): transport is TcpTransport {
+  return 'listen' in transport && 'isInsecure' in transport && 'counters' in transport
 }
 
 /** Others may join a process that is alone: they need its address, and it bears no loss before. */

@@ -4,6 +4,7 @@ import { constants } from 'node:os'
 import { isRaftError } from '../errors.js'
 import type { Logger } from '../interfaces/logger.js'
 import { reportError } from '../node/platform/last-resort.js'
+import { processWide } from '../process-wide.js'
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const
 /** A signal so soon after the first is the same one, ms: Ctrl+C reaches a process from the terminal, and again from npm, which passes it on. */
@@ -22,6 +23,11 @@ let signalledAt: number | null = null
 
 /** Returns what to call when the cluster has closed, for whatever reason. */
 export function closeAtSignals(cluster: Closable): () => void {
+  // One copy of the library listens for all: else the first that is done would end the process.
+  return processWide('close-at-signals', () => listenFor)(cluster)
+}
+
+function listenFor(cluster: Closable): () => void {
   if (open.size === 0 && signalledAt === null) for (const signal of SIGNALS) process.on(signal, onSignal)
   open.add(cluster)
   return () => {

@@ -3,6 +3,7 @@ import { type OpenMetricsContentType, type Registry, register as globalRegistry 
 import type { Instrumentation } from '../node/raft-node.js'
 import { INTERNALS } from '../node/rules/internals.js'
 import { checkGivenKeys, checkMethods, checkObject, refuse, show } from '../option-checks.js'
+import { processWide } from '../process-wide.js'
 import { RaftMetrics } from './raft-metrics.js'
 import { type AnyRegistry, type Labels, OWN_LABELS } from './shape.js'
 
@@ -17,7 +18,7 @@ export interface PrometheusOptions {
 const KEYS = ['register', 'labels']
 /** Names that begin with two underscores belong to Prometheus. */
 const LABEL_NAME = /^(?!__)[a-zA-Z_][a-zA-Z0-9_]*$/
-const metricsOf = new WeakMap<AnyRegistry, RaftMetrics>()
+const metricsOf = processWide('metrics', () => new WeakMap<AnyRegistry, RaftMetrics>())
 
 /**
  * Gives the metrics `raft_…` of a node to a registry of prom-client, each with a label `node`. Put it into the `instrumentation` of

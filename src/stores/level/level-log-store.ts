@@ -14,6 +14,7 @@ import { endOf, indexOf, keyOf, META, TABLE } from './keys.js'
 import { encodeBounds, encodeHardState, encodeIdentity, encodeMark, encodeTermRun } from './records.js'
 import { restore } from './restore.js'
 import { Serial } from '../serial.js'
+import { processWide } from '../../process-wide.js'
 
 /** Options of `LevelLogStore`. */
 export interface LevelLogStoreOptions {
@@ -29,7 +30,7 @@ const PAGE_ENTRIES = 256
 const PAGE_BYTES = 256 * 1024
 
 /** Databases that a store of this process has open: a second store on one of them is refused (H85). */
-const inUse: WeakSet<LevelDatabase> = new WeakSet()
+const inUse: WeakSet<LevelDatabase> = processWide('databases-in-use', () => new WeakSet())
 
 /** A durable log over LevelDB or any other abstract-level database. */
 export class LevelLogStore implements LogStore {
