@@ -23,10 +23,14 @@ const derive = promisify<string, string, number, typeof COST, Buffer>(scrypt)
 
 /** One key for each line of the texts; the first is the one to show. @throws RaftError RAFT_INVALID_OPTION */
 export async function sharedKeysOf(texts: readonly string[]): Promise<readonly SharedKey[]> {
-  const secrets = texts.flatMap((text) => text.split(/\r?\n/).map((line) => line.trim())).filter((line) => line !== '')
+  const secrets = texts.flatMap(secretsIn)
   const advice = "make one with 'openssl rand -hex 32'"
   if (secrets.length === 0) invalid(`holds no secret: ${advice}`)
-  if (secrets.some((secret) => secret.length < MIN_SECRET_LENGTH)) {
+  if (!texts.every(areLongEnough)) {
+    if (texts.some((text) => text.includes('\0')))
+      invalid(
+        'looks like UTF-16 that was read as UTF-8: save it as UTF-8, or give { file: path } if it has a byte order mark',
+      )
     invalid(`has a secret of fewer than ${MIN_SECRET_LENGTH} characters, which can be guessed: ${advice}`)
   }
   // Deno has none of these ciphers. Its nodes would wait for each other for ever.
@@ -37,6 +41,18 @@ export async function sharedKeysOf(texts: readonly string[]): Promise<readonly S
   // One after the other: each takes a thread that the disks of a running node need, too.
   for (const secret of new Set(secrets)) keys.push(await sharedKeyOf(secret))
   return keys
+}
+
+/** Whether no line of the text is too short for a secret. */
+export function areLongEnough(text: string): boolean {
+  return secretsIn(text).every((secret) => secret.length >= MIN_SECRET_LENGTH)
+}
+
+function secretsIn(text: string): readonly string[] {
+  return text
+    .split(/\r?\n/)
+    .map((line) => line.trim())
+    .filter((line) => line !== '')
 }
 
 async function sharedKeyOf(secret: string): Promise<SharedKey> {

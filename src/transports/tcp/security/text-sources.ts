@@ -2,6 +2,7 @@
 import { open } from 'node:fs/promises'
 import { RaftError, textOf } from '../../../errors.js'
 import type { TcpCredentials, TcpTextSource } from './credential-options.js'
+import { areLongEnough } from './shared-secrets.js'
 
 /** What the options hold, now. */
 export interface CredentialTexts {
@@ -43,22 +44,33 @@ function isFile(source: unknown): source is { readonly file: string } {
 async function read(option: string, source: TcpTextSource | undefined): Promise<string> {
   if (source === undefined) return ''
   if (typeof source === 'string') return source
-  if (!isFile(source)) return new TextDecoder().decode(source)
+  if (!isFile(source)) return textIn(option, source)
   try {
-    return await readText(source.file)
+    return textIn(option, await readBytes(source.file))
   } catch (error) {
     const problem = `names the file '${source.file}', which can't be read: ${textOf(error)}`
     throw new RaftError('RAFT_INVALID_OPTION', `The TcpTransport option ${option} ${problem}.`, { cause: error })
   }
 }
 
-async function readText(path: string): Promise<string> {
+/** UTF-8, or UTF-16 with a byte order mark, which is what `>` of Windows PowerShell writes. */
+function textIn(option: string, bytes: Uint8Array): string {
+  const asUtf8 = new TextDecoder().decode(bytes)
+  const copy = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)))
+  if (copy[0] === 0xfe && copy[1] === 0xff) copy.swap16()
+  if (copy[0] !== 0xff || copy[1] !== 0xfe) return asUtf8
+  const text = copy.toString('utf16le', 2)
+  // Earlier releases read every file as UTF-8. Where that gave them a secret, their nodes must still get in during an upgrade.
+  return option === 'secret' && areLongEnough(asUtf8) ? `${text}\n${asUtf8}` : text
+}
+
+async function readBytes(path: string): Promise<Uint8Array> {
   const file = await open(path)
   try {
     const stats = await file.stat()
     if (!stats.isFile()) throw new Error('it is no ordinary file')
     if (stats.size > MAX_FILE_BYTES) throw new Error(`it has more than ${MAX_FILE_BYTES} bytes`)
-    return await file.readFile('utf8')
+    return await file.readFile()
   } finally {
     await file.close()
   }
