@@ -44,6 +44,18 @@ export function wakingClock({ now, wallTime, uptime }: Sources): () => number {
 export function linuxUptime(): number | null {
   const { process } = globalThis
   if (process?.platform !== 'linux') return null
-  const seconds = process.getBuiltinModule?.('node:os')?.uptime()
+  const seconds = process.getBuiltinModule?.('node:os')?.uptime() ?? uptimeByBinding(process)
   return seconds === undefined ? null : seconds * 1_000
+}
+
+/** Node.js 22.2 has no `getBuiltinModule`, and an import of `node:os` would keep this file out of browsers. `os.uptime` calls the same. */
+function uptimeByBinding(process: object): number | undefined {
+  try {
+    return (process as { binding(name: 'os'): { getUptime(context: object): number | undefined } })
+      .binding('os')
+      .getUptime({})
+  } catch {
+    // Its permission model refuses every binding.
+    return undefined
+  }
 }

@@ -1,5 +1,5 @@
 import { uptime } from 'node:os'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { linuxUptime, wakingClock } from '../../../../src/node/platform/waking-clock.js'
 
 const HOUR = 3_600_000
@@ -106,4 +106,11 @@ describe('wakingClock', () => {
 
 test.runIf(process.platform === 'linux')('linuxUptime is the time since the machine was started, ms', () => {
   expect(Math.abs((linuxUptime() as number) - uptime() * 1_000)).toBeLessThan(60_000)
+})
+
+test.runIf(process.platform === 'linux')('linuxUptime is known on Node.js 22.2, which has no getBuiltinModule', () => {
+  vi.stubGlobal('process', Object.create(process, { getBuiltinModule: { value: undefined } }))
+  const upMs = linuxUptime()
+  vi.unstubAllGlobals()
+  expect(Math.abs((upMs ?? Number.NaN) - uptime() * 1_000)).toBeLessThan(60_000)
 })
