@@ -41,3 +41,4 @@ export type {
   WatchOptions,
   Writes,
 } from './types.js'
+export type { Frozen, FrozenArray, IfPlain, Plain } from './value-types.js'

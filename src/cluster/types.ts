@@ -4,6 +4,7 @@ import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import type { StateMachine } from '../interfaces/state-machine.js'
 import type { AddedJob, AddOptions, Queue, QueueSummary } from './queues/types.js'
+import type { Frozen, IfPlain, Plain } from './value-types.js'
 
 /** The processes of an application as one cluster: each of them opens it, and they hold locks, roles, jobs, maps and queues in common. */
 export interface Cluster extends AsyncDisposable {
@@ -14,8 +15,18 @@ export interface Cluster extends AsyncDisposable {
    * @throws RaftError as `read` of RaftNode
    */
   sync(options?: CallOptions): Promise<void>
-  /** The map of this name. It is there when somebody writes to it. */
-  map<V = unknown>(name: string): ReplicatedMap<V>
+  /**
+   * The map of this name. It is there when somebody writes to it. Its values are plain data: no `Date`, `Map`, bigint or instance of a class.
+   * @example
+   * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+   * import { openCluster } from 'helios-raft/cluster'
+   *
+   * const cluster = await openCluster({ storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
+   * const prices = cluster.map('prices')
+   * await prices.set('bolt', { cents: 12 }, { ttlMs: 60_000 })
+   * console.log(prices.get('bolt')) // { cents: 12 }
+   */
+  map<V = unknown>(name: IfPlain<V, string>): ReplicatedMap<V>
   /**
    * The lock of this name: one call at a time has it, in all processes together.
    * @example
@@ -247,19 +258,35 @@ export interface WatchOptions {
 }
 
 /** A map that is the same in all processes. Reading is local and at once; writing goes through the cluster. */
-export interface ReplicatedMap<V> extends Iterable<[string, V]> {
-  get(key: string): V | undefined
+export interface ReplicatedMap<V> extends Iterable<[string, Frozen<V>]> {
+  /** What has arrived in this process: a write of another one comes a moment later, or by `sync`. To change a value, write a new one. */
+  get(key: string): Frozen<V> | undefined
   has(key: string): boolean
   /** How many keys it has. */
   readonly size: number
-  entryOf(key: string): { readonly value: V; readonly version: number } | undefined
+  entryOf(key: string): { readonly value: Frozen<V>; readonly version: number } | undefined
   /** Resolves with the new version, or with null when the key had another one than `ifVersion`. */
-  set(key: string, value: V, options?: SetOptions): Promise<number | null>
+  set<Given = V>(key: string, value: Plain<V, Given>, options?: SetOptions): Promise<number | null>
   /** Resolves with whether it was there, in the version of `ifVersion`. */
   delete(key: string, options?: { readonly ifVersion?: number | undefined }): Promise<boolean>
   /** Reads, changes, and tries again when somebody was faster. Resolves with the value that was written. */
-  update(key: string, change: (value: V | undefined) => V): Promise<V>
-  /** Every change, in order; none is missed. Who reads too slowly gets a `reset`. */
+  update<Given = V>(key: string, change: (value: Frozen<V> | undefined) => Plain<V, Given>): Promise<V>
+  /**
+   * Every change from now on, in order; none is missed. Who reads too slowly gets a `reset`.
+   * @example
+   * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+   * import { openCluster } from 'helios-raft/cluster'
+   *
+   * const cluster = await openCluster({ storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
+   * const flags = cluster.map('flags')
+   * const changes = flags.watch({ prefix: 'shop/' })
+   * await flags.set('shop/new-look', true)
+   * for await (const change of changes) {
+   *   if (change.type !== 'set') continue
+   *   console.log(change.key, change.value) // shop/new-look true
+   *   break
+   * }
+   */
   watch(options?: WatchOptions): AsyncIterable<Change<V>>
 }
 
@@ -268,8 +295,8 @@ export type Change<V> =
   | {
       readonly type: 'set' | 'delete' | 'expire'
       readonly key: string
-      readonly value?: V
-      readonly previous?: V
+      readonly value?: Frozen<V>
+      readonly previous?: Frozen<V>
       readonly version: number
     }
-  | { readonly type: 'reset'; readonly entries: ReadonlyMap<string, V>; readonly version: number }
+  | { readonly type: 'reset'; readonly entries: ReadonlyMap<string, Frozen<V>>; readonly version: number }

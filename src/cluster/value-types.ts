@@ -1,0 +1,85 @@
+// What the compiler knows of the values that a cluster keeps: which ones are refused at run time, and that those which are read are frozen.
+// It objects only where a failure is certain. So `unknown`, `any`, type parameters, and unions of which one member can be stored all pass.
+
+/**
+ * A value as it is read: the compiler refuses to assign to its fields, and `push`, `sort` and the like of its arrays. It may still be passed
+ * wherever a `V` is wanted, and a `V` wherever it is.
+ */
+export type Frozen<V> = StillAssignable<V> | { 0: V }[OnlyIfGeneric<StillAssignable<V>>]
+
+/** An array in a frozen value. Unlike `readonly T[]` it is assignable to `T[]`. */
+export interface FrozenArray<T> extends Array<T> {
+  readonly [index: number]: T
+  readonly length: number
+  push(this: never, ...items: T[]): number
+  pop(this: never): T | undefined
+  shift(this: never): T | undefined
+  unshift(this: never, ...items: T[]): number
+  splice(this: never, start: number, deleteCount?: number, ...items: T[]): T[]
+  sort(this: never, compare?: (a: T, b: T) => number): this
+  reverse(this: never): T[]
+  fill(this: never, value: T, start?: number, end?: number): this
+  copyWithin(this: never, target: number, start: number, end?: number): this
+}
+
+/** `Then` if a `V` may be plain data, or is generic. Otherwise a sentence that says what is wrong, which the compiler shows in its error. */
+export type IfPlain<V, Then> =
+  | { 0: Then }[[Fault<V>] extends [never] ? 0 : never]
+  | `${Fault<V>} can't be stored: use plain data`
+
+/**
+ * The type of a parameter that takes a `V`, unless what is given can't be stored: `set<Given = V>(value: Plain<V, Given>)`. The compiler infers
+ * `Given` from the argument, so a `Date` is refused also where `V` is `unknown`.
+ */
+export type Plain<V, Given = V> = V & (IfPlain<Given, unknown> | (Given extends never ? Given : never))
+
+/** `never` for every known type. For a type parameter the compiler goes by its bound, 0, and so lets generic code pass. */
+type OnlyIfGeneric<V> = V extends never ? 0 : never
+
+/** In generic code the compiler goes by the bound of `Parts`. */
+type StillAssignable<V> = ReadonlyParts<V> extends infer Parts extends V ? Parts : V
+
+type Leaf = string | number | boolean | null | undefined | Uint8Array
+
+type ReadonlyParts<V> = V extends Leaf
+  ? V
+  : V extends unknown[]
+    ? V[number][] extends V
+      ? FrozenArray<ReadonlyParts<V[number]>>
+      : V
+    : V extends object
+      ? { readonly [K in keyof V]: ReadonlyParts<V[K]> }
+      : V
+
+/** What makes every `V` unfit; `never` if one may fit. */
+type Fault<V, Depth extends 0[] = []> = 0 extends 1 & V
+  ? never
+  : Depth['length'] extends 6
+    ? never
+    : 'fits' extends Verdicts<V, Depth>
+      ? never
+      : Extract<Verdicts<V, Depth>, string>
+
+/** One for each member of a union. */
+type Verdicts<V, Depth extends 0[]> = V extends Leaf
+  ? 'fits'
+  : V extends bigint
+    ? 'a bigint'
+    : V extends symbol
+      ? 'a symbol'
+      : V extends (...values: never[]) => unknown
+        ? 'a function, or an object with methods,'
+        : V extends Date
+          ? 'a Date'
+          : V extends ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>
+            ? 'a Map or a Set'
+            : V extends readonly unknown[]
+              ? OrFits<Fault<V[number], [...Depth, 0]>>
+              : OrFits<
+                  { [K in keyof V]-?: IsOptional<V, K> extends true ? never : Fault<V[K], [...Depth, 0]> }[keyof V]
+                >
+
+/** Without `strictNullChecks` the type of such a field doesn't tell. */
+type IsOptional<V, K extends keyof V> = string extends K ? false : object extends Pick<V, K> ? true : false
+
+type OrFits<Faults> = [Faults] extends [never] ? 'fits' : Faults
