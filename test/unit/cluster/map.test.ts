@@ -82,7 +82,7 @@ describe('a replicated map', () => {
         ;(list as string[]).push('in place')
         return list
       }),
-      a.update('list', () => () => 'a function'),
+      a.update('list', (): unknown => () => 'a function'),
       a.update('list', (list) => [...(list as string[]), 'last']),
     ])
     expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected', 'fulfilled'])
@@ -97,7 +97,7 @@ describe('a replicated map', () => {
     await written
     const read = a.get('frozen')
     expect(read).toEqual({ deep: { list: [1] } })
-    expect(() => read?.deep.list.push(3)).toThrow(TypeError)
+    expect(() => (read?.deep.list as number[]).push(3)).toThrow(TypeError)
     await a.set('bytes', { deep: { list: [] }, bytes: Uint8Array.of(1, 2) })
     a.get('bytes')?.bytes?.fill(9)
     expect(a.get('bytes')?.bytes).toEqual(Uint8Array.of(1, 2))
