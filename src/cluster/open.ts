@@ -94,7 +94,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
   node.waitFor(() => false).catch(onEnding)
   engine.begin()
   members.begin()
-  waits.follow(node, clock)
+  waits.follow(node, clock, engine.life.over)
   if (resolved.entrance === 'alone') sayWhere(node, logger)
   const finish = typeof signals === 'function' ? signals : undefined
   const onClosed = signals === false ? undefined : closeAtSignals({ finish, close: () => cluster.close(), logger })

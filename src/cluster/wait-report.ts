@@ -22,13 +22,14 @@ export class WaitReport {
     this.#logger.info({}, warning)
   }
 
-  /** Looks at the node until it stops. */
-  follow(node: AnyRaftNode, clock: Clock): void {
+  /** Looks at the node now and then, until `over` aborts. A `waitFor` would make each turn of the node compute its status. */
+  follow(node: AnyRaftNode, clock: Clock, over: AbortSignal): void {
     this.#hasBegun = true
     let said: string | null = null
     let wasReady = false
     const look = (): void => {
-      const { ready, explanation } = node.status()
+      const { role, ready, explanation } = node.status()
+      if (role === 'stopped' || role === 'failed') return
       // A moment without a leader is nothing to speak of.
       if (!ready && !wasReady && explanation !== said) {
         const met = this.#lastWarning === null ? '' : ` Last: ${this.#lastWarning}`
@@ -43,6 +44,7 @@ export class WaitReport {
       timer = clock.schedule(clock.now() + PATIENCE_MS, look)
     }
     let timer = clock.schedule(clock.now() + PATIENCE_MS, look)
-    node.waitFor(() => false).catch(() => timer.cancel())
+    if (over.aborted) timer.cancel()
+    else over.addEventListener('abort', () => timer.cancel())
   }
 }

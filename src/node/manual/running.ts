@@ -77,7 +77,8 @@ export interface Running {
   status(): RaftStatus
 
   /**
-   * Resolves with the first status for which `condition` returns true. Without `timeoutMs` it waits for as long as that takes.
+   * Resolves with the first status for which `condition` returns true. Without `timeoutMs` it waits for as long as that takes. While
+   * it waits, each turn of the node computes the status, which can double the cost of a write: to follow a node for good, use `on`.
    * @param condition - is called at once, and after each change. It can miss a state that comes and goes within one turn of the node. If
    *   it throws, this call rejects with that error
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED, RAFT_INVALID_OPTION
