@@ -67,6 +67,7 @@ export function becomeLeader(core: Core): void {
     state.progress.set(peer, newProgress(state.log.lastIndex, findMember(configuration, peer)?.addedAt ?? 0))
   }
   state.quorumCheckSince = state.now
+  state.burstAfter = state.log.lastIndex
   restartWallClockTrial(state)
   forgetForwards(core)
   setLeader(core, options.id)

@@ -189,6 +189,16 @@ export const REPLICATION_BUGS: BugTable = {
         ),
     })),
   },
+  'slower-follower-counts-as-told': {
+    description: 'a commit counts as told to a follower that has yet to acknowledge the entry',
+    hazard: 'H30',
+    internals: tampered(({ state }) => ({
+      after: () => {
+        for (const progress of state.progress.values())
+          if (progress.matchIndex < state.commitIndex) progress.toldCommit = state.commitIndex
+      },
+    })),
+  },
 }
 
 /** Rules that may look at the whole state of the present node. A step of one node ends before that of another begins. */

@@ -67,6 +67,8 @@ export type Check =
   | 'stood-still'
   | 'sent-as-leader'
   | 'handed-over'
+  /** A peer that holds the leader's whole log has to wait for the next heartbeat to learn of a commit. */
+  | 'commit-told'
   // What calls were told
   | 'call-settles'
   | 'call-deadline'

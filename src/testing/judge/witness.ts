@@ -21,6 +21,7 @@ import { CompactionWatch } from './compaction-watch.js'
 import { ForwardWatch } from './forward-watch.js'
 import { JudgedLog } from './judged-log.js'
 import { LogTimeWatch } from './log-time-watch.js'
+import { NewsWatch } from './news-watch.js'
 import { ChangeWatch } from './change-watch.js'
 import { SessionWatch } from './session-watch.js'
 import { ToldWatch } from './told-watch.js'
@@ -43,6 +44,7 @@ export class Witness {
   readonly #changes = new ChangeWatch()
   readonly #forwards = new ForwardWatch()
   readonly #logTime = new LogTimeWatch()
+  readonly #news = new NewsWatch()
   /** As of the last step. */
   #configuration: HeldConfiguration | null = null
   #isChanging = false
@@ -131,6 +133,8 @@ export class Witness {
     if (repeated !== null) this.#fail('change-acts-once', repeated)
     const pace = this.#logTime.observe(state, event, output)
     if (pace !== null) this.#fail('log-time-pace', pace)
+    const untold = this.#news.observe(state, output)
+    if (untold !== null) this.#fail('commit-told', untold)
     const forgotten = this.#compactions.observe(state, event)
     if (forgotten !== null) this.#fail('kept-for-others', forgotten)
     this.#before = summarize(state)

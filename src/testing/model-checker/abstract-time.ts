@@ -37,6 +37,10 @@ export function forgetTime(state: CoreState, keeps: KeptTimes): void {
   state.prng = 1
   state.electionDeadline = now + 2 * ELECTION_TIMEOUT_MS
   state.heartbeatDeadline = now + HEARTBEAT_INTERVAL_MS
+  // News of a commit always waits, for a heartbeat that may be due at any time.
+  state.burstAfter = Number.NEGATIVE_INFINITY
+  state.committedAt = now
+  state.newsDeadline = Number.POSITIVE_INFINITY
   state.quorumCheckSince = now
   const isContact = keeps.contact && Number.isFinite(state.leaderContactAt)
   state.leaderContactAt = isContact ? now : Number.NEGATIVE_INFINITY

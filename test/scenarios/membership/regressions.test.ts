@@ -135,8 +135,8 @@ describe('regressions of others: who may vote and campaign', () => {
 
   it('etcd 7280: a voter that has not applied who the members are counts those of its log', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
-    const leader = cluster.elect('a')
     for (const id of ['b', 'c']) cluster.node(id).applies = 'later'
+    const leader = cluster.elect('a')
     leader.change('set', ['a', 'b', 'c', 'd', 'e'])
     cluster.run(100)
     expect(cluster.node('b').state.commitIndex).toBe(leader.state.commitIndex)

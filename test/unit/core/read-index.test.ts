@@ -226,7 +226,8 @@ describe('a linearizable read on a follower', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.node('a').propose('x')
-    cluster.settle()
+    cluster.settle(({ message }) => message.type !== 'heartbeat')
+    cluster.drop()
     const id = cluster.read('b')
     expect(cluster.node('b').state.lastApplied).toBe(1)
     cluster.settle()
@@ -306,9 +307,11 @@ describe('freshness of a local read', () => {
   it('H63: is not claimed from a leader that has committed nothing of its own term yet', () => {
     // Given entry 2, committed and applied on a, of which b and c hold the entry but do not know that it is committed.
     const cluster = new CoreCluster({ checkFreshness: false })
-    cluster.elect('a')
+    cluster.campaign('a')
+    cluster.settle(({ message }) => message.type !== 'heartbeat')
     cluster.node('a').propose('x')
-    cluster.settle()
+    cluster.settle(({ message }) => message.type !== 'heartbeat')
+    cluster.drop()
     expect(cluster.checks.committedIndex).toBe(2)
     expect(cluster.node('c').state.commitIndex).toBe(1)
     // When b leads with a disk that holds its no-op up, and c hears it for some rounds.

@@ -188,24 +188,6 @@ describe('heartbeats', () => {
       expect(progressOf(leader, 'b')).toMatchObject({ matchIndex: 3, nextIndex: 4 })
     }
   })
-
-  it('an idle follower learns of a commit with the next one', () => {
-    const cluster = new CoreCluster()
-    cluster.elect('a').propose('x')
-    cluster.settle()
-    expect(cluster.node('b').state.commitIndex).toBe(1)
-    cluster.run(30)
-    expect(cluster.node('b').state.commitIndex).toBe(2)
-  })
-
-  it('leave at once for a peer whose forward they commit', () => {
-    const cluster = new CoreCluster()
-    cluster.elect('a')
-    cluster.node('b').propose('x')
-    cluster.settle()
-    expect(cluster.node('b').state.lastApplied).toBe(2)
-    expect(cluster.node('c').state.lastApplied).toBe(1)
-  })
 })
 
 describe('an answer to a leader of the past', () => {

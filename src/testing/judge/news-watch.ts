@@ -1,0 +1,27 @@
+// Checks that a leader tells a commit to each peer that holds its whole log, at once or with a tick a millisecond later (H30). The next
+// heartbeat would cover up a mistake here, so no other check would notice.
+import type { CoreView, LogIndex, NodeId, Output } from '../../core/index.js'
+
+const LATEST_MS = 1
+
+export class NewsWatch {
+  /** What the messages of this leadership let each peer commit. */
+  readonly #told = new Map<NodeId, LogIndex>()
+
+  /** Called after each step of the core. Returns what it did wrong, in words, or null. */
+  observe({ role, progress, commitIndex, log, now }: CoreView, output: Output | null): string | null {
+    if (role !== 'leader') this.#told.clear()
+    if (role !== 'leader' || output === null) return null
+    for (const { to, message } of output.messages) {
+      if (message.type !== 'heartbeat' && message.type !== 'appendRange') continue
+      const verified = message.type === 'heartbeat' ? message.prevLogIndex : message.last
+      this.#told.set(to, Math.max(this.#told.get(to) ?? 0, Math.min(message.leaderCommit, verified)))
+    }
+    if (output.deadline <= now + LATEST_MS) return null
+    for (const [peer, { matchIndex }] of progress) {
+      if (matchIndex < log.lastIndex || (this.#told.get(peer) ?? 0) >= commitIndex) continue
+      return `${peer} holds its whole log, and is not told that ${commitIndex} is committed (H30)`
+    }
+    return null
+  }
+}

@@ -1,0 +1,94 @@
+// When followers learn of a commit (H30): at once in an idle cluster, and without messages of its own in a busy one.
+import { describe, expect, it } from 'vitest'
+import { CoreCluster, ofType, to } from '../../support/core-cluster.js'
+
+/** Led by a, idle, and far from its next heartbeat. Entry 1 is committed everywhere. */
+function idleCluster(): { cluster: CoreCluster; heartbeats: () => number; commits: () => number[] } {
+  const cluster = new CoreCluster({ learners: ['d'] })
+  cluster.elect('a')
+  cluster.run(1)
+  let count = 0
+  cluster.onDeliver = ({ message }) => void (count += message.type === 'heartbeat' ? 1 : 0)
+  const commits = (): number[] => ['b', 'c', 'd'].map((id) => cluster.node(id).state.commitIndex)
+  return { cluster, heartbeats: () => count, commits }
+}
+
+function write(cluster: CoreCluster, count = 1): void {
+  cluster.node('a').propose(...Array.from({ length: count }, () => 'x'))
+  cluster.settle()
+}
+
+const ENTRIES = ofType('appendEntries', 'appendEntriesResponse')
+
+describe('the news of a commit', () => {
+  it('reaches every follower of an idle cluster one message later', () => {
+    const { cluster, heartbeats, commits } = idleCluster()
+    cluster.node('a').propose('x')
+    cluster.settle(ENTRIES)
+    expect(commits()).toEqual([1, 1, 1])
+    cluster.deliver()
+    expect(commits()).toEqual([2, 2, 2])
+    cluster.run(10)
+    expect(heartbeats()).toBe(3)
+  })
+
+  it('reaches a slower follower as soon as it has acknowledged the entry', () => {
+    const { cluster, commits } = idleCluster()
+    cluster.node('a').propose('x')
+    cluster.settle(to('a', 'b', 'd'))
+    expect(commits()).toEqual([2, 1, 2])
+    cluster.settle()
+    expect(commits()).toEqual([2, 2, 2])
+  })
+
+  it('comes with the next heartbeat if it was lost', () => {
+    const { cluster, commits } = idleCluster()
+    cluster.node('a').propose('x')
+    cluster.settle(ENTRIES)
+    cluster.drop()
+    cluster.run(30)
+    expect(commits()).toEqual([2, 2, 2])
+  })
+
+  it.each([
+    [3, 4],
+    [4, 5],
+    [5, 1],
+  ])('of %i entries at once leaves the followers at %i, and at the end of the log a millisecond later', (count, at) => {
+    const { cluster, commits } = idleCluster()
+    write(cluster, count)
+    expect(commits()).toEqual([at, at, at])
+    cluster.run(1)
+    expect(commits()).toEqual([count + 1, count + 1, count + 1])
+  })
+
+  it.each([
+    ['a caller that writes in a loop', 1, 4 * 3],
+    ['64 callers', 64, 0],
+  ])('costs %s no message after the first few writes', (_, count, expected) => {
+    const { cluster, heartbeats, commits } = idleCluster()
+    for (let round = 0; round < 50; round++) {
+      write(cluster, count)
+      cluster.run(0.25)
+    }
+    expect(heartbeats()).toBe(expected)
+    cluster.run(1)
+    expect(commits()).toEqual([0, 0, 0].fill(50 * count + 1))
+  })
+
+  it('leaves at once again after a pause', () => {
+    const { cluster, commits } = idleCluster()
+    write(cluster, 64)
+    cluster.run(0.5)
+    write(cluster)
+    expect(commits()).toEqual([66, 66, 66])
+  })
+
+  it('never waits for a peer whose forward is committed', () => {
+    const { cluster, commits } = idleCluster()
+    write(cluster, 64)
+    cluster.node('b').propose('x')
+    cluster.settle()
+    expect(commits()).toEqual([66, 65, 65])
+  })
+})
