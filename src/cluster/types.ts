@@ -94,7 +94,7 @@ export interface Cluster extends AsyncDisposable {
    * await job.result() // sending welcome
    * await cluster.close()
    */
-  queue<Data = unknown, Result = void>(name: string): Queue<Data, Result>
+  queue<Data = unknown, Result = void>(name: IfPlain<Data, string>): Queue<Data, Result>
   /** The queues that have a job, a worker or a schedule, or are paused, by name, as far as this process has heard. */
   queues(): readonly QueueSummary[]
   /**
@@ -120,12 +120,12 @@ export interface Cluster extends AsyncDisposable {
 /** What the function of `write` collects its calls with. They return nothing, and are made without `await`. */
 export interface Writes {
   /** Each key may be changed once. */
-  map<V = unknown>(name: string): {
-    set(key: string, value: V, options?: SetOptions): void
+  map<V = unknown>(name: IfPlain<V, string>): {
+    set<Given = V>(key: string, value: Plain<V, Given>, options?: SetOptions): void
     delete(key: string, options?: { readonly ifVersion?: number | undefined }): void
   }
   /** A job whose `id` is there already isn't added, and doesn't hold up the rest. */
-  queue<Data = unknown>(name: string): { add(data: Data, options?: AddOptions): void }
+  queue<Data = unknown>(name: IfPlain<Data, string>): { add<Given = Data>(data: Plain<Data, Given>, options?: AddOptions): void }
 }
 
 /** Options of `close`. */

@@ -1,6 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 // The public types of queues, and what each call promises.
 import type { CallOptions } from '../../node/options/call-options.js'
+import type { Frozen, Plain } from '../value-types.js'
 
 /** A durable queue of jobs, the same in all processes. Calls that write reject with `RAFT_VERSION` until every member knows queues. */
 export interface Queue<Data, Result> {
@@ -10,7 +11,7 @@ export interface Queue<Data, Result> {
    * Resolves when a majority has the job on disk. It is added once, also if the leader changes meanwhile.
    * @throws RaftError RAFT_OVERLOADED: the queues are full. RAFT_TOO_LARGE. RAFT_TIMEOUT: add it again with the same `id`
    */
-  add(data: Data, options?: AddOptions): Promise<AddedJob<Result>>
+  add<Given = Data>(data: Plain<Data, Given>, options?: AddOptions): Promise<AddedJob<Result>>
   /** Runs jobs in this process until `stop()`. A URL names a module whose default export runs them, in worker threads. */
   work(run: RunJob<Data, Result> | URL, options?: WorkOptions): Working
   /** As far as this process has heard. Undefined if there is none, or it is forgotten. */
@@ -27,7 +28,7 @@ export interface Queue<Data, Result> {
    * Adds a job again and again. There is one schedule of this name, however many processes say so, and the rule that was given last counts.
    * It stays until `unschedule`. A run is left out while the last one still waits, and missed runs are made up for by one.
    */
-  schedule(name: string, rule: ScheduleRule, data: Data, options?: JobOptions): Promise<void>
+  schedule<Given = Data>(name: string, rule: ScheduleRule, data: Plain<Data, Given>, options?: JobOptions): Promise<void>
   /** False: there was none. */
   unschedule(name: string): Promise<boolean>
   /** No job begins anywhere until `resume`. Those that run go on. */
@@ -88,7 +89,7 @@ export interface RunningJob<Data> {
   /** The same in each run: give it to services that ignore a repeated request. */
   readonly id: string
   /** Frozen. */
-  readonly data: Data
+  readonly data: Frozen<Data>
   /** 1, and one more for each run that has failed. */
   readonly attempt: number
   /** For `watch` and `get`, up to 8 KiB. What comes faster than five times a second is left out, except the last one. */
@@ -126,7 +127,7 @@ export interface JobInfo<Data, Result> {
   /** `cancelled` is the last that is heard of a job. */
   readonly state: JobState | 'cancelled'
   /** Frozen. */
-  readonly data: Data
+  readonly data: Frozen<Data>
   /** How many runs have failed. */
   readonly failures: number
   /** How often its process ended, or lost the cluster, while it ran. */
