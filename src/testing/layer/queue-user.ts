@@ -46,7 +46,8 @@ export class QueueUser {
 
   /** One step, by chance. */
   async act(): Promise<void> {
-    const { queue, random, engine } = this.#options
+    const { queue, random, engine, isOver } = this.#options
+    if (isOver()) return
     const kind = random.integer(0, 15)
     if (kind === 0) await queue.cancel(random.pick(IDS))
     else if (kind === 1) await queue.retry(random.pick(IDS))
