@@ -1,22 +1,30 @@
 // What the README promises, shown: packs the package, installs it in an empty folder elsewhere, runs the first program of the README there
 // in three processes, kills the one that does the job, and waits for the next. Exit 1 if both were ever at work, or nobody took over.
+// With --deploy each process in turn is stopped by SIGTERM while it does the job, and started again.
 // Needs a built dist, and the registry for the dependencies.
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 
-if (process.argv.length > 2) {
+const isDeployment = process.argv[2] === '--deploy'
+if (process.argv.length > (isDeployment ? 3 : 2)) {
   console.log(
-    'usage: npm run takeover (it has no options): kills the process that does the job of the README, and waits for the next',
+    'usage: npm run takeover [-- --deploy]: kills the process that does the job of the README, and waits for the next.\n' +
+      '--deploy stops it by SIGTERM instead and starts it again, three times',
   )
   process.exit(process.argv[2] === '--help' ? 0 : 2)
 }
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const PATIENCE_MS = 90_000
+/** How long a process does the job before it is ended. */
+const WORK_MS = 3_000
+/** A rollout stops the next process when all are ready. */
+const PROBE = `while (!cluster.health().ready) await sleep(50)\nconsole.log('is ready')\n`
 const [, program] = /```js\n(\/\/ app\.mjs\n[^]*?)```/.exec(readFileSync(join(root, 'README.md'), 'utf8'))
 const folder = mkdtempSync(join(tmpdir(), 'helios-raft-takeover-'))
 // What npm tells its scripts about this project must not reach the npm of another one.
@@ -26,34 +34,54 @@ function npm(args, cwd) {
   return execFileSync('npm', args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
 }
 
-/** Resolves with the times, or null when nobody took over. */
+/** Prints what the copies say, and notes when each did the job and which are ready or have ended. */
 function watch(child) {
-  return new Promise((resolve) => {
-    const seen = { first: null, lastAt: '', killedAt: '' }
-    const timer = setTimeout(() => resolve(null), PATIENCE_MS)
-    createInterface({ input: child.stdout }).on('line', (line) => {
-      console.log(line)
-      if (line.includes(`${seen.first} ended by SIGKILL`)) seen.killedAt = new Date().toISOString()
-      const [, id, at] = /^(\w+) \| (\S+) this one sends the mail/.exec(line) ?? []
-      if (id === undefined) return
-      if (seen.first === null) {
-        seen.first = id
-        setTimeout(() => child.stdin.write(`kill ${id}\n`), 3_000)
-      }
-      if (id === seen.first) seen.lastAt = at
-      else {
-        clearTimeout(timer)
-        resolve({ ...seen, next: id, nextAt: at })
-      }
-    })
+  const seen = { works: [], ready: new Set(), ended: new Set() }
+  createInterface({ input: child.stdout }).on('line', (line) => {
+    console.log(line)
+    const [, ended] = /(\w+) ended by SIG/.exec(line) ?? []
+    if (ended !== undefined) seen.ended.add(ended)
+    const [, ready] = /^(\w+) \| is ready$/.exec(line) ?? []
+    if (ready !== undefined) seen.ready.add(ready)
+    const [, id, at] = /^(\w+) \| (\S+) this one sends the mail/.exec(line) ?? []
+    if (id !== undefined) seen.works.push({ id, at })
   })
+  return seen
+}
+
+async function until(find, failure) {
+  for (const end = Date.now() + PATIENCE_MS; Date.now() < end; await sleep(20)) {
+    const found = find()
+    if (found) return found
+  }
+  throw new Error(`${failure} within ${PATIENCE_MS / 1000} s`)
+}
+
+/** Ends the process that does the job. The pause counts from its last work after a kill, and from the signal in a deployment. */
+async function takeOver(child, { works, ready, ended }) {
+  if (isDeployment) await until(() => ready.size === 3, 'not all were ready')
+  const { id } = await until(() => works.at(-1), 'nobody began')
+  const from = works.length
+  await sleep(WORK_MS)
+  const endedAt = new Date().toISOString()
+  child.stdin.write(`${isDeployment ? 'stop' : 'kill'} ${id}\n`)
+  const next = await until(() => works.slice(from).find((work) => work.id !== id), 'nobody took over')
+  await until(() => ended.delete(id), `${id} did not end`)
+  const lastAt = works.findLast((work) => work.id === id).at
+  if (next.at <= lastAt || next.at < endedAt) throw new Error('both were at work at once')
+  ready.delete(id)
+  if (isDeployment) child.stdin.write(`start ${id}\n`)
+  return {
+    text: `${id} worked until ${lastAt} (${isDeployment ? 'stopped' : 'killed'} at ${endedAt}), ${next.id} from ${next.at} on`,
+    pauseMs: Date.parse(next.at) - Date.parse(isDeployment ? endedAt : lastAt),
+  }
 }
 
 try {
   const [{ filename }] = JSON.parse(npm(['pack', '--json', '--ignore-scripts', '--pack-destination', folder], root))
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
   npm(['install', '--no-audit', '--no-fund', join(folder, filename)], folder)
-  writeFileSync(join(folder, 'app.mjs'), program)
+  writeFileSync(join(folder, 'app.mjs'), isDeployment ? program + PROBE : program)
   console.log(`The first program of the README, in ${folder}: npx helios-raft try app.mjs`)
   const child = spawn('npx', ['helios-raft', 'try', 'app.mjs'], {
     cwd: folder,
@@ -61,15 +89,17 @@ try {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   const ended = new Promise((resolve) => child.once('close', resolve))
-  const seen = await watch(child)
-  child.stdin.end('quit\n')
-  await ended
-  if (seen === null) throw new Error(`nobody took over within ${PATIENCE_MS / 1000} s`)
-  const { first, lastAt, killedAt, next, nextAt } = seen
-  const pauseMs = Date.parse(nextAt) - Date.parse(lastAt)
-  console.log(`\n${first} worked until ${lastAt} (killed by ${killedAt}), ${next} from ${nextAt} on`)
-  if (killedAt === '' || pauseMs <= 0) throw new Error('both were at work at once')
-  console.log(`overlap: none; ${(pauseMs / 1000).toFixed(1)} s without anybody`)
+  const seen = watch(child)
+  const changes = []
+  try {
+    while (changes.length < (isDeployment ? 3 : 1)) changes.push(await takeOver(child, seen))
+  } finally {
+    child.stdin.end('quit\n')
+    await ended
+  }
+  console.log(`\n${changes.map(({ text }) => text).join('\n')}`)
+  const pauses = changes.map(({ pauseMs }) => `${(pauseMs / 1000).toFixed(isDeployment ? 3 : 1)} s`)
+  console.log(`overlap: none; ${pauses.join(', ')} without anybody`)
 } finally {
   rmSync(folder, { recursive: true, force: true })
 }
