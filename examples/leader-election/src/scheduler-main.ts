@@ -20,6 +20,7 @@ const cluster = await openCluster({
   id,
   members: JSON.parse(members) as Record<string, string>,
   directory,
+  signals: true,
   // How soon another process takes over: short, so that the story is.
   aliveMs: 1_000,
   node: { ...presets.lan, logger: consoleLogger('error') },

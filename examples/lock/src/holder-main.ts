@@ -13,11 +13,12 @@ const cluster = await openCluster({
   id,
   members: JSON.parse(members) as Record<string, string>,
   directory,
+  signals: true,
   // How soon another process takes over: short, so that the story is.
   aliveMs: 1_000,
   node: { ...presets.lan, logger: consoleLogger('error') },
 })
-await cluster.lock('report').run({}, async ({ token }) => {
+await cluster.lock('report').run(async ({ token }) => {
   const write = async (value: string): Promise<void> => {
     process.send?.({ token, value } satisfies Write)
     await once(process, 'message')
