@@ -14,6 +14,9 @@ import type { Wire } from '../wire/wire.js'
 import type { AddressBook } from './address-book.js'
 import type { Identity } from './identity.js'
 
+/** Entries of this size are sent on a guess, and again in doubt, bytes. For more the peer is asked first: its line may be slow. */
+export const CHEAP_BYTES: number = 4 * 1024
+
 interface OutboundContext {
   readonly identity: Pick<Identity, 'heardOf'>
   readonly addresses: Pick<AddressBook, 'destination'>
@@ -30,11 +33,13 @@ interface Lane {
   readonly addedAt: LogIndex
   /** Not sent yet, in order; bounded by the core's window of ranges. The first may be the rest of a larger range. */
   readonly queue: AppendRange[]
-  /** Sent and not acknowledged: the last index and the bytes of each message. */
-  readonly inflight: { readonly last: LogIndex; readonly bytes: number }[]
+  /** Sent and not acknowledged: the last index, its term and the bytes of each message. */
+  readonly inflight: { readonly last: LogIndex; readonly lastTerm: Term; readonly bytes: number }[]
   inflightBytes: number
   readonly roundTrip: RoundTrip
   isReading: boolean
+  /** The first index of the last probe that went without its entries; 0 for none. */
+  askedBefore: LogIndex
 }
 
 export class Outbound {
@@ -86,15 +91,43 @@ export class Outbound {
     if (lane === undefined || lane.term !== range.term || lane.addedAt !== range.addedAt) {
       const { term, addedAt } = range
       const fresh = { queue: [], inflight: [], inflightBytes: 0, roundTrip: new RoundTrip(), isReading: false }
-      lane = { peer: to, term, addedAt, ...fresh }
+      lane = { peer: to, term, addedAt, askedBefore: 0, ...fresh }
       this.#lanes.set(to, lane)
     }
+    if (this.#avoidsRepeat(lane, range)) return
     supersede(lane, range)
     if (range.last >= range.first && !this.#isReplicating(lane)) forgetInflight(lane)
     const held = lane.queue[0]
     if (range.last < range.first && held !== undefined && !lane.isReading) this.#askAtHeld(lane, range, held)
     else lane.queue.push(range)
     this.#pumpLane(lane)
+  }
+
+  /**
+   * The core starts over with entries of which much may still be on its way. Returns whether that was dealt with here. A question
+   * travels behind them: if it is answered and they are not, they were lost, and only then are they sent again.
+   */
+  #avoidsRepeat(lane: Lane, range: AppendRange): boolean {
+    const sent = lane.inflight.at(-1)
+    if (sent === undefined || range.first > sent.last || range.last < range.first) return false
+    if (!this.#wire.rules.asksFirst(lane.inflightBytes > CHEAP_BYTES)) return false
+    if (!this.#isReplicating(lane)) {
+      this.#askBefore(lane, range)
+      return true
+    }
+    if (range.first === lane.askedBefore) return false
+    lane.queue.length = 0
+    if (range.last > sent.last)
+      lane.queue.push({ ...range, prevLogIndex: sent.last, prevLogTerm: sent.lastTerm, first: sent.last + 1 })
+    this.#pumpLane(lane)
+    return true
+  }
+
+  /** Probes without the entries. If the logs meet there, the core asks for them again. */
+  #askBefore(lane: Lane, range: AppendRange): void {
+    lane.queue.length = 0
+    lane.askedBefore = range.first
+    this.#transmitEntries(lane, range, [])
   }
 
   /**
@@ -183,6 +216,10 @@ export class Outbound {
       this.#wire.push({ type: 'outboundDropped', peer: lane.peer, index: range.first })
       return false
     }
+    if (!this.#isReplicating(lane) && this.#wire.rules.asksFirst(payloadBytes(piece) > CHEAP_BYTES)) {
+      this.#askBefore(lane, range)
+      return false
+    }
     if (tail.index < range.last) {
       lane.queue.unshift({ ...range, prevLogIndex: tail.index, prevLogTerm: tail.term, first: tail.index + 1 })
     }
@@ -211,10 +248,9 @@ export class Outbound {
     const { term, addedAt, prevLogIndex, prevLogTerm } = range
     const tail = entries.at(-1)
     if (tail !== undefined) {
-      let bytes = 0
-      for (const entry of entries) bytes += entry.data.length
+      const bytes = payloadBytes(entries)
       const isAlone = lane.inflight.length === 0
-      lane.inflight.push({ last: tail.index, bytes })
+      lane.inflight.push({ last: tail.index, lastTerm: tail.term, bytes })
       lane.inflightBytes += bytes
       // A range that serves as a probe is sent again and again: nobody knows which copy an answer is about.
       const nowMs = this.#wire.clock.now()
@@ -290,6 +326,12 @@ export class Outbound {
       // The contract forbids exceptions. A message that the transport could not take is lost, which Raft tolerates.
     }
   }
+}
+
+function payloadBytes(entries: readonly LogEntry[]): number {
+  let bytes = 0
+  for (const entry of entries) bytes += entry.data.length
+  return bytes
 }
 
 /** While the core probes, what is in flight in front of the probe may be lost for good: nothing else would ever make room. */

@@ -53,6 +53,8 @@ export interface NodeRules {
   maySendRange(isCurrent: boolean): boolean
   /** Whether a message with `entryCount` entries is full. An empty message always takes an entry (H124). */
   endsMessage(entryCount: number, isOverLimits: boolean): boolean
+  /** Whether a peer is asked where it stands before entries are sent on a guess, or again. `isCostly`: they are large (H93). */
+  asksFirst(isCostly: boolean): boolean
   /** Whether a peer has the store that the member with its id was added with (H19, H112). */
   isMembersStore(expected: string, said: string): boolean
   /** Whether the store of a peer in the bootstrap list belongs to no cluster yet, by the nonce in its hello. */
@@ -90,6 +92,7 @@ export const NODE_RULES: NodeRules = Object.freeze({
   },
   maySendRange: (isCurrent: boolean) => isCurrent,
   endsMessage: (entryCount: number, isOverLimits: boolean) => entryCount > 0 && isOverLimits,
+  asksFirst: (isCostly: boolean) => isCostly,
   isMembersStore: (expected: string, said: string) => expected === said,
   isEmptyStore: (nonce: string) => nonce === '',
   isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs,

@@ -10,6 +10,7 @@ import { NO_PARENT, type Span } from '../options/spans.js'
 import { encodedSize, messageOverheadBytes } from '../../codec/message-codec.js'
 import { portableCrc32 } from '../../codec/portable-crc32.js'
 import { RoundTrip } from '../peers/round-trip.js'
+import { ChunkPace } from './chunk-pace.js'
 import { ChunkReader } from './chunk-reader.js'
 import { storeError } from '../rules/failures.js'
 import type { Peers } from '../peers/peers.js'
@@ -126,6 +127,7 @@ class SnapshotStream {
   #acknowledged = 0
   #sent = 0
   readonly #roundTrip = new RoundTrip()
+  readonly #pace = new ChunkPace()
   /** Where to go on reading, when that isn't right after what was sent last; null when it is. */
   #goTo: number | null = null
   /** Where the stream last went back to: older answers may repeat that offset. */
@@ -134,6 +136,8 @@ class SnapshotStream {
   #isWaiting = true
   /** For each question without an answer: how many bytes had been sent when it was asked. */
   #asked: number[] = []
+  /** Questions since the peer last answered anything. */
+  #unansweredCount = 0
   #isEnded = false
   #wake: (() => void) | null = null
   #timer: Timer | null = null
@@ -176,12 +180,15 @@ class SnapshotStream {
   /** Takes an answer of the peer. */
   onAnswer({ outcome, offset }: SnapshotAnswer): void {
     if (this.#isEnded || outcome === 'refused' || outcome === 'installed') return
+    this.#unansweredCount = 0
     if (outcome === 'busy') {
       this.#isWaiting = true
       this.#asked = []
       return
     }
-    this.#roundTrip.answered(offset, this.#wire.clock.now())
+    const nowMs = this.#wire.clock.now()
+    this.#roundTrip.answered(offset, nowMs)
+    this.#pace.answered(offset, nowMs)
     if (this.#isWaiting || offset > this.#sent) this.#goBack(offset)
     else if (offset > this.#acknowledged) this.#acknowledged = offset
     else if (this.#isLost(offset)) this.#goBack(offset)
@@ -209,11 +216,12 @@ class SnapshotStream {
   }
 
   /**
-   * Size of a chunk, so that its whole message stays within the limit, which every peer accepts. It may change during the transfer:
-   * chunks are told apart by where they begin.
+   * Size of a chunk: what suits the line, but so that its whole message stays within the limit, which every peer accepts. It changes
+   * during the transfer: chunks are told apart by where they begin.
    */
   get #chunkBytes(): number {
-    return Math.max(1, this.#wire.settings.limits.snapshotChunkBytes - this.#extraBytes)
+    const mostBytes = Math.max(1, this.#wire.settings.limits.snapshotChunkBytes - this.#extraBytes)
+    return Math.min(mostBytes, this.#pace.nextBytes)
   }
 
   /** Waits until a chunk may leave. Returns false when none will. */
@@ -231,8 +239,7 @@ class SnapshotStream {
     if (this.#isWaiting) return false
     if (this.#goTo !== null) return true
     const window = Math.min(WINDOW_CHUNKS, this.#roundTrip.window(this.#wire.clock.now()))
-    const isWithinWindow = this.#sent - this.#acknowledged < window * this.#chunkBytes
-    return this.#sent < (this.#head?.sizeBytes ?? 0) && isWithinWindow
+    return this.#sent < (this.#head?.sizeBytes ?? 0) && this.#pace.underWayCount < window
   }
 
   async #sendNext(reader: ChunkReader): Promise<void> {
@@ -245,6 +252,7 @@ class SnapshotStream {
     if (chunk.length > 0) {
       const nowMs = this.#wire.clock.now()
       this.#roundTrip.sent(reader.offset, { nowMs, isAlone: this.#sent === this.#acknowledged })
+      this.#pace.sent({ end: reader.offset, sizeBytes: chunk.length, sentAtMs: nowMs })
       this.#send(reader.offset - chunk.length, chunk)
     }
     this.#sent = reader.offset
@@ -264,6 +272,7 @@ class SnapshotStream {
   #goBack(offset: number): void {
     this.#asked = []
     this.#roundTrip.forget()
+    this.#pace.forget()
     this.#acknowledged = offset
     this.#sent = offset
     this.#goTo = offset
@@ -282,13 +291,16 @@ class SnapshotStream {
     this.#send(this.#acknowledged, NOTHING)
   }
 
-  /** Asks the peer if it stays silent from now on. */
+  /** Asks the peer if it stays silent from now on, less and less often: behind a slow chunk the questions would pile up. */
   #listen(): void {
     const { clock, settings } = this.#wire
     this.#timer?.cancel()
     if (this.#isEnded) return
-    this.#timer = clock.schedule(clock.now() + 2 * settings.heartbeatIntervalMs, () => {
+    const firstMs = 2 * settings.heartbeatIntervalMs
+    const waitMs = Math.min(firstMs * (1 + this.#unansweredCount), Math.max(firstMs, settings.electionTimeoutMs))
+    this.#timer = clock.schedule(clock.now() + waitMs, () => {
       if (!this.isCurrent) return
+      this.#unansweredCount += 1
       this.#ask()
     })
   }

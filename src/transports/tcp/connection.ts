@@ -1,4 +1,4 @@
-// One socket: first a hello both ways, then frames of messages, and pings when the other end is silent (H95). Tells its
+// One socket: first a hello both ways, then frames of messages, and pings when either end is silent (H95). Tells its
 // owner who the peer is, what came, and how the connection ended. The owner decides which connection is used for what.
 // Everything sent within one turn leaves in one system call.
 import { decodeMessage } from '../../codec/message-codec.js'
@@ -34,7 +34,7 @@ export interface Ending {
 }
 
 export interface ConnectionOwner {
-  readonly platform: Pick<TcpPlatform, 'now' | 'after'>
+  readonly platform: Pick<TcpPlatform, 'now' | 'after' | 'rules'>
   readonly maxPayloadBytes: number
   /** Read anew for each connection. */
   ownHello(): Uint8Array
@@ -75,6 +75,8 @@ export class Connection {
   #establishedAtMs: number | null = null
   #wasHeard = false
   #silentSweeps = 0
+  /** Sweeps since this end last sent something. */
+  #muteSweeps = 0
   #unsent: Uint8Array[] = []
   readonly #flushUnsent = (): void => this.#flush()
   #unsentBytes = 0
@@ -148,6 +150,7 @@ export class Connection {
   send(frame: Uint8Array): void {
     if (!this.#isOpen) return
     if (this.#unsent.length === 0) void SOON.then(this.#flushUnsent)
+    this.#muteSweeps = 0
     this.#unsent.push(frame)
     this.#unsentBytes += frame.byteLength
   }
@@ -166,13 +169,16 @@ export class Connection {
     if (!this.#isOpen) return
     this.#silentSweeps = this.#wasHeard && this.isEstablished ? 0 : this.#silentSweeps + 1
     this.#wasHeard = false
+    this.#muteSweeps += 1
     this.#answerPings()
+    // On a slow line the sender's own pings wait behind what it sends, so it has to be told that its bytes arrive.
+    const owesSign = this.#silentSweeps === 0 && this.#owner.platform.rules.tellsOfArrival(this.#muteSweeps)
     if (!this.isEstablished) {
       if (this.#silentSweeps < HELLO_SWEEPS) return
       this.close({ status: 'closed', counter: 'lateHellos', reason: 'no hello came in time' })
     } else if (this.#silentSweeps >= SILENT_SWEEPS) {
       this.close({ status: 'closed', counter: 'silentPeers', reason: 'nothing was heard for too long' })
-    } else if (this.#silentSweeps >= PING_SWEEPS || this.#questions.length > 0) {
+    } else if (this.#silentSweeps >= PING_SWEEPS || this.#questions.length > 0 || owesSign) {
       this.#ping()
     }
   }

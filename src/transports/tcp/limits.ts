@@ -20,6 +20,8 @@ export const SWEEP_MS: number = 500
 export const HELLO_SWEEPS: number = 10
 /** Silence after which the other end is asked for a sign of life: 2 s. */
 export const PING_SWEEPS: number = 4
+/** An end that only receives gives a sign of life this often: 1.5 s. */
+export const MUTE_SWEEPS: number = 3
 /** Silence after which the other end is taken for dead: 6 s. */
 export const SILENT_SWEEPS: number = 12
 /** Idle time before the kernel asks, ms. The pings above are quicker; this finds what they can't. */

@@ -3,7 +3,7 @@ import { Duplex } from 'node:stream'
 import { describe, expect, it } from 'vitest'
 import { Connection, type ConnectionOwner, type Ending } from '../../../src/transports/tcp/connection.js'
 import { makeFrame } from '../../../src/transports/tcp/frame.js'
-import { MAX_QUEUED_BEFORE_PONG_BYTES } from '../../../src/transports/tcp/limits.js'
+import { MAX_QUEUED_BEFORE_PONG_BYTES, MUTE_SWEEPS, SILENT_SWEEPS } from '../../../src/transports/tcp/limits.js'
 import { platformOf } from '../../../src/transports/tcp/platform.js'
 
 /** Takes what is written and doesn't say that it has left, until it is `released`. */
@@ -76,6 +76,25 @@ describe('Connection', () => {
     await turn()
     const pongs = socket.written.filter((chunk) => makeFrame('pong').every((byte, at) => byte === chunk[at]))
     expect(pongs).toHaveLength(3)
+  })
+
+  it('gives signs of life while a long frame arrives, and ends as soon as ever when no more of it comes (H95)', async () => {
+    const { socket, connection: each, endings } = connection()
+    socket.release()
+    socket.push(makeFrame('controlHello', new Uint8Array(5)))
+    socket.push(makeFrame('pong'))
+    const pingCount = () => socket.written.filter((chunk) => chunk.equals(makeFrame('ping'))).length
+    for (const byte of makeFrame('message', new Uint8Array(100)).subarray(0, 10 * MUTE_SWEEPS)) {
+      socket.push(Uint8Array.of(byte))
+      await turn()
+      each.sweep()
+    }
+    await turn()
+    expect(pingCount()).toBe(10)
+    for (let sweeps = 1; sweeps < SILENT_SWEEPS; sweeps += 1) each.sweep()
+    expect(endings).toEqual([])
+    each.sweep()
+    expect(endings).toMatchObject([{ counter: 'silentPeers' }])
   })
 
   it('counts what it holds and what the kernel has not taken as queued', async () => {

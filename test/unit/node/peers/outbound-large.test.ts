@@ -1,0 +1,48 @@
+// Large entries are never sent on a guess, and again only when they are known to be lost: the line may be slow (H93).
+import { describe, expect, test } from 'vitest'
+import { CHEAP_BYTES } from '../../../../src/node/peers/outbound.js'
+import { entry, leader, range } from './outbound-leader.js'
+
+const QUESTION = [20, undefined, undefined]
+
+/** Entries 21 to 23 have that size, and each is a message of its own. */
+async function leaderWith(sizeBytes: number) {
+  const made = await leader({ appendEntries: 1 })
+  made.cache.append([21, 22, 23].map((index) => entry(index, 5, sizeBytes)))
+  const send = (state: 'probe' | 'replicate', first: number, last: number) => {
+    made.state.progress.get('b')!.state = state
+    made.sent.length = 0
+    made.outbound.send([{ to: 'b', message: range(first, last) }])
+    return made.spans()
+  }
+  return { ...made, send }
+}
+
+describe('Outbound', () => {
+  test.each([
+    [CHEAP_BYTES - 1, [20, 21, 21]],
+    [CHEAP_BYTES, [20, 21, 21]],
+    [CHEAP_BYTES + 1, QUESTION],
+  ])('probes with an entry of %d bytes only if that is cheap', async (sizeBytes, sent) => {
+    const { send } = await leaderWith(sizeBytes)
+    expect(send('probe', 21, 21)).toEqual([sent])
+  })
+
+  test('sends large entries again when a question that followed them is answered, and they are not', async () => {
+    const { send } = await leaderWith(CHEAP_BYTES)
+    send('replicate', 21, 22)
+    expect(send('probe', 21, 22)).toEqual([QUESTION])
+    expect(send('replicate', 21, 22)).toEqual([
+      [20, 21, 21],
+      [21, 22, 22],
+    ])
+  })
+
+  test('goes on after those that are under way when the first of them arrives after all', async () => {
+    const { send, acknowledge } = await leaderWith(2 * CHEAP_BYTES)
+    send('replicate', 21, 22)
+    send('probe', 21, 23)
+    acknowledge(21)
+    expect(send('replicate', 22, 23)).toEqual([[22, 23, 23]])
+  })
+})

@@ -1,0 +1,35 @@
+import { describe, expect, it } from 'vitest'
+import { ChunkPace, LEAST_CHUNK_BYTES } from '../../../../src/node/snapshots/chunk-pace.js'
+
+const MIB = 1024 * 1024
+
+/** The size of the chunk after twenty, which were sent one at a time and were at most 1 MiB. */
+function settled(pace: ChunkPace, answerMs: (sizeBytes: number) => number): number {
+  for (let end = 1; end <= 20; end++) {
+    const sizeBytes = Math.min(MIB, pace.nextBytes)
+    pace.sent({ end, sizeBytes, sentAtMs: 0 })
+    pace.answered(end, answerMs(sizeBytes))
+  }
+  return pace.nextBytes
+}
+
+describe('ChunkPace', () => {
+  it('gives a line of 1 Mbit/s what it carries in little more than 100 ms, also one that was fast before', () => {
+    const pace = new ChunkPace()
+    expect(settled(pace, () => 1)).toBeGreaterThan(MIB)
+    expect(settled(pace, (sizeBytes) => sizeBytes / 125) / 125).toBeCloseTo(101, -1)
+  })
+
+  it('takes no delay for a slow line that every chunk has, whatever its size', () => {
+    expect(settled(new ChunkPace(), () => 800)).toBeGreaterThan(MIB)
+  })
+
+  it('never goes below the least size, and begins there again after a loss', () => {
+    const pace = new ChunkPace()
+    settled(pace, () => 1)
+    expect(settled(pace, (sizeBytes) => sizeBytes)).toBe(LEAST_CHUNK_BYTES)
+    settled(pace, () => 1)
+    pace.forget()
+    expect(pace.nextBytes).toBe(LEAST_CHUNK_BYTES)
+  })
+})
