@@ -26,6 +26,8 @@ export function faultText(fault: Fields): FaultText | null {
       return detail(`Messages between ${(nodes as readonly string[]).join(' and ')} now take ${latencyMs} ms.`)
     case 'clog':
       return harm(`Messages from ${from} to ${to} are held back for a while.`)
+    case 'slowLine':
+      return harm(`The line of ${node} is slow for a while.`)
     case 'slowDisk':
       return detail(`The disk of ${node} gets another speed.`)
     case 'fullDisk':

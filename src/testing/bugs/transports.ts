@@ -1,5 +1,5 @@
-// Seeded bugs of the TCP transport: what a dial that hangs, a name that does not resolve and an address that leads elsewhere do to
-// nodes that are careless about them.
+// Seeded bugs of the TCP transport: what a dial that hangs, a name that does not resolve, an address that leads elsewhere and a
+// slow line do to nodes that are careless about them.
 import type { TcpPlatform } from '../../transports/tcp/platform.js'
 import type { TcpRules } from '../../transports/tcp/rules.js'
 import type { BugTable } from './seeded-bug.js'
@@ -18,6 +18,20 @@ export const TRANSPORT_BUGS: BugTable = {
     profile: 'tcp',
     internals: {},
     wrappers: { tcpPlatform: withRule({ whoAnswered: (_said, dialled) => dialled }) },
+  },
+  'long-message-taken-for-silence': {
+    description:
+      'the receiver of a long message says nothing until it has all of it, so on a slow line the sender hangs up',
+    hazard: 'H95',
+    profile: 'tcp',
+    internals: {},
+    wrappers: { tcpPlatform: withRule({ tellsOfArrival: () => false }) },
+  },
+  'large-probe-repeated': {
+    description: 'large entries that are still on a slow line are sent again with each heartbeat',
+    hazard: 'H93',
+    profile: 'tcp',
+    internals: { nodeRules: { asksFirst: () => false } },
   },
   'unknown-name-given-up': {
     description: 'a name that once did not resolve is never looked up again',

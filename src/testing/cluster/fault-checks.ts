@@ -61,6 +61,7 @@ const FIELDS: Readonly<Record<FaultKind['type'], Readonly<Record<string, FieldCh
   clockRate: { node: checkTarget, ratio: () => {} },
   wallClock: { node: checkTarget, aheadMs: checkDifference },
   clog: { from: checkNode, to: checkNode, forMs: checkMs },
+  slowLine: { node: checkNode, kbitPerSecond: (name, value) => checkCount(name, value, 1), forMs: checkMs },
   address: { node: checkNode, is: checkTrouble, forMs: checkMs },
   stranger: { node: checkTarget },
 }

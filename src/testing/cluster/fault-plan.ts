@@ -39,6 +39,8 @@ export type FaultKind =
   | { readonly type: 'wallClock'; readonly node: NodeId | 'leader'; readonly aheadMs: number }
   /** Holds back all messages in one direction; then they arrive together. */
   | { readonly type: 'clog'; readonly from: NodeId; readonly to: NodeId; readonly forMs: number }
+  /** For a while its line carries only so much in each direction: 1,000 is 1 Mbit/s. Entries and snapshots queue up on it. */
+  | { readonly type: 'slowLine'; readonly node: NodeId; readonly kbitPerSecond: number; readonly forMs: number }
   /** A node of another cluster, or of another version, connects. */
   | { readonly type: 'stranger'; readonly node: NodeId | 'leader' }
   /** A graceful stop; `restart` brings the node back. */
@@ -63,7 +65,7 @@ export type FaultKind =
   | { readonly type: 'partition'; readonly groups: readonly (readonly NodeId[])[] }
   /** Cuts one direction. */
   | { readonly type: 'cut'; readonly from: NodeId; readonly to: NodeId }
-  /** Ends every partition and cut, and what is wrong with addresses. */
+  /** Ends every partition, cut and slow line, and what is wrong with addresses. */
   | { readonly type: 'heal' }
   /** Ends the connection between two nodes. Both ends notice. */
   | { readonly type: 'reset'; readonly nodes: readonly [NodeId, NodeId] }
@@ -124,6 +126,7 @@ const TYPES: Readonly<Record<FaultKind['type'], true>> = {
   clockRate: true,
   wallClock: true,
   clog: true,
+  slowLine: true,
   address: true,
   stranger: true,
 }

@@ -56,6 +56,8 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
         return network.reset(...fault.nodes)
       case 'clog':
         return network.clog(fault.from, fault.to, fault.forMs)
+      case 'slowLine':
+        return network.lines.slowDown(fault.node, fault)
       case 'address':
         return network.misleadTo(fault.node, fault.is, fault.forMs)
       case 'link':
@@ -71,7 +73,9 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
     }
   }
 
-  #injectInto(fault: Exclude<Extract<FaultKind, { node: NodeId }>, ChangeFault | { type: 'address' }>): void {
+  #injectInto(
+    fault: Exclude<Extract<FaultKind, { node: NodeId }>, ChangeFault | { type: 'address' | 'slowLine' }>,
+  ): void {
     const process = this.#cluster.process(fault.node)
     if (process === null) return
     switch (fault.type) {

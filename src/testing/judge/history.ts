@@ -256,6 +256,13 @@ function countCommands(committed: CommittedLog): Map<string, number> {
   return counts
 }
 
+/** Bytes that are few enough to be the arguments of one call. */
+const PIECE_BYTES = 8_192
+
 function keyOf(data: Uint8Array): string {
-  return String.fromCharCode(...data)
+  let key = ''
+  for (let from = 0; from < data.length; from += PIECE_BYTES) {
+    key += String.fromCharCode(...data.subarray(from, from + PIECE_BYTES))
+  }
+  return key
 }

@@ -35,6 +35,7 @@ const FAULT_FIELDS: {
   partition: { groups: 'groups' },
   cut: { from: 'node', to: 'node' },
   clog: { from: 'node', to: 'node', forMs: 'number' },
+  slowLine: { node: 'node', kbitPerSecond: 'number', forMs: 'number' },
   address: { node: 'node', is: 'trouble', forMs: 'number' },
   heal: {},
   reset: { nodes: 'nodes' },

@@ -59,6 +59,7 @@ export function endOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[]
       return [{ ...fault, aheadMs: 0 }]
     case 'address':
     case 'clog':
+    case 'slowLine':
     case 'heal':
     case 'pause':
     case 'suspend':
@@ -140,6 +141,12 @@ const MAKERS: Readonly<Record<FaultType, Maker>> = {
     const forMs = fc.integer({ min: 1, max: LONGEST_MS.pause })
     return fc.tuple(arbPair(fc, nodes), forMs).map(([[from, to], duration]) => {
       return { type: 'clog', from, to, forMs: duration }
+    })
+  },
+  slowLine: (fc, { nodes }) => {
+    const forMs = fc.integer({ min: 1, max: LONGEST_MS.pause })
+    return fc.tuple(fc.constantFrom(...nodes), fc.constantFrom(64, 1_000), forMs).map(([node, rate, duration]) => {
+      return { type: 'slowLine', node, kbitPerSecond: rate, forMs: duration }
     })
   },
   address: (fc, { nodes }) => {

@@ -359,6 +359,7 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
     'fault.message.reset',
     'fault.message.takenAddress',
     'fault.message.unknownName',
+    'point.liveOverSlowLine',
     'point.liveWithoutDials',
   ],
   cluster: [

@@ -28,6 +28,7 @@ import { SimulationRandom } from '../base/prng.js'
 import { SessionClients } from '../swarm/session-clients.js'
 import { SessionJudge } from '../judge/session-judge.js'
 import { healRandomQuorum } from '../liveness/random-quorum.js'
+import { expectCatchUpOverSlowLine, LONG_COMMAND_BYTES } from '../liveness/slow-line.js'
 import { expectSteadyLeader } from '../liveness/steady-leader.js'
 import { expectLeaderThatApplies, expectSnapshotGivenUp } from '../liveness/hung-machine.js'
 import { expectResultsOfSlowLeader } from '../liveness/slow-leader.js'
@@ -128,6 +129,8 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   if (settings.bias === 'lease') await expectLease(liveness)
   // A node that was cut off until now has asked all others for their votes, and is connected with them.
   if (settings.usesTcp === true) await expectServiceWithoutDials(liveness)
+  const takesLong = (settings.shape.options.limits?.commandBytes ?? 0) >= LONG_COMMAND_BYTES
+  if (settings.usesTcp === true && takesLong) await expectCatchUpOverSlowLine(liveness, nextCommand)
   // A profile of its own has it, so that the runs of the others stay what they were.
   if (settings.bias === 'liveness') {
     const hang = (machine: ChainMachine): (() => void) => machine.hang()

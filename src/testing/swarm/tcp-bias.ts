@@ -1,5 +1,6 @@
 // The bias for the shipped TCP transport: connections end, and what should replace them hangs, fails or leads to another node.
 import type { NodeId } from '../../core/types.js'
+import { DEFAULT_LIMITS } from '../../node/options/limits.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { FaultKind } from '../cluster/fault-plan.js'
 import type { NemesisKind, NemesisSettings } from './nemesis-kinds.js'
@@ -24,7 +25,10 @@ export function drawTcp({ random, unitMs, drawn }: Draw): Partial<Bent> {
     ['address', 'stop', 'transfer', 'pauseLeader', 'clog'],
     ['address', 'crashAll', 'crashAtEffect', 'pause'],
   ])
+  // Runs that allow a long command send one over a slow line at their end.
+  const { commandBytes } = DEFAULT_LIMITS
   return {
+    limits: drawn.limits.uncommittedBytes > commandBytes ? { ...drawn.limits, commandBytes } : drawn.limits,
     links,
     disk: drawn.disk,
     usesTcp: true,

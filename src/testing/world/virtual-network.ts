@@ -7,6 +7,7 @@ import type { TcpPlatform } from '../../transports/tcp/platform.js'
 import { CALM_LINKS, type LinkFaults } from './link-faults.js'
 import type { ProcessGate } from './process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
+import { SlowLines } from './slow-lines.js'
 import type { Timeline } from './timeline.js'
 
 /**
@@ -61,6 +62,7 @@ interface Connection {
 
 /** All links between the processes of a simulation. */
 export class VirtualNetwork {
+  readonly lines: SlowLines
   readonly #options: VirtualNetworkOptions
   readonly #carry: (message: Message) => Message
   readonly #current = new Map<NodeId, VirtualTransport>()
@@ -74,6 +76,7 @@ export class VirtualNetwork {
   #inFlight = 0
 
   constructor(options: VirtualNetworkOptions) {
+    this.lines = new SlowLines(options.timeline)
     this.#options = options
     this.#carry = options.carry ?? copyMessage
   }
@@ -143,6 +146,7 @@ export class VirtualNetwork {
     this.#cuts.clear()
     this.#clogs.clear()
     this.#astray.clear()
+    this.lines.heal()
   }
 
   /** For each link that keeps its order, when the last message on it arrives. Later messages must not overtake it. */
@@ -221,7 +225,8 @@ export class VirtualNetwork {
     const current = this.#current.get(to)
     const connection = current === undefined ? null : (from.connections.get(current) ?? null)
     const isAnswer = ANSWERS.includes(message.type)
-    this.#options.timeline.schedule(this.#arrivalMs(linkOf(from.id, to), { isCopy, isAnswer }), () => {
+    const arrivalMs = this.#arrivalMs(linkOf(from.id, to), { isCopy, isAnswer })
+    this.#options.timeline.schedule(arrivalMs + this.lines.carry(from.id, to, message), () => {
       this.#inFlight -= 1
       this.#arrive({ from, to, message, connection })
     })

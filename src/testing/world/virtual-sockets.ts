@@ -15,6 +15,9 @@ const RESEND_MS = 200
 /** Bytes that the kernel takes before a writer has to wait. */
 const KERNEL_BYTES = 64 * 1024
 
+/** On a slow line a long write arrives in pieces of this size, bytes. */
+const PIECE_BYTES = 8 * 1024
+
 /** The process that holds one end. */
 interface Host {
   readonly id: NodeId
@@ -29,7 +32,7 @@ interface Listening {
 export interface SocketWorldOptions {
   readonly timeline: Timeline
   readonly random: SimulationRandom
-  readonly network: Pick<VirtualNetwork, 'isCut' | 'troubleAt' | 'opensAtMs'>
+  readonly network: Pick<VirtualNetwork, 'isCut' | 'troubleAt' | 'opensAtMs' | 'lines'>
   readonly links: () => LinkFaults
   readonly onFault: (name: string) => void
 }
@@ -102,8 +105,8 @@ export class SocketWorld {
     return this.options.random.between(...this.options.links().latencyMs)
   }
 
-  /** @internal When bytes sent now arrive, but not before `afterMs`. */
-  arrivalMs(from: NodeId, to: NodeId, afterMs: number): number {
+  /** @internal When bytes sent now arrive. Those before them arrive at `afterMs`. */
+  arrivalMs(from: NodeId, to: NodeId, { afterMs, sizeBytes }: { afterMs: number; sizeBytes: number }): number {
     const { random, network, links, onFault } = this.options
     const { lossRatio, straggleRatio, straggleMs } = links()
     let dueMs = network.opensAtMs(from, to) + this.latencyMs()
@@ -115,7 +118,7 @@ export class SocketWorld {
       onFault('straggle')
       dueMs += random.between(0, straggleMs)
     }
-    const arrivesMs = Math.max(dueMs, afterMs)
+    const arrivesMs = Math.max(dueMs, afterMs) + sizeBytes * network.lines.msPerByte(from, to)
     this.#lastDueMs = Math.max(this.#lastDueMs, arrivesMs)
     return arrivesMs
   }
@@ -195,7 +198,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
   write(bytes: Uint8Array): void {
     if (this.isDestroyed) return
     if (this.#corked !== null) return void this.#corked.push(bytes)
-    const { random, links, onFault } = this.#world.options
+    const { random, links, network, onFault } = this.#world.options
     const copy = new Uint8Array(bytes)
     if (random.chance(links().damageRatio ?? 0)) {
       onFault('damagedFrame')
@@ -203,7 +206,12 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
       const at = random.pick([0, copy.length - 1])
       copy[at] = (copy[at] ?? 0) ^ 1
     }
-    this.#send(copy.length, (to) => to.emit('data', copy))
+    const isSlow = this.peer !== null && network.lines.msPerByte(this.host.id, this.peer.host.id) > 0
+    const pieceBytes = isSlow ? PIECE_BYTES : copy.length
+    for (let at = 0; at < copy.length; at += pieceBytes) {
+      const piece = copy.subarray(at, at + pieceBytes)
+      this.#send(piece.length, (to) => to.emit('data', piece))
+    }
   }
 
   cork(): void {
@@ -260,7 +268,8 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
   #send(sizeBytes: number, arrive: Segment['arrive']): void {
     const { peer } = this
     if (peer === null) return
-    const dueMs = this.#world.arrivalMs(this.host.id, peer.host.id, this.#underWay.at(-1)?.dueMs ?? 0)
+    const afterMs = this.#underWay.at(-1)?.dueMs ?? 0
+    const dueMs = this.#world.arrivalMs(this.host.id, peer.host.id, { afterMs, sizeBytes })
     const segment = { dueMs, sizeBytes, arrive }
     this.#underWay.push(segment)
     if (this.#underWay.length === 1) this.#deliverAt(dueMs, segment)

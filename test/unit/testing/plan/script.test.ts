@@ -31,6 +31,7 @@ const FIELDS: Readonly<Record<FaultKind['type'], object>> = {
   partition: { groups: fc.array(fc.array(node, { minLength: 1 }), { minLength: 2 }) },
   cut: { from: node, to: node },
   clog: { from: node, to: node, forMs: ms },
+  slowLine: { node, kbitPerSecond: fc.integer({ min: 1, max: 100_000 }), forMs: ms },
   address: { node, is: fc.constantFrom('silent', 'unknown', 'taken'), forMs: ms },
   heal: {},
   reset: { nodes: fc.tuple(node, node) },

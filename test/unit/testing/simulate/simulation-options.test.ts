@@ -115,6 +115,7 @@ describe('simulate', () => {
       { type: 'cut', from: 'n1', to: 'n7' },
       { type: 'reset', nodes: ['n1', 'n2'] },
       { type: 'clog', from: 'n1', to: 'n2', forMs: 1 },
+      { type: 'slowLine', node: 'n1', kbitPerSecond: 1_000, forMs: 1 },
       { type: 'link', lossRatio: 1, duplicateRatio: 0, latencyMs: [0, 0], damageRatio: undefined },
       { type: 'slowDisk', node: 'leader', writeMs: [1, 1] },
       { type: 'clockRate', node: 'n1', ratio: 1.05 },

@@ -1,0 +1,139 @@
+// Snapshots and large entries over a slow line, through the shipped TCP transport: they arrive, and little is sent twice.
+import type { Message, StateMachine, Transport } from 'helios-raft'
+import { describe, expect, it } from 'vitest'
+import { bytesCodec } from '../../src/codec/bytes.js'
+import { encodedSize } from '../../src/codec/message-codec.js'
+import { SimulationRandom } from '../../src/testing/base/prng.js'
+import { Cluster } from '../../src/testing/cluster/cluster.js'
+import { CALM_LINKS } from '../../src/testing/world/link-faults.js'
+
+/** Its snapshot is as large as all its commands. */
+class Heap implements StateMachine<Uint8Array, number> {
+  sizeBytes = 0
+  readonly apply = (command: Uint8Array): number => (this.sizeBytes += command.length)
+  async *snapshot(): AsyncIterable<Uint8Array> {
+    yield new Uint8Array(this.sizeBytes)
+  }
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    let sizeBytes = 0
+    for await (const chunk of chunks) sizeBytes += chunk.length
+    this.sizeBytes = sizeBytes
+  }
+}
+
+/** Three voters, of which `far` is down while the others write. */
+async function leftBehind(commandSizes: readonly number[], { usesTcp = true, isCompacted = false } = {}) {
+  const sent: { readonly to: string; readonly message: Message }[] = []
+  const watched = (transport: Transport): Transport => ({
+    maxMessageBytes: transport.maxMessageBytes,
+    start: (local) => transport.start(local),
+    stop: () => transport.stop(),
+    send: (to, message) => {
+      sent.push({ to: to.id, message })
+      transport.send(to, message)
+    },
+  })
+  const cluster = new Cluster({
+    shape: { voters: 3, options: { snapshot: { trailingEntries: 0 } } },
+    stateMachine: () => new Heap(),
+    codec: bytesCodec,
+    random: new SimulationRandom(1n),
+    wrappers: { transport: watched },
+    usesTcp,
+  })
+  const run = (ms: number, isDone?: () => boolean) => cluster.run(cluster.nowMs + ms, isDone)
+  cluster.startAll()
+  await cluster.untilFounded()
+  await run(3_000)
+  const leader = cluster.leader!
+  const far = cluster.processes.find((process) => process !== leader)!
+  far.crash()
+  await run(10_000)
+  for (const size of commandSizes) void leader.current!.node.propose(new Uint8Array(size))
+  await run(1_000)
+  if (isCompacted) cluster.inject({ type: 'snapshot', node: 'leader' })
+  await run(3_000)
+  const totalBytes = commandSizes.reduce((sum, size) => sum + size, 0)
+  const isLevel = () => far.current?.stateMachine.sizeBytes === totalBytes
+  const comeBack = (kbitPerSecond: number) => {
+    sent.length = 0
+    cluster.inject({ type: 'slowLine', node: far.id, kbitPerSecond, forMs: Number.POSITIVE_INFINITY })
+    far.start()
+  }
+  const toFar = () => sent.flatMap(({ to, message }) => (to === far.id ? [message] : []))
+  /** Bytes of messages for each byte that was missing. */
+  const sentRatio = () => toFar().reduce((sum, message) => sum + encodedSize(message), 0) / totalBytes
+  const chunkSizes = () =>
+    toFar().flatMap((message) => (message.type === 'installSnapshot' ? message.chunk.length || [] : []))
+  const reset = () => cluster.inject({ type: 'reset', nodes: [leader.id, far.id] })
+  return { cluster, leader, far, run, isLevel, comeBack, sentRatio, chunkSizes, reset }
+}
+
+const ONE_MB = 1_000_000
+
+describe('a snapshot', () => {
+  it.each([
+    { kbitPerSecond: 1_000, sizeBytes: ONE_MB },
+    { kbitPerSecond: 128, sizeBytes: ONE_MB / 4 },
+  ])('arrives over a line of $kbitPerSecond kbit/s, and is sent once', async ({ kbitPerSecond, sizeBytes }) => {
+    const stage = await leftBehind([sizeBytes, sizeBytes], { isCompacted: true })
+    stage.comeBack(kbitPerSecond)
+    await stage.run((1.25 * 2 * 8 * sizeBytes) / kbitPerSecond, stage.isLevel)
+    expect([stage.cluster.invariants.violation, stage.isLevel()]).toEqual([null, true])
+    expect(stage.chunkSizes().reduce((sum, size) => sum + size)).toBeLessThan(2 * sizeBytes + 1_000)
+  })
+
+  it('loses only a moment of the line each time that the connection breaks', async () => {
+    const stage = await leftBehind([ONE_MB, ONE_MB], { isCompacted: true })
+    stage.comeBack(1_000)
+    for (let breaks = 0; breaks < 12 && !stage.isLevel(); breaks++) {
+      await stage.run(3_000)
+      stage.reset()
+    }
+    expect(stage.isLevel()).toBe(true)
+    expect(stage.sentRatio()).toBeLessThan(1.3)
+  })
+
+  it('soon goes in the largest chunks over a fast line, however long that is', async () => {
+    const stage = await leftBehind(Array(8).fill(ONE_MB), { isCompacted: true })
+    stage.cluster.setLinks({ ...CALM_LINKS, latencyMs: [150, 155] })
+    stage.comeBack(1_000_000)
+    await stage.run(6_000, stage.isLevel)
+    expect(stage.isLevel()).toBe(true)
+    expect(Math.max(...stage.chunkSizes())).toBeGreaterThan(ONE_MB)
+  })
+})
+
+describe('large entries', () => {
+  it.each([
+    { way: 'TCP', usesTcp: true },
+    { way: 'any transport', usesTcp: false },
+  ])('arrive over a line of 1 Mbit/s by $way, and are sent once (H93)', async ({ usesTcp }) => {
+    const stage = await leftBehind([ONE_MB, ONE_MB], { usesTcp })
+    stage.comeBack(1_000)
+    await stage.run(15_000)
+    expect(stage.isLevel()).toBe(false)
+    await stage.run(3_000, stage.isLevel)
+    expect([stage.cluster.invariants.violation, stage.isLevel()]).toEqual([null, true])
+    expect(stage.sentRatio()).toBeLessThan(1.05)
+  })
+
+  it('are sent again when the connection broke', async () => {
+    const stage = await leftBehind([ONE_MB])
+    stage.comeBack(1_000)
+    await stage.run(4_000)
+    stage.reset()
+    await stage.run(10_000, stage.isLevel)
+    expect(stage.isLevel()).toBe(true)
+  })
+
+  it('keep no connection alive whose other end has fallen silent (H95)', async () => {
+    const { cluster, leader, far, run, comeBack } = await leftBehind([ONE_MB, ONE_MB])
+    comeBack(1_000)
+    await run(8_000)
+    expect(cluster.network.areConnected(leader.id, far.id)).toBe(true)
+    cluster.inject({ type: 'pause', node: far.id, forMs: 60_000 })
+    await run(6_600)
+    expect(cluster.network.areConnected(leader.id, far.id)).toBe(false)
+  })
+})
