@@ -250,7 +250,7 @@ async function transportOf(options: ClusterOptions, { id, members, onWarning }: 
   const own = members !== null && Object.hasOwn(members, id) ? members[id] : undefined
   const address = options.listen ?? own ?? (await freePortFor(options, onWarning))
   // What a name stands for may not be known yet when its process starts, or be the address of something in front of this machine.
-  const listen = isNamed(address) ? address.replace(/^.*(?=:\d+$)/, '0.0.0.0') : address
+  const listen = isNamed(address) ? address.replace(/^.*(?=:\d+$)/, '') : address
   const Tcp = (options as { readonly [TCP_CLASS]?: typeof TcpTransport })[TCP_CLASS] ?? TcpTransport
   return new Tcp({ listen, tls, secret, insecure, onWarning })
 }
@@ -264,7 +264,7 @@ async function freePortFor(options: ClusterOptions, onWarning: Place['onWarning'
 
 /** Whether the machine in `host:port` is given by a name. */
 function isNamed(address: string): boolean {
-  return !/^(localhost|[\d.]+|\[.*\]):/i.test(address)
+  return !/^(localhost|[\d.]*|\[.*\]):/i.test(address)
 }
 
 function checkId(what: string, id: unknown): string {

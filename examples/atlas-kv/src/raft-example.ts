@@ -7,12 +7,11 @@ import { TcpTransport } from 'helios-raft/tcp'
 import { HELP_FLAG, parseFlags, quote, valueFlag } from './config/flags.js'
 import type { AtlasOptions } from './config/options.js'
 import { UsageError } from './config/usage-error.js'
-import { formatAddress } from './config/values.js'
+import { formatAddress, memberAddress } from './config/values.js'
 import { raftWords } from './log/raft-words.js'
 import { textLogger } from './log/text-logger.js'
 import { listenError, nodeError } from './node/start-error.js'
 import { type NodeStorage, serverStorage } from './node/storage.js'
-import { bindable } from './server/cluster-entry.js'
 import { raftCredentials } from './server/doors.js'
 import { expiryTicker } from './server/expiry-ticker.js'
 import { loadAtlasOptions } from './server/load-options.js'
@@ -68,8 +67,8 @@ class Example {
     const { nodeId, peers, electionTimeoutMs, heartbeatIntervalMs, snapshot } = options
     this.#options = options
     this.#logger = logger
-    const address = formatAddress(options.raft)
-    this.#transport = new TcpTransport({ listen: bindable(options.raftListen), ...raftCredentials(options) })
+    const address = memberAddress(options.raft)
+    this.#transport = new TcpTransport({ listen: formatAddress(options.raftListen), ...raftCredentials(options) })
     this.#node = new RaftNode<KvCommand, KvResult>({
       id: nodeId,
       stateMachine: this.#machine,

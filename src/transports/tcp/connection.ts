@@ -9,6 +9,7 @@ import { isRaftError, textOf } from '../../errors.js'
 import type { TcpCounters } from './counters.js'
 import { type FrameKind, FrameParser, makeFrame } from './frame.js'
 import { HELLO_SWEEPS, MAX_QUEUED_BEFORE_PONG_BYTES, PING_SWEEPS, SILENT_SWEEPS, STOP_GRACE_MS } from './limits.js'
+import { formatRemote } from './options.js'
 import type { TcpPlatform, TcpSocket } from './platform.js'
 import type { Proof, Way } from './security/credentials.js'
 import { Refusal } from './security/refusal.js'
@@ -90,7 +91,7 @@ export class Connection {
   constructor(socket: TcpSocket, dialled: Dialled | null, owner: ConnectionOwner) {
     this.#socket = socket
     this.dialled = dialled
-    this.remote = dialled?.address ?? `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`
+    this.remote = dialled?.address ?? formatRemote(socket)
     this.#lane = dialled?.lane ?? null
     this.#owner = owner
     this.#parser = new FrameParser({

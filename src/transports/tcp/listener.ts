@@ -30,7 +30,8 @@ export class Listener {
   ): Promise<Listener> {
     try {
       const server = await platform.listen(listen, onSocket)
-      return new Listener(server, formatHostPort({ host: listen.host, port: server.port }))
+      const host = listen.host === '' ? (server.hasIPv6 === true ? '::' : '0.0.0.0') : listen.host
+      return new Listener(server, formatHostPort({ host, port: server.port }))
     } catch (error) {
       throw bindError(listenText, error)
     }

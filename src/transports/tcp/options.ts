@@ -7,7 +7,10 @@ import { CREDENTIAL_KEYS, checkCredentials, type TcpCredentials } from './securi
 
 /** Options of `TcpTransport`. */
 export interface TcpTransportOptions extends TcpCredentials {
-  /** `host:port` to listen on, `[host]:port` for IPv6; port 0 picks one. Peers dial `Member.address`, which may differ. */
+  /**
+   * `host:port` to listen on, `[host]:port` for IPv6, `:port` for all addresses of IPv4 and IPv6; port 0 picks one. Peers dial
+   * `Member.address`, which may differ.
+   */
   listen: string
   /** Largest frame, header and message, 4 KiB to 16 MiB. The same on all nodes. @defaultValue 8 MiB */
   maxFrameBytes?: number | undefined
@@ -22,6 +25,7 @@ export interface TcpTransportOptions extends TcpCredentials {
 
 /** Where to listen or dial. */
 export interface HostPort {
+  /** Empty to listen on all addresses, of whichever families the machine has. */
   readonly host: string
   readonly port: number
 }
@@ -48,9 +52,9 @@ export function resolveOptions(options: TcpTransportOptions): ResolvedTcpOptions
   checkKeys(options, KEYS, 'option of TcpTransport')
   const { listen: listenText, tls, secret, insecure, onWarning } = options
   const { maxFrameBytes = DEFAULTS.maxFrameBytes, maxQueuedBytes = DEFAULTS.maxQueuedBytes } = options
-  const listen = typeof listenText === 'string' ? parseHostPort(listenText) : null
+  const listen = typeof listenText === 'string' ? parseListen(listenText) : null
   if (listen === null) {
-    invalid('listen', listenText, "not 'host:port', like '127.0.0.1:7001', '[::1]:7001' or '0.0.0.0:0'")
+    invalid('listen', listenText, "not 'host:port', like '127.0.0.1:7001', '[::1]:7001' or ':7001' for all addresses")
   }
   const isLoopback = isLoopbackHost(listen.host)
   const credentials = resolveCredentials({ tls, secret, insecure }, isLoopback, listenText)
@@ -98,6 +102,22 @@ export function parseHostPort(text: string): HostPort | null {
   const port = Number(digits)
   if (port > 0xffff || (ipv6 !== undefined && isIP(ipv6) !== 6)) return null
   return { host, port }
+}
+
+function parseListen(text: string): HostPort | null {
+  if (!/^:\d+$/.test(text)) return parseHostPort(text)
+  const place = parseHostPort(`[::]${text}`)
+  return place === null ? null : { host: '', port: place.port }
+}
+
+/** The other end of an accepted socket, for messages. A listener for both families sees 10.0.0.1 as ::ffff:10.0.0.1. */
+export function formatRemote({ remoteAddress = 'unknown', remotePort = 0 }: Remote): string {
+  return formatHostPort({ host: remoteAddress.replace(/^::ffff:(?=[\d.]+$)/, ''), port: remotePort })
+}
+
+interface Remote {
+  readonly remoteAddress?: string | undefined
+  readonly remotePort?: number | undefined
 }
 
 /** The inverse of `parseHostPort`. */

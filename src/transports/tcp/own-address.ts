@@ -32,7 +32,7 @@ export async function ownAddressTowards(
     const routed = (await Promise.all(remote.map((place) => sourcesTowards(place, names)))).flat()
     const own = routed.length > 0 ? routed.filter((host) => !OWN_LOOPBACK.includes(host)) : addressesOfMachine()
     if (routed.length > 0 && own.length === 0) return null
-    // A member that is given by a name listens on IPv4.
+    // A member of an older release that is given by a name listens on IPv4 only.
     const likeliest = own.some((host) => isIP(host) === 4) ? own.filter((host) => isIP(host) === 4) : own
     const [host] = likeliest
     if (host !== undefined && (routed.length > 0 || likeliest.length === 1)) return formatHostPort({ host, port: 0 })

@@ -1,6 +1,6 @@
 // All that the transport takes from the machine: sockets, time and chance. The simulator gives it others, so that the same code runs on
 // virtual sockets and a virtual clock. Not part of the public API: reached by a symbol in the options.
-import { connect, createServer, type NetConnectOpts } from 'node:net'
+import { type AddressInfo, connect, createServer, type NetConnectOpts } from 'node:net'
 import type { Timer } from '../../interfaces/clock.js'
 import { after, monotonicNow } from '../../timers.js'
 import { KEEP_ALIVE_MS } from './limits.js'
@@ -37,6 +37,8 @@ export interface TcpSocket {
 export interface TcpServer {
   /** The bound port. */
   readonly port: number
+  /** Whether it takes IPv6. One for all addresses doesn't on a machine without IPv6. */
+  readonly hasIPv6?: boolean
   /** Resolves when the port is free and every accepted socket is closed. */
   close(): Promise<void>
 }
@@ -89,14 +91,16 @@ async function listen(place: HostPort, onSocket: (socket: TcpSocket) => void): P
   const server = createServer(SOCKET_OPTIONS, onSocket)
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
-    server.listen({ ...place, exclusive: true }, resolve)
+    // Without a host Node binds `::` for both families, or `0.0.0.0` where that fails.
+    server.listen({ port: place.port, ...(place.host === '' ? {} : { host: place.host }), exclusive: true }, resolve)
   })
   server.removeAllListeners('error')
   // Too many open files, for instance: the connection that could not be accepted is lost, the listener lives on.
   server.on('error', () => undefined)
-  const bound = server.address()
+  const bound = server.address() as AddressInfo
   return {
-    port: typeof bound === 'object' && bound !== null ? bound.port : place.port,
+    port: bound.port,
+    hasIPv6: bound.family === 'IPv6',
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve())

@@ -5,7 +5,7 @@ import { Ledger } from '../../../src/transports/tcp/counters.js'
 import { Detour } from '../../../src/transports/tcp/detour.js'
 import { HalfOpen } from '../../../src/transports/tcp/half-open.js'
 import { MAX_HALF_OPEN, MAX_HALF_OPEN_PER_ADDRESS, REFUSED_REST_MS } from '../../../src/transports/tcp/limits.js'
-import { formatHostPort, parseHostPort, resolveOptions } from '../../../src/transports/tcp/options.js'
+import { formatHostPort, formatRemote, parseHostPort, resolveOptions } from '../../../src/transports/tcp/options.js'
 import { platformOf, TCP_PLATFORM, type TcpPlatform } from '../../../src/transports/tcp/platform.js'
 import { TcpTransport } from '../../../src/transports/tcp/transport.js'
 
@@ -17,22 +17,42 @@ describe('options of TcpTransport', () => {
     },
   )
 
-  it.each(['0.0.0.0:7001', '[::]:7001', '10.1.2.3:7001', 'db-1.example:7001', '128.0.0.1:7001', '[::ffff:10.0.0.1]:1'])(
-    'refuses %s unless insecure is true',
-    (listen) => {
-      expect(() => resolveOptions({ listen })).toThrow(
-        /listen \(.*\) is reachable from other machines .* insecure: true/,
-      )
-      expect(resolveOptions({ listen, insecure: true }).isLoopback).toBe(false)
-    },
-  )
+  it.each([
+    ':7001',
+    '0.0.0.0:7001',
+    '[::]:7001',
+    '10.1.2.3:7001',
+    'db-1.example:7001',
+    '128.0.0.1:7001',
+    '[::ffff:10.0.0.1]:1',
+  ])('refuses %s unless insecure is true', (listen) => {
+    expect(() => resolveOptions({ listen })).toThrow(/listen \(.*\) is reachable from other machines .* insecure: true/)
+    expect(resolveOptions({ listen, insecure: true }).isLoopback).toBe(false)
+  })
 
-  it.each(['', 'localhost', ':7001', 'localhost:', 'localhost:65536', 'a b:1', '::1:7001', '[::1]', '[zz]:1', 'h:-1'])(
-    'refuses "%s" as no host:port',
-    (listen) => {
-      expect(() => resolveOptions({ listen })).toThrow(expect.objectContaining({ code: 'RAFT_INVALID_OPTION' }))
-    },
-  )
+  it.each([
+    '',
+    'localhost',
+    ':',
+    ':65536',
+    'localhost:',
+    'localhost:65536',
+    'a b:1',
+    '::1:7001',
+    '[::1]',
+    '[zz]:1',
+    'h:-1',
+  ])('refuses "%s" as no host:port', (listen) => {
+    expect(() => resolveOptions({ listen })).toThrow(expect.objectContaining({ code: 'RAFT_INVALID_OPTION' }))
+  })
+
+  it.each([
+    ['fd00::2', '[fd00::2]:9'],
+    ['::ffff:10.0.0.1', '10.0.0.1:9'],
+    ['10.0.0.1', '10.0.0.1:9'],
+  ])('names the other end %s so that it could be dialled', (remoteAddress, text) => {
+    expect(formatRemote({ remoteAddress, remotePort: 9 })).toBe(text)
+  })
 
   it('bounds maxFrameBytes and maxQueuedBytes', () => {
     const listen = '127.0.0.1:0'

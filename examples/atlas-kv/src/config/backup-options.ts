@@ -6,7 +6,7 @@ import { LOGIN_FLAGS, type Login } from './login-options.js'
 import { raftDirectoryIn, STORE_FLAG, storeOf } from './store.js'
 import { UsageError } from './usage-error.js'
 import type { Address } from './values.js'
-import { addressOf, formatAddress, nodeIdOf } from './values.js'
+import { addressOf, memberAddress, nodeIdOf } from './values.js'
 
 /** In place of a file: standard output. */
 const STDOUT = '-'
@@ -120,6 +120,6 @@ function restoreOf(
     raftDirectory: flags.get('raft-data-dir') ?? raftDirectoryIn(dataDirectory),
     store: storeOf(flags, environment),
     nodeId: nodeIdOf(flags.get('node-id') ?? 'node-1', '--node-id'),
-    raft: formatAddress(raft.host === '' ? { ...raft, host: '0.0.0.0' } : raft),
+    raft: memberAddress(raft),
   }
 }

@@ -98,7 +98,7 @@ export function sizeOf(text: string, where: string): number {
 
 /** `host:port`, `:port` (all interfaces) or `[ipv6]:port`. */
 export function addressOf(text: string, where: string): Address {
-  const match = /^(?:\[([0-9A-Fa-f:.%]+)\]|([^\s:[\]/]*)):(\d{1,5})$/.exec(text)
+  const match = /^(?:\[([0-9A-Fa-f:.]+(?:%[\w.]+)?)\]|([^\s:[\]/]*)):(\d{1,5})$/.exec(text)
   const port = Number(match?.[3])
   if (match === null || port > 65_535) {
     throw new UsageError(`${where} is ${quote(text)}, but HOST:PORT is needed, e.g. 127.0.0.1:6379 or [::1]:6379`)
@@ -109,6 +109,11 @@ export function addressOf(text: string, where: string): Address {
 /** `host:port`, with brackets around IPv6. */
 export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+}
+
+/** As a configuration has it. That needs a host, and takes 0.0.0.0 for unknown, whichever family the node listens on. */
+export function memberAddress(address: Address): string {
+  return formatAddress(address.host === '' ? { ...address, host: '0.0.0.0' } : address)
 }
 
 /** Whether only this machine can reach an address. */

@@ -23,8 +23,11 @@ export interface Endpoint {
 /** Where Redis clients reach a member; null while that isn't known. */
 export function endpointOf(member: Pick<Member, 'metadata'> | null | undefined): Endpoint | null {
   const { resp } = addressesOf(member)
-  const colon = resp.lastIndexOf(':')
-  return colon < 0
-    ? null
-    : { host: resp.slice(0, colon).replace(/^\[(.*)\]$/, '$1'), port: Number(resp.slice(colon + 1)) }
+  return resp.includes(':') ? endpointIn(resp) : null
+}
+
+/** Of `host:port` or `[IPv6]:port`. */
+export function endpointIn(address: string): Endpoint {
+  const colon = address.lastIndexOf(':')
+  return { host: address.slice(0, colon).replace(/^\[(.*)\]$/, '$1'), port: Number(address.slice(colon + 1)) }
 }

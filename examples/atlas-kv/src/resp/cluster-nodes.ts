@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Member, RaftStatus } from 'helios-raft'
 import { type ClusterView, clusterView } from '../admin/node-view.js'
-import { type Endpoint, endpointOf } from '../node/addresses.js'
+import { type Endpoint, endpointIn, endpointOf } from '../node/addresses.js'
 import type { RespHost, Session } from './session.js'
 
 /** A member that the leader hasn't heard for that long counts as down. */
@@ -90,9 +90,5 @@ function clusterNode(
 
 /** The address by which this client has come, for a node that knows no better one. */
 function ownEndpoint({ localAddress }: Session): Endpoint {
-  const colon = localAddress.lastIndexOf(':')
-  return {
-    host: localAddress.slice(0, colon).replace(/^::ffff:/, ''),
-    port: Number(localAddress.slice(colon + 1)),
-  }
+  return endpointIn(localAddress)
 }

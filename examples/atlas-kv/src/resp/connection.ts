@@ -4,6 +4,7 @@
 //   RespServer → RespConnection → Batch → Inbox (bytes to steps), Writer and Reader (the node), Outbox (replies to bytes)
 import type { Socket } from 'node:net'
 import type { ClientFaults } from '../doors/client-faults.js'
+import { endpointIn } from '../node/addresses.js'
 import { Backlog, type Lateness } from './backlog.js'
 import { type Backend, Batch, type Client } from './batch.js'
 import { ACCOUNTED_BYTES, type ClientMemory, type MemoryHolder } from './client-memory.js'
@@ -160,7 +161,7 @@ export class RespConnection implements MemoryHolder {
     if (error instanceof ProtocolError) {
       const { fault, message } = error
       session.host.counters.protocolErrors += 1
-      this.#shared.faults?.add(fault, session.address.replace(/:\d+$/, ''), fault === 'badResp' ? message : undefined)
+      this.#shared.faults?.add(fault, endpointIn(session.address).host, fault === 'badResp' ? message : undefined)
       outbox.writer.error(`ERR Protocol error: ${message}`)
     } else session.host.report(error)
     outbox.close()

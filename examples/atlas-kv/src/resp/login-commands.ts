@@ -1,6 +1,7 @@
 // AUTH, HELLO and RESET: who a client is, and the protocol that it speaks. A password is looked at when its command is taken
 // up, and not when it is answered, because the commands behind it in a pipeline already need its rights.
 import { DEFAULT_USER } from '../access/credentials.js'
+import { endpointIn } from '../node/addresses.js'
 import type { Arguments } from './arguments.js'
 import { argument, CommandError, checkedName, SYNTAX_ERROR, wordAt } from './arguments.js'
 import type { CommandSpec } from './command-spec.js'
@@ -118,7 +119,7 @@ function writeHello(writer: ReplyWriter, session: Session): void {
 
 /** A wrong password changes nothing: whoever is in stays in, as in Redis. */
 function logIn(session: Session, name: string, password: Buffer, reply: Reply): Step {
-  const address = session.address.slice(0, session.address.lastIndexOf(':'))
+  const address = endpointIn(session.address).host
   const answer = session.host.access.logIn({ address, name, password })
   if (!('refused' in answer)) {
     session.identity = answer

@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import type { RaftNode } from 'helios-raft'
 import type { Access } from '../access/access.js'
 import type { Administration } from '../admin/administration.js'
-import type { Address } from '../config/values.js'
+import { type Address, formatAddress } from '../config/values.js'
 import type { ClientFaults } from '../doors/client-faults.js'
 import type { Door } from '../doors/door.js'
 import { Gatekeeper } from '../doors/gatekeeper.js'
@@ -159,8 +159,8 @@ export class RespServer {
     }
     const session: Session = {
       id: this.#nextId++,
-      address: `${socket.remoteAddress}:${socket.remotePort}`,
-      localAddress: `${socket.localAddress}:${socket.localPort}`,
+      address: endOf(socket.remoteAddress, socket.remotePort),
+      localAddress: endOf(socket.localAddress, socket.localPort),
       isEncrypted: 'encrypted' in socket,
       connectedAt: this.#options.now(),
       name: '',
@@ -223,4 +223,9 @@ function endStranger(connection: RespConnection, socket: Socket): void {
     if (connection.session.identity === null) void connection.drain()
   }, LOGIN_MS)
   socket.on('close', () => clearTimeout(timer))
+}
+
+/** An end of a connection as Redis shows it. A server on all interfaces sees 10.0.0.1 as ::ffff:10.0.0.1. */
+function endOf(host = '?', port = 0): string {
+  return formatAddress({ host: host.replace(/^::ffff:(?=[\d.]+$)/, ''), port })
 }

@@ -7,6 +7,7 @@ import type { Signer } from '../doors/gatekeeper.js'
 import { prove, UnprovenAnswer } from '../doors/node-client.js'
 import { dial, isTlsOnly, type Target, type Trust } from '../doors/outbound.js'
 import { formatProof, isSame, parseProof, signAnswer, type SignedParts } from '../doors/signature.js'
+import { endpointIn } from '../node/addresses.js'
 import { RespClient } from './resp-client.js'
 import type { RespHost, Session } from './session.js'
 
@@ -95,7 +96,7 @@ export async function judgeSigned(
 ): Promise<Signer | { readonly error: string }> {
   const proof = parseProof(text)
   if (proof === null) return { error: 'ERR there is no signature: see RAFT HELP' }
-  const address = session.address.slice(0, session.address.lastIndexOf(':'))
+  const address = endpointIn(session.address).host
   const judgement = await host.gatekeeper.judge({ address, parts, proof })
   if (!('refused' in judgement)) {
     if (may(judgement.identity, needed)) return judgement

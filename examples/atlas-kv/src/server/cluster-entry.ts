@@ -3,8 +3,8 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { isRaftError, type Logger, type RaftNode } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
-import type { Address, Peer } from '../config/values.js'
-import { formatAddress, isWildcard } from '../config/values.js'
+import type { Peer } from '../config/values.js'
+import { formatAddress, isWildcard, memberAddress } from '../config/values.js'
 import { type Founding, readFounding, writeFounding } from './founding-record.js'
 
 /** After the record could not be written. */
@@ -67,12 +67,7 @@ export class ClusterEntry {
 }
 
 function foundingOf({ nodeId, raft, peers, join }: AtlasOptions): Founding {
-  return join.length > 0 ? null : [{ id: nodeId, address: bindable(raft) }, ...peers]
-}
-
-/** The library wants a host for all interfaces, too. */
-export function bindable(address: Address): string {
-  return formatAddress(address.host === '' ? { ...address, host: '0.0.0.0' } : address)
+  return join.length > 0 ? null : [{ id: nodeId, address: memberAddress(raft) }, ...peers]
 }
 
 /** Where the nodes are by this command line. They may have moved since the cluster wrote down their addresses. */

@@ -3,6 +3,7 @@
 import { type DueTicker, type Instrumentation, LogClock, type Logger, RaftError, RaftNode } from 'helios-raft'
 import { MOST_VALUE_BYTES } from '../config/data-limits.js'
 import type { AtlasOptions } from '../config/options.js'
+import { formatAddress } from '../config/values.js'
 import type { NodeAddresses } from '../node/addresses.js'
 import { DataRoom, limitsOfProcess, limitsText } from '../node/data-room.js'
 import { raftState } from '../node/raft-state.js'
@@ -16,7 +17,7 @@ import { kvResultCodec } from '../state-machine/result-codec.js'
 import { prepareScripts } from '../state-machine/script.js'
 import { valueBytes } from '../state-machine/stored-value.js'
 import { Announcer } from './announcer.js'
-import { bindable, ClusterEntry, placesIn } from './cluster-entry.js'
+import { ClusterEntry, placesIn } from './cluster-entry.js'
 import { raftCredentials, raftWarnings } from './doors.js'
 import { type AtlasConfig, embeddedOptions, type RaftConfig } from './embedded-options.js'
 import { evenVoters } from './even-voters.js'
@@ -100,7 +101,7 @@ export class RaftAtlas {
     this.#room = new DataRoom(limits, () => this.machine.state)
     this.#entry = new ClusterEntry(options, isWaiting)
     const port = { ...raftCredentials(options), onWarning: raftWarnings(raftLogger) }
-    this.#transport = new NoticingTransport({ listen: bindable(options.raftListen), ...port }, () => {
+    this.#transport = new NoticingTransport({ listen: formatAddress(options.raftListen), ...port }, () => {
       if (this.isMember && this.isAlone && !this.machine.isUsed) onCalled?.()
     })
     this.node = new RaftNode<KvCommand, KvResult>({

@@ -1,0 +1,27 @@
+// Ports for all interfaces are opened in a network namespace only, which nothing else can reach.
+import { execFile, spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { describe, expect, it, onTestFinished } from 'vitest'
+
+const PROGRAM = fileURLToPath(new URL('ipv6-main.mjs', import.meta.url))
+const UNSHARE = ['--user', '--map-root-user', '--net', '--pid', '--kill-child', 'sh', '-c']
+const LOOPBACK = 'ip link set lo up && ip route get ::1 >&2'
+
+const hasNamespaces = spawnSync('unshare', [...UNSHARE, LOOPBACK]).status === 0
+
+describe.skipIf(!hasNamespaces)('nodes on bare ports (needs unshare and ip)', () => {
+  it('found and join a cluster over IPv6, and name addresses as Redis does', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'atlas-ipv6-'))
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }))
+    const line = [...UNSHARE, `${LOOPBACK} && exec "$0" "$@"`, process.execPath, PROGRAM, directory]
+    const { stdout } = await promisify(execFile)('unshare', line, { timeout: 50_000, killSignal: 'SIGKILL' })
+    expect(JSON.parse(stdout)).toEqual({
+      moved: expect.stringMatching(/MOVED \d+ ::1:600[12]$/),
+      ends: ['[::1]:6003', '127.0.0.1:6003'],
+    })
+  })
+})

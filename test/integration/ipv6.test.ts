@@ -1,0 +1,38 @@
+// What "all addresses" means. Such a port is opened in a network namespace only, which nothing else can reach.
+import { execFile, spawnSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { describe, expect, it } from 'vitest'
+
+const PROGRAM = fileURLToPath(new URL('ipv6-main.mjs', import.meta.url))
+const UNSHARE = ['--user', '--map-root-user', '--net', 'sh', '-c']
+const LOOPBACK = 'ip link set lo up'
+const NO_IPV6 = 'echo 1 > /proc/sys/net/ipv6/conf/lo/disable_ipv6'
+
+const hasNamespaces = spawnSync('unshare', [...UNSHARE, `${LOOPBACK} && ${NO_IPV6}`]).status === 0
+
+async function found(part: string, network = LOOPBACK): Promise<unknown> {
+  const line = [...UNSHARE, `${network} && exec "$0" "$@"`, process.execPath, PROGRAM, part]
+  return JSON.parse((await promisify(execFile)('unshare', line)).stdout)
+}
+
+describe.skipIf(!hasNamespaces)('IPv6 (needs unshare and ip)', () => {
+  it('is served beside IPv4 on a bare port, and not on 0.0.0.0', async () => {
+    expect(await found('listeners')).toEqual({
+      ':7001': { isBound: true, reachedAt: ['127.0.0.1', '::1'] },
+      '0.0.0.0:7002': { isBound: true, reachedAt: ['127.0.0.1'] },
+      '[::1]:7003': { isBound: true, reachedAt: ['::1'] },
+    })
+  })
+
+  it('is not needed for a bare port', async () => {
+    expect(await found('listeners', `${LOOPBACK} && ${NO_IPV6}`)).toMatchObject({
+      ':7001': { isBound: true, reachedAt: ['127.0.0.1'] },
+      '[::1]:7003': { isBound: false },
+    })
+  })
+
+  it('forms a cluster of names that stand for IPv6 only, and takes in a process that joins by an address', async () => {
+    expect(await found('cluster')).toEqual(['a.internal:7001', 'b.internal:7002', '[::1]:7003'])
+  })
+})
