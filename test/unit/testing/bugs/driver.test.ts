@@ -67,6 +67,7 @@ describe('a seeded bug of the driver', () => {
       sequenceOfAttempt: (rules) => rules.sequenceOfAttempt(3, 2),
       maySendRange: (rules) => rules.maySendRange(false),
       endsMessage: (rules) => rules.endsMessage(0, true),
+      asksFirst: (rules) => rules.asksFirst(true),
       isMembersStore: (rules) => rules.isMembersStore('one', 'other'),
       isEmptyStore: (rules) => rules.isEmptyStore('of a founding'),
       versionBehind: (rules) => rules.versionBehind({ data: encodeConfiguration(raised) }),
