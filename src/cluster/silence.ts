@@ -11,6 +11,8 @@ const GRACE = 1 / 2
 /** Between two looks, in parts of `aliveMs`. A process that is new is found by a look. */
 const LONGEST_PAUSE = 1 / 4
 const SHORTEST_PAUSE = 1 / 100
+/** A look that is later than this shows that the leader itself stood still. */
+const LATE = 1 / 10
 
 export class SilenceWatch {
   readonly #options: LifeOptions
@@ -31,7 +33,7 @@ export class SilenceWatch {
 
   async #watch(leadership: Leadership): Promise<void> {
     const { clock, state, rules, aliveMs } = this.#options
-    const since = clock.now()
+    let since = clock.now()
     while (!leadership.signal.aborted) {
       let next = clock.now() + aliveMs * LONGEST_PAUSE
       const silent: ProcessRecord[] = []
@@ -43,8 +45,20 @@ export class SilenceWatch {
         else next = Math.min(next, Math.max(graceUntil, heardAt + record.aliveMs))
       }
       await Promise.all(silent.map((record) => this.#end(record, leadership)))
-      await this.#waits.pause(Math.max(aliveMs * SHORTEST_PAUSE, next - clock.now()), leadership.signal)
+      const pauseMs = Math.max(aliveMs * SHORTEST_PAUSE, next - clock.now())
+      const dueAt = clock.now() + pauseMs
+      await this.#waits.pause(pauseMs, leadership.signal)
+      const lateMs = clock.now() - dueAt
+      if (lateMs <= aliveMs * LATE) continue
+      since += lateMs
+      this.#excuse(lateMs)
     }
+  }
+
+  /** For so long this leader could hear nobody, so that time doesn't count as their silence. */
+  #excuse(deafMs: number): void {
+    const now = this.#options.clock.now()
+    for (const [process, heardAt] of this.#heardAt) this.#heardAt.set(process, Math.min(now, heardAt + deafMs))
   }
 
   /** One that came with a snapshot counts as heard now: a later time only lets it live longer. */

@@ -45,7 +45,9 @@ export class FakeWire implements CallsWire, LogWire, PeersWire, SnapshotsWire {
   isFounding = false
   reads: LogWire['reads'] = { isDue: () => false, runDue: () => [] }
   /** Says nothing, whatever it is told. */
-  narrator = new Proxy({} as Narrator, { get: (own, name) => own[name as keyof Narrator] ?? nothing })
+  narrator = new Proxy({ awakeMs: (_nowMs) => Number.POSITIVE_INFINITY } as Narrator, {
+    get: (own, name) => own[name as keyof Narrator] ?? nothing,
+  })
   readonly pushed: InboxItem[] = []
   readonly sent: Envelope[] = []
   readonly failures: RaftError[] = []

@@ -148,6 +148,7 @@ export class Driver {
       options,
       ...{ settings, now: clock.now(), wallTimeMs: clock.wallTime() },
       ...{ isReady: calls.isReady, agreement: calls.agreement, standstill: notices.standstill },
+      leaderlessSince: notices.leaderlessSince,
       ...log.facts,
       pendingProposals: proposals.pendingCount,
       uncommittedBytes: log.budget.usedBytes(this.isLeader),

@@ -6,6 +6,7 @@ import type { CoreView } from '../../core/state.js'
 import { hasQuorum } from '../../core/quorum.js'
 import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { RaftError } from '../../errors.js'
+import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../agreement/divergence.js'
@@ -13,6 +14,7 @@ import { BoundedMap } from '../platform/bounded-map.js'
 import { LogThrottle } from '../platform/logger.js'
 import { marksOf } from '../rules/marks.js'
 import { entriesText, forgottenText, standstillText } from './old-disk-words.js'
+import { PauseWatch } from './pause-watch.js'
 import type { Standstill } from './standstill.js'
 import { nobodyTakesOver } from './status.js'
 import type { SettingValues } from '../options/settings.js'
@@ -29,27 +31,54 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
   readonly #logger: Logger
   readonly #throttle: LogThrottle
   readonly #work: WorkLines
+  readonly #clock: Clock
+  readonly #pauses: PauseWatch
   readonly #unreachable = new BoundedMap<NodeId, true>(MAX_UNREACHABLE)
   /** A node begins as a follower, and no change of role says so. */
   #hasSaidRole = false
   #lastIndex: LogIndex
 
-  constructor({ options, clock, state }: Wire) {
+  constructor(wire: Wire) {
+    const { options, clock, state } = wire
     this.#options = options
     this.#logger = options.logger
     this.#throttle = new LogThrottle(clock)
     this.#lastIndex = state.log.lastIndex
     this.#work = new WorkLines(options.id, options.logger, this.#throttle)
+    this.#clock = clock
+    this.#pauses = new PauseWatch(options.settings, (pausedMs) => {
+      // A node that stops has no turns any more.
+      if (!wire.isClosed) this.#onPause(pausedMs)
+    })
+  }
+
+  awakeMs(nowMs: number): number {
+    return this.#pauses.awakeMs(nowMs)
+  }
+
+  /** The others have hung up on a process that stood still, and it is about to connect again. */
+  get #hasJustWoken(): boolean {
+    return this.awakeMs(this.#clock.now()) < this.#options.settings.electionTimeoutMs
+  }
+
+  #onPause(pausedMs: number): void {
+    this.#logger.warn(
+      { node: this.#options.id, pausedMs: Math.round(pausedMs) },
+      `Nothing was sent or heard, because this process stood still for ${Math.round(pausedMs / 1_000)} s: its machine slept, it was suspended, or one turn of its event loop took that long`,
+    )
   }
 
   /** At the end of each turn. */
   onTurn(state: CoreView): void {
+    this.#pauses.onTurn(state.now)
     this.#work.tellNews(state)
   }
 
   onOutput(output: Output, state: CoreView): void {
     const { append, hardState, logTimeJumpMs } = output
     const { id } = this.#options
+    // The cause comes before the lines about what follows from it.
+    this.#pauses.onTurn(state.now)
     this.#sayWhomItRefuses(output.messages)
     this.#sayWhomItRefuses(output.messagesAfterPersist)
     if (logTimeJumpMs !== undefined) {
@@ -65,7 +94,8 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
       this.#logger.warn({ node: id, from: first.index, to: this.#lastIndex, term: first.term }, 'Log truncated')
     }
     this.#lastIndex = first.index + append.entries.length - 1
-    const lagMs = state.role === 'leader' && state.wallTime > 0 ? state.logTime - state.wallTime : 0
+    // Not every event brings the wall clock, so its last reading may be seconds old.
+    const lagMs = state.role === 'leader' && state.wallTime > 0 ? state.logTime - (state.now + state.wallAheadMs) : 0
     if (lagMs > CLOCK_LAG_MS && this.#throttle.allows('clock')) {
       this.#logger.warn({ node: id, lagMs }, 'Wall clock lags log time')
     }
@@ -113,7 +143,9 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
       this.#work.onPeerLost(peer)
       // Under `openCluster` processes end all day, and the leader warns of one that ended without a word.
       const level = marksOf(this.#options.joinAs) === null ? 'warn' : 'info'
-      if (this.#throttle.allows(`unreachable ${peer}`)) this.#logger[level]({ node, peer, status }, 'Peer unreachable')
+      if (this.#hasJustWoken) this.#logger.debug({ node, peer, status }, 'Peer unreachable')
+      else if (this.#throttle.allows(`unreachable ${peer}`))
+        this.#logger[level]({ node, peer, status }, 'Peer unreachable')
     }
   }
 
@@ -144,7 +176,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
     const node = this.#options.id
     const voters = new Set([...quorum.incoming, ...quorum.outgoing])
     const reached = new Set([node, ...connected].filter((id) => voters.has(id)))
-    if (hasQuorum(quorum, reached) || !this.#throttle.allows('quorum')) return
+    if (hasQuorum(quorum, reached) || this.#hasJustWoken || !this.#throttle.allows('quorum')) return
     this.#logger.info({ node }, `Waiting for quorum: ${reached.size} of ${voters.size} nodes reachable`)
   }
 

@@ -43,6 +43,10 @@ export class Notices {
     return this.#standstill.current
   }
 
+  get leaderlessSince(): number | null {
+    return this.#standstill.leaderlessSince
+  }
+
   /** At the end of a turn: tells everything that has waited. What is added meanwhile waits for the next turn. */
   tell(): void {
     // First, because a listener may ask for the status.

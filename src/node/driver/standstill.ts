@@ -40,6 +40,11 @@ export class StandstillWatch {
     return this.#current
   }
 
+  /** As of the last update; null while a leader is known. */
+  get leaderlessSince(): number | null {
+    return this.#leaderlessSince
+  }
+
   /** To be called in each turn. A voter without a leader has one at each election timeout. */
   update(state: CoreView): void {
     if (state.leaderId !== null) {

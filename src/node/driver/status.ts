@@ -7,6 +7,7 @@ import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogIndex, Member, NodeId, Role, Term } from '../../core/types.js'
 import type { RaftError, RaftErrorCode } from '../../errors.js'
 import { addAgain } from '../peers/founding.js'
+import { DEAF_TIMEOUTS } from '../peers/peers.js'
 import type { Divergence } from '../agreement/divergence.js'
 import type { FixedOptions } from '../options/options.js'
 import { RULES } from '../../core/rules.js'
@@ -115,6 +116,7 @@ interface StatusFacts extends PeerStatusFacts {
   readonly uncommittedBytes: number
   /** Left out where nobody has watched how long there is no leader. */
   readonly standstill?: Standstill | null
+  readonly leaderlessSince?: number | null
 }
 
 /** The status of a node that runs. */
@@ -239,6 +241,8 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   const { options, settings } = facts
   const hint = facts.lastRefusal === null ? '' : ` Last refused peer: ${facts.lastRefusal}`
   if (facts.founding !== null) return `${facts.founding}.${hint}`
+  if (configuration === null && state.leaderId !== null)
+    return `This node is being added by the leader '${state.leaderId}', and waits for the entries that name the members.${hint}`
   if (configuration === null) {
     return `This node has no configuration: it waits to be added to a cluster, or to be given a bootstrap list. ${addAgain(options)}.${hint}`
   }
@@ -269,7 +273,10 @@ function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): s
     return `No leader is known, and ${explainNoVote(state, facts)}${hint}`
   if (state.role === 'follower')
     return `No leader is known: this node waits for one, or for its own election timeout.${hint}`
-  const deaf = facts.longConnected.filter((id) => state.quorum.incoming.includes(id) && !state.votes.has(id))
+  // Nobody has agreed in the first moments of any election, and a candidate had the pre-votes of a majority.
+  const askedMs = state.role === 'preCandidate' ? facts.now - (facts.leaderlessSince ?? facts.now) : 0
+  const asked = askedMs >= DEAF_TIMEOUTS * facts.settings.electionTimeoutMs ? facts.longConnected : []
+  const deaf = asked.filter((id) => state.quorum.incoming.includes(id) && !state.votes.has(id))
   const others = deaf.map((id) => `'${id}'`).join(', ')
   const removed =
     deaf.length === 0
@@ -279,7 +286,7 @@ function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): s
   const votes = `${state.votes.size} of ${state.quorum.incoming.length} voters agreed so far`
   return state.role === 'preCandidate'
     ? `No leader is known: this node asks whether it could win an election of term ${state.currentTerm + 1}; ${votes}.${away}${removed}${hint}`
-    : `No leader is known: this node stands for election in term ${state.currentTerm}; ${votes}.${away}${removed}${hint}`
+    : `No leader is known: this node stands for election in term ${state.currentTerm}; ${votes}.${away}${hint}`
 }
 
 function explainNoVote(state: CoreView, facts: StatusFacts): string {

@@ -25,7 +25,8 @@ export class StorageWatch {
   }
 
   /** The write is durable. */
-  ended(nowMs: number, tookMs: number): void {
+  ended(nowMs: number, measuredMs: number): void {
+    const tookMs = Math.min(measuredMs, this.#wire.narrator.awakeMs(nowMs))
     this.#beganAt = null
     this.#pace.ended(nowMs, tookMs)
     this.#wire.narrator.onWrite(tookMs)
@@ -50,7 +51,11 @@ export class StorageWatch {
   #onLate(): void {
     if (this.#beganAt === null) return
     const { clock, settings, narrator, state } = this.#wire
-    const tookMs = clock.now() - this.#beganAt
+    const nowMs = clock.now()
+    const tookMs = nowMs - this.#beganAt
+    const awakeMs = narrator.awakeMs(nowMs)
+    // The write stood still with the process.
+    if (awakeMs < tookMs && awakeMs < settings.storageStallMs) return this.began(nowMs - awakeMs)
     this.#beganAt = null
     const limitMs = settings.storageStallMs
     narrator.onStall(tookMs, state)

@@ -13,7 +13,7 @@ import type { Identity } from './identity.js'
 import { founderOf } from './store-identity.js'
 import type { FixedOptions } from '../options/options.js'
 import { marksOf } from '../rules/marks.js'
-import type { Wire } from '../wire/wire.js'
+import type { PeersWire } from '../wire/wire.js'
 
 type Places = Pick<AddressBook, 'placesOf'>
 
@@ -22,8 +22,11 @@ const KNOCK: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted
 /** Between two looks at the addresses of `join`, ms. */
 const LOOK_MS = 2_000
 
+const UNDER_WAY =
+  'The cluster is being founded: its first members are being added, and one of them then becomes the leader'
+
 export class Founding {
-  readonly #wire: Wire
+  readonly #wire: PeersWire
   readonly #identity: Identity
   readonly #addresses: Places
   readonly #connected = new Set<NodeId>()
@@ -35,13 +38,15 @@ export class Founding {
   #isClosed = true
   #wasHidden = false
   #isOver: boolean
+  #isFirstStart: boolean
   #lastSaid: string | null = null
 
-  constructor(wire: Wire, identity: Identity, addresses: Places) {
+  constructor(wire: PeersWire, identity: Identity, addresses: Places) {
     this.#wire = wire
     this.#identity = identity
     this.#addresses = addresses
     this.#isOver = wasOver(wire.options.id, wire.state)
+    this.#isFirstStart = wire.state.log.lastIndex === 0
   }
 
   begin(): void {
@@ -59,21 +64,36 @@ export class Founding {
   /** Which nodes this one waits for, in words; null when it does not wait for a founding. */
   get explanation(): string | null {
     const list = this.#waitsBy
-    if (this.isUnderWay)
-      return 'The cluster is being founded: its first members are being added, and one of them then becomes the leader. Nothing is accepted yet: if one of them lost its disk meanwhile, wipe them all and start again'
+    if (this.isUnderWay) return this.#explainUnderWay()
     if (list === null) return null
     const { foundedPeers: founded } = this.#identity
+    const founder = founderOf({ members: list })
     if (founded.length > 0) {
+      // The founder was connected with this store before it began, so the others were only quicker.
+      const offered = this.#isPresent(founder) ? this.#identity.heardOf(founder)?.offeredNonce : undefined
+      if (founded.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return UNDER_WAY
       const belong = founded.length === 1 ? 'belongs' : 'belong'
       return `Waiting to be added: the cluster was founded without this node's store, and ${founded.join(', ')} ${belong} to it. ${addAgain(this.#wire.options)}`
     }
     const missing = list.filter(({ id }) => !this.#isPresent(id)).map(({ id }) => id)
-    const founder = founderOf({ members: list })
     if (missing.length === 0 && this.#identity.heardOf(founder)?.hasList === false) {
       return `Waiting for ${founder} to found the cluster: it was started without the bootstrap list, start it again with that list`
     }
     const waitedFor = missing.length > 0 ? missing.join(', ') : founder
     return `Waiting for ${waitedFor} to found the cluster (${list.length - missing.length} of ${list.length} members present)`
+  }
+
+  /** Slow disks and busy machines take their time. A lost disk is named only where a member has come with an empty one. */
+  #explainUnderWay(): string {
+    const listed = this.#wire.options.bootstrap?.members ?? []
+    const wiped = listed.find(({ id }) => this.#wire.refusalOf(id, Number.POSITIVE_INFINITY)?.isEmpty === true)
+    if (wiped === undefined) return UNDER_WAY
+    return `${UNDER_WAY}. Nothing is accepted yet: if '${wiped.id}' lost its disk meanwhile, wipe them all and start again`
+  }
+
+  /** This node started with an empty log, and nothing was committed yet but its members. */
+  get isFirstStart(): boolean {
+    return this.#isFirstStart
   }
 
   /**
@@ -105,6 +125,7 @@ export class Founding {
     const wasHidden = this.#wasHidden
     this.#wasHidden = this.hidesLeader
     if (this.#wasHidden) return { roles: [], leader: undefined }
+    this.#isFirstStart &&= state.commitIndex <= (state.log.configurations.at(-1)?.index ?? 0)
     if (!wasHidden) return { roles, leader }
     const { role, currentTerm: term, leaderId: id } = state
     const began: RoleChange = { role, previous: 'follower', term, reason: 'the cluster is founded' }

@@ -18,7 +18,7 @@ import { bootNumber } from './store-identity.js'
 import type { PeersWire, RefusedHello, Room } from '../wire/wire.js'
 
 /** Election timeouts after which a voter that can be reached should have answered a candidate. */
-const DEAF_TIMEOUTS = 5
+export const DEAF_TIMEOUTS: number = 5
 
 type Log = Pick<NodeLog, 'cache' | 'reader' | 'writeIdentity'>
 
@@ -40,7 +40,7 @@ export interface PeerFacts {
   readonly lastRefusal: string | null
   /** Peers whose connection is up. */
   readonly connected: readonly NodeId[]
-  /** Peers whose connection has been up for several election timeouts. */
+  /** Peers whose connection has been up for several election timeouts; none during the first start, which may just be slow. */
   readonly longConnected: readonly NodeId[]
   /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
   readonly refusalOf: (peer: NodeId, withinMs: number) => RefusalFacts | null
@@ -117,7 +117,9 @@ export class Peers implements Room {
       hidesLeader: this.hidesLeader,
       lastRefusal: this.#inbound.lastRefusal,
       connected: this.connected,
-      longConnected: this.#inbound.connectedFor(DEAF_TIMEOUTS * settings.electionTimeoutMs),
+      longConnected: this.#founding.isFirstStart
+        ? []
+        : this.#inbound.connectedFor(DEAF_TIMEOUTS * settings.electionTimeoutMs),
       refusalOf: (peer, withinMs) => this.refusalOf(peer, withinMs),
       roundTripMs: (peer) => this.#inbound.roundTripMs(peer),
     }

@@ -81,6 +81,8 @@ interface DueQueries {
 
 /** For the log lines about slow writes and applies. */
 export interface LogNews {
+  /** Time since the process last stood still for seconds, ms; Infinity if it never did. No disk is to blame for what is longer ago. */
+  awakeMs(nowMs: number): number
   onWrite(tookMs: number): void
   /** The write under way takes too long. */
   onStall(tookMs: number, state: CoreView): void
@@ -91,6 +93,8 @@ export interface LogNews {
 /** What `peers` needs besides. */
 export interface PeersWire extends Wire {
   readonly narrator: PeerNews
+  /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
+  refusalOf(peer: NodeId, withinMs: number): RefusedHello | null
   /** Whether another room took the message, so that the core doesn't get it. */
   intercepts(from: NodeId, message: Message): boolean
 }

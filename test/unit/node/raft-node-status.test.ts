@@ -122,6 +122,7 @@ describe('a candidate that voters can hear and do not agree with', () => {
     const { network, clock } = await begin()
     const [asking, deaf] = cluster!.followers
     network.local(asking!.id).peerStatus(deaf!.id, 'up')
+    await clock.run(1_000)
     network.isolate(asking!.id)
     await cluster!.runUntil(() => asking!.status().role === 'preCandidate')
     expect(asking!.status().explanation).not.toMatch(/removed/)

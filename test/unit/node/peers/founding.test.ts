@@ -13,7 +13,7 @@ const LIST = bootstrapConfiguration(['a', 'b', 'c'].map((id) => ({ id, address: 
 /** A founding whose peers a test lets come and go. */
 function stage(id: string, bootstrap: typeof LIST | null = LIST) {
   const clock = new ManualClock()
-  const heard = new Map<string, Pick<Heard, 'nonce' | 'storeId' | 'hasList'>>()
+  const heard = new Map<string, Pick<Heard, 'nonce' | 'storeId' | 'hasList' | 'offeredNonce'>>()
   const [said, founded]: [string[], (readonly { id: string; storeId?: string | undefined }[])[]] = [[], []]
   const sent: { to: string; address: string | undefined; message: Message }[] = []
   const wire = new FakeWire({
@@ -33,10 +33,10 @@ function stage(id: string, bootstrap: typeof LIST | null = LIST) {
   }
   const founding = new Founding(wire, identity as unknown as Identity, new AddressBook(wire, 1))
   const up = (peer: string, nonce = '', hasList = nonce === '') => {
-    heard.set(peer, { nonce, storeId: `store-${peer}`, hasList })
+    heard.set(peer, { nonce, storeId: `store-${peer}`, hasList, offeredNonce: `offer-${peer}` })
     founding.onPeerStatus(peer, 'up')
   }
-  return { clock, founding, founded, identity, said, sent, state: wire.state, up }
+  return { clock, founding, founded, identity, said, sent, state: wire.state, up, wire }
 }
 
 describe('explanation', () => {
@@ -66,6 +66,16 @@ describe('explanation', () => {
     expect(founding.explanation).toMatch(
       /^Waiting for a to found the cluster: it was started without the bootstrap list/,
     )
+  })
+
+  test('speaks of no lost disk when another node was only brought in sooner', () => {
+    const { founding, up } = stage('b')
+    founding.begin()
+    up('a')
+    up('c', 'offer-a')
+    expect(founding.explanation).toMatch(/^The cluster is being founded: [^.]*$/)
+    up('c', 'an earlier founding')
+    expect(founding.explanation).toMatch(/its disk was lost/)
   })
 
   test('names whoever belongs to the cluster already, also where nobody listed does, and founds nothing', () => {
@@ -171,6 +181,25 @@ describe('newsOf', () => {
     Object.assign(state, { role: 'leader', currentTerm: 2, leaderId: 'a' })
     return output
   }
+
+  test('names a lost disk only when a member has come with an empty one', () => {
+    const { founding, state, wire } = stage('a')
+    state.log.configurations.push({ index: 1, configuration: alone })
+    expect(founding.explanation).not.toMatch(/disk/)
+    Object.assign(wire, { refusalOf: (id: string) => (id === 'c' ? { isEmpty: true } : null) })
+    expect(founding.explanation).toMatch(/if 'c' lost its disk meanwhile, wipe them all/)
+  })
+
+  test('counts as the first start until more than the members is committed', () => {
+    const { founding, state } = stage('a')
+    state.log.configurations.push({ index: 1, configuration: alone }, { index: 3, configuration: LIST })
+    const isFirstAt = (commitIndex: number): boolean => {
+      state.commitIndex = commitIndex
+      founding.newsOf(new Output())
+      return founding.isFirstStart
+    }
+    expect([2, 3, 4].map(isFirstAt)).toEqual([true, true, false])
+  })
 
   test('keeps a leader to itself until the others are in, and then tells what was missed, once', () => {
     const { founding, state } = stage('a')

@@ -1,0 +1,55 @@
+// What processes say when they start slowly, or wake from a sleep: only what is true.
+import { memoryStorage, type RaftStorage } from 'helios-raft'
+import { describe, expect, it } from 'vitest'
+import { ALIVE_MS, Fleet } from './fleet.js'
+
+const IDS = ['a', 'b', 'c']
+
+/** Only the write with which a store is opened is quick. */
+function slowStorage({ clock }: Fleet, writeMs: () => number): RaftStorage {
+  const storage = memoryStorage()
+  const write = storage.logStore.write.bind(storage.logStore)
+  let writeCount = 0
+  storage.logStore.write = async (batch) => {
+    const tookMs = writeCount++ === 0 ? 0 : writeMs()
+    await new Promise<void>((resolve) => clock.schedule(clock.now() + tookMs, resolve))
+    return write(batch)
+  }
+  return storage
+}
+
+describe('a first start that takes long', () => {
+  it('speaks of no lost disk and no removed member', async () => {
+    const fleet = new Fleet()
+    let writeMs = 1_500
+    const said = new Set<string | null>()
+    const founding = fleet.found(IDS, () => ({ storage: slowStorage(fleet, () => writeMs) }))
+    const look = (): void => {
+      for (const { node } of fleet.running.values()) said.add(node.status().explanation)
+      fleet.clock.schedule(fleet.clock.now() + 100, look)
+    }
+    look()
+    fleet.clock.schedule(fleet.clock.now() + 6_000, () => (writeMs = 0))
+    await founding
+    const all = [...said, ...fleet.warnings].join('\n')
+    expect(all).toMatch(/does not answer yet: The cluster is being founded/)
+    expect(all).toMatch(/is being added by the leader 'a'/)
+    expect(all).not.toMatch(/lost|another disk|wipe|removed|Wall clock/)
+  })
+})
+
+describe('processes whose machine slept', () => {
+  it('say so, and take nobody for dead but one that stays silent afterwards', async () => {
+    const fleet = new Fleet()
+    await fleet.found(IDS)
+    await fleet.run(ALIVE_MS)
+    fleet.warnings.length = 0
+    fleet.clock.jump(15_000)
+    await fleet.run(2 * ALIVE_MS)
+    expect(fleet.warnings).toEqual(IDS.map(() => expect.stringContaining('this process stood still for 15 s')))
+    await fleet.kill(fleet.followers[0]!)
+    fleet.clock.jump(15_000)
+    await fleet.run(1.5 * ALIVE_MS)
+    expect(fleet.warnings.filter((text) => text.includes('was silent for too long'))).toHaveLength(1)
+  })
+})

@@ -1,0 +1,79 @@
+// What a node says after its process stood still (H105).
+import { describe, expect, it } from 'vitest'
+import { LONG_PAUSE_MS, PauseWatch } from '../../../../src/node/driver/pause-watch.js'
+import { bytes, TestCluster } from '../harness.js'
+
+async function started(ids = ['a', 'b', 'c']) {
+  const warnings: string[] = []
+  const warn = ({ node }: { node?: string }, text: string): void => void warnings.push(`${node}: ${text}`)
+  const logger = { debug() {}, info() {}, warn, error: warn }
+  const cluster = await new TestCluster({ ids, options: { logger } }).start()
+  await cluster.clock.run(1_000)
+  warnings.length = 0
+  return { cluster, warnings }
+}
+
+describe('a node that stood still', () => {
+  it('says so once, and blames neither its disk nor its peers', async () => {
+    const { cluster, warnings } = await started()
+    const { leader, clock, network } = cluster
+    const [store, peer] = [cluster.store(leader.id), cluster.followers[0]!.id]
+    store.isHeld = true
+    const proposal = leader.propose(bytes(1), { timeoutMs: 60_000 })
+    await clock.run(10)
+    clock.jump(15_000)
+    network.local(leader.id).peerStatus(peer, 'reset')
+    await clock.run(10)
+    store.isHeld = false
+    store.release()
+    await cluster.settled(proposal)
+    await clock.run(1_000)
+    expect(warnings.toSorted()).toEqual(
+      cluster.ids.map((id) => expect.stringMatching(`^${id}: .* this process stood still for 15 s: `)),
+    )
+    expect(leader.isLeader).toBe(true)
+    network.local(leader.id).peerStatus(peer, 'reset')
+    expect(warnings.at(-1)).toBe(`${leader.id}: Peer unreachable`)
+    await cluster.stop()
+  })
+
+  it('still names a disk that hangs on afterwards', async () => {
+    const { cluster, warnings } = await started(['a'])
+    cluster.store('a').isHeld = true
+    cluster.leader.propose(bytes(1)).catch(() => {})
+    await cluster.clock.run(10)
+    cluster.clock.jump(15_000)
+    await cluster.clock.run(2_000)
+    expect(warnings).toEqual([expect.stringContaining('stood still'), expect.stringContaining('Slow fsync, still')])
+    await cluster.stop()
+  })
+})
+
+describe('a node that waits for its disk while it stops', () => {
+  it('does not take the missing turns for a pause', async () => {
+    const { cluster, warnings } = await started(['a'])
+    cluster.store('a').isHeld = true
+    cluster.leader.propose(bytes(1)).catch(() => {})
+    await cluster.clock.run(10)
+    const stopping = cluster.leader.stop({ transferMs: 0 }).catch(() => {})
+    await cluster.clock.run(2 * LONG_PAUSE_MS)
+    cluster.store('a').release()
+    await cluster.settled(stopping)
+    expect(warnings.join()).not.toContain('stood still')
+  })
+})
+
+describe('PauseWatch', () => {
+  it.each([
+    [LONG_PAUSE_MS - 1, []],
+    [LONG_PAUSE_MS, [LONG_PAUSE_MS]],
+    [LONG_PAUSE_MS + 1, [LONG_PAUSE_MS + 1]],
+  ])('tells of a turn that is %d ms late: %j', (lateMs, told) => {
+    const pauses: number[] = []
+    const watch = new PauseWatch({ electionTimeoutMs: 10_000 }, (pausedMs) => pauses.push(pausedMs))
+    watch.onTurn(100_000)
+    watch.onTurn(105_000 + lateMs)
+    watch.onTurn(105_000 + lateMs)
+    expect(pauses).toEqual(told)
+  })
+})
