@@ -109,9 +109,9 @@ export class Outbound {
    */
   #avoidsRepeat(lane: Lane, range: AppendRange): boolean {
     const sent = lane.inflight.at(-1)
-    if (sent === undefined || range.first > sent.last || range.last < range.first) return false
+    if (sent === undefined || range.first > sent.last) return false
     if (!this.#wire.rules.asksFirst(lane.inflightBytes > CHEAP_BYTES)) return false
-    if (!this.#isReplicating(lane)) {
+    if (!this.#isReplicating(lane) || range.last < range.first) {
       this.#askBefore(lane, range)
       return true
     }

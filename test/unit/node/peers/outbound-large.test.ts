@@ -38,11 +38,14 @@ describe('Outbound', () => {
     ])
   })
 
-  test('goes on after those that are under way when the first of them arrives after all', async () => {
-    const { send, acknowledge } = await leaderWith(2 * CHEAP_BYTES)
-    send('replicate', 21, 22)
-    send('probe', 21, 23)
-    acknowledge(21)
-    expect(send('replicate', 22, 23)).toEqual([[22, 23, 23]])
-  })
+  test.each([23, 20])(
+    'goes on after those that are under way when one arrives after a probe up to %d',
+    async (last) => {
+      const { send, acknowledge } = await leaderWith(2 * CHEAP_BYTES)
+      send('replicate', 21, 22)
+      send('probe', 21, last)
+      acknowledge(21)
+      expect(send('replicate', 22, 23)).toEqual([[22, 23, 23]])
+    },
+  )
 })
