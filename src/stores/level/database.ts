@@ -52,6 +52,11 @@ export interface LevelDatabase {
   iterator(options: LevelRange): LevelIterator
   /** Removes everything in the range, in any number of steps, and not durably. */
   clear(options: LevelRange): Promise<void>
+  /**
+   * Gives the space of removed keys in `first..last` back to the disk, while reads and writes go on. Only for databases that
+   * don't do that soon by themselves. `close` waits for it.
+   */
+  compactRange?(first: Uint8Array, last: Uint8Array, options: BytesOptions): Promise<void>
   /** For the node. Only for databases that know it. */
   readonly storePlace?: StorePlace | undefined
   /** Space that the database takes on its disk, bytes. Only for databases that know it. */

@@ -1,8 +1,9 @@
 // Writes to an open LevelDB, one write at a time, and numbers the durable ones. Does what LevelDB leaves undone: it notes
 // down how far the log has come, and on macOS it syncs the journal. LevelDB goes on in another journal only when
-// something is written, so while nothing is, the newest one has the last write.
+// something is written or it is told to compact, so while neither happens, the newest one has the last write.
 import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { hasCode } from '../../values.js'
 import type { DirectoryLock } from '../files/directory-lock.js'
 import { syncDirectory } from '../files/directory.js'
 import { whenFree } from '../files/shortage.js'
@@ -36,6 +37,8 @@ export class JournalWriter {
   #journal: number
   /** Whether nothing was written after it. */
   #isLast = false
+  /** Calls of `compact` that are under way. */
+  #compactions = 0
   #notedWrite = 0
   #syncedJournal = 0
   #timer: NodeJS.Timeout | null = null
@@ -61,10 +64,11 @@ export class JournalWriter {
   /** Has `write` write a batch with the next number. It is durable when this resolves. */
   async commit(write: (number: number, options: { readonly sync: boolean }) => Promise<void>): Promise<void> {
     await this.run(async () => {
+      const staysNewest = this.#compactions === 0
       await write(this.#write + 1, { sync: !this.#syncsItself })
-      if (this.#syncsItself) await this.#syncJournal()
+      if (this.#syncsItself) await this.#syncJournals(staysNewest)
       this.#write += 1
-      this.#isLast = true
+      this.#isLast = staysNewest
     })
     this.#timer ??= setTimeout(() => {
       this.#timer = null
@@ -78,6 +82,18 @@ export class JournalWriter {
       this.#isLast = false
       await this.#lock.guard(work)
     })
+  }
+
+  /** Runs a compaction beside the writes. At some moment of it LevelDB begins another journal. */
+  async compact(work: () => Promise<void>): Promise<void> {
+    await this.run(async () => {
+      this.#compactions += 1
+    })
+    try {
+      await work()
+    } finally {
+      this.#compactions -= 1
+    }
   }
 
   /** Notes down the last durable write, after the database was closed. Idempotent. */
@@ -112,9 +128,15 @@ export class JournalWriter {
     return { journal, write: this.#write }
   }
 
-  async #syncJournal(): Promise<void> {
-    const newest = await newestJournal(this.#folder)
-    await this.#syncFile(join(this.#folder, journalName(newest)))
+  async #syncJournals(isInNewest: boolean): Promise<void> {
+    const names = await whenFree(() => readdir(this.#folder))
+    const newest = newestOf(names)
+    for (const journal of isInNewest ? [newest] : journalsAmong(names)) {
+      await this.#syncFile(join(this.#folder, journalName(journal))).catch((error: unknown) => {
+        // LevelDB removes a journal when its content is in a table.
+        if (isInNewest || !hasCode(error, 'ENOENT')) throw error
+      })
+    }
     if (newest !== this.#syncedJournal) await syncDirectory(this.#folder)
     this.#syncedJournal = newest
   }

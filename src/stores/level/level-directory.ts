@@ -92,6 +92,10 @@ export class LevelDirectory implements LevelDatabase {
     await this.#required().write(({ level, journal }) => journal.run(() => level.clear(options)))
   }
 
+  async compactRange(first: Uint8Array, last: Uint8Array, options: BytesOptions): Promise<void> {
+    await this.#required().compactRange(first, last, options)
+  }
+
   async sizeBytes(): Promise<number> {
     return await sizeOfFiles(logFolder(this.location, 'level'))
   }

@@ -24,6 +24,8 @@ export interface LevelLogStoreOptions {
 
 /** Entries that one step of a compaction removes, so that a write never waits for all of them. */
 const TRIM_ENTRIES = 1000
+/** Written between two requests to give the space of removed entries back, bytes. */
+const RECLAIM_BYTES = 32 * 1024 * 1024
 /** Entries that one call of an iterator returns. */
 const PAGE_ENTRIES = 256
 /** Bytes that one call of an iterator returns, but at least one entry. */
@@ -46,6 +48,9 @@ export class LevelLogStore implements LogStore {
   #measuredBytes: number | null = null
   /** Bytes of the entries written since then. */
   #addedBytes = 0
+  /** Bytes that were there at the start, or written since space was last given back. */
+  #unreclaimedBytes = 0
+  #isReclaiming = false
   /**
    * The write under way replaces the entries from this index on. It isn't known yet whether the database has done it.
    */
@@ -94,6 +99,7 @@ export class LevelLogStore implements LogStore {
       this.#shape = shape
       this.#trimmedIndex = 0
       if (this.#database.sizeBytes !== undefined) await this.#measure()
+      this.#unreclaimedBytes = this.#measuredBytes ?? 0
       return log
     } catch (error) {
       const failure = databaseFailure(this.#place, 'Opening the log', error)
@@ -167,6 +173,7 @@ export class LevelLogStore implements LogStore {
       this.#shape = shape
     })
     while (await this.#serial.run(() => this.#trim()));
+    void this.#reclaim()
     if (this.#database.sizeBytes !== undefined) await this.#measure()
   }
 
@@ -183,6 +190,20 @@ export class LevelLogStore implements LogStore {
       }
       this.#release()
     })
+  }
+
+  /**
+   * By itself LevelDB keeps removed entries until it holds gigabytes (H86). Nobody waits for this, because reads would have to. If it
+   * fails, the next write says what is wrong with the disk.
+   */
+  async #reclaim(): Promise<void> {
+    if (this.#isReclaiming || this.#unreclaimedBytes < RECLAIM_BYTES || !this.#opened || this.#failure !== null) return
+    this.#isReclaiming = true
+    this.#unreclaimedBytes = 0
+    const [first, last] = [keyOf(TABLE.entry, 0), keyOf(TABLE.entry, this.#trimmedIndex)]
+    await this.#database.compactRange?.(first, last, BYTES).catch(() => undefined)
+    this.#isReclaiming = false
+    await this.#measure()
   }
 
   /** Only for `sizeBytes`: a failure does no harm to the log. */
@@ -229,6 +250,7 @@ export class LevelLogStore implements LogStore {
       const record = encodeEntry(entry)
       operations.put(keyOf(TABLE.entry, entry.index), record, BYTES)
       this.#addedBytes += record.byteLength
+      this.#unreclaimedBytes += record.byteLength
     }
     if (shape !== this.#shape) this.#putIndex(operations, shape, entries)
     if (hardState !== undefined) put(operations, META.hardState, (key) => encodeHardState(key, hardState))

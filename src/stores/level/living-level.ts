@@ -3,7 +3,7 @@
 // for that reason has reached the disk, so the write is repeated then (H78). Reads wait meanwhile.
 import type { Level } from 'level'
 import { needDescriptors, whenFree } from '../files/shortage.js'
-import type { BytesOptions, LevelIterator, LevelRange } from './database.js'
+import type { BytesOptions, LevelDatabase, LevelIterator, LevelRange } from './database.js'
 import { lacksFiles } from './failures.js'
 import type { JournalWriter } from './journal-writer.js'
 
@@ -62,6 +62,14 @@ export class LivingLevel {
   async get(key: Uint8Array, options: BytesOptions): Promise<Uint8Array | undefined> {
     await this.#gate?.whenOpen
     return await this.#opened.level.get(key, options)
+  }
+
+  async compactRange(first: Uint8Array, last: Uint8Array, options: BytesOptions): Promise<void> {
+    await this.#gate?.whenOpen
+    const { level, journal } = this.#opened
+    // The type of `Level` has only what its build for browsers has, too.
+    const native = level as Pick<LevelDatabase, 'compactRange' | 'close'>
+    await journal.compact(async () => await native.compactRange?.(first, last, options))
   }
 
   iterator(options: LevelRange): LevelIterator {

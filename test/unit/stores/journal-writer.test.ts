@@ -1,9 +1,9 @@
-// What is noted down of a LevelDB log when it is closed, also when that is tried twice.
+// What is noted down of a LevelDB log when it is closed, also when that is tried twice, and what a compaction changes about it.
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { expect, test } from 'vitest'
-import { JournalWriter } from '../../../src/stores/level/journal-writer.js'
+import { basename, join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { JournalWriter, type JournalWriterOptions } from '../../../src/stores/level/journal-writer.js'
 import { readReached } from '../../../src/stores/level/reached.js'
 
 test('a write that could not be noted at first is never noted for a journal that was begun later', async () => {
@@ -24,4 +24,25 @@ test('a write that could not be noted at first is never noted for a journal that
   } finally {
     await rm(root, { recursive: true })
   }
+})
+
+/** A journal 5 with one write, which is made while a compaction runs that begins journal 9 right after it. */
+async function writeDuringCompaction(options: JournalWriterOptions = {}): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'helios-journal-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  await writeFile(join(folder, '000005.log'), '')
+  const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write() }, ...options })
+  await journal.compact(() => journal.commit(() => writeFile(join(folder, '000009.log'), '')))
+  await journal.close()
+  return folder
+}
+
+test('a write is not noted for the empty journal that a compaction has begun after it', async () => {
+  expect(await readReached(await writeDuringCompaction())).toEqual({ journal: 5, write: 1 })
+})
+
+test('on macOS the journal that has a write is synced, although a compaction has begun another one', async () => {
+  const synced: string[] = []
+  await writeDuringCompaction({ platform: 'darwin', syncFile: async (path) => void synced.push(basename(path)) })
+  expect(synced).toContain('000005.log')
 })
