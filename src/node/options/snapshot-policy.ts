@@ -19,6 +19,11 @@ export interface SnapshotPolicy {
   everyMs?: number | undefined
   /** Entries that the log keeps after a snapshot, for followers that lag a little; `Infinity` keeps all. @defaultValue 10,000 */
   trailingEntries?: number | undefined
+  /**
+   * Most payload of those entries, bytes; `Infinity` for no limit.
+   * @defaultValue 64 MiB, or the size of the snapshot if that is more; no limit where `trailingEntries` is above its default
+   */
+  trailingBytes?: number | undefined
 }
 
 /** The numbers of a policy; null for no interval. */
@@ -27,12 +32,13 @@ interface SnapshotThresholds {
   readonly everyBytes: number
   readonly everyMs: number | null
   readonly trailingEntries: number
+  readonly trailingBytes: number
 }
 
 /** A policy with the defaults filled in. */
 export interface ResolvedSnapshotPolicy extends SnapshotThresholds {
   /** Whether the option was given; otherwise it is the default. */
-  readonly isGiven: { readonly everyEntries: boolean; readonly everyBytes: boolean }
+  readonly isGiven: { readonly everyEntries: boolean; readonly everyBytes: boolean; readonly trailingBytes: boolean }
 }
 
 /** To replay an entry at a restart takes as long as to restore this many bytes of a snapshot, on top of its payload. */
@@ -44,6 +50,7 @@ export const SNAPSHOT_DEFAULTS: SnapshotThresholds = Object.freeze({
   everyBytes: 64 * 1024 * 1024,
   everyMs: null,
   trailingEntries: 10_000,
+  trailingBytes: 64 * 1024 * 1024,
 })
 
 /** Until the last snapshot began `ms` ago, the default of `everyEntries` is multiplied by `times`. */
@@ -54,7 +61,7 @@ const MAX_INTERVAL_MS = 2 ** 30
 
 const NOTHING_GIVEN: ResolvedSnapshotPolicy = Object.freeze({
   ...SNAPSHOT_DEFAULTS,
-  isGiven: Object.freeze({ everyEntries: false, everyBytes: false }),
+  isGiven: Object.freeze({ everyEntries: false, everyBytes: false, trailingBytes: false }),
 })
 
 /**
@@ -70,12 +77,21 @@ export function resolveSnapshotPolicy(
   const everyEntries = countOf('everyEntries', given, 1) ?? base.everyEntries
   const everyBytes = countOf('everyBytes', given, 1) ?? base.everyBytes
   const trailingEntries = countOf('trailingEntries', given, 0) ?? base.trailingEntries
+  const trailingBytes = countOf('trailingBytes', given, 0) ?? base.trailingBytes
   const everyMs = given.everyMs === undefined ? base.everyMs : intervalOf(given.everyMs)
   const isGiven = {
     everyEntries: base.isGiven.everyEntries || given.everyEntries !== undefined,
     everyBytes: base.isGiven.everyBytes || given.everyBytes !== undefined,
+    trailingBytes: base.isGiven.trailingBytes || given.trailingBytes !== undefined,
   }
-  return Object.freeze({ everyEntries, everyBytes, everyMs, trailingEntries, isGiven })
+  return Object.freeze({ everyEntries, everyBytes, everyMs, trailingEntries, trailingBytes, isGiven })
+}
+
+/** Most payload that the log keeps after a snapshot of that size. Who asks for more entries than the default gets them all. */
+export function trailingBytesOf(policy: ResolvedSnapshotPolicy, snapshotBytes: number): number {
+  if (policy.isGiven.trailingBytes) return policy.trailingBytes
+  if (policy.trailingEntries > SNAPSHOT_DEFAULTS.trailingEntries) return Number.POSITIVE_INFINITY
+  return Math.max(policy.trailingBytes, snapshotBytes)
 }
 
 /** What was applied since the last snapshot, and how large that snapshot is. */
@@ -116,7 +132,7 @@ function intervalOf(everyMs: number): number | null {
 }
 
 function countOf(
-  name: 'everyEntries' | 'everyBytes' | 'trailingEntries',
+  name: Exclude<keyof SnapshotPolicy, 'everyMs'>,
   given: SnapshotPolicy,
   least: number,
 ): number | undefined {

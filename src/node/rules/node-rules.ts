@@ -49,6 +49,8 @@ export interface NodeRules {
   mayQuery(work: ApplierWork, isCaughtUp: boolean): boolean
   /** Whether a snapshot is given up, because the state machine gave no chunk of it for that long. */
   isSnapshotHung(waitedMs: number, patienceMs: number): boolean
+  /** The last entry that the log may forget after a snapshot: it keeps no more than either limit allows (H86). */
+  compactableIndex(allowed: { readonly byEntries: LogIndex; readonly byBytes: LogIndex }): LogIndex
   /** Whether to send a range of entries. `isCurrent`: it was asked for in the current term and replication session (H98, H128). */
   maySendRange(isCurrent: boolean): boolean
   /** Whether a message with `entryCount` entries is full. An empty message always takes an entry (H124). */
@@ -90,6 +92,8 @@ export const NODE_RULES: NodeRules = Object.freeze({
   mayQuery: ({ isApplying, queryCount }: ApplierWork, isCaughtUp: boolean) => {
     return !isApplying && (queryCount === 0 || isCaughtUp)
   },
+  compactableIndex: ({ byEntries, byBytes }: { byEntries: LogIndex; byBytes: LogIndex }) =>
+    Math.max(byEntries, byBytes),
   maySendRange: (isCurrent: boolean) => isCurrent,
   endsMessage: (entryCount: number, isOverLimits: boolean) => entryCount > 0 && isOverLimits,
   asksFirst: (isCostly: boolean) => isCostly,

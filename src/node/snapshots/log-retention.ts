@@ -1,46 +1,88 @@
-// How much of the log is kept after a snapshot: the trailing entries of the policy in any case, and more for a peer that catches
-// up, within a limit of bytes. Counts the bytes; the core judges entries and peers.
+// How much of the log is kept after a snapshot: the trailing entries of the policy, and more for a peer that catches up, each within
+// a limit of bytes (H86). Counts the bytes as they are applied; the core judges entries and peers.
 import type { SnapshotTakenEvent } from '../../core/event.js'
 import type { LogIndex } from '../../core/types.js'
-import type { ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
+import { type ResolvedSnapshotPolicy, trailingBytesOf } from '../options/snapshot-policy.js'
+import type { NodeRules } from '../rules/node-rules.js'
 
-/** Limit for the payload that is kept for peers, bytes. After a larger snapshot it is the size of that. */
-export const MAX_BYTES_KEPT_FOR_PEERS: number = 1024 * 1024 * 1024
-/** How many marks fall within that limit. */
+/**
+ * Limit for the payload that is kept for peers, bytes; or twice the size of the snapshot, if that is more. A peer needs what was
+ * written since the snapshot that it gets, and what is written during the transfer. Each is at most about as large as the snapshot,
+ * unless the peer is too slow ever to catch up (H58).
+ */
+export const MAX_BYTES_KEPT_FOR_PEERS: number = 128 * 1024 * 1024
+/** How many marks fall within a limit. The log keeps up to one such part of it less. */
 const MARKS = 64
 
-interface Taken {
-  readonly lastIncludedIndex: LogIndex
-  /** Size of the snapshot. */
-  readonly sizeBytes: number
-  /** Payload that was applied since the start, up to that index or a little further. */
+/** How far the node has applied. */
+interface Applied {
+  readonly appliedIndex: LogIndex
+  /** Payload since the start. */
   readonly appliedBytes: number
 }
 
-/** Read anew each time, because it can change. */
-interface RetentionSettings {
-  readonly snapshot: Pick<ResolvedSnapshotPolicy, 'trailingEntries'>
+interface RetentionWire {
+  /** Read each time, because it can change. */
+  readonly settings: { readonly snapshot: ResolvedSnapshotPolicy }
+  readonly rules: Pick<NodeRules, 'compactableIndex'>
+}
+
+/** What the node began with. */
+interface Beginning {
+  /** Of its snapshot; 0 for none. */
+  readonly snapshotIndex: LogIndex
+  /** Size of its whole log; 0 if the store doesn't know. */
+  readonly logBytes: number
 }
 
 export class LogRetention {
-  readonly #settings: RetentionSettings
-  /** Index and applied bytes at that index, ascending. Bytes from before the start don't count. */
-  #marks: { readonly index: LogIndex; readonly bytes: number }[] = []
+  readonly #wire: RetentionWire
+  readonly #trailing: LogTail
+  readonly #forPeers: LogTail
 
-  constructor(settings: RetentionSettings) {
-    this.#settings = settings
+  constructor(wire: RetentionWire, beginning: Beginning) {
+    this.#wire = wire
+    this.#trailing = new LogTail(beginning)
+    this.#forPeers = new LogTail(beginning)
   }
 
-  /** What the log may forget now that a snapshot is durable. */
-  onTaken({ lastIncludedIndex, sizeBytes, appliedBytes }: Taken): Omit<SnapshotTakenEvent, 'type' | 'now'> {
-    const mostBytes = Math.max(MAX_BYTES_KEPT_FOR_PEERS, sizeBytes)
-    const floor = this.#marks.findLastIndex(({ bytes }) => appliedBytes - bytes >= mostBytes)
-    const expendableIndex = this.#marks[floor]?.index ?? 0
-    this.#marks.splice(0, floor)
-    const newest = this.#marks.at(-1)
-    if (newest === undefined || appliedBytes - newest.bytes >= mostBytes / MARKS)
-      this.#marks.push({ index: lastIncludedIndex, bytes: appliedBytes })
-    const compactableIndex = Math.max(0, lastIncludedIndex - this.#settings.snapshot.trailingEntries)
-    return { lastIncludedIndex, compactableIndex, expendableIndex }
+  /** Called after each entry. @param snapshotBytes - size of the latest snapshot */
+  onApplied(applied: Applied, snapshotBytes: number): void {
+    this.#trailing.extend(applied, trailingBytesOf(this.#wire.settings.snapshot, snapshotBytes))
+    this.#forPeers.extend(applied, Math.max(MAX_BYTES_KEPT_FOR_PEERS, 2 * snapshotBytes))
+  }
+
+  /** What the log may forget once a snapshot of what is applied now is durable. */
+  forgettable(applied: Applied, snapshotBytes: number): Omit<SnapshotTakenEvent, 'type' | 'now'> {
+    this.onApplied(applied, snapshotBytes)
+    const { settings, rules } = this.#wire
+    const { appliedIndex: lastIncludedIndex } = applied
+    const byEntries = Math.max(0, lastIncludedIndex - settings.snapshot.trailingEntries)
+    const compactableIndex = rules.compactableIndex({ byEntries, byBytes: this.#trailing.baseIndex })
+    return { lastIncludedIndex, compactableIndex, expendableIndex: this.#forPeers.baseIndex }
+  }
+}
+
+/** The newest applied entries that fit a limit of bytes. */
+class LogTail {
+  /** Both numbers rise. Never empty. */
+  readonly #marks: Applied[]
+
+  /** Nobody has counted the entries before the snapshot. They may be all of the log, so they count as that. */
+  constructor({ snapshotIndex, logBytes }: Beginning) {
+    this.#marks = [{ appliedIndex: snapshotIndex, appliedBytes: 0 }]
+    if (snapshotIndex > 0) this.#marks.unshift({ appliedIndex: 0, appliedBytes: -logBytes })
+  }
+
+  /** The entries after this one fit. */
+  get baseIndex(): LogIndex {
+    return (this.#marks[0] as Applied).appliedIndex
+  }
+
+  extend({ appliedIndex, appliedBytes }: Applied, limitBytes: number): void {
+    const marks = this.#marks
+    if (appliedBytes - (marks.at(-1) as Applied).appliedBytes > limitBytes / MARKS)
+      marks.push({ appliedIndex, appliedBytes })
+    while (appliedBytes - (marks[0] as Applied).appliedBytes > limitBytes) marks.shift()
   }
 }

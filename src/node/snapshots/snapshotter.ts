@@ -41,6 +41,15 @@ export interface LatestSnapshot {
 
 type Applied = Pick<NodeLog, 'appliedIndex' | 'appliedTimestamp' | 'appliedBytes'>
 
+/** What is known of a snapshot that is durable, besides its meta. */
+interface Taken {
+  readonly sizeBytes: number
+  /** `appliedBytes` when it began. */
+  readonly bytes: number
+  readonly beganAt: number
+  readonly forgettable: ReturnType<LogRetention['forgettable']>
+}
+
 export class Snapshotter {
   readonly #wire: SnapshotsWire
   readonly #log: Applied
@@ -79,7 +88,10 @@ export class Snapshotter {
     this.#latestBytes = latest.snapshotBytes
     this.#random = { prng: jitterSeed(wire.options.id, wire.options.seed) }
     this.#calls = new SnapshotCalls(calls)
-    this.#retention = new LogRetention(wire.settings)
+    this.#retention = new LogRetention(wire, {
+      snapshotIndex: this.snapshotIndex,
+      logBytes: wire.options.logStore.sizeBytes ?? 0,
+    })
   }
 
   /** Index of the newest snapshot that was taken here or restored; 0 for none. */
@@ -116,6 +128,7 @@ export class Snapshotter {
    * rejects. Null when applying may go on at once.
    */
   checkpoint(): Promise<void> | null {
+    this.#retention.onApplied(this.#log, this.#latestBytes)
     return this.#isDue() ? this.#begin() : null
   }
 
@@ -211,6 +224,7 @@ export class Snapshotter {
     const { stateMachine, snapshotStore: store, clock, spans } = this.#wire.options
     const meta = snapshotMeta(this.#wire.state, this.#log)
     const bytes = this.#log.appliedBytes
+    const forgettable = this.#retention.forgettable(this.#log, this.#latestBytes)
     const writing = new SnapshotWriting({ stateMachine, store, meta, clock, applied: this.#log })
     this.#writing = writing
     const beganAt = clock.now()
@@ -219,7 +233,7 @@ export class Snapshotter {
       (sizeBytes) => {
         span?.end()
         this.#patienceMs = Math.min(Math.max(CHUNK_PATIENCE_MS, 2 * writing.longestWaitMs), MAX_CHUNK_PATIENCE_MS)
-        this.#onTaken(meta, { sizeBytes, bytes, beganAt })
+        this.#onTaken(meta, { sizeBytes, bytes, beganAt, forgettable })
       },
       (error: RaftError) => {
         span?.end(error)
@@ -229,8 +243,7 @@ export class Snapshotter {
     return writing.checkpoint
   }
 
-  #onTaken(meta: SnapshotMeta, taken: { sizeBytes: number; bytes: number; beganAt: number }): void {
-    const { sizeBytes, bytes, beganAt } = taken
+  #onTaken(meta: SnapshotMeta, { sizeBytes, bytes, beganAt, forgettable }: Taken): void {
     this.#writing = null
     if (this.#isClosed) return
     this.#failures = 0
@@ -246,7 +259,6 @@ export class Snapshotter {
     this.#wire.onSnapshotTaken(meta, () => {
       for (const call of answered) call.resolve(structuredClone(meta))
     })
-    const forgettable = this.#retention.onTaken({ lastIncludedIndex, sizeBytes, appliedBytes: this.#log.appliedBytes })
     this.#wire.push({ type: 'snapshotTaken', ...forgettable })
     // Other calls may want another snapshot.
     this.#wire.wake()

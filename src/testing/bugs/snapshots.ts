@@ -35,6 +35,12 @@ export const SNAPSHOT_BUGS: BugTable = {
         event.type === 'snapshotTaken' ? { ...event, compactableIndex: event.lastIncludedIndex } : event,
     })),
   },
+  'trailing-bytes-not-counted': {
+    description: 'the log keeps its trailing entries however large they are, until the disk is full',
+    hazard: 'H86',
+    profile: 'snapshots',
+    internals: { nodeRules: { compactableIndex: ({ byEntries }) => byEntries } },
+  },
   'compaction-ignores-peers': {
     description: 'a leader forgets what peers that it hears have not got yet',
     hazard: 'H58',

@@ -105,6 +105,9 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       onStep: (id, event, state) => {
         if (event.type === 'snapshotReceived' && state.installing !== null) this.#spring('installing', id)
         if (event.type === 'snapshotInstalled' && event.outcome === 'installed') this.#spring('installed', id)
+        const trailingBytes = shape.options?.snapshot?.trailingBytes
+        if (event.type === 'snapshotTaken' && trailingBytes !== undefined)
+          invariants.snapshots.keeps(id, state, trailingBytes)
       },
     }
     const bootstrap = bootstrapOf(shape)

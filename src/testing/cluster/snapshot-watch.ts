@@ -1,6 +1,6 @@
 // Passes on what the disk of a simulated process reports of snapshots and compactions to the trace, the coverage and the judge.
 import type { NodeId } from '../../core/types.js'
-import { SNAPSHOT_DEFAULTS, type SnapshotPolicy } from '../../node/options/snapshot-policy.js'
+import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
 import type { Coverage } from '../judge/coverage.js'
 import type { Invariants } from '../judge/invariants.js'
 import type { Timeline } from '../world/timeline.js'
@@ -23,7 +23,8 @@ interface WatchedSnapshots {
 /** The part of a DiskWatch that snapshots need. */
 export function snapshotWatch(watched: WatchedSnapshots): Pick<DiskWatch, 'onForget' | 'onSnapshot' | 'onHit'> {
   const { id, timeline, trace, coverage, invariants, policy, process } = watched
-  const kept = policy?.trailingEntries ?? SNAPSHOT_DEFAULTS.trailingEntries
+  // Under a limit of bytes no number of entries is promised.
+  const kept = policy?.trailingBytes === undefined ? (policy?.trailingEntries ?? 0) : 0
   return {
     onForget: (index, isReset) => {
       trace.record(timeline.nowMs, id, 'forget', { index })

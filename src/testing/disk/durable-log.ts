@@ -16,11 +16,18 @@ export class DurableLog {
   /** The last entry that was forgotten; 0 and term 0 for none. */
   #base: { readonly index: LogIndex; readonly term: Term }
   #entries: LogEntry[]
+  #sizeBytes: number
 
   /** Empty, or as `origin` is now. */
   constructor(origin?: DurableLog) {
     this.#base = origin === undefined ? { index: 0, term: 0 } : origin.#base
     this.#entries = origin === undefined ? [] : origin.#entries.slice()
+    this.#sizeBytes = origin?.sizeBytes ?? 0
+  }
+
+  /** Payload of its entries. */
+  get sizeBytes(): number {
+    return this.#sizeBytes
   }
 
   get baseIndex(): LogIndex {
@@ -56,17 +63,20 @@ export class DurableLog {
     if (resetTo !== undefined) {
       this.#base = resetTo
       this.#entries = []
+      this.#sizeBytes = 0
     }
     const first = entries?.[0]
     if (entries === undefined || first === undefined) return
-    this.#entries.length = Math.min(this.#entries.length, Math.max(0, first.index - this.#base.index - 1))
+    const replaced = this.#entries.splice(Math.max(0, first.index - this.#base.index - 1))
     this.#entries.push(...entries)
+    this.#sizeBytes += payloadOf(entries) - payloadOf(replaced)
   }
 
   /** Forgets entries up to and including `index`, at most up to the last one. */
   compact(index: LogIndex): void {
     const last = this.at(Math.min(index, this.lastIndex))
     if (last === undefined) return
+    this.#sizeBytes -= payloadOf(this.#entries.slice(0, last.index - this.#base.index))
     this.#entries = this.#entries.slice(last.index - this.#base.index)
     this.#base = { index: last.index, term: last.term }
   }
@@ -100,4 +110,8 @@ export class DurableLog {
     const isContiguous = entries.every((entry, at) => entry.index === first.index + at)
     return isContiguous ? null : `entries from ${first.index} on are not contiguous`
   }
+}
+
+function payloadOf(entries: readonly LogEntry[]): number {
+  return entries.reduce((sum, { data }) => sum + data.length, 0)
 }

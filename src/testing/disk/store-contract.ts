@@ -5,6 +5,7 @@ import type { LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store
 
 interface StoreContract {
   readonly isWriting: () => boolean
+  readonly sizeBytes: () => number
   readonly onMisuse: (problem: string) => void
 }
 
@@ -18,6 +19,10 @@ export class ContractedStore implements LogStore {
   constructor(inner: LogStore, contract: StoreContract) {
     this.#inner = inner
     this.#contract = contract
+  }
+
+  get sizeBytes(): number {
+    return this.#contract.sizeBytes()
   }
 
   open(): Promise<RestoredLog> {

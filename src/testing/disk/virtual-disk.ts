@@ -166,7 +166,8 @@ export class VirtualDisk {
     const onMisuse = (problem: string): void => {
       if (!gate.isDead) watch?.onMisuse?.(problem)
     }
-    return new ContractedStore(this.#storeFor(gate, onMisuse), { isWriting: () => this.isWriting, onMisuse })
+    const contract = { isWriting: () => this.isWriting, sizeBytes: () => this.#held.log.sizeBytes, onMisuse }
+    return new ContractedStore(this.#storeFor(gate, onMisuse), contract)
   }
 
   #storeFor(gate: ProcessGate, onMisuse: (problem: string) => void): LogStore {

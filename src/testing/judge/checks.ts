@@ -45,6 +45,8 @@ export type Check =
   | 'snapshot-is-durable'
   /** A log forgot entries that it has to keep for other nodes. */
   | 'kept-for-others'
+  /** A log keeps more bytes after a snapshot than it may: sooner or later its disk is full. */
+  | 'log-is-bounded'
   /** A step of a core broke a rule for all steps; see `checkStep` of the core. */
   | 'step'
   /** A core or a node stopped itself by an assertion (`RAFT_INVARIANT`). */

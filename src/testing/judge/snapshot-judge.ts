@@ -67,6 +67,20 @@ export class SnapshotJudge {
     this.#fail('snapshot-is-durable', `${id}: the log forgets up to ${index}, and ${held} (H53)`)
   }
 
+  /**
+   * A core was told of its snapshot. It keeps at most `trailingBytes` of the entries that this holds (H86). A leader may keep more
+   * for its peers, and a log that is about to be replaced is left alone, so of these it is only asked what they may forget.
+   */
+  keeps(id: NodeId, state: CoreView, trailingBytes: number): void {
+    const { role, installing, snapshotIndex, compactableIndex, log } = state
+    const baseIndex = role === 'leader' || installing !== null ? compactableIndex : log.baseIndex
+    const kept = this.#context.committed.entries.slice(baseIndex, snapshotIndex)
+    const bytes = kept.reduce((sum, { entry }) => sum + entry.data.length, 0)
+    if (bytes <= trailingBytes) return
+    const problem = `${id}: the log keeps ${bytes} bytes that the snapshot of ${snapshotIndex} holds`
+    this.#fail('log-is-bounded', `${problem}, and at most ${trailingBytes} may stay (H86)`)
+  }
+
   /** Called after each step of a core: snapshot ≤ applied ≤ commit ≤ last, and a snapshot that the core relies on is durable. */
   observe(id: NodeId, state: CoreView, snapshotIndex: LogIndex): void {
     const { log, lastApplied, commitIndex } = state

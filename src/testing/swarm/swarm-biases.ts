@@ -216,6 +216,7 @@ function drawSnapshots({ random, unitMs, drawn }: Draw): Partial<Bent> {
     snapshot: {
       everyEntries: random.pick([random.integer(1, 5), random.integer(6, 40)]),
       trailingEntries: random.pick([0, random.integer(1, 20), random.integer(100, 400)]),
+      ...random.fork('trailing bytes').pick([{}, {}, { trailingBytes: 20 }, { trailingBytes: 300 }]),
     },
     disk: { ...drawn.disk, writeMs: [slowest / 10, slowest] },
     nemesis: { kinds, intervalMs: [pace / 4, pace * 2], durationMs: [unitMs / 4, unitMs * 2] },

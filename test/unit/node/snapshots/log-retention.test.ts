@@ -1,44 +1,77 @@
 import { describe, expect, test } from 'vitest'
-import { LogRetention, MAX_BYTES_KEPT_FOR_PEERS as MOST } from '../../../../src/node/snapshots/log-retention.js'
+import { resolveSnapshotPolicy, type SnapshotPolicy } from '../../../../src/node/options/snapshot-policy.js'
+import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
+import { LogRetention, MAX_BYTES_KEPT_FOR_PEERS } from '../../../../src/node/snapshots/log-retention.js'
 
-const taken = (lastIncludedIndex: number, appliedBytes: number, sizeBytes = 0) => {
-  return { lastIncludedIndex, appliedBytes, sizeBytes }
+const MIB = 1024 * 1024
+
+interface Life {
+  readonly policy?: SnapshotPolicy
+  readonly entryCount: number
+  readonly entryBytes: number
+  readonly snapshotBytes?: number
+  readonly beginning?: { readonly snapshotIndex: number; readonly logBytes: number }
+}
+
+/** How many entries stay after a snapshot at the end of that life: in any case, and at most for peers. */
+function kept(life: Life): { trailing: number; forPeers: number } {
+  const { policy = {}, entryCount, entryBytes, snapshotBytes = 0, beginning = { snapshotIndex: 0, logBytes: 0 } } = life
+  const wire = { settings: { snapshot: resolveSnapshotPolicy(policy) }, rules: NODE_RULES }
+  const retention = new LogRetention(wire, beginning)
+  const after = (count: number) => ({ appliedIndex: beginning.snapshotIndex + count, appliedBytes: count * entryBytes })
+  for (let count = 1; count <= entryCount; count++) retention.onApplied(after(count), snapshotBytes)
+  const { lastIncludedIndex, compactableIndex, expendableIndex } = retention.forgettable(
+    after(entryCount),
+    snapshotBytes,
+  )
+  return { trailing: lastIncludedIndex - compactableIndex, forPeers: lastIncludedIndex - (expendableIndex ?? 0) }
 }
 
 describe('LogRetention', () => {
-  test('keeps the trailing entries of the policy', () => {
-    const retention = new LogRetention({ snapshot: { trailingEntries: 10 } })
-    expect(retention.onTaken(taken(4, 1))).toEqual({ lastIncludedIndex: 4, compactableIndex: 0, expendableIndex: 0 })
-    expect(retention.onTaken(taken(25, 2))).toMatchObject({ compactableIndex: 15 })
-    const all = new LogRetention({ snapshot: { trailingEntries: Number.POSITIVE_INFINITY } })
-    expect(all.onTaken(taken(25, 2))).toMatchObject({ compactableIndex: 0 })
+  test.each([
+    [10, 4, 4],
+    [10, 25, 10],
+    [Number.POSITIVE_INFINITY, 25, 25],
+  ])('with trailingEntries %d keeps of %d small entries %d', (trailingEntries, entryCount, trailing) => {
+    expect(kept({ policy: { trailingEntries }, entryCount, entryBytes: 1 }).trailing).toBe(trailing)
   })
 
-  test.each([-1, 0, 1])('gives up for peers what lies the most bytes behind, and %i', (beyond) => {
-    const retention = new LogRetention({ snapshot: { trailingEntries: 0 } })
-    retention.onTaken(taken(10, 5))
-    retention.onTaken(taken(20, 5 + MOST / 2))
-    expect(retention.onTaken(taken(30, 5 + MOST + beyond))).toMatchObject({ expendableIndex: beyond < 0 ? 0 : 10 })
-    expect(retention.onTaken(taken(40, 5 + MOST * 1.5))).toMatchObject({ expendableIndex: 20 })
-    expect(retention.onTaken(taken(50, 5 + MOST * 4))).toMatchObject({ expendableIndex: 40 })
+  test.each([
+    [0, 0],
+    [99, 9],
+    [100, 10],
+    [101, 10],
+  ])('with trailingBytes %d keeps %d entries of ten bytes', (trailingBytes, trailing) => {
+    expect(kept({ policy: { trailingBytes }, entryCount: 50, entryBytes: 10 }).trailing).toBe(trailing)
   })
 
-  test('keeps as much as the snapshot has where that is more', () => {
-    const retention = new LogRetention({ snapshot: { trailingEntries: 0 } })
-    retention.onTaken(taken(10, 0))
-    expect(retention.onTaken(taken(20, MOST, MOST + 1))).toMatchObject({ expendableIndex: 0 })
-    expect(retention.onTaken(taken(30, MOST + 1, MOST + 1))).toMatchObject({ expendableIndex: 10 })
+  test.each([{}, { trailingEntries: 10_000 }, { trailingEntries: 1_000 }])('keeps at most 64 MiB with %o', (policy) => {
+    expect(kept({ policy, entryCount: 3_000, entryBytes: 2 * MIB }).trailing).toBe(32)
   })
 
-  test('remembers few places, however often snapshots are taken', () => {
-    const retention = new LogRetention({ snapshot: { trailingEntries: 0 } })
-    let expendable = 0
-    for (let index = 1; index <= 10_000; index++) {
-      expendable = retention.onTaken(taken(index, (index * MOST) / 1_000)).expendableIndex ?? 0
-      // The newest place that is far enough behind, to a 64th of the most.
-      if (index > 1_050) expect(index - expendable).toBeLessThan(1_000 + 1_000 / 32)
-      if (expendable > 0) expect(index - expendable).toBeGreaterThanOrEqual(1_000)
-    }
-    expect(expendable).toBeGreaterThan(8_900)
+  test('keeps all entries of a policy that asks for more than the default, unless it names a limit', () => {
+    const life = { entryCount: 3_000, entryBytes: 2 * MIB }
+    expect(kept({ ...life, policy: { trailingEntries: 10_001 } }).trailing).toBe(3_000)
+    expect(kept({ ...life, policy: { trailingEntries: 10_001, trailingBytes: 8 * MIB } }).trailing).toBe(4)
+  })
+
+  test('keeps as much as a large snapshot has, and twice that for peers', () => {
+    const life = { entryCount: 1_000, entryBytes: 16 * MIB, snapshotBytes: 480 * MIB }
+    expect(kept(life)).toEqual({ trailing: 30, forPeers: 60 })
+    expect(kept({ ...life, policy: { trailingBytes: 16 * MIB } }).trailing).toBe(1)
+  })
+
+  test('keeps little less than the limit of entries that are much smaller', () => {
+    const { forPeers } = kept({ entryCount: 10_000, entryBytes: MAX_BYTES_KEPT_FOR_PEERS / 1_000 })
+    expect(forPeers).toBeLessThanOrEqual(1_000)
+    expect(forPeers).toBeGreaterThanOrEqual(1_000 - 1_000 / 60)
+  })
+
+  test.each([
+    [90, 41],
+    [91, 1],
+  ])('counts what lies before the start as the whole log of %d bytes, and keeps %d', (logBytes, trailing) => {
+    const life = { policy: { trailingBytes: 100 }, entryCount: 1, entryBytes: 10 }
+    expect(kept({ ...life, beginning: { snapshotIndex: 40, logBytes } }).trailing).toBe(trailing)
   })
 })

@@ -121,6 +121,17 @@ describe('a log that forgets', () => {
     expect(forget(8, 10, 3)).toMatchObject({ check: 'kept-for-others', problem: expect.stringMatching(/3 entries/) })
   })
 
+  it.each([
+    ['follower', 1, null],
+    ['follower', 0, 'log-is-bounded'],
+    ['leader', 0, null],
+  ])('of a %s may begin after %d where two entries fit its limit of bytes: %s (H86)', (role, baseIndex, check) => {
+    const invariants = ofCommands()
+    const state = { role, installing: null, snapshotIndex: 3, compactableIndex: 1, log: { baseIndex } }
+    invariants.snapshots.keeps('a', state as CoreState, 2 * entry(1, 1).data.length)
+    expect(invariants.violatedCheck).toBe(check)
+  })
+
   it('keeps what no durable snapshot holds (H53)', () => {
     const problem = expect.stringMatching(/forgets up to 11, and the durable snapshot ends at 10/)
     expect(forget(11, 10, 0)).toMatchObject({ check: 'snapshot-is-durable', problem })

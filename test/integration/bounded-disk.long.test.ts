@@ -1,0 +1,55 @@
+// A small state that is overwritten for ever, with default settings on real files: the directory stops growing.
+import { randomBytes } from 'node:crypto'
+import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { bytesCodec, MemoryNetwork, RaftNode } from 'helios-raft'
+import { levelStorage } from 'helios-raft/level'
+import { walStorage } from 'helios-raft/wal'
+import { expect, it, onTestFinished } from 'vitest'
+
+const MIB = 1024 * 1024
+const KEYS = 20
+/** Random, because LevelDB compresses. */
+const VALUE = randomBytes(200_000)
+
+class Values {
+  readonly #values = new Map<number, Uint8Array>()
+
+  apply(value: Uint8Array, { index }: { index: number }): void {
+    this.#values.set(index % KEYS, value)
+  }
+
+  async *snapshot(): AsyncIterable<Uint8Array> {
+    yield Buffer.concat([...this.#values.values()])
+  }
+
+  async restore(): Promise<void> {}
+}
+
+async function bytesIn(directory: string): Promise<number> {
+  const names = await readdir(directory, { recursive: true })
+  // A file may be removed meanwhile.
+  const files = await Promise.all(names.map((name) => stat(join(directory, name)).catch(() => ({ size: 0 }))))
+  return files.reduce((sum, { size }) => sum + size, 0)
+}
+
+it.each([
+  ['walStorage', walStorage, 256 * MIB],
+  ['levelStorage', levelStorage, 448 * MIB],
+])(
+  'the directory of %s stops growing while twenty large values are overwritten',
+  { timeout: 300_000 },
+  async (_, storage, boundBytes) => {
+    const directory = await mkdtemp(join(tmpdir(), 'helios-bounded-'))
+    const plugins = { ...storage({ directory }), transport: new MemoryNetwork().transport('a'), codec: bytesCodec }
+    const bootstrap = [{ id: 'a', address: 'a' }]
+    const node = new RaftNode({ id: 'a', bootstrap, ...plugins, stateMachine: new Values() })
+    onTestFinished(() => node.stop().then(() => rm(directory, { recursive: true, force: true })))
+    await node.start()
+    for (let written = 0; written < 1.5 * boundBytes; written += KEYS * VALUE.length) {
+      await Promise.all(Array.from({ length: KEYS }, () => node.propose(VALUE, { timeoutMs: 60_000 })))
+      expect(await bytesIn(directory)).toBeLessThan(boundBytes)
+    }
+  },
+)
