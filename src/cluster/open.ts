@@ -16,6 +16,7 @@ import { withMarks } from '../node/rules/marks.js'
 import { Members } from './members/members.js'
 import type { ClusterOptions } from './options.js'
 import { Predecessor } from './predecessor.js'
+import { replay } from './replay.js'
 import { type ResolvedClusterOptions, resolveClusterOptions } from './resolve-options.js'
 import { closeAtSignals } from './signals.js'
 import { ClusterState } from './state/cluster-state.js'
@@ -92,6 +93,8 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
   const onEnding = predecessor.succeed()
   engine.life.over.addEventListener('abort', onEnding)
   node.waitFor(() => false).catch(onEnding)
+  // A clock of a test may stand still until this has resolved.
+  if (clock === systemClock) await replay(node)
   engine.begin()
   members.begin()
   waits.follow(node, clock, engine.life.over)

@@ -19,6 +19,14 @@ export interface StoreIdentity {
   readonly bootstrapDigest?: string | undefined
 }
 
+/** An entry, by what tells it from every other one (§5.3). */
+export interface LogPosition {
+  /** Its place in the log. */
+  readonly index: LogIndex
+  /** The term of the leader that made it. */
+  readonly term: Term
+}
+
 /** What survived. */
 export interface RestoredLog {
   /** `{ currentTerm: 0, votedFor: null }` for a new store. */
@@ -35,6 +43,8 @@ export interface RestoredLog {
   readonly configurations: readonly LogEntry[]
   /** Null for a new store. */
   readonly identity: StoreIdentity | null
+  /** What `noteCommitted` was last given; after a crash perhaps something earlier. Left out if there is none. */
+  readonly committed?: LogPosition | undefined
 }
 
 /** One batch, of which all is written or nothing. It takes effect in the order `resetTo`, truncation, `entries`. */
@@ -57,7 +67,7 @@ export interface StorePlace {
   readonly lost: Promise<Error>
 }
 
-/** Durable log and hard state. The node calls it; calls never overlap, except `read` and `compact` with a running `write`. */
+/** Durable log and hard state. The node calls it; calls never overlap, except `read`, `compact` and `noteCommitted` with a running `write`. */
 export interface LogStore {
   /** First call, once. Returns what survived; rejects with `RAFT_CORRUPTION` rather than guess. */
   open(): Promise<RestoredLog>
@@ -70,6 +80,12 @@ export interface LogStore {
   read(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[]>
   /** Forgets entries up to and including `index`, at most up to the last one. Idempotent; may be lazy. */
   compact(index: LogIndex): Promise<void>
+  /**
+   * Replaces the note that the log is committed up to this entry; index 0 for none. With it, a start applies that much without a leader.
+   * Called at most once a second, and before `close`. It needs no sync of its own: it must outlast `close`, and a crash may lose it.
+   * A rejection is fatal to the node. Left out by a store that keeps no such note.
+   */
+  noteCommitted?(position: LogPosition): Promise<void>
   /** After the last call has settled. Idempotent. */
   close(): Promise<void>
   /** Disk space of the log, bytes, for `status()`: roughly, and while it is open. Left out if the store doesn't know. */

@@ -49,6 +49,8 @@ export class Lifecycle {
   #termTold: Term | null = null
   #hasOpenStores = false
   #hasTransport = false
+  /** It began with entries that its log store had noted as committed. */
+  #reliesOnNote = false
 
   constructor(options: ResolvedOptions, internals: Internals, hooks: LifecycleHooks) {
     const rules = nodeRulesOf(internals)
@@ -162,6 +164,7 @@ export class Lifecycle {
     try {
       const recovered = await recover(this.#options, this.#internals, () => this.#throwIfStopping())
       this.#hasOpenStores = true
+      this.#reliesOnNote = recovered.restored.commitIndex !== undefined
       return recovered
     } catch (error) {
       throw storeError(error)
@@ -253,9 +256,14 @@ export class Lifecycle {
     this.#failure = error
     logger.error({ ...fields, reason: error.message, ...stackOf(error) }, 'Raft node failed')
     if (!wasRunning) return
-    void this.#release()
-    const isHeard = this.#hooks.emit('fatal', error)
-    if (!isHeard && logger instanceof LastResort) logger.reportError(fields, 'Raft node failed', error)
+    const released = this.#release()
+    const tell = (): void => {
+      const isHeard = this.#hooks.emit('fatal', error)
+      if (!isHeard && logger instanceof LastResort) logger.reportError(fields, 'Raft node failed', error)
+    }
+    // A listener may end the process, and the note of what is committed has to be taken back before that.
+    if (error.code === 'RAFT_INVARIANT' && this.#reliesOnNote) void released.then(tell)
+    else tell()
   }
 
   async #stop(transferMs: number): Promise<void> {

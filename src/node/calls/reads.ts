@@ -36,10 +36,13 @@ export class Reads implements ReadOwner {
   #dueAt: LogIndex = Number.POSITIVE_INFINITY
   #retryTimer: Timer | undefined
   #pendingCount = 0
+  /** Committed by the stores: no read sees less. */
+  readonly #knownAtStart: LogIndex
 
   constructor(wire: CallsWire, calls: PendingCalls) {
     this.calls = calls
     this.#wire = wire
+    this.#knownAtStart = wire.state.commitIndex
   }
 
   /** Whether a read may run now that `appliedIndex` is applied. */
@@ -166,12 +169,12 @@ export class Reads implements ReadOwner {
   }
 
   /**
-   * Index that a local read waits for. A leader is always a moment behind with applying, so a read with a staleness limit first
+   * Index that a local read waits for: what the node knew at its start. A leader is always a moment behind with applying, so a read with a staleness limit first
    * waits for all that is committed now. Entries committed meanwhile don't count: the read is fresh enough without them.
    */
   #localIndex(call: ReadCall): LogIndex {
     const { state } = this.#wire
-    if (state.role !== 'leader' || call.options.maxStalenessMs === Number.POSITIVE_INFINITY) return 0
+    if (state.role !== 'leader' || call.options.maxStalenessMs === Number.POSITIVE_INFINITY) return this.#knownAtStart
     const { commitIndex } = state
     const { now, ageMs } = this.#ageOf(commitIndex)
     call.freshAt = now - ageMs

@@ -102,7 +102,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
   close(cause?: unknown): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    for (const room of this.#rooms) room.close()
+    for (const room of this.#rooms) room.close(cause)
     this.notices.clear()
     this.#hooks.onLeading(null)
     this.calls.pending.endAll(cause)

@@ -1,8 +1,9 @@
-// Reads old entries from the log store, for every part that needs them, and compacts it. A store need not support two of these
-// at once, so they run one after another. At most one read of each peer, one of the applier and one compaction wait.
+// Reads old entries from the log store, for every part that needs them, compacts it, and notes what is committed. A store need not
+// support two of these at once, so they run one after another. At most one read of each peer, one of the applier, one compaction and two
+// notes wait.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import type { LogStore } from '../../interfaces/log-store.js'
+import type { LogPosition, LogStore } from '../../interfaces/log-store.js'
 import { LEAVE_OFF } from '../rules/failures.js'
 
 export class LogReader {
@@ -50,7 +51,15 @@ export class LogReader {
     await compacting
   }
 
-  /** Resolves when the running read or compaction is over, so that the store may be closed. Never rejects. */
+  /** @throws what the store throws */
+  async noteCommitted(position: LogPosition): Promise<void> {
+    if (this.#store.noteCommitted === undefined) return
+    const noting = this.#last.then(() => this.#store.noteCommitted?.(position))
+    this.#last = noting.catch(() => undefined)
+    await noting
+  }
+
+  /** Resolves when the last call is over, so that the store may be closed. Never rejects. */
   async idle(): Promise<void> {
     await this.#last
   }

@@ -7,6 +7,7 @@ import { storeError } from '../rules/failures.js'
 import type { Internals } from '../rules/internals.js'
 import { Applier } from './applier.js'
 import { ApplyWatch } from './apply-watch.js'
+import { CommitNote } from './commit-note.js'
 import { EntryCache, payloadFrom, settledIndex } from './entry-cache.js'
 import { LogBudget } from './log-budget.js'
 import { LogReader } from './log-reader.js'
@@ -44,6 +45,7 @@ export class NodeLog implements Room {
   readonly #watch: StorageWatch
   readonly #applyWatch: ApplyWatch
   readonly #applier: Applier
+  readonly #commitNote: CommitNote
   readonly #commits = new CommitTimes()
   readonly #commitPace = new CommitPace()
 
@@ -59,6 +61,7 @@ export class NodeLog implements Room {
     this.#writer = new LogWriter(wire, this.#watch, answersWait)
     const { cache, reader, budget } = this
     this.#applier = new Applier(wire, { cache, reader, budget, watch: this.#applyWatch }, appliedTimestamp)
+    this.#commitNote = new CommitNote(wire, reader)
   }
 
   get appliedIndex(): LogIndex {
@@ -146,6 +149,7 @@ export class NodeLog implements Room {
   apply(): void {
     this.#applier.pump()
     this.#applyWatch.reportIfStalled()
+    if (!this.#wire.isClosed) this.#commitNote.renew()
     const { state } = this.#wire
     if (!this.cache.isTrim) {
       this.cache.trim(state.persistedIndex, settledIndex(state, this.appliedIndex, this.cache.firstIndex))
@@ -179,7 +183,8 @@ export class NodeLog implements Room {
     this.#watch.onReconfigured()
   }
 
-  close(): void {
+  close(failure?: unknown): void {
+    this.#commitNote.end(failure)
     this.#writer.close()
     this.#watch.close()
     this.#applier.close()

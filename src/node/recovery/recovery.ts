@@ -3,7 +3,7 @@
 // fails.
 import type { RestoredState } from '../../core/state.js'
 import type { Configuration, LogIndex } from '../../core/types.js'
-import type { RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
+import type { LogStore, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { identityAtStart, isStillFounding } from '../peers/store-identity.js'
 import type { Internals } from '../rules/internals.js'
@@ -64,12 +64,29 @@ export async function recover(options: FixedOptions, internals: Internals, check
       ? (options.bootstrap?.members ?? [])
       : undefined
     const { leasePromiseMs } = identity
-    const restored = { ...restoredState(log, snapshot), logTime, configuration: base, leasePromiseMs, founding }
+    const stored = { ...restoredState(log, snapshot), ...notedCommit(logStore, log, snapshot) }
+    const restored = { ...stored, logTime, configuration: base, leasePromiseMs, founding }
     return { restored, identity, snapshot, snapshotBytes: latest?.sizeBytes ?? 0 }
   } catch (error) {
     await closeStores(options)
     throw error
   }
+}
+
+/**
+ * The note counts only if the log holds that very entry: it then holds all that was committed before it, too (§5.3). A log that is shorter,
+ * or has another term there, may end with entries that were never committed, so no part of the note counts. Neither does one that the node
+ * couldn't take back, as behind a wrapper that passes on only the calls that every store has.
+ */
+function notedCommit(
+  store: LogStore,
+  log: RestoredLog,
+  snapshot: SnapshotMeta | null,
+): Pick<RestoredState, 'commitIndex'> {
+  if (store.noteCommitted === undefined) return {}
+  const { index = 0, term = 0 } = log.committed ?? {}
+  const isNews = Number.isSafeInteger(index) && index > (snapshot?.lastIncludedIndex ?? 0)
+  return isNews && holds(log, { lastIncludedIndex: index, lastIncludedTerm: term }) ? { commitIndex: index } : {}
 }
 
 function logAfterReset(log: RestoredLog, { index, term }: { index: number; term: number }): RestoredLog {

@@ -89,7 +89,10 @@ export function checkRestoreEnded({ identity }: RestoredLog): void {
 }
 
 /** Whether the log continues the snapshot: it holds the snapshot's last entry, or begins right after it. */
-export function holds(log: RestoredLog, { lastIncludedIndex, lastIncludedTerm }: SnapshotMeta): boolean {
+export function holds(
+  log: RestoredLog,
+  { lastIncludedIndex, lastIncludedTerm }: Pick<SnapshotMeta, 'lastIncludedIndex' | 'lastIncludedTerm'>,
+): boolean {
   if (lastIncludedIndex > log.lastIndex) return false
   const run = log.termRuns.findLast(({ first }) => first <= lastIncludedIndex)
   return (run?.term ?? log.previousTerm) === lastIncludedTerm

@@ -138,8 +138,8 @@ export interface RefusedHello {
 
 /** The life cycle that all rooms share, so that they can be ended in one loop. */
 export interface Room {
-  /** Accepts and begins nothing more. Work under way may still finish. */
-  close(): void
+  /** Accepts and begins nothing more. Work under way may still finish. `failure` is why the node ends, unless it was stopped. */
+  close(failure?: unknown): void
   /** Resolves when the room no longer uses a store. Never rejects. */
   idle(): Promise<void>
 }

@@ -29,19 +29,24 @@ export class CountedBatch implements LevelBatch {
     this.#operations.push([key, null])
   }
 
-  /** Durable when it resolves. */
-  async write(): Promise<void> {
-    await this.#level.write(({ level, journal }) =>
-      journal.commit(async (number, options) => {
-        const batch = level.batch()
-        for (const [key, value] of this.#operations) {
-          if (value === null) batch.del(key, BYTES)
-          else batch.put(key, value, BYTES)
-        }
+  /** With `sync` it is durable when it resolves. Without, a power cut may lose it, so it gets no number. */
+  async write({ sync }: { readonly sync: boolean }): Promise<void> {
+    await this.#level.write(({ level, journal }) => {
+      if (!sync) return journal.run(() => this.#filled(level.batch()).write({ sync }))
+      return journal.commit(async (number, options) => {
+        const batch = this.#filled(level.batch())
         batch.put(COUNT_KEY, countRecord(number), BYTES)
         await batch.write(options)
-      }),
-    )
+      })
+    })
+  }
+
+  #filled(batch: LevelBatch): LevelBatch {
+    for (const [key, value] of this.#operations) {
+      if (value === null) batch.del(key, BYTES)
+      else batch.put(key, value, BYTES)
+    }
+    return batch
   }
 
   async close(): Promise<void> {
@@ -55,7 +60,7 @@ function countRecord(number: number): Uint8Array {
   return record
 }
 
-/** The number of a durable write, from its record in the journal; null for a removal that nobody waited for. */
+/** The number of a durable write, from its record in the journal; null for one that nobody waited for. */
 export function countIn(record: readonly Uint8Array[]): number | null {
   // The last fragment alone may be shorter than the tail.
   const tail = Buffer.concat(record.slice(-2)).subarray(-TAIL_BYTES)

@@ -18,7 +18,9 @@ export const META: {
   readonly hardState: 1
   readonly identity: 2
   readonly bounds: 3
-} = Object.freeze({ schema: 0, hardState: 1, identity: 2, bounds: 3 })
+  /** May be missing, and older releases don't look at it. */
+  readonly committed: 4
+} = Object.freeze({ schema: 0, hardState: 1, identity: 2, bounds: 3, committed: 4 })
 
 /** Bytes of each key. */
 const KEY_BYTES = 9

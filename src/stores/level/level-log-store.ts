@@ -4,14 +4,14 @@
 import { decodeEntry, encodeEntry } from '../../codec/entry-codec.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
-import type { LogStore, LogWrite, RestoredLog, StorePlace } from '../../interfaces/log-store.js'
+import type { LogPosition, LogStore, LogWrite, RestoredLog, StorePlace } from '../../interfaces/log-store.js'
 import { damaged, refused } from '../files/failures.js'
 import { whenFree } from '../files/shortage.js'
 import { EMPTY_SHAPE, isConfiguration, type LogShape, shapeAfter, shapeCompacted, termAt } from '../log-shape.js'
 import { BYTES, type LevelBatch, type LevelDatabase } from './database.js'
 import { databaseFailure, lacksFiles } from './failures.js'
 import { endOf, indexOf, keyOf, META, TABLE } from './keys.js'
-import { encodeBounds, encodeHardState, encodeIdentity, encodeMark, encodeTermRun } from './records.js'
+import { encodeBounds, encodeCommitted, encodeHardState, encodeIdentity, encodeMark, encodeTermRun } from './records.js'
 import { restore } from './restore.js'
 import { Serial } from '../serial.js'
 import { processWide } from '../../process-wide.js'
@@ -177,6 +177,17 @@ export class LevelLogStore implements LogStore {
     if (this.#database.sizeBytes !== undefined) await this.#measure()
   }
 
+  /** A write without a sync: it outlasts the process at once, and a power cut after the next write or `close`. */
+  async noteCommitted(position: LogPosition): Promise<void> {
+    this.#requireUsable('noteCommitted')
+    await this.#serial.run(async () => {
+      this.#requireUsable('noteCommitted')
+      const operations = this.#database.batch()
+      put(operations, META.committed, (key) => encodeCommitted(key, position))
+      await this.#commit(operations, 'A write', { sync: false })
+    })
+  }
+
   /** Closes the store after the calls that are under way. It may be opened again afterwards, as after a restart. */
   async close(): Promise<void> {
     await this.#serial.run(async () => {
@@ -230,9 +241,9 @@ export class LevelLogStore implements LogStore {
     return failure
   }
 
-  async #commit(operations: LevelBatch, doing: string): Promise<void> {
+  async #commit(operations: LevelBatch, doing: string, options = { sync: true }): Promise<void> {
     try {
-      await operations.write({ sync: true })
+      await operations.write(options)
     } catch (error) {
       throw this.#fail(databaseFailure(this.#place, doing, error))
     }

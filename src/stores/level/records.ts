@@ -2,7 +2,7 @@
 // Each is sealed with its own key (stores/files/record.ts). Entries have a format of their own (codec/entry-codec.ts).
 // Source: H88, H89.
 import type { HardState, LogIndex, Term } from '../../core/types.js'
-import type { StoreIdentity } from '../../interfaces/log-store.js'
+import type { LogPosition, StoreIdentity } from '../../interfaces/log-store.js'
 import {
   type RecordDamage,
   readHardState,
@@ -58,6 +58,20 @@ export function decodeBounds(key: Uint8Array, record: Uint8Array, damage: Record
     baseTerm: reader.count(),
     lastIndex: reader.count(),
   }))
+}
+
+export function encodeCommitted(key: Uint8Array, { index, term }: LogPosition): Uint8Array {
+  return new RecordWriter().count(index).count(term).seal(key)
+}
+
+/** Null for a damaged record: nothing is lost with it. */
+export function decodeCommitted(key: Uint8Array, record: Uint8Array): LogPosition | null {
+  try {
+    const reader = new RecordReader(key, record, (reason) => new Error(reason))
+    return reader.finish(() => ({ index: reader.count(), term: reader.count() }))
+  } catch {
+    return null
+  }
 }
 
 /** The key says where the run begins. */

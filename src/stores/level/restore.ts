@@ -14,6 +14,7 @@ import { endOf, indexOf, keyOf, META, type Table, TABLE } from './keys.js'
 import {
   checkMark,
   decodeBounds,
+  decodeCommitted,
   decodeHardState,
   decodeIdentity,
   decodeSchema,
@@ -57,7 +58,10 @@ export async function restore(database: LevelDatabase, place: string): Promise<R
     if (!isConfiguration(entry)) throw reader.wrong(TABLE.entry, index, `it is a ${entry.type}, not a configuration`)
     configurations.push(entry)
   }
-  return { shape, log: { ...restoredShape(shape), hardState, identity, configurations } }
+  const note = await reader.find(TABLE.meta, META.committed)
+  const committed = note === undefined ? null : decodeCommitted(keyOf(TABLE.meta, META.committed), note)
+  const log = { ...restoredShape(shape), hardState, identity, configurations }
+  return { shape, log: committed === null ? log : { ...log, committed } }
 }
 
 /** Writes every small record at once: if one is missing later, it was lost (H88). */

@@ -3,7 +3,7 @@
 // "persistent state".
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import type { LogStore, LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
+import type { LogPosition, LogStore, LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import { EMPTY_SHAPE, type LogShape, restoredShape, shapeAfter, shapeCompacted } from '../log-shape.js'
 
 /** A log in memory, for tests, examples and browsers. A second `open` without `close` is RAFT_LOCKED (H85). */
@@ -11,6 +11,7 @@ export class MemoryLogStore implements LogStore {
   #opened = false
   #hardState: HardState = { currentTerm: 0, votedFor: null }
   #identity: StoreIdentity | null = null
+  #committed: LogPosition | null = null
   #shape: LogShape = EMPTY_SHAPE
   /** The entries of `baseIndex + 1..lastIndex`. */
   #entries: LogEntry[] = []
@@ -26,6 +27,7 @@ export class MemoryLogStore implements LogStore {
       hardState: { ...this.#hardState },
       configurations: this.#shape.configurations.map((index) => copy(this.#entryAt(index))),
       identity: this.#identity === null ? null : { ...this.#identity },
+      ...(this.#committed === null ? {} : { committed: { ...this.#committed } }),
     }
   }
 
@@ -66,6 +68,11 @@ export class MemoryLogStore implements LogStore {
     const shape = shapeCompacted(this.#shape, index)
     this.#entries.splice(0, shape.baseIndex - this.#shape.baseIndex)
     this.#shape = shape
+  }
+
+  async noteCommitted({ index, term }: LogPosition): Promise<void> {
+    this.#requireOpen('noteCommitted')
+    this.#committed = { index, term }
   }
 
   async close(): Promise<void> {

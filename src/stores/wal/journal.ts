@@ -2,6 +2,7 @@
 // free for reuse. Durable writes are fastest in a file whose blocks exist already, so a new segment is made ready while
 // the last one fills. Knows nothing of what a log means.
 import type { LogEntry, LogIndex } from '../../core/types.js'
+import type { LogPosition } from '../../interfaces/log-store.js'
 import { isShortage } from '../files/shortage.js'
 import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, placeBatch } from './batch.js'
 import type { LogFile, LogFiles } from './log-files.js'
@@ -150,10 +151,10 @@ export class Journal {
   }
 
   /** Notes outside of the segments how far the log has come, so that a start notices when its end is missing. */
-  async noteEnd(): Promise<void> {
+  async noteEnd(committed?: LogPosition): Promise<void> {
     if (this.#end === null) return
     const { segment, batchNumber } = this.#end
-    await this.#reached.note({ seed: this.#options.seed, segment: segment.header.segment, batchNumber })
+    await this.#reached.note({ seed: this.#options.seed, segment: segment.header.segment, batchNumber, committed })
   }
 
   /** Reads the entries `first..last` from `pieces`, up to `maxBytes` of payload. */

@@ -1,6 +1,8 @@
 // How far the log has come, in a small file of its own. Segments can't tell a log that lost its end from a shorter one;
 // this file can. It names a batch that was durable before, so it never has to be withdrawn: whatever is written later, by
-// this release or by an older one that knows nothing of the file, has a higher number (H81, H88).
+// this release or by an older one that knows nothing of the file, has a higher number (H81, H88). A second record in
+// the same write says how far the log is committed. An older release leaves that one as it is, and it stays true as well.
+import type { LogPosition } from '../../interfaces/log-store.js'
 import { RecordReader, RecordWriter } from '../files/record.js'
 import { isShortage } from '../files/shortage.js'
 import type { LogFile, LogFiles } from './log-files.js'
@@ -11,14 +13,17 @@ export interface Reached {
   readonly seed: number
   readonly segment: number
   readonly batchNumber: number
+  /** What the node last noted; left out for nothing. */
+  readonly committed?: LogPosition | undefined
 }
 
 const NAME = 'reached'
 /** Name of the file until it holds something. */
 const UNFINISHED_NAME = 'reached.new'
 const KEY: Uint8Array = new TextEncoder().encode(NAME)
+const COMMITTED_KEY: Uint8Array = new TextEncoder().encode('committed')
 const FILE_BYTES = 512
-/** A record of three numbers. It lies in one sector, which is written whole. */
+/** A record of three numbers. Both lie in one sector, which is written whole. */
 const RECORD_BYTES = 29
 
 /**
@@ -28,10 +33,20 @@ const RECORD_BYTES = 29
 export async function readReached(files: LogFiles, names: readonly string[]): Promise<Reached | null> {
   if (!names.includes(NAME)) return null
   const file = await files.open(NAME)
-  const bytes = await file.read(0, RECORD_BYTES).finally(() => file.close())
+  const bytes = await file.read(0, 2 * RECORD_BYTES).finally(() => file.close())
+  const first = numbersIn(KEY, bytes.subarray(0, RECORD_BYTES))
+  if (first === null) return null
+  const [seed, segment, batchNumber] = first
+  const second = numbersIn(COMMITTED_KEY, bytes.subarray(RECORD_BYTES))
+  // An older release may have begun another log here.
+  const committed = second?.[0] === seed ? { committed: { index: second[1], term: second[2] } } : {}
+  return { seed, segment, batchNumber, ...committed }
+}
+
+function numbersIn(key: Uint8Array, record: Uint8Array): readonly [number, number, number] | null {
   try {
-    const reader = new RecordReader(KEY, bytes, (reason) => new Error(reason))
-    return reader.finish(() => ({ seed: reader.count(), segment: reader.count(), batchNumber: reader.count() }))
+    const reader = new RecordReader(key, record, (reason) => new Error(reason))
+    return reader.finish(() => [reader.count(), reader.count(), reader.count()])
   } catch {
     return null
   }
@@ -41,7 +56,7 @@ export async function readReached(files: LogFiles, names: readonly string[]): Pr
 export class ReachedFile {
   readonly #files: LogFiles
   #file: LogFile | null = null
-  #noted = 0
+  #noted: Reached | null = null
   /** There was no room for it. The log does without, until it is opened again. */
   #isMissing = false
 
@@ -51,11 +66,12 @@ export class ReachedFile {
 
   /** Durable when it resolves. The batch must be durable already. */
   async note(reached: Reached): Promise<void> {
-    if (this.#isMissing || reached.batchNumber === this.#noted) return
+    const isNoted = reached.batchNumber === this.#noted?.batchNumber && reached.committed === this.#noted.committed
+    if (this.#isMissing || isNoted) return
     try {
       this.#file ??= await this.#open()
       await this.#file.write(0, encode(reached))
-      this.#noted = reached.batchNumber
+      this.#noted = reached
     } catch (error) {
       if (!isShortage(error)) throw error
       this.#isMissing = true
@@ -77,6 +93,9 @@ export class ReachedFile {
   }
 }
 
-function encode({ seed, segment, batchNumber }: Reached): Uint8Array {
-  return new RecordWriter().count(seed).count(segment).count(batchNumber).seal(KEY)
+function encode({ seed, segment, batchNumber, committed }: Reached): Uint8Array {
+  const first = new RecordWriter().count(seed).count(segment).count(batchNumber).seal(KEY)
+  if (committed === undefined) return first
+  const second = new RecordWriter().count(seed).count(committed.index).count(committed.term).seal(COMMITTED_KEY)
+  return Buffer.concat([first, second])
 }

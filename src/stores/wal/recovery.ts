@@ -2,6 +2,7 @@
 // than that segment. A torn write at its end is cut. Damage before something valid, a missing segment, or an end that is
 // known to have been further, is RAFT_CORRUPTION with file and offset, and nothing is changed (H81, H88).
 import { RaftError, textOf } from '../../errors.js'
+import type { LogPosition } from '../../interfaces/log-store.js'
 import { damaged } from '../files/failures.js'
 import type { Batch } from './batch.js'
 import { Journal, type JournalEnd, segmentName, segmentNumber, type Spare, UNFINISHED } from './journal.js'
@@ -17,6 +18,7 @@ interface Recovered {
   readonly state: LogState
   /** Nothing was ever written. */
   readonly isNew: boolean
+  readonly committed: LogPosition | undefined
 }
 
 interface End {
@@ -54,7 +56,7 @@ export async function recover(files: LogFiles, segmentBytes: number): Promise<Re
   const journal = new Journal({ files, segmentBytes, seed, segments, end: found?.end ?? null, spares })
   if (found !== null) await renew(files, found)
   journal.retire(state.pieces)
-  return { journal, state, isNew: found === null }
+  return { journal, state, isNew: found === null, committed: reached?.committed }
 }
 
 async function find(files: LogFiles, numbers: readonly number[]): Promise<Finding> {

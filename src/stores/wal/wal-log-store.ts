@@ -3,7 +3,7 @@
 // everything (H78). Writes one batch at a time: a compaction waits for the write under way and is a small write itself.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
-import type { LogStore, LogWrite, RestoredLog, StorePlace } from '../../interfaces/log-store.js'
+import type { LogPosition, LogStore, LogWrite, RestoredLog, StorePlace } from '../../interfaces/log-store.js'
 import { directoryOption, fileFailure } from '../files/directory.js'
 import { refused } from '../files/failures.js'
 import { shapeCompacted } from '../log-shape.js'
@@ -41,6 +41,7 @@ export class WalLogStore implements LogStore {
   readonly #serial = new Serial()
   #journal: Journal | null = null
   #state: LogState = NEW_STATE
+  #committed: LogPosition | undefined
   #failure: RaftError | null = null
   /** Whether the end of the log will be noted by itself. */
   #willNoteEnd = false
@@ -76,14 +77,15 @@ export class WalLogStore implements LogStore {
       if (this.#journal !== null) throw locked(this.#files.place)
       try {
         await this.#files.lock()
-        const { journal, state, isNew } = await recover(this.#files, this.#segmentBytes)
+        const { journal, state, isNew, committed } = await recover(this.#files, this.#segmentBytes)
         this.#journal = journal
         this.#state = state
+        this.#committed = committed
         this.#failure = null
         // From here on, a log without any batch has lost something (H88).
         if (isNew) await this.#commit({})
-        await journal.noteEnd()
-        return restoredLog(this.#state)
+        await journal.noteEnd(committed)
+        return { ...restoredLog(this.#state), ...(committed === undefined ? {} : { committed: { ...committed } }) }
       } catch (error) {
         await this.#journal?.close().catch(() => undefined)
         this.#journal = null
@@ -122,6 +124,13 @@ export class WalLogStore implements LogStore {
       if (shapeCompacted(shape, index) !== shape) await this.#commit({ compactTo: index })
       await this.#fatal('Removing a file', async () => await this.#journal?.tidy())
     })
+  }
+
+  /** Goes to the disk with the next note of how far the log came: within a second, or at `close`. */
+  async noteCommitted({ index, term }: LogPosition): Promise<void> {
+    this.#usable('noteCommitted')
+    this.#committed = { index, term }
+    this.#noteEndSoon()
   }
 
   /** Closes the store after the calls that are under way. It may be opened again afterwards, as after a restart. */
@@ -189,7 +198,7 @@ export class WalLogStore implements LogStore {
   }
 
   async #noteEnd(): Promise<void> {
-    await this.#fatal('A write', async () => await this.#journal?.noteEnd())
+    await this.#fatal('A write', async () => await this.#journal?.noteEnd(this.#committed))
   }
 
   /** After a failure nobody knows what is on the disk: the store refuses everything from then on (H78). */

@@ -81,6 +81,28 @@ export const STORAGE_BUGS: BugTable = {
       write: ({ identity, ...batch }) => (identity === undefined ? store.write(batch) : Promise.resolve()),
     }),
   ),
+  'durable-noted-as-committed': storeBug(
+    'H23',
+    'the last durable entry is noted as committed, and a start applies it',
+    (store, { disk }) => ({
+      noteCommitted: async (position) => {
+        const { index, term } = disk.entries.at(-1) ?? position
+        await store.noteCommitted?.({ index, term })
+      },
+    }),
+  ),
+  'commit-note-cut-to-log': storeBug(
+    'H23, H131',
+    'a note of what is committed counts up to the end of a log that lacks its entry',
+    (store, { disk }) => ({
+      noteCommitted: async (position) => await store.noteCommitted?.(position),
+      open: async () => {
+        const log = await store.open()
+        const entry = disk.entryAt(Math.min(log.committed?.index ?? 0, log.lastIndex))
+        return entry === undefined ? log : { ...log, committed: { index: entry.index, term: entry.term } }
+      },
+    }),
+  ),
   'large-entry-not-read': storeBug(
     'H34',
     'a read that may bring fewer bytes than its first entry has brings none',

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
-import type { LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
+import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 import { Serial } from '../../stores/serial.js'
 import type { LogMedium, MediumChange, MediumReach } from './medium.js'
 import type { ProcessGate } from '../world/process-gate.js'
@@ -40,7 +40,7 @@ export class ShippedStore implements LogStore {
   readonly #inner: LogStore
   /** The batch that the store writes now; null while it makes its first records. */
   #batch: LogWrite | null = null
-  /** The last write before the first compaction; from then on they go through `turns`. */
+  /** The last write before the first compaction or note; from then on they go through `turns`. */
   #writing: Promise<void> | null = null
   #takesTurns = false
   readonly #turns = new Serial()
@@ -57,7 +57,9 @@ export class ShippedStore implements LogStore {
   async open(): Promise<RestoredLog> {
     const { disk, onMisuse } = this.#options
     const restored = await this.#watchDamage(this.#inner.open(), 'open')
-    const due = disk.restored()
+    // A crash may lose notes of what is committed. The judges compare the one that is left with the committed log.
+    const { committed } = restored
+    const due = { ...disk.restored(), ...(committed === undefined ? {} : { committed }) }
     // The disk also knows whether it kept or lost the write that was under way at the crash.
     if (!isDeepStrictEqual(restored, due)) onMisuse('the log store did not restore what was durable')
     return restored
@@ -79,12 +81,8 @@ export class ShippedStore implements LogStore {
     return this.#watchDamage(this.#inner.read(first, last, maxBytes), 'read')
   }
 
-  /** Takes turns with writes, so that each change of the records can be told to belong to one or the other. */
   compact(index: LogIndex): Promise<void> {
-    if (!this.#takesTurns) void this.#turns.run(async () => await this.#writing).catch(() => {})
-    this.#takesTurns = true
-    return this.#turns.run(async () => {
-      if (this.#options.gate.isDead) return new Promise(() => {})
+    return this.#inTurn(async () => {
       this.#compactTo = index
       try {
         await this.#inner.compact(index)
@@ -94,8 +92,19 @@ export class ShippedStore implements LogStore {
     })
   }
 
+  noteCommitted(position: LogPosition): Promise<void> {
+    return this.#inTurn(async () => await this.#inner.noteCommitted?.(position))
+  }
+
   close(): Promise<void> {
     return this.#inner.close()
+  }
+
+  /** Takes turns with writes, so that each change of the records can be told to belong to one or the other. */
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    if (!this.#takesTurns) void this.#turns.run(async () => await this.#writing).catch(() => {})
+    this.#takesTurns = true
+    return this.#turns.run(() => (this.#options.gate.isDead ? new Promise(() => {}) : work()))
   }
 
   #change({ commit, tear, isBeside = false }: MediumChange): Promise<void> {

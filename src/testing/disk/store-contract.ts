@@ -1,7 +1,7 @@
 // Holds a node to the contract of LogStore: no call after close, no close during a write, no write after one that failed.
 // It changes nothing of what the store answers.
 import type { LogEntry, LogIndex } from '../../core/types.js'
-import type { LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
+import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 
 interface StoreContract {
   readonly isWriting: () => boolean
@@ -48,6 +48,11 @@ export class ContractedStore implements LogStore {
   compact(index: LogIndex): Promise<void> {
     this.#checkOpen('compact')
     return this.#inner.compact(index)
+  }
+
+  async noteCommitted(position: LogPosition): Promise<void> {
+    this.#checkOpen('noteCommitted')
+    await this.#inner.noteCommitted?.(position)
   }
 
   close(): Promise<void> {

@@ -3,7 +3,7 @@
 // LogStore says: if a crash interrupts it, it is lost or kept as a whole.
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import type { LogStore, LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
+import type { LogPosition, LogStore, LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { SnapshotStore } from '../../interfaces/snapshot-store.js'
 import type { LogFiles } from '../../stores/wal/log-files.js'
 import type { ProcessGate } from '../world/process-gate.js'
@@ -53,6 +53,8 @@ interface PendingWrite extends WriteWatch {
 /** Survives the crashes of its node. */
 export class VirtualDisk {
   speed: DiskSpeed = CALM_DISK
+  /** @internal The note beside plain entries. It stays when the disk is put back, as in a store that keeps it elsewhere. */
+  committed: LogPosition | undefined
   readonly #options: VirtualDiskOptions
   /** The snapshots that lie beside the log. */
   readonly snapshots: VirtualSnapshots
@@ -116,6 +118,7 @@ export class VirtualDisk {
     this.snapshots.replaceBy(null)
     this.crash()
     this.#replaceBy(new HeldStore(), mediumFor(this.#options))
+    this.committed = undefined
     this.past.wiped()
   }
 

@@ -1,13 +1,14 @@
 // The log store of one incarnation on a disk that holds plain entries. All its promises settle by the timeline of the disk.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { RaftError } from '../../errors.js'
-import type { LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
+import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 
 /** What the store needs of its disk. */
 interface EntriesDisk {
   readonly lastIndex: LogIndex
+  committed: LogPosition | undefined
   entryAt(index: LogIndex): LogEntry | undefined
   restored(): RestoredLog
   damageIn(first: LogIndex, last: LogIndex): RaftError | null
@@ -33,7 +34,8 @@ export class VirtualLogStore implements LogStore {
       // When a store opens, it looks at both ends of the log and at a sample, not at everything.
       const damage = this.#random.chance(0.5) ? this.#disk.damageIn(1, this.#disk.lastIndex) : null
       if (damage !== null) throw this.#damaged(damage, 'open')
-      return this.#disk.restored()
+      const { committed } = this.#disk
+      return { ...this.#disk.restored(), ...(committed === undefined ? {} : { committed }) }
     })
   }
 
@@ -68,6 +70,11 @@ export class VirtualLogStore implements LogStore {
     this.#gate.effect()
     if (this.#gate.isDead) return new Promise(() => {})
     return this.#later(() => this.#disk.compact(index, this.#random.chance(0.5)))
+  }
+
+  /** Takes no time. A crash that loses it is one that comes before it. */
+  async noteCommitted(position: LogPosition): Promise<void> {
+    if (!this.#gate.isDead) this.#disk.committed = position
   }
 
   close(): Promise<void> {

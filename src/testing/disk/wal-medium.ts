@@ -73,6 +73,7 @@ export class WalMedium implements LogMedium {
       write: (batch) => watched(store.write(batch)),
       read: (first, last, maxBytes) => store.read(first, last, maxBytes),
       compact: (index) => watched(store.compact(index)),
+      noteCommitted: (position) => store.noteCommitted(position),
       close: () => watched(store.close()),
     }
   }

@@ -59,6 +59,7 @@ export class StepCoverage {
     const before = this.#before
     if (before === null || event === null) {
       this.#coverage.count(state.log.lastIndex > 0 ? 'restore.withLog' : 'restore.empty')
+      if (state.commitIndex > state.lastApplied) this.#coverage.count('restore.withCommitNote')
       if (state.founding !== null) this.#coverage.count('restore.whileFounding')
       this.#promisedUntil = state.promisedUntil
     } else {

@@ -159,6 +159,7 @@ export const REQUIRED_BUCKETS: readonly string[] = [
   // Logs and snapshots that a node started with
   'restore.empty',
   'restore.withLog',
+  'restore.withCommitNote',
   // Outcomes of proposals in the core
   'result.accepted',
   'result.appended',

@@ -3,6 +3,7 @@
 import type { LogStore } from '../../interfaces/log-store.js'
 import { type Run, runCases, checkSuite, type StoreFactory } from './conformance.js'
 import { LogBench } from './log-bench.js'
+import { LOG_COMMIT_CASES } from './log-commit-cases.js'
 import { LOG_STORE_CASES } from './log-store-cases.js'
 import { randomLogCase } from './log-store-random.js'
 
@@ -30,7 +31,7 @@ export async function testLogStore(
   checkSuite(factory, run)
   await runCases({
     title: 'LogStore',
-    cases: [...LOG_STORE_CASES, randomLogCase(options.seed)],
+    cases: [...LOG_STORE_CASES, ...LOG_COMMIT_CASES, randomLogCase(options.seed)],
     prepare: () => {
       const bench = new LogBench(factory())
       return { subject: bench, finish: () => bench.finish() }

@@ -1,0 +1,62 @@
+// Tells the log store now and then how far the log is committed, so that the next start applies as much without a leader. It names
+// what is applied, which is committed and durable here, and which the state machine is known to get through. Nothing waits for it.
+import { termAt } from '../../core/log-trail.js'
+import type { LogIndex } from '../../core/types.js'
+import { isRaftError } from '../../errors.js'
+import type { LogPosition } from '../../interfaces/log-store.js'
+import { storeError } from '../rules/failures.js'
+import type { LogWire } from '../wire/wire.js'
+import type { LogReader } from './log-reader.js'
+
+/** Least time between two notes, ms. */
+export const COMMIT_NOTE_MS = 1_000
+
+export class CommitNote {
+  readonly #wire: LogWire
+  readonly #reader: Pick<LogReader, 'noteCommitted'>
+  /** What the stores know to be committed. */
+  #notedIndex: LogIndex
+  #notBefore = Number.NEGATIVE_INFINITY
+  #isUnderWay = false
+
+  constructor(wire: LogWire, reader: Pick<LogReader, 'noteCommitted'>) {
+    this.#wire = wire
+    this.#reader = reader
+    this.#notedIndex = wire.state.commitIndex
+  }
+
+  /** At the end of each turn. It needs no timer, because even an idle node has a turn for each heartbeat or election timeout. */
+  renew(): void {
+    const { now } = this.#wire.state
+    if (now < this.#notBefore || this.#isUnderWay || !this.#noteApplied()) return
+    this.#notBefore = now + COMMIT_NOTE_MS
+  }
+
+  /**
+   * The node ends, by `failure` if there is one. After a broken invariant the note is taken back: a cluster that has lost more disks than it
+   * bears may contradict what this node knew to be committed, and every later start would end in the same way.
+   */
+  end(failure: unknown): void {
+    if (failure === undefined) this.#noteApplied()
+    else if (isRaftError(failure, 'RAFT_INVARIANT')) this.#note({ index: 0, term: 0 })
+  }
+
+  /** Returns whether there was anything new. */
+  #noteApplied(): boolean {
+    const { appliedIndex: index, state } = this.#wire
+    const term = index > this.#notedIndex ? termAt(state.log, index) : null
+    if (term !== null) this.#note({ index, term })
+    return term !== null
+  }
+
+  #note(position: LogPosition): void {
+    this.#notedIndex = position.index
+    this.#isUnderWay = true
+    this.#reader.noteCommitted(position).then(
+      () => {
+        this.#isUnderWay = false
+      },
+      (error: unknown) => this.#wire.fail(storeError(error)),
+    )
+  }
+}

@@ -1,0 +1,54 @@
+// The rules of `noteCommitted`, which a LogStore may leave out: then its cases pass. Sources: interfaces/log-store.ts, hazard H102.
+import type { LogPosition } from '../../interfaces/log-store.js'
+import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
+import { commands, type LogBench } from './log-bench.js'
+
+type Note = (position: LogPosition) => Promise<void>
+
+/** A case that begins with the entries 1..5 of term 2. */
+function noting(name: string, body: (bench: LogBench, note: Note) => Promise<void>): ConformanceCase<LogBench> {
+  return {
+    name: `noteCommitted, if there is one: ${name}`,
+    body: async (bench) => {
+      await bench.open()
+      if (bench.store.noteCommitted === undefined) return
+      await bench.store.write({ hardState: { currentTerm: 2, votedFor: 'a' }, entries: commands(1, 5, 2) })
+      await body(bench, async (position) => await bench.store.noteCommitted?.(position))
+    },
+  }
+}
+
+export const LOG_COMMIT_CASES: readonly ConformanceCase<LogBench>[] = [
+  noting('the last note is there after a close, and nothing else has changed', async (bench, note) => {
+    const before = await bench.restart()
+    expectEqual(before.committed, undefined, 'committed before any note')
+    await note({ index: 2, term: 2 })
+    await note({ index: 4, term: 2 })
+    const noted = { ...before, committed: { index: 4, term: 2 } }
+    expectEqual(await bench.restart(), noted, 'open() after two notes')
+    expectEqual(await bench.restart(), noted, 'open() after a life without a note')
+    await bench.expectLog(commands(1, 5, 2), 'the log after notes')
+  }),
+  noting('a lower note replaces a higher one', async (bench, note) => {
+    await note({ index: 4, term: 2 })
+    await bench.restart()
+    await note({ index: 0, term: 0 })
+    expectEqual((await bench.restart()).committed?.index ?? 0, 0, 'the index of a note that was taken back')
+  }),
+  noting('a note may overlap a write, and outlasts writes and a compaction', async (bench, note) => {
+    await Promise.all([bench.store.write({ entries: commands(6, 8, 2) }), note({ index: 5, term: 2 })])
+    await bench.store.write({ entries: commands(7, 9, 2) })
+    await bench.store.compact(3)
+    expectEqual((await bench.restart()).committed, { index: 5, term: 2 }, 'committed')
+    expectEqual(await bench.store.read(4, 9, 1_000), commands(4, 9, 2), 'the log after a note beside a write')
+  }),
+  noting('a crash leaves one of the notes or none, never a mixture', async (bench, note) => {
+    const far = 2 ** 40
+    await note({ index: 4, term: 2 })
+    await bench.store.write({ hardState: { currentTerm: far, votedFor: null }, resetTo: { index: far, term: far } })
+    await note({ index: far, term: far })
+    const { index, term } = (await bench.crash()).committed ?? { index: 0, term: 0 }
+    const wasNoted = ['0 0', '4 2', `${far} ${far}`].includes(`${index} ${term}`)
+    expectThat(wasNoted, `after a crash committed is entry ${index} of term ${term}, which was never noted`)
+  }),
+]

@@ -1,0 +1,67 @@
+// A process of `openCluster` that starts while the others are away has its maps, from real files.
+import { cp, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { consoleLogger, MemoryNetwork, type RaftStorage } from 'helios-raft'
+import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
+import { levelStorage } from 'helios-raft/level'
+import { walStorage } from 'helios-raft/wal'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+
+const MEMBERS = { a: 'a:1', b: 'b:1' }
+
+describe.each([
+  ['walStorage', (directory: string) => walStorage({ directory, segmentBytes: 65_536 })],
+  ['levelStorage', (directory: string) => levelStorage({ directory })],
+])('a process on %s that starts alone', { timeout: 60_000 }, (_, storageIn) => {
+  async function open(id: string, storage: RaftStorage, more: Partial<ClusterOptions> = {}) {
+    const transport = new MemoryNetwork().transport(id)
+    const node = { logger: consoleLogger('silent') }
+    const cluster = await openCluster({ id, members: MEMBERS, storage, transport, signals: false, node, ...more })
+    onTestFinished(() => cluster.node.stop({ transferMs: 0 }))
+    return cluster
+  }
+
+  /** Two processes that run, and have a flag. */
+  async function withFlag() {
+    const root = await mkdtemp(join(tmpdir(), 'helios-alone-'))
+    onTestFinished(() => rm(root, { recursive: true, force: true }))
+    const network = new MemoryNetwork()
+    const start = (id: string) => open(id, storageIn(join(root, id)), { transport: network.transport(id) })
+    const [a] = await Promise.all([start('a'), start('b')])
+    await a.node.ready({ timeoutMs: 30_000 })
+    await a.map('flags').set('checkout', 'on')
+    return { root, a }
+  }
+
+  it('reads at once what it knew at its stop', async () => {
+    const { root, a } = await withFlag()
+    await a.node.stop({ transferMs: 0 })
+    const alone = await open('a', storageIn(join(root, 'a')))
+    expect(alone.map('flags').get('checkout')).toBe('on')
+  })
+
+  it('reads what it knew some moments before a crash', async () => {
+    const { root, a } = await withFlag()
+    const { lastApplied } = a.node.status()
+    const crashed = join(root, 'crashed')
+    const copyHasNote = async (): Promise<void> => {
+      await rm(crashed, { recursive: true, force: true })
+      await cp(join(root, 'a'), crashed, { recursive: true, filter: (path) => !/^(lock|owner)-/.test(basename(path)) })
+      const { logStore } = storageIn(crashed)
+      const { committed } = await logStore.open().finally(() => logStore.close())
+      expect(committed?.index).toBeGreaterThanOrEqual(lastApplied)
+    }
+    await vi.waitFor(copyHasNote, { timeout: 30_000, interval: 250 })
+    expect((await open('a', storageIn(crashed))).map('flags').get('checkout')).toBe('on')
+  })
+
+  it('does not open when its log can not be read back', async () => {
+    const { root, a } = await withFlag()
+    await a.node.stop({ transferMs: 0 })
+    const storage = storageIn(join(root, 'a'))
+    const read = storage.logStore.read.bind(storage.logStore)
+    storage.logStore.read = (first, ...rest) => (first === 1 ? Promise.reject(new Error('EIO')) : read(first, ...rest))
+    await expect(open('a', storage)).rejects.toMatchObject({ code: 'RAFT_STORAGE' })
+  })
+})

@@ -1,0 +1,105 @@
+// A node that starts alone applies what it knew to be committed, and nothing else.
+import { type LogPosition, MemoryLogStore, RaftError, type RestoredLog } from 'helios-raft'
+import { describe, expect, test } from 'vitest'
+import { COMMIT_NOTE_MS } from '../../../../src/node/log/commit-note.js'
+import { INTERNALS, internalsOf } from '../../../../src/node/rules/internals.js'
+import { founded } from '../../../support/founded.js'
+import { SnapshotStage } from '../snapshot-stage.js'
+
+class WatchedStore extends MemoryLogStore {
+  readonly notes: LogPosition[] = []
+  failure: Error | null = null
+  /** What `open` says in place of the note. */
+  claims: LogPosition | undefined
+
+  override async open(): Promise<RestoredLog> {
+    const log = await super.open()
+    return { ...log, committed: this.claims ?? log.committed }
+  }
+
+  override async noteCommitted(position: LogPosition): Promise<void> {
+    if (this.failure !== null) throw this.failure
+    await super.noteCommitted(position)
+    this.notes.push(position)
+  }
+}
+
+/** A no-op and the commands 7, 8, 9 of term 1, written by a single voter. */
+async function written() {
+  const logStore = new WatchedStore()
+  const stage = await new SnapshotStage({}, { logStore }).start()
+  await stage.propose(7, 8, 9)
+  return { stage, logStore }
+}
+
+/** The next life on these stores has two other voters, which never answer. */
+async function alone(logStore: MemoryLogStore, internals: object = {}): Promise<SnapshotStage> {
+  const options = { bootstrap: undefined, [INTERNALS]: { ...internalsOf(founded('a', 'b', 'c')), ...internals } }
+  const stage = new SnapshotStage(options, { logStore })
+  await stage.node.start()
+  return stage
+}
+
+describe('a node that starts alone', () => {
+  test('answers its first local read with all that it had applied at its stop', async () => {
+    const { stage, logStore } = await written()
+    await stage.node.stop()
+    const next = await alone(logStore)
+    const read = next.node.read(() => [...next.machine.values], { consistency: 'local' })
+    expect((await next.settled(read)).value).toEqual([7, 8, 9])
+    expect(next.node.status()).toMatchObject({ role: 'follower', commitIndex: 4, ready: false })
+  })
+
+  test.each([
+    ['an earlier entry', { index: 3, term: 1 }, [7, 8]],
+    ['an entry beyond its log', { index: 5, term: 1 }, []],
+    ['another entry at that index', { index: 4, term: 2 }, []],
+    ['no whole number', { index: 2.5, term: 1 }, []],
+  ])('with a note of %s, %o, applies %o', async (_, claims, values) => {
+    const { stage, logStore } = await written()
+    await stage.node.stop()
+    logStore.claims = claims
+    const next = await alone(logStore)
+    await next.clock.run(10)
+    expect(next.machine.values).toEqual(values)
+  })
+
+  test('waits for a leader on a store that takes no notes', async () => {
+    const { stage, logStore } = await written()
+    await stage.node.stop()
+    const next = await alone(Object.assign(logStore, { noteCommitted: undefined }))
+    await next.clock.run(10)
+    expect(next.machine.values).toEqual([])
+  })
+
+  test('takes its note back before it tells of a broken invariant, so that the next start believes the leader', async () => {
+    const { stage, logStore } = await written()
+    await stage.node.stop()
+    const observe = (_: unknown, event: unknown): void => {
+      if (event !== null) throw new RaftError('RAFT_INVARIANT', 'the leader contradicts what is committed')
+    }
+    const next = await alone(logStore, { observe })
+    const noteAtFatal = new Promise((resolve) => next.node.on('fatal', () => resolve(logStore.notes.at(-1))))
+    expect(await next.settled(noteAtFatal)).toEqual({ index: 0, term: 0 })
+  })
+})
+
+describe('the note of what is committed', () => {
+  test('is renewed at most once a second, also after the last write, and not while nothing changes', async () => {
+    const { stage, logStore } = await written()
+    await stage.clock.run(COMMIT_NOTE_MS / 2)
+    expect(logStore.notes).toEqual([{ index: 1, term: 1 }])
+    await stage.clock.run(COMMIT_NOTE_MS)
+    expect(logStore.notes.at(-1)).toEqual({ index: 4, term: 1 })
+    await stage.clock.run(3 * COMMIT_NOTE_MS)
+    await stage.node.stop()
+    expect(logStore.notes).toHaveLength(2)
+  })
+
+  test('ends the node when the store fails to take it (H78)', async () => {
+    const { stage, logStore } = await written()
+    logStore.failure = new Error('EIO')
+    await stage.clock.run(2 * COMMIT_NOTE_MS)
+    expect(stage.node.status()).toMatchObject({ role: 'failed', explanation: expect.stringContaining('EIO') })
+  })
+})
