@@ -39,6 +39,8 @@ export class SessionQueue implements SessionStepOwner {
   #watchTimer: Timer | null = null
   /** The last proposal was too large: the next one holds a single step. */
   #oneByOne = false
+  /** How long a forwarded proposal may go unanswered while the session closes, ms; null before that. */
+  #hurriedMs: number | null = null
 
   constructor(wire: Wire, { calls, proposals }: QueueNeighbours) {
     this.calls = calls
@@ -66,6 +68,15 @@ export class SessionQueue implements SessionStepOwner {
     // What is called in the same turn goes with it.
     microtask(() => this.#pump())
     return step.promise
+  }
+
+  /**
+   * The session closes, and its process may end in a moment: a forward that was lost must not hold up the last steps. The wait doubles
+   * with each attempt, so that an answer still gets through a slow link.
+   */
+  hurry(): void {
+    this.#hurriedMs ??= this.#wire.settings.heartbeatIntervalMs
+    if (this.#attempt !== null) this.#watch(this.#attempt)
   }
 
   released(step: SessionStep): void {
@@ -112,10 +123,12 @@ export class SessionQueue implements SessionStepOwner {
   #watch(attempt: ProposalCall): void {
     const { clock, settings } = this.#wire
     this.#watchTimer?.cancel()
-    this.#watchTimer = clock.schedule(clock.now() + ATTEMPT_TIMEOUTS * settings.electionTimeoutMs, () => {
+    const usualMs = ATTEMPT_TIMEOUTS * settings.electionTimeoutMs
+    this.#watchTimer = clock.schedule(clock.now() + Math.min(usualMs, this.#hurriedMs ?? usualMs), () => {
       if (this.#attempt !== attempt) return
-      if (attempt.stage === 'forwarded') this.#abort?.abort()
-      else this.#watch(attempt)
+      if (attempt.stage !== 'forwarded') return this.#watch(attempt)
+      if (this.#hurriedMs !== null) this.#hurriedMs *= 2
+      this.#abort?.abort()
     })
   }
 

@@ -122,6 +122,7 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
     throwIfAborted(call)
     this.#parts.queue.checkRoom(SESSION_COMMAND_OVERHEAD_BYTES)
     this.#isClosed = true
+    this.#parts.queue.hurry()
     const entry = { type: 'close', id: this.id, openedAt: this.openedAt } as const
     await this.#parts.queue.add(
       {
