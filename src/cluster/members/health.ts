@@ -1,26 +1,28 @@
 // How many more losses the cluster bears, in numbers and in words.
-import type { RaftStatus } from '../../node/driver/status.js'
 import type { Health } from '../types.js'
-import { lossesBorne } from '../../node/rules/losses.js'
+import { lossesBorne, weakerHalf } from '../../node/rules/losses.js'
+import type { Look } from './outlook.js'
 import { type Seen, votersIn } from './seen.js'
 
-/** @param seen - null while this process has not caught up, and so doesn't know who is there */
-export function healthOf(status: RaftStatus, seen: readonly Seen[] | null): Omit<Health, 'ready' | 'wanted'> {
-  const voters = seen?.filter(({ votes }) => votes) ?? []
-  const missing = voters.filter(({ answers }) => !answers).map(({ id }) => id)
+/** @param isInside - false while this process has not caught up, and so doesn't know who is there */
+export function healthOf({ status, seen, outgoing }: Look, isInside: boolean): Omit<Health, 'ready' | 'wanted'> {
+  const incoming = seen.filter(({ votes }) => votes)
+  const silent = isInside ? [...incoming, ...outgoing].filter(({ answers }) => !answers) : []
+  const missing = [...new Set(silent.map(({ id }) => id))]
   const counts = { voters: votersIn(status.configuration).length, missing }
   if (!status.quorumOk) {
     const why = status.explanation === null ? '' : `: ${status.explanation}`
     return { ...counts, bears: -1, text: `This process hears no majority${why}` }
   }
-  if (seen === null)
+  if (!isInside)
     return { ...counts, bears: 0, text: "This process hears a leader, and doesn't know yet who else answers" }
+  const voters = weakerHalf({ incoming, outgoing }, ({ answers }) => answers)
   // A leader is heard, so there is a majority, even if not all of it has said hello yet.
   const bears = Math.max(
     0,
     lossesBorne(voters, ({ answers }) => answers),
   )
-  const answer = `${voters.length - missing.length} of ${countOf(voters.length)} ${voters.length === 1 ? 'answers' : 'answer'}`
+  const answer = `${voters.filter(({ answers }) => answers).length} of ${countOf(voters.length)} ${voters.length === 1 ? 'answers' : 'answer'}`
   const more = ['none may fail', 'one more may fail'][bears] ?? `${bears} more may fail`
   return { ...counts, bears, text: `${answer}: ${more}${missing.length === 0 ? '' : `. Missing: ${named(missing)}`}` }
 }

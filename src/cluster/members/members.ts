@@ -30,9 +30,10 @@ export class Members {
 
   health(): Health {
     const { marks, engine, presence } = this.#outlook
-    const { status, seen, wanted } = this.#outlook.look()
+    const look = this.#outlook.look()
+    const { status, wanted } = look
     const isInside = presence.isAlive(status.id)
-    const health = healthOf(status, isInside ? seen : null)
+    const health = healthOf(look, isInside)
     // It stays so. If readiness fell with each loss, one dead process would take all the others out of their service.
     const isSafe = health.bears > 0 || health.voters < 3 || marks.votes !== 'may'
     this.#hasBeenSafe ||= status.ready && status.quorumOk && isInside && isSafe

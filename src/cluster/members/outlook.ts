@@ -16,6 +16,8 @@ const LOOKS = 10
 export interface Look {
   readonly status: RaftStatus
   readonly seen: readonly Seen[]
+  /** While votes move, the voters from before: they need a majority too. Else empty. */
+  readonly outgoing: readonly Seen[]
   /** How many votes there should be, by the options of the leader. */
   readonly wanted: number
 }
@@ -54,16 +56,13 @@ export class Outlook {
     const { node, clock, aliveMs } = this.engine
     const status = node.status()
     const ledMs = node.isLeader ? clock.now() - this.#leadsSince : 0
-    const seen = seenBy({
-      status: by === 'log' ? { ...status, peers: [] } : status,
-      presence: this.presence,
-      aliveMs,
-      ledMs,
-    })
+    const sight = { status: by === 'log' ? { ...status, peers: [] } : status, presence: this.presence, aliveMs, ledMs }
+    const { members, votersOutgoing } = status.configuration
+    const [seen, outgoing] = [seenBy(members, sight), seenBy(votersOutgoing, sight)]
     const given = node.isLeader || status.leader === null ? this.marks.voters : marksOf(status.leader)?.voters
     // Unless somebody names a number, no voter loses its vote to it.
     const usual = Math.max(DEFAULT_VOTERS, this.#founders, seen.filter(({ votes }) => votes).length)
-    return { status, seen, wanted: given ?? usual + 1 - (usual % 2) }
+    return { status, seen, outgoing, wanted: given ?? usual + 1 - (usual % 2) }
   }
 
   /** Until the last entry of a change is committed, others may lack it, and need a majority of the old voters to elect a leader. */

@@ -43,9 +43,9 @@ interface Sight {
   readonly ledMs: number
 }
 
-export function seenBy(sight: Sight): readonly Seen[] {
+export function seenBy(members: readonly Member[], sight: Sight): readonly Seen[] {
   const peers = new Map(sight.status.peers.map((peer) => [peer.id, peer]))
-  const all = sight.status.configuration.members.map((member) => see(member, peers.get(member.id), sight))
+  const all = members.map((member) => see(member, peers.get(member.id), sight))
   const staying = all.filter(({ votes, isGone }) => votes && !isGone)
   // A deployment has replaced a voter that has closed when all that stay came after it. The next one may begin at any moment.
   const isReplaced = ({ id, votes, addedAt }: Seen): boolean =>

@@ -21,6 +21,23 @@ describe('close', () => {
     expect(fleet.warnings).toContain(text)
   })
 
+  it.each(['an earlier write', 'the goodbye'])('hands the vote over although %s was lost on its way', async (lost) => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.add('spare')
+    const [id = ''] = fleet.followers
+    const cluster = fleet.of(id)
+    fleet.network.cut(id, fleet.leader.node.id)
+    const written = lost === 'the goodbye' ? undefined : cluster.map('last').set('words', true)
+    await fleet.run(10)
+    const closed = cluster.close()
+    await fleet.run(10)
+    fleet.network.heal()
+    // Well before a session would try again by itself.
+    await fleet.until(() => !fleet.voters.includes(id), 400)
+    await fleet.settled(Promise.all([written, closed]))
+    expect(fleet.leader.map('last').has('words')).toBe(written !== undefined)
+  })
+
   it('tells the others also if the hello of the process is not answered yet', async () => {
     await fleet.found(['a', 'b', 'c'])
     const opens = vi.spyOn(RaftNode.prototype, 'openSession')
@@ -99,6 +116,23 @@ describe('health', () => {
     await fleet.kill(other)
     await fleet.run(ALIVE_MS)
     expect(fleet.of('pod').health()).toMatchObject({ bears: -1, ready: false })
+  })
+
+  it('counts the old voters too while votes move', async () => {
+    await fleet.found(['a', 'b', 'c'], () => ({ voters: 3 }))
+    await fleet.add('spare', { voters: 3 })
+    const { leader } = fleet
+    const [killed = ''] = fleet.followers
+    await fleet.kill(killed)
+    // So that the change can't be committed.
+    const change = leader.node.changeMembership.bind(leader.node)
+    leader.node.changeMembership = (...call) => {
+      fleet.network.cut(fleet.followers[0] ?? '', leader.node.id)
+      return change(...call)
+    }
+    await fleet.until(() => leader.node.status().configuration.votersOutgoing.length > 0)
+    const text = `2 of 3 voters answer: none may fail. Missing: '${killed}'`
+    expect(leader.health()).toMatchObject({ bears: 0, missing: [killed], text })
   })
 
   it('stays ready while the leader changes', async () => {
