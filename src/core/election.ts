@@ -1,13 +1,14 @@
 // Elections (§5.2, §5.4.1, thesis §9.6): PreVote, RequestVote and their answers. PreVote, CheckQuorum and stickiness
 // are one mechanism and always on: without any of them a node behind a bad link can depose leaders for ever (H9, H13).
 import { declines } from './apply-stall.js'
+import { findMember } from './configuration.js'
 import { type Core, currentConfiguration, isPromotable } from './core.js'
 import { forbidsVote, isBound } from './lease.js'
 import { lastTerm } from './log-trail.js'
 import type { PreVote, PreVoteResponse, RequestVote, RequestVoteResponse, TimeoutNow } from './messages.js'
 import { holdsKnownCommit, mayLead } from './old-disk.js'
 import { nextRandom } from './prng.js'
-import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.js'
+import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate, setLeader } from './roles.js'
 import { isTermDurable, send } from './send.js'
 import { electionDueAt, quorumContactAt, resetElectionTimer } from './timers.js'
 import type { HardState, NodeId } from './types.js'
@@ -20,7 +21,17 @@ export function checkElectionTimers(core: Core): void {
     becomeFollower(core, state.currentTerm, 'no quorum heard within an election timeout')
   } else if (isPromotable(core)) {
     if (state.now >= electionDueAt(core)) campaign(core)
+  } else if (state.leaderId !== null && state.now >= state.electionDeadline) {
+    dropSilentLeader(core)
   }
+}
+
+/** A learner doesn't campaign, but gives up its leader when a voter would. Its calls then wait for the next one instead of getting lost. */
+function dropSilentLeader(core: Core): void {
+  const { state, options } = core
+  if (findMember(currentConfiguration(state), options.id)?.suffrage !== 'learner') return
+  setLeader(core, null)
+  becomeFollower(core, state.currentTerm, 'election timeout')
 }
 
 /**

@@ -299,6 +299,20 @@ describe('a process without a disk', () => {
     expect(fleet.members).toEqual(['a'])
   })
 
+  it('gives up a silent leader as a voter does, and keeps its calls for the next one', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const { node } = await fleet.add('pod', DISKLESS)
+    fleet.cutOff('pod')
+    await fleet.run(500)
+    expect(node.status().leader).toBeNull()
+    const tick = { part: 'cluster', command: ['tick'] }
+    const refused = node.propose(tick, { timeoutMs: 50 }).catch((error: unknown) => error)
+    const kept = node.propose(tick)
+    expect(await fleet.settled(refused)).toMatchObject({ code: 'RAFT_NO_LEADER', outcome: 'rejected' })
+    fleet.network.heal()
+    await fleet.settled(kept)
+  })
+
   it('comes and goes with twenty others at once', async () => {
     await fleet.found(['a', 'b', 'c'])
     const ids = Array.from({ length: 20 }, (_, at) => `pod-${at}`)
