@@ -1,35 +1,35 @@
 // A folder whose log or snapshot is damaged is set aside, and its process comes back as one that has lost its disk (H88). Nothing is
 // ever deleted, and a process that has such a folder beside its own never founds a cluster: if all were damaged, that one would be empty.
-import { readdir, rename } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { RaftError, textOf } from '../errors.js'
 import type { AnyRaftNode, RaftNodeOptions } from '../node/raft-node.js'
 import type { Logger } from '../interfaces/logger.js'
 import type { StateMachine } from '../interfaces/state-machine.js'
-import { DirectoryLock } from '../stores/files/directory-lock.js'
-import { fileFailure, syncDirectory } from '../stores/files/directory.js'
-import { logFolder } from '../stores/files/log-kind.js'
-import { hasCode } from '../values.js'
+import { HEALING, type Healing } from '../node/options/healing.js'
+import { fileFailure } from '../stores/files/directory.js'
+import { type Folders, systemFolders } from './folders.js'
 
 const MARK = '.damaged-'
 
 /** How a node finds its cluster. */
-type Place = Partial<RaftNodeOptions>
+type Place = Partial<RaftNodeOptions> & { readonly [HEALING]?: Healing }
 
 /** The folder of one process, and what was set aside of it. */
 export class DamagedDisk {
   readonly folder: string
   /** The folder that lay aside when this start began; null for none. */
   readonly #aside: string | null
+  readonly #folders: Folders
 
-  private constructor(folder: string, aside: string | null) {
+  private constructor(folder: string, aside: string | null, folders: Folders) {
     this.folder = folder
+    this.#folders = folders
     this.#aside = aside
   }
 
   /** @param folder - an absolute path, which need not exist. @throws RaftError RAFT_STORAGE */
-  static async of(folder: string): Promise<DamagedDisk> {
-    return new DamagedDisk(folder, await asideOf(folder))
+  static async of(folder: string, folders: Folders = systemFolders): Promise<DamagedDisk> {
+    return new DamagedDisk(folder, await asideOf(folder, folders), folders)
   }
 
   /** Whether another process has set the folder aside since, so that `placeFor` is out of date. @throws RaftError RAFT_STORAGE */
@@ -39,8 +39,9 @@ export class DamagedDisk {
 
   /** `place`, without the list that founds a cluster if something lies aside. Its addresses are still of use. */
   placeFor(place: Place): Place {
-    if (this.#aside === null || place.bootstrap === undefined) return place
-    const { bootstrap, ...rest } = place
+    const healing = { ...place, [HEALING]: { checksLog: place.join !== undefined, hasLostData: this.#aside !== null } }
+    const { bootstrap, ...rest } = healing
+    if (this.#aside === null || bootstrap === undefined) return healing
     const listed = Object.fromEntries(bootstrap.map(({ id, address }) => [id, address]))
     return { ...rest, addresses: { ...listed, ...place.addresses } }
   }
@@ -73,29 +74,24 @@ export class DamagedDisk {
    */
   async setAside(damage: RaftError, place: Place): Promise<string> {
     if (place.join === undefined) throw damage
-    // The start that failed has let go of the folder, and another process may have taken it since.
-    const lock = new DirectoryLock(logFolder(this.folder, 'wal'))
     try {
-      await lock.take()
-      const aside = await asideOf(this.folder)
-      if (aside !== null) throw damagedAgain(damage, { folder: this.folder, aside })
-      return await lock.guard(() => this.#rename(damage))
+      // The start that failed has let go of the folder, and another process may have taken it since.
+      return await this.#folders.holding(this.folder, () => this.#rename(damage))
     } catch (error) {
       throw fileFailure(`The damaged folder '${this.folder}' can't be set aside`, error)
-    } finally {
-      await lock.release()
     }
   }
 
   async #rename(damage: RaftError): Promise<string> {
+    const earlier = await asideOf(this.folder, this.#folders)
+    if (earlier !== null) throw damagedAgain(damage, { folder: this.folder, aside: earlier })
     const aside = `${this.folder}${MARK}1`
     try {
-      await rename(this.folder, aside)
+      await this.#folders.rename(this.folder, aside)
     } catch (error) {
       const text = `'${this.folder}' is damaged, and can't be renamed to '${aside}' (${textOf(error)})`
       throw new RaftError('RAFT_CORRUPTION', `${text}: ${damage.message}`, { cause: damage })
     }
-    await syncDirectory(dirname(aside))
     return aside
   }
 }
@@ -119,13 +115,12 @@ export function startAgain(damage: RaftError, aside: string): RaftError {
   })
 }
 
-async function asideOf(folder: string): Promise<string | null> {
+async function asideOf(folder: string, folders: Folders): Promise<string | null> {
   const parent = dirname(folder)
   try {
-    const name = (await readdir(parent)).find((each) => each.startsWith(basename(folder) + MARK))
+    const name = (await folders.namesIn(parent)).find((each) => each.startsWith(basename(folder) + MARK))
     return name === undefined ? null : join(parent, name)
   } catch (error) {
-    if (hasCode(error, 'ENOENT')) return null
     throw fileFailure(`The directory '${parent}' can't be read`, error)
   }
 }

@@ -122,6 +122,39 @@ describe('a process whose log is damaged', () => {
     expect(await folders()).toEqual(IDS.flatMap((id) => [`node-${id}`, `node-${id}.damaged-1`]))
   })
 
+  it('founds none with a founder whose disk is empty either, and that one says why', async () => {
+    await found()
+    await stop(...IDS)
+    await rm(join(directory, 'node-a'), { recursive: true })
+    for (const id of ['b', 'c']) await cut(`node-${id}`)
+
+    const all = await Promise.all(IDS.map((id) => start(id)))
+
+    for (const id of ['b', 'c'])
+      await vi.waitFor(() => expect(warnings.join()).toContain(`'${id}' has set the damaged data of a cluster`), 20_000)
+    expect(all[0]?.node.status().explanation).toContain('1 of 3 members present')
+    expect(all.map(({ node }) => node.status().lastIndex)).toEqual([0, 0, 0])
+  })
+
+  it('heals damage in an older segment, which the store does not look at when it opens', async () => {
+    const addresses = await freeAddresses(IDS.length)
+    members = Object.fromEntries(IDS.map((id, at) => [id, addresses[at] ?? '']))
+    const storage = walStorage({ directory: join(directory, 'node-b'), segmentBytes: 4_096 })
+    const [b] = await Promise.all([start('b', { directory: undefined, storage }), start('a'), start('c')])
+    await b.sync(PATIENT)
+    await b.map('kept').set('colour', 'green')
+    for (let at = 0; at < 12; at++) await b.map('kept').set('filler', 'x'.repeat(1_000))
+    await stop('b')
+    const [, second = ''] = (await readdir(join(directory, 'node-b', 'wal')))
+      .filter((name) => name.endsWith('.wal'))
+      .sort()
+    await flip(join(directory, 'node-b', 'wal', second), 600)
+
+    await expectHealed(await start('b'))
+
+    expect(await folders()).toContain('node-b.damaged-1')
+  })
+
   it('stops if a folder was set aside before, and names both', async () => {
     await found(['a', 'b'])
     await stop('a', 'b')

@@ -96,7 +96,7 @@ export const library = [
     zone: 'cluster',
     values: [
       ...[...GROUND, 'option-checks.ts', 'index.ts', 'codec', 'node/platform', 'node/rules/marks.ts'],
-      ...['node/rules/losses.ts', 'state-machines', 'stores', 'transports'],
+      ...['node/rules/losses.ts', 'node/options/healing.ts', 'state-machines', 'stores', 'transports'],
     ],
     types: ['core', 'interfaces', 'node'],
     packages: [],

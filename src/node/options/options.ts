@@ -11,6 +11,7 @@ import type { Logger } from '../../interfaces/logger.js'
 import type { SnapshotStore } from '../../interfaces/snapshot-store.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Transport } from '../../interfaces/transport.js'
+import { type Healing, healingOf } from './healing.js'
 import { type InstrumentFor, resolveInstrumentation } from './instrumentation.js'
 import { type Meter, meterOf } from './meter.js'
 import { type Spans, spansOf } from './spans.js'
@@ -139,6 +140,7 @@ export interface ResolvedOptions<Command = unknown, Result = unknown> extends Se
   /** Where to ask for a place in a cluster; empty to ask nobody. */
   readonly join: readonly string[]
   readonly joinAs: ReturnType<typeof resolveJoinAs>
+  readonly healing: Healing
   readonly clusterId: string | null
   readonly codec: Codec<Command>
   readonly resultCodec: Codec<Result>
@@ -232,6 +234,7 @@ export function resolveOptions<Command, Result, Node>(
     ownAddress: ownAddressIn(id, addresses, bootstrap),
     join: resolveJoin(options.join, transport),
     joinAs: resolveJoinAs(options.id, options.joinAs),
+    healing: healingOf(options),
     clusterId: resolveClusterId(options.clusterId),
     // Without a codec, commands are values that MessagePack can encode.
     codec: options.codec ?? (msgpackCodec as Codec<Command>),

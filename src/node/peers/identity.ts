@@ -11,7 +11,7 @@ import { excessOf } from '../options/limits.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import type { FixedOptions } from '../options/options.js'
 import { type Run, Rivals } from './rivals.js'
-import { madeAt, makeRun, founderOf, nonceOf, identityError, runOf } from './store-identity.js'
+import { LOST_DATA, madeAt, makeRun, founderOf, nonceOf, identityError, runOf } from './store-identity.js'
 import { marksOf } from '../rules/marks.js'
 import type { Wire } from '../wire/wire.js'
 
@@ -219,6 +219,12 @@ export class Identity {
       )
     }
     const [digest, ownDigest] = [peer.bootstrapDigest, own.bootstrapDigest ?? '']
+    if (digest === LOST_DATA && ownDigest !== '') {
+      throw identityError(
+        `peer '${peer.nodeId}' has set the damaged data of a cluster aside, so '${id}' founds no new one with it: start a majority of ` +
+          'that cluster, or recover it. To begin an empty one, move the damaged folders elsewhere and start their processes again',
+      )
+    }
     if (differ(digest, ownDigest)) {
       throw identityError(
         `the bootstrap list of peer '${peer.nodeId}' has digest ${digest} and that of '${id}' ${ownDigest}: ` +
@@ -269,7 +275,7 @@ export class Identity {
 
   #remember(peer: Hello): void {
     const { nodeId, clusterId, storeId, bootCount, maxMessageBytes, maxVersion } = peer
-    const [nonce, hasList] = [nonceOf(peer), peer.bootstrapDigest !== '']
+    const [nonce, hasList] = [nonceOf(peer), peer.bootstrapDigest !== '' && peer.bootstrapDigest !== LOST_DATA]
     this.#heard.set(nodeId, {
       clusterId,
       nonce,
@@ -315,7 +321,11 @@ export function isAnswer({ type }: Message): boolean {
   }
 }
 
-function helloOf({ id, transport }: FixedOptions, identity: StoreIdentity, run: Uint8Array): Uint8Array<ArrayBuffer> {
+function helloOf(
+  { id, transport, healing }: FixedOptions,
+  identity: StoreIdentity,
+  run: Uint8Array,
+): Uint8Array<ArrayBuffer> {
   return encodeHello({
     minVersion: PROTOCOL_VERSIONS.min,
     maxVersion: PROTOCOL_VERSIONS.max,
@@ -324,7 +334,7 @@ function helloOf({ id, transport }: FixedOptions, identity: StoreIdentity, run: 
     nodeId: id,
     storeId: identity.storeId,
     bootCount: identity.bootCount,
-    bootstrapDigest: identity.bootstrapDigest ?? '',
+    bootstrapDigest: healing.hasLostData && identity.nonce === '' ? LOST_DATA : (identity.bootstrapDigest ?? ''),
     maxMessageBytes: transport.maxMessageBytes,
     auth: run,
   })

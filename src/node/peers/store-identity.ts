@@ -79,6 +79,12 @@ export function bootstrapDigest(bootstrap: Configuration | null): string {
   return hash.toString(16).padStart(16, '0')
 }
 
+/**
+ * In the hello of a node that has set its damaged data aside and waits to be added, in place of the digest of a list. It differs from
+ * every digest, so whoever waits to found a cluster refuses that node, in every release. Members have no digest, and don't.
+ */
+export const LOST_DATA = 'lost-data'
+
 /** What `identityAtStart` needs of what the store held. */
 interface StoredIdentity {
   readonly identity: StoreIdentity | null

@@ -25,6 +25,9 @@ import {
 } from './stored-log.js'
 import { restore } from '../snapshots/restore-state.js'
 
+/** The most that one read takes while the log is checked. */
+const READ = { entries: 8_192, bytes: 4 * 1024 * 1024 }
+
 export interface Recovered {
   readonly restored: RestoredState
   readonly identity: StoreIdentity
@@ -51,6 +54,7 @@ export async function recover(options: FixedOptions, internals: Internals, check
     const snapshot = latest?.meta ?? null
     if (snapshot === null) checkRestoreEnded(opened)
     const resetTo = snapshot === null || holds(opened, snapshot) ? null : positionOf(snapshot)
+    if (options.healing.checksLog && resetTo === null) await readAfter(snapshot, { options, opened, check })
     const base = snapshot === null ? beginning(internals) : inForceAt(snapshot)
     const known = newestIn(opened) ?? base?.configuration ?? null
     checkBeginning(opened, known)
@@ -87,6 +91,19 @@ function notedCommit(
   const { index = 0, term = 0 } = log.committed ?? {}
   const isNews = Number.isSafeInteger(index) && index > (snapshot?.lastIncludedIndex ?? 0)
   return isNews && holds(log, { lastIncludedIndex: index, lastIncludedTerm: term }) ? { commitIndex: index } : {}
+}
+
+/** A store that opens looks only at the end of its log. @throws RaftError RAFT_CORRUPTION if an entry after the snapshot is damaged */
+async function readAfter(
+  snapshot: SnapshotMeta | null,
+  { options, opened, check }: { options: FixedOptions; opened: RestoredLog; check: () => void },
+): Promise<void> {
+  for (let next = (snapshot?.lastIncludedIndex ?? 0) + 1; next <= opened.lastIndex; ) {
+    const entries = await options.logStore.read(next, Math.min(next + READ.entries - 1, opened.lastIndex), READ.bytes)
+    check()
+    if (entries.length === 0) return
+    next += entries.length
+  }
 }
 
 function logAfterReset(log: RestoredLog, { index, term }: { index: number; term: number }): RestoredLog {
