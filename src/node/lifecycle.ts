@@ -201,6 +201,7 @@ export class Lifecycle {
       throw transportError(error)
     }
     this.#throwIfStopping()
+    if (!nodeRulesOf(this.#internals).looksForOriginal()) return
     const answered = check.ask(driver.configuration?.configuration ?? null)?.then((error) => this.#endCopy(error))
     if (answered === undefined) return
     await settlesWithin(answered, { clock, limitMs: Math.min(this.#limitMs, MAX_COPY_WAIT_MS) })

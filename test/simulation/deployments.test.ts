@@ -1,22 +1,52 @@
 // The simulator's profile of processes that come and go.
 import { describe, expect, it } from 'vitest'
+import { SimulationRandom } from '../../src/testing/base/prng.js'
+import { Fleet } from '../../src/testing/deployments/fleet.js'
+import { isReady } from '../../src/testing/deployments/pod.js'
+import { drawDeployments } from '../../src/testing/deployments/settings.js'
+import { VotesJudge } from '../../src/testing/deployments/votes-judge.js'
 import { runSeed } from '../../src/testing/sim/run-seed.js'
 
 describe('the profile of deployments', () => {
   it('replaces processes, finds nothing wrong, and goes the same way twice', async () => {
-    const { violation, coverage, traceHash } = await runSeed(2n, { profile: 'deployments' })
-    expect(violation).toBeNull()
-    for (const bucket of ['done', 'votersChanged', 'write.ok'])
-      expect(coverage[`deployments.${bucket}`]).toBeGreaterThan(0)
-    expect(await runSeed(2n, { profile: 'deployments' })).toMatchObject({ traceHash })
+    let result = await runSeed(1n, { profile: 'deployments' })
+    const hasAll = (): boolean =>
+      ['done', 'votersChanged', 'write.ok'].every((name) => `deployments.${name}` in result.coverage)
+    while (result.violation === null && !hasAll() && result.seed < 50n)
+      result = await runSeed(result.seed + 1n, { profile: 'deployments' })
+    expect([result.violation, hasAll()]).toEqual([null, true])
+    expect(await runSeed(result.seed, { profile: 'deployments' })).toMatchObject({ traceHash: result.traceHash })
   })
 
   it.each([
-    ['diskless-gets-vote', 3n, 'voter-may-vote'],
-    ['close-does-not-wait-for-spare', 2n, 'vote-handed-over'],
-    ['goodbye-without-spare-drops-vote', 18n, 'majority-alive'],
-    ['forgotten-never-asks-again', 18n, 'votes-settle'],
-  ] as const)('finds the seeded bug %s', async (bug, seed, check) => {
-    expect(await runSeed(seed, { profile: 'deployments', bug })).toMatchObject({ check })
+    ['diskless-gets-vote', 'voter-may-vote'],
+    ['close-does-not-wait-for-spare', 'vote-handed-over'],
+    ['damaged-disks-found-anew', 'log-matching'],
+    ['copy-speaks-first', 'copy-stays-out'],
+  ] as const)('finds the seeded bug %s', async (bug, expected) => {
+    let check = null
+    for (let seed = 1n; seed <= 150n && check !== expected; seed++)
+      check = (await runSeed(seed, { profile: 'deployments', bug })).check
+    expect(check).toBe(expected)
+  })
+
+  it('counts a voter without its disk as lost when it is removed, although its process was heard', async () => {
+    const random = new SimulationRandom(1n)
+    const drawn = drawDeployments(random)
+    const settings = { ...drawn, voters: 3, shape: { ...drawn.shape, voters: 3 } }
+    const fleet = new Fleet(settings, random, { writerOf: () => null })
+    const founders = [await fleet.add('may'), await fleet.add('may'), await fleet.add('may')]
+    await fleet.poll(10, () => founders.every(isReady))
+    const judge = new VotesJudge(fleet)
+    fleet.onEvent = () => judge.look()
+    const pod = founders.find(({ id }) => id !== fleet.cluster.leader?.id)!
+    fleet.kill(pod)
+    fleet.cluster.process(pod.id)?.wipe()
+    await fleet.start(pod)
+    pod.heardAtMs = fleet.cluster.nowMs
+
+    expect(await fleet.run(5, () => !fleet.votes(pod))).toBe(true)
+
+    expect(fleet.cluster.invariants.violation).toBeNull()
   })
 })

@@ -53,8 +53,9 @@ export class Rivals {
 
   /** @throws RaftError RAFT_IDENTITY while the `earlier` run of that peer may still live */
   check(peer: NodeId, { earlier, comes }: { readonly earlier: Run; readonly comes: Run }): void {
-    const { configuration, options, clock, settings } = this.#wire
+    const { configuration, options, clock, settings, rules } = this.#wire
     if (isSame(earlier, comes)) return this.heard(peer)
+    if (!rules.keepsToEarlierRun()) return
     const address = findMember(configuration, peer)?.address
     const canAsk = address !== undefined && options.transport.answersAt !== undefined
     if (!canAsk || earlier.storeId !== comes.storeId || !this.#connected.has(peer)) return

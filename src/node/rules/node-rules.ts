@@ -61,6 +61,10 @@ export interface NodeRules {
   isMembersStore(expected: string, said: string): boolean
   /** Whether the store of a peer in the bootstrap list belongs to no cluster yet, by the nonce in its hello. */
   isEmptyStore(nonce: string): boolean
+  /** Whether a member asks who is at its own address before it says anything (H19). */
+  looksForOriginal(): boolean
+  /** Whether a second process on the store of a member is refused while the first is connected and answers (H19). */
+  keepsToEarlierRun(): boolean
   /** Whether a session has expired that had no entry for `idleMs` of log time (H72). */
   isSessionExpired(idleMs: number, ttlMs: number): boolean
   /** Whether the result of a session's command is kept until the client acknowledges it (§8). */
@@ -99,6 +103,8 @@ export const NODE_RULES: NodeRules = Object.freeze({
   asksFirst: (isCostly: boolean) => isCostly,
   isMembersStore: (expected: string, said: string) => expected === said,
   isEmptyStore: (nonce: string) => nonce === '',
+  looksForOriginal: () => true,
+  keepsToEarlierRun: () => true,
   isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs,
   isSessionAnswerKept: () => true,
   keepsSessionsInSnapshots: () => true,

@@ -15,6 +15,18 @@ export const IDENTITY_BUGS: BugTable = {
     // What its leader told it of commits would stop it too, until a restart at the wrong moment, which hardly any run has.
     internals: { rules: { isOwnStore: () => true, holdsKnownCommit: () => true } },
   },
+  'copy-speaks-first': {
+    description: 'a node that was started with a copy of a disk takes part without looking for its original',
+    hazard: 'H19',
+    profile: 'deployments',
+    internals: { nodeRules: { looksForOriginal: () => false } },
+  },
+  'copy-taken-for-restart': {
+    description: 'a member lets a second process on the store of a peer in, although the first still answers',
+    hazard: 'H19',
+    profile: 'deployments',
+    internals: { nodeRules: { keepsToEarlierRun: () => false } },
+  },
   'founded-twice': {
     description: 'a founder founds the cluster although the stores of others belong to one already',
     hazard: 'H112',

@@ -1,7 +1,8 @@
 // Seeded bugs of the members of `helios-raft/cluster`: votes that are dropped or given to the wrong process, and processes that don't see
-// to their own place.
+// to their own place or their damaged disk.
 import type { Seen } from '../../cluster/members/seen.js'
 import { type ClusterRules, clusterRules } from '../../cluster/rules.js'
+import { HEALING, type Healing, healingOf } from '../../node/options/healing.js'
 import type { LayerBug } from '../layer/layer-bug.js'
 import type { BugTable } from './seeded-bug.js'
 
@@ -19,6 +20,18 @@ function dropping(isDropped: (voter: Seen) => boolean): LayerBug {
 function seeing(mistake: (member: Seen) => Partial<Seen>): LayerBug {
   const mistaken = (seen: readonly Seen[]): readonly Seen[] => seen.map((one) => ({ ...one, ...mistake(one) }))
   return { rules: { wantedVoters: (seen, wanted) => clusterRules.wantedVoters(mistaken(seen), wanted) } }
+}
+
+/** The node of a process with a disk is told something wrong about it. */
+function healing(wrong: Partial<Healing>): LayerBug {
+  const breakDisk: LayerBug['breakDisk'] = (disk) => {
+    const placeFor = disk.placeFor.bind(disk)
+    disk.placeFor = (usual) => {
+      const place = placeFor(usual)
+      return { ...place, [HEALING]: { ...healingOf(place), ...wrong } }
+    }
+  }
+  return { breakDisk }
 }
 
 const ofVotes = { hazard: 'H48', profile: 'deployments', internals: {} } as const
@@ -82,6 +95,92 @@ export const VOTE_BUGS: BugTable = {
           return end()
         }
         node.changeMembership = (next) => change(next)
+      },
+    },
+  },
+  'gone-voter-keeps-vote': {
+    ...ofVotes,
+    description: 'a voter that was killed keeps its vote beside a spare',
+    layer: seeing(({ isAway }) => (isAway ? { isGone: false, isLongGone: false } : {})),
+  },
+  'every-spare-gets-vote': {
+    ...ofVotes,
+    description: 'a spare gets a vote although that makes an even number, or more than are wanted',
+    layer: {
+      rules: {
+        wantedVoters: (seen, wanted) => {
+          const all = seen.filter(({ votes, isFit, marks }) => votes || (isFit && marks?.votes === 'may'))
+          if (seen.some(({ isGone }) => isGone)) return clusterRules.wantedVoters(seen, wanted)
+          return all.some(({ votes }) => !votes) ? all.map(({ id }) => id) : null
+        },
+      },
+    },
+  },
+  'nobody-is-forgotten': {
+    ...ofVotes,
+    hazard: 'H45',
+    description: 'a process without a vote stays on the list however long it is gone',
+    layer: {
+      breakProcess: ({ node }) => {
+        const change = node.changeMembership.bind(node)
+        node.changeMembership = (next, options) =>
+          next.length < node.status().configuration.members.length
+            ? Promise.reject(new Error('never'))
+            : change(next, options)
+      },
+    },
+  },
+  'lost-disk-blocks-its-name': {
+    ...ofVotes,
+    hazard: 'H19',
+    description: 'the leader makes no room for a process that comes back without its disk',
+    layer: {
+      breakProcess: ({ node }) => {
+        const remove = node.removeMember.bind(node)
+        node.removeMember = (id, options) => (id === node.id ? remove(id, options) : Promise.reject(new Error('never')))
+      },
+    },
+  },
+  'ready-at-once': {
+    ...ofVotes,
+    description: 'a process is ready as soon as it runs, so a rollout stops the next one too early',
+    layer: {
+      breakProcess: (_, members) => {
+        const health = members.health.bind(members)
+        members.health = () => ({ ...health(), ready: true })
+      },
+    },
+  },
+  'damaged-disks-found-anew': {
+    ...ofVotes,
+    hazard: 'H88, H112',
+    description: 'a founder that has set its damaged folder aside starts with its list, as if it were new',
+    layer: {
+      breakDisk: (disk) => {
+        disk.placeFor = (place) => ({ ...place, [HEALING]: { checksLog: true, hasLostData: false } })
+      },
+    },
+  },
+  'wiped-founder-founds-with-damaged': {
+    ...ofVotes,
+    hazard: 'H88, H112',
+    description: 'a process that has set its damaged folder aside lets a founder with an empty disk take it for new',
+    layer: healing({ hasLostData: false }),
+  },
+  'older-damage-unseen': {
+    ...ofVotes,
+    hazard: 'H88',
+    description: 'a start looks only at the end of the log, so damage before that is never set aside',
+    layer: healing({ checksLog: false }),
+  },
+  'damaged-folder-replaced': {
+    ...ofVotes,
+    hazard: 'H88',
+    description: 'a second damaged folder takes the place of the first',
+    layer: {
+      breakDisk: (disk, folders) => {
+        const aside = `${disk.folder}.damaged-1`
+        disk.setAside = () => folders.rename(disk.folder, aside).then(() => aside)
       },
     },
   },

@@ -206,8 +206,8 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
   }
 
   /** Something that was durable is damaged from now on. */
-  rotDisk(): void {
-    if (!this.disk.rot()) return
+  rotDisk(after?: number): void {
+    if (!this.disk.rot(after)) return
     this.#diskErrorExpected = true
     this.#record('rotDisk')
   }

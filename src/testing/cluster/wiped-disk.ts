@@ -4,6 +4,7 @@ import { decodeHello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
+import { LOST_DATA } from '../../node/peers/store-identity.js'
 import type { ClusterView, ProcessView } from './cluster-view.js'
 import type { Coverage } from '../judge/coverage.js'
 import type { VirtualTransport } from '../world/virtual-network.js'
@@ -27,10 +28,22 @@ export function judgeHello(
     // A leader has added the node again since. A peer with the older configuration may accept it.
     return isLost && !belongsToCluster(other) ? `${by.id} let ${other.id} in, whose disk was wiped (H112)` : null
   }
+  if (isRaftError(error, 'RAFT_IDENTITY') && (mayBeCopy(by, other) || wouldFoundAgain(by, other))) return null
   if (!isLost || !isRaftError(error, 'RAFT_IDENTITY'))
     return `${by.id} refused the hello of ${other.id}: ${String(error)}`
   cluster.coverage.count('point.wipedRefused')
   return null
+}
+
+/** Nobody has told `by` that the earlier process of that name is gone. It asks that one first, where its transport can. */
+function mayBeCopy(by: VirtualTransport, other: VirtualTransport): boolean {
+  return 'answersAt' in by && by.reached.has(other.id) && !by.connections.has(other)
+}
+
+/** One waits to found a cluster, and the other has set the damaged data of one aside. */
+function wouldFoundAgain(by: VirtualTransport, other: VirtualTransport): boolean {
+  const [own, theirs] = [by, other].map(({ local }) => (local === null ? '' : decodeHello(local.hello).bootstrapDigest))
+  return own !== '' && own !== LOST_DATA && theirs === LOST_DATA
 }
 
 function belongsToCluster({ local }: VirtualTransport): boolean {

@@ -1,4 +1,5 @@
 // The processes of a run: started with the options that `openCluster` gives its node, closed, killed and cut off. It decides nothing.
+import { DamagedDisk } from '../../cluster/damaged-disk.js'
 import { Engine } from '../../cluster/engine.js'
 import { LocalCluster } from '../../cluster/local-cluster.js'
 import { Members } from '../../cluster/members/members.js'
@@ -7,14 +8,16 @@ import type { ClusterOptions } from '../../cluster/options.js'
 import { type ResolvedClusterOptions, resolveClusterOptions } from '../../cluster/resolve-options.js'
 import { clusterRules } from '../../cluster/rules.js'
 import type { Configuration, NodeId } from '../../core/types.js'
-import { isRaftError, textOf } from '../../errors.js'
+import { isRaftError, type RaftError, textOf } from '../../errors.js'
 import { memoryStorage } from '../../index.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { Transport } from '../../interfaces/transport.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
+import type { Internals } from '../../node/rules/internals.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { Cluster } from '../cluster/cluster.js'
 import type { Place } from '../cluster/process-options.js'
+import type { WrappedProcess } from '../cluster/process-wrappers.js'
 import { hasLostStore } from '../cluster/wiped-disk.js'
 import { type AppliedEntry, LayerMachine } from '../layer/layer-machine.js'
 import type { Life } from '../layer/member.js'
@@ -23,13 +26,24 @@ import type { LayerRunOptions } from '../layer/run-layer.js'
 import { VirtualNetwork } from '../world/virtual-network.js'
 import { newPod, type Pod } from './pod.js'
 import type { DeploymentSettings } from './settings.js'
+import { VirtualFolders } from './virtual-folders.js'
 
 /** The name that stands for all processes that run, as that of a headless service does. */
 const SERVICE = 'service.simulated:7000'
 
+/** What the last start of a process was given. */
+interface Start {
+  readonly resolved: ResolvedClusterOptions
+  readonly place: Place
+  /** Null without a disk. */
+  readonly disk: DamagedDisk | null
+  readonly folders: VirtualFolders
+}
+
 export class Fleet {
   readonly cluster: LayerCluster
   readonly settings: DeploymentSettings
+  readonly internals: Internals | undefined
   /** All that ever ran, oldest first. */
   readonly pods: Map<NodeId, Pod> = new Map()
   /** Called after each event. */
@@ -38,7 +52,7 @@ export class Fleet {
   changes = 0
   readonly #random: SimulationRandom
   readonly #bug: LayerRunOptions['bug']
-  readonly #starts = new Map<NodeId, { readonly resolved: ResolvedClusterOptions; readonly place: Place }>()
+  readonly #starts = new Map<NodeId, Start>()
   /** The name of each life that has said hello. */
   readonly #lives = new Map<number, NodeId>()
   #lastIndex = 0
@@ -48,13 +62,12 @@ export class Fleet {
     this.settings = settings
     this.#random = random.fork('options')
     this.#bug = options.bug
-    const addressesOf = async (address: string): Promise<readonly string[]> =>
-      address === SERVICE ? this.running.map(({ id }) => VirtualNetwork.addressOf(id)) : [address]
+    this.internals = options.internals
     this.cluster = new Cluster({
       ...{ shape, random, internals: options.internals, traceWriter: options.writerOf(shape) },
       stateMachine: () => new LayerMachine((entry) => this.#onApplied(entry)),
-      wrappers: { transport: (transport) => Object.assign(transport, { addressesOf }), ...options.wrappers },
-      placeOf: (id) => this.#starts.get(id)?.place,
+      wrappers: { transport: (transport, process) => this.#asTcp(transport, process), ...options.wrappers },
+      placeOf: (id) => this.placeOf(id),
       onLife: (life) => this.#onLife(life),
     })
     this.cluster.setLinks(links)
@@ -75,14 +88,19 @@ export class Fleet {
     return this.cluster.invariants.violation !== null
   }
 
+  placeOf(id: NodeId): Place | undefined {
+    return this.#starts.get(id)?.place
+  }
+
   votes({ id }: Pod): boolean {
     return this.configuration.members.some((member) => member.id === id && member.suffrage === 'voter')
   }
 
   /** Its node runs, reaches the others, and has the store that they know. */
-  isSound({ id, state, hindrance }: Pod): boolean {
+  isSound({ id, state, hindrance, isDamaged }: Pod, configuration: Configuration = this.configuration): boolean {
     const disk = this.cluster.process(id)?.disk
-    return state !== 'down' && hindrance === null && disk !== undefined && !hasLostStore(this.configuration, id, disk)
+    const hasStore = disk !== undefined && !isDamaged && !hasLostStore(configuration, id, disk)
+    return state !== 'down' && hindrance === null && hasStore
   }
 
   /** Runs for that many `aliveMs`, or until the condition holds. Returns whether it does. */
@@ -124,7 +142,13 @@ export class Fleet {
     if (process?.disk.wasWiped === true) process.clocks.setWall(1_000 * process.disk.past.stores.length)
     const resolved = await resolveClusterOptions(this.#optionsOf(pod), () => {})
     const { bootstrap, join, joinAs, addresses } = await placeOf(resolved)
-    this.#starts.set(pod.id, { resolved, place: { bootstrap, join, joinAs, addresses } })
+    const usual = { bootstrap, join, joinAs, addresses }
+    const folders = this.#starts.get(pod.id)?.folders ?? new VirtualFolders(pod.id, cluster)
+    const disk = pod.marks.votes === 'diskless' ? null : await DamagedDisk.of(folders.own, folders)
+    if (disk !== null) this.#bug?.breakDisk?.(disk, folders)
+    this.#starts.set(pod.id, { resolved, place: disk?.placeFor(usual) ?? usual, disk, folders })
+    // A sign of life of its last life may still be on its way.
+    for (const [life, id] of this.#lives) if (id === pod.id) this.#lives.delete(life)
     this.#change(pod, { state: 'running', byeIndex: null, leaves: false })
     if (process === null) cluster.join(pod.id)
     else process.start()
@@ -158,6 +182,14 @@ export class Fleet {
     this.#change(pod, { state: 'down', cluster: null })
   }
 
+  /** The snapshot of a process that is down, or an entry after it. Older entries are read only for others. */
+  damage(pod: Pod): void {
+    const process = this.cluster.process(pod.id)
+    if (process === null || process.disk.lastIndex === 0) return
+    while (!process.disk.isRotten) process.rotDisk(process.disk.snapshots.latestIndex)
+    pod.isDamaged = true
+  }
+
   /** Null frees it again. */
   hinder(pod: Pod, hindrance: Pod['hindrance']): void {
     this.note(pod.id, hindrance ?? 'free')
@@ -186,6 +218,18 @@ export class Fleet {
     }
   }
 
+  /** What the shipped transport can do beside carrying messages. The guards against copies and wrong addresses run only with that. */
+  #asTcp(transport: Transport, { id, clock, random }: WrappedProcess): Transport {
+    const addressesOf = async (address: string): Promise<readonly string[]> =>
+      address === SERVICE ? this.running.map((pod) => VirtualNetwork.addressOf(pod.id)) : [address]
+    const answersAt = async (peer: NodeId, address: string): Promise<boolean> => {
+      const dueAt = clock.now() + 2 * random.between(...this.settings.links.latencyMs)
+      await new Promise<void>((resolve) => clock.schedule(dueAt, resolve))
+      return (await transport.whoIsAt?.(address).catch(() => null)) === peer
+    }
+    return Object.assign(transport, { address: VirtualNetwork.addressOf(id), addressesOf, answersAt })
+  }
+
   /** Store and transport only stand for those that the simulated process makes. */
   #optionsOf({ id, marks: { votes, zone, leads } }: Pod): ClusterOptions {
     const { cluster } = this
@@ -211,11 +255,34 @@ export class Fleet {
     })
     const members = new Members(engine, marks, founders)
     this.#bug?.breakProcess?.(engine, members)
+    const startNode = node.start.bind(node)
+    node.start = () =>
+      startNode().catch((error: RaftError) => {
+        if (error.code === 'RAFT_CORRUPTION') this.cluster.timeline.after(0, () => void this.#heal(pod, start, error))
+        throw error
+      })
+    node.on('fatal', ({ code, message }) => {
+      if (code === 'RAFT_CORRUPTION')
+        this.cluster.invariants.fail('damage-healed', `${pod.id} started, and then: ${message}`)
+    })
     return () => {
+      pod.isDamaged = false
       engine.begin()
       members.begin()
       pod.cluster = new LocalCluster(engine, {}, members)
     }
+  }
+
+  /** As `openCluster` does after a start that met damage. If it stops, the operator does what the error says. */
+  async #heal(pod: Pod, { disk, place, folders }: Start, damage: RaftError): Promise<void> {
+    this.cluster.process(pod.id)?.crash()
+    try {
+      await disk?.setAside(damage, place)
+    } catch (error) {
+      if (!folders.hasAside) return this.cluster.invariants.fail('damage-healed', `${pod.id}: ${textOf(error)}`)
+      folders.moveAsideAway()
+    }
+    await this.start(pod)
   }
 
   /** What a process logs is in the written trace, and not in its hash. */

@@ -1,12 +1,15 @@
 // What befalls the processes of a deployment. Most of it ends by itself later, while the run goes on with something else.
 import type { SimulationRandom } from '../base/prng.js'
 import type { Allowance } from './allowance.js'
+import { Copy } from './copy.js'
 import type { Fleet } from './fleet.js'
 import type { Pod } from './pod.js'
 
 /** In `aliveMs`. */
 const TURN = 1
 const REPAIRED = 30
+/** Long enough for a copy to campaign, and to come back after a member's patience with its original. */
+const COPY_RUNS = 2.5
 
 export class Mishaps {
   readonly #fleet: Fleet
@@ -45,6 +48,37 @@ export class Mishaps {
     this.#fleet.kill(pod)
     this.#fleet.cluster.process(pod.id)?.wipe()
     this.#later(() => this.#fleet.start(pod))
+  }
+
+  async damageDisk(): Promise<void> {
+    const pod = await this.#victim()
+    if (pod === null || pod.marks.votes === 'diskless') return
+    this.#fleet.kill(pod)
+    this.#fleet.damage(pod)
+    this.#later(() => this.#fleet.start(pod))
+  }
+
+  /** The original is spared meanwhile: a copy that starts while it is away is the member, which has moved. There may be an election. */
+  async startCopy(): Promise<void> {
+    const [fleet, random] = [this.#fleet, this.#random]
+    if (!(await fleet.poll(TURN, () => this.areOver && this.#allowance.isCalm))) return
+    const { id, marks } = random.pick(fleet.running)
+    const disk = marks.votes === 'diskless' ? undefined : fleet.cluster.process(id)?.disk
+    if (disk?.past.copy === null || random.chance(0.7)) disk?.takeCopy()
+    const content = disk?.past.copy ?? null
+    if (content === null) return
+    const seesOriginal = random.chance(0.5)
+    fleet.note(id, seesOriginal ? 'copied' : 'copied, out of sight')
+    const copy = new Copy(fleet, { id, content, seesOriginal, random: random.fork(`copy ${fleet.cluster.nowMs}`) })
+    copy.boot()
+    await fleet.run(random.between(0, 0.5))
+    const leader = fleet.running.find((pod) => pod.id === fleet.cluster.leader?.id && pod.id !== id)
+    if (leader !== undefined && random.chance(0.5) && this.#allowance.mayHarm(leader)) {
+      fleet.kill(leader)
+      this.#later(() => fleet.start(leader))
+    }
+    await fleet.run(COPY_RUNS)
+    copy.kill()
   }
 
   /** Each disk is copied as it is now, for `putDiskBack`. */

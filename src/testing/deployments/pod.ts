@@ -20,11 +20,13 @@ export interface Pod {
   byeIndex: number | null
   /** It was closed with `leave`. */
   leaves: boolean
+  /** Its disk is damaged, and it has not started since. */
+  isDamaged: boolean
 }
 
 export function newPod(id: NodeId, marks: Pod['marks']): Pod {
   const life = { cluster: null, hindrance: null, changedAtMs: 0, heardAtMs: null, byeIndex: null, leaves: false }
-  return { id, marks, state: 'down', ...life }
+  return { id, marks, state: 'down', isDamaged: false, ...life }
 }
 
 export function mayVote({ marks }: Pod): boolean {

@@ -10,6 +10,7 @@ import { Operator } from './operator.js'
 import { isReady } from './pod.js'
 import { drawDeployments, GONE, LONG_GONE, type Operation } from './settings.js'
 import { unsettled } from './settled.js'
+import { loseAllFounders } from './total-loss.js'
 import { VotesJudge } from './votes-judge.js'
 import { Writer } from './writer.js'
 
@@ -19,6 +20,8 @@ const SETTLING = 25
 const AT_REST = 0.25
 /** Share of the runs that rest until a new leader has given everybody the time to answer. */
 const LONG_REST_RATIO = 0.1
+/** Share of the runs that end with the loss of all founders' disks. */
+const TOTAL_LOSS_RATIO = 0.15
 
 /** Runs one seed, and returns the cluster with what the judge found. */
 export async function runDeployments(seed: bigint, options: LayerRunOptions): Promise<LayerCluster> {
@@ -35,6 +38,8 @@ export async function runDeployments(seed: bigint, options: LayerRunOptions): Pr
   await expectRest(fleet, judge, random.fork('rest'))
   writer.end()
   await expectService(fleet, writer)
+  const loss = random.fork('loss')
+  if (!fleet.hasFailed && loss.chance(TOTAL_LOSS_RATIO)) await loseAllFounders(fleet, loss)
   await stopAll(fleet.cluster)
   return fleet.cluster
 }
@@ -66,6 +71,8 @@ async function operate(fleet: Fleet, judge: VotesJudge, random: SimulationRandom
     pause: () => mishaps.hinder('pause'),
     lostDisk: () => mishaps.loseDisk(),
     oldDisk: () => mishaps.putDiskBack(),
+    damagedDisk: () => mishaps.damageDisk(),
+    copiedDisk: () => mishaps.startCopy(),
   }
   await operator.scaleUp(fleet.settings.joiners)
   mishaps.copyDisks()

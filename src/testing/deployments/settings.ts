@@ -13,6 +13,12 @@ export const MAX_PROCESSES = 9
 export const GONE = 3
 export const LONG_GONE = 60
 
+/** What many runs together must have come to. */
+export const DEPLOYMENT_BUCKETS: readonly string[] = [
+  ...['closedAtOnce', 'done', 'forgotten', 'outage', 'votersChanged'],
+  ...['copy.ended', 'copy.refused', 'damagedAgain', 'setAside', 'totalLoss'],
+].map((name) => `deployments.${name}`)
+
 export type Operation =
   | 'oneMore'
   | 'oneLess'
@@ -30,6 +36,8 @@ export type Operation =
   | 'pause'
   | 'lostDisk'
   | 'oldDisk'
+  | 'damagedDisk'
+  | 'copiedDisk'
 
 export interface DeploymentSettings {
   /** Its voters are the founders. */
@@ -53,7 +61,8 @@ export interface DeploymentSettings {
 const ROLLOUTS: readonly Operation[] = ['oneMore', 'oneLess', 'newFirst', 'allAtOnce', 'allAtOnce', 'restartEach']
 const FAILED_ROLLOUTS: readonly Operation[] = ['calledOff', 'hungPod']
 const SCALING: readonly Operation[] = ['scaleUp', 'scaleDown', 'scaleDown', 'leave', 'outage']
-const HARM: readonly Operation[] = ['kill', 'kill', 'cut', 'cut', 'pause', 'lostDisk', 'oldDisk']
+const DISKS: readonly Operation[] = ['lostDisk', 'oldDisk', 'damagedDisk', 'copiedDisk']
+const HARM: readonly Operation[] = ['kill', 'kill', 'cut', 'cut', 'pause', ...DISKS]
 const ALL = [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING, ...HARM]
 
 /** Shares of the runs that wait out the two silences. */

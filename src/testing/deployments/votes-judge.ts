@@ -67,14 +67,17 @@ export class VotesJudge {
     }
     if (moved.length === 0) return
     coverage.count('deployments.votersChanged')
-    if (!moved.some(({ leaves }) => leaves)) this.#checkChange({ old, next, index })
+    if (!moved.some(({ leaves }) => leaves)) this.#checkChange({ old, next, index }, before)
   }
 
   /** What the leader can't know yet is taken in its favour. */
-  #checkChange({ old, next, index }: { old: readonly Pod[]; next: readonly Pod[]; index: number }): void {
+  #checkChange(
+    { old, next, index }: { old: readonly Pod[]; next: readonly Pod[]; index: number },
+    before: Configuration,
+  ): void {
     const { cluster, settings } = this.#fleet
     const counts = (pod: Pod): boolean =>
-      next.includes(pod) ? this.#maySeemAlive(pod, index) : this.#isSurelyAlive(pod)
+      next.includes(pod) ? this.#maySeemAlive(pod, index) : this.#isSurelyAlive(pod, before)
     const bears = (voters: readonly Pod[]): number => voters.filter(counts).length - Math.floor(voters.length / 2) - 1
     const asked = ((settings.voters ?? Number.POSITIVE_INFINITY) - 1) / 2
     if (bears(next) >= Math.min(bears(old), asked)) return
@@ -88,10 +91,11 @@ export class VotesJudge {
     return this.#fleet.isSound(pod) || (!hasSaidSo && cluster.nowMs - pod.changedAtMs < UNNOTICED * settings.aliveMs)
   }
 
-  #isSurelyAlive(pod: Pod): boolean {
+  /** @param before - the change may have removed it, and then only this says which store it had */
+  #isSurelyAlive(pod: Pod, before: Configuration): boolean {
     const { cluster, settings } = this.#fleet
     const heardMs = cluster.nowMs - (pod.heardAtMs ?? cluster.nowMs)
-    return pod.state === 'running' && this.#fleet.isSound(pod) && heardMs > (UNNOTICED * settings.aliveMs) / 4
+    return pod.state === 'running' && this.#fleet.isSound(pod, before) && heardMs > (UNNOTICED * settings.aliveMs) / 4
   }
 
   #votersOf({ members }: Configuration): readonly Pod[] {

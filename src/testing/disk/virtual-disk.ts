@@ -221,14 +221,15 @@ export class VirtualDisk {
   /**
    * Damages one durable entry. The store notices when it opens, or else when it reads the entry (H81). Returns false if there is
    * nothing to damage, or if something is damaged already.
+   * @param after - entries up to this index are spared
    */
-  rot(): boolean {
+  rot(after: LogIndex = this.baseIndex): boolean {
     // One at a time: forgotten damage would look like a mistake of the library.
     if (this.isRotten) return false
     const { random } = this.#options
     if (this.snapshots.latestIndex > 0 && random.chance(0.5)) return this.snapshots.rot()
-    if (this.#held.log.entries.length === 0) return false
-    const index = random.integer(this.baseIndex + 1, this.lastIndex)
+    if (this.lastIndex <= after) return false
+    const index = random.integer(after + 1, this.lastIndex)
     if (this.#medium === null || this.#medium.rot(index)) this.#rottenFrom = index
     return this.isRotten
   }

@@ -126,6 +126,12 @@ export type Check =
   | 'votes-at-rest'
   /** A process lacks a write that was acknowledged. */
   | 'write-kept'
+  /** A copy of a member's disk spoke although it could find its original, or was let in beside it. */
+  | 'copy-stays-out'
+  /** A process started with a damaged log, and ended when it met the damage. */
+  | 'damage-healed'
+  /** A folder that was set aside as damaged is gone. */
+  | 'damage-kept'
   // The cluster as a whole
   | 'liveness'
   | 'leader-changes'

@@ -1,5 +1,7 @@
 // What a seeded bug of the cluster layer may replace. Production code never sees it.
+import type { DamagedDisk } from '../../cluster/damaged-disk.js'
 import type { Engine } from '../../cluster/engine.js'
+import type { Folders } from '../../cluster/folders.js'
 import type { Members } from '../../cluster/members/members.js'
 import type { ClusterRules } from '../../cluster/rules.js'
 import type { ClusterState } from '../../cluster/state/cluster-state.js'
@@ -12,4 +14,6 @@ export interface LayerBug {
   readonly breakEngine?: ((engine: Engine) => void) | undefined
   /** The same for what sees to its place among the members; in runs of the profile `deployments`. */
   readonly breakProcess?: ((engine: Engine, members: Members) => void) | undefined
+  /** The same for what sets its folder aside if that is damaged. */
+  readonly breakDisk?: ((disk: DamagedDisk, folders: Folders) => void) | undefined
 }

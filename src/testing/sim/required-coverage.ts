@@ -1,6 +1,7 @@
 // What a long run of the simulator must have done at least once. A rule that no run comes near is a rule that nobody checks.
 // `judge/coverage.ts` makes most of the names.
 
+import { DEPLOYMENT_BUCKETS } from '../deployments/settings.js'
 import type { Profile } from '../swarm/swarm.js'
 
 /** Buckets that a run of many seeds must hit. */
@@ -384,7 +385,7 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
     'message.installSnapshot',
     'point.snapshot',
   ],
-  deployments: ['closedAtOnce', 'done', 'forgotten', 'outage', 'votersChanged'].map((name) => `deployments.${name}`),
+  deployments: DEPLOYMENT_BUCKETS,
   storage: [
     'hit.failedSnapshot',
     'hit.hungSnapshot',

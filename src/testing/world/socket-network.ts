@@ -112,8 +112,6 @@ interface SocketTransportOptions {
 /** The shipped transport in one incarnation of a process. */
 class SocketTransport extends VirtualTransport {
   override readonly maxMessageBytes: number
-  /** Peers with a living connection, as the node was told. */
-  readonly reached: Set<NodeId> = new Set()
   readonly #options: SocketTransportOptions
   readonly #tcp: TcpTransport
 

@@ -283,7 +283,7 @@ export class VirtualNetwork {
     target.connections.set(from, connection)
     this.#tell(from, target.id, 'up')
     this.#options.watch?.onPeerStatus?.(target, from.id, 'up')
-    target.local.peerStatus(from.id, 'up')
+    target.tell(from.id, 'up')
     return true
   }
 
@@ -315,7 +315,7 @@ export class VirtualNetwork {
       end.gate.enter('message', () => {
         if (end.local === null) return
         watch?.onPeerStatus?.(end, peer, status)
-        end.local.peerStatus(peer, status)
+        end.tell(peer, status)
       })
     })
   }
@@ -341,6 +341,8 @@ export class VirtualTransport implements Transport {
   readonly gate: ProcessGate
   /** Connections whose ends both said hello, at most one for each node. */
   readonly connections: Map<VirtualTransport, Connection> = new Map()
+  /** Peers with a living connection, as the node was told. */
+  readonly reached: Set<NodeId> = new Set()
   readonly #network: VirtualNetwork
   #local: TransportLocal | null = null
 
@@ -364,6 +366,13 @@ export class VirtualTransport implements Transport {
   send(to: { readonly id: NodeId; readonly address?: string | undefined }, message: Message): void {
     this.gate.effect()
     if (this.local !== null) this.#network.send(this, to, message)
+  }
+
+  /** @internal */
+  tell(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
+    if (status === 'up') this.reached.add(peer)
+    else this.reached.delete(peer)
+    this.#local?.peerStatus(peer, status)
   }
 
   async whoIsAt(address: string): Promise<NodeId> {
