@@ -21,7 +21,9 @@ async function build({ rolldown }, { failOnWarning, isPackage, movedTo }) {
   const began = new Date()
   rmSync(folder, { recursive: true, force: true })
   const bundle = await rolldown({
-    input: Object.fromEntries(entries.map((each) => [basename(each.require.default, '.cjs'), join(root, each.default)])),
+    input: Object.fromEntries(
+      entries.map((each) => [basename(each.require.default, '.cjs'), join(root, each.default)]),
+    ),
     platform: 'node',
     external: isPackage,
     plugins: [movedTo(folder)],

@@ -45,7 +45,10 @@ function problemsOfContents(contents, paths) {
     ...paths.filter((path) => !isWanted(path)).map((path) => `${path} has no business in the package`),
     ...NEEDED.filter((path) => !held.has(path)).map((path) => `${path} is missing`),
     ...paths
-      .filter((path) => path.startsWith('dist/') && ![JOINED, COMMONJS].includes(path.split('/')[1]) && !held.has(sourceOf(path)))
+      .filter(
+        (path) =>
+          path.startsWith('dist/') && ![JOINED, COMMONJS].includes(path.split('/')[1]) && !held.has(sourceOf(path)),
+      )
       .map((path) => `${path} is left over from a source that is gone: delete dist and build again`),
     ...paths
       .filter((path) => readFileSync(join(contents, path), 'utf8').includes(root.replace(/[\\/]$/, '')))

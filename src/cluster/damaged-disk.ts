@@ -34,7 +34,7 @@ export class DamagedDisk {
 
   /** Whether another process has set the folder aside since, so that `placeFor` is out of date. @throws RaftError RAFT_STORAGE */
   async hasChanged(): Promise<boolean> {
-    return (await asideOf(this.folder)) !== this.#aside
+    return (await asideOf(this.folder, this.#folders)) !== this.#aside
   }
 
   /** `place`, without the list that founds a cluster if something lies aside. Its addresses are still of use. */

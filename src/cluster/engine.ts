@@ -124,7 +124,11 @@ export class Engine {
    * The same, tried until it is done. Null when that life of the process is over, or the cluster is closed.
    * @throws RaftError RAFT_TOO_LARGE
    */
-  async tell<Name extends PartName>(life: ProcessKey, part: Name, command: CommandOf<Name>): Promise<AnswerOf<Name> | null> {
+  async tell<Name extends PartName>(
+    life: ProcessKey,
+    part: Name,
+    command: CommandOf<Name>,
+  ): Promise<AnswerOf<Name> | null> {
     while (!this.life.isOver) {
       try {
         return await this.proposeIn(life, part, command, { timeoutMs: Number.POSITIVE_INFINITY })
@@ -230,10 +234,19 @@ export class Engine {
       } catch (error) {
         // Somebody stopped the node itself. Whoever tries again for ever has to learn that it is over.
         if (isRaftError(error, 'RAFT_STOPPED')) this.life.end(error)
+        if (this.#isJustRaising(error) && (left().timeoutMs ?? 0) > RETRY_MS) {
+          await this.life.waits.pause(RETRY_MS, call.signal)
+          continue
+        }
         if (!isRaftError(error, 'RAFT_SESSION_EXPIRED')) throw error
         this.life.expired(link)
         if (error.outcome === 'unknown' && !isRepeatable) throw error
       }
     }
+  }
+
+  /** In a new cluster that has asked for queues, a state of the application is refused until the version for both is in force. */
+  #isJustRaising(error: unknown): boolean {
+    return isRaftError(error, 'RAFT_VERSION') && error.retryable && this.state.versionInForce < this.state.wantedVersion
   }
 }

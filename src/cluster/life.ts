@@ -200,7 +200,11 @@ export class Life {
   async #beat(process: ProcessKey): Promise<void> {
     const { node, clock, state, aliveMs, wrap } = this.#options
     const saidAt = clock.now()
-    const beat = { type: 'beat', process, ...(state.versionInForce < state.version && { knows: state.version }) } as const
+    const beat = {
+      type: 'beat',
+      process,
+      ...(state.versionInForce < state.wantedVersion && { knows: state.version }),
+    } as const
     try {
       const { result } = await node.propose(wrap(['processes', beat]), { timeoutMs: aliveMs })
       if ((result as ProcessAnswer).type === 'alive' && process === this.#process) this.#onAnswered(saidAt)

@@ -64,7 +64,7 @@ const OLDER_VERSION = 2
 function refusalAtDoor({ members, stateVersion = 1 }: Configuration): RaftError | null {
   const [states] = members.flatMap((member) => marksOf(member)?.states ?? [])
   if (states !== undefined) return refusalOf(states, 'It has not joined')
-  // The versions of all parts are added up, so an older release with one state of its own has the number of this release with none.
+  // The versions of all parts are added up, so an older release with one state of its own has the number of this release with queues.
   const isOlder = members.every((member) => marksOf(member) === null)
   if (stateVersion <= (isOlder ? OLDER_VERSION : combine({ cluster: new ClusterState() }).version)) return null
   // An older release doesn't name its states.

@@ -120,12 +120,16 @@ export interface Cluster extends AsyncDisposable {
 /** What the function of `write` collects its calls with. They return nothing, and are made without `await`. */
 export interface Writes {
   /** Each key may be changed once. */
-  map<V = unknown>(name: IfPlain<V, string>): {
+  map<V = unknown>(
+    name: IfPlain<V, string>,
+  ): {
     set<Given = V>(key: string, value: Plain<V, Given>, options?: SetOptions): void
     delete(key: string, options?: { readonly ifVersion?: number | undefined }): void
   }
   /** A job whose `id` is there already isn't added, and doesn't hold up the rest. */
-  queue<Data = unknown>(name: IfPlain<Data, string>): { add<Given = Data>(data: Plain<Data, Given>, options?: AddOptions): void }
+  queue<Data = unknown>(
+    name: IfPlain<Data, string>,
+  ): { add<Given = Data>(data: Plain<Data, Given>, options?: AddOptions): void }
 }
 
 /** Options of `close`. */

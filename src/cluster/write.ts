@@ -16,7 +16,10 @@ import type { Writes } from './types.js'
 /** The size is bounded by `limits.commandBytes` of the node. */
 const MAX_PARTS = 1_000
 
-export async function write(queues: ClusterQueues, collect: (writes: Writes) => void): Promise<readonly AddedJob<unknown>[] | null> {
+export async function write(
+  queues: ClusterQueues,
+  collect: (writes: Writes) => void,
+): Promise<readonly AddedJob<unknown>[] | null> {
   checkFunction('the argument of write', collect, '(writes) => { writes.map(name).set(…); writes.queue(name).add(…) }')
   const { changes, jobs } = collected(collect)
   try {

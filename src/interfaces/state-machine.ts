@@ -51,6 +51,12 @@ export interface StateMachine<Command = Uint8Array, Result = unknown> {
    */
   readonly version?: number | undefined
   /**
+   * The version that this state asks for now, up to `version`. Keep it lower until a command needs the newer rules: so long, the older program
+   * can come back. It is read after each batch of entries, must follow from the state alone, and never falls.
+   * @defaultValue `version`
+   */
+  readonly wantedVersion?: number | undefined
+  /**
    * A short text, at most 256 characters, that is the same for equal states and, as good as always, another one for others. Called
    * between two applies, on each node at the same index, every 20 election timeouts: so keep it up to date as you apply, rather
    * than to read the whole state. `version` is the one in force: compute it in another way only from another version on.

@@ -46,6 +46,12 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     if (all.some(({ machine }) => machine.digest !== undefined)) this.digest = () => combinedDigest(all)
   }
 
+  get wantedVersion(): number {
+    let sum = FIRST_VERSION
+    for (const { wantedVersion } of this.#parts.values()) sum += wantedVersion
+    return sum
+  }
+
   readonly apply = (
     given: CombinedCommand<Parts>,
     context: ApplyContext,
@@ -69,14 +75,14 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     checkKeys(given, ['part', 'command', 'versions'], 'field of a command')
     const part = this.#parts.get(given.part)
     if (part === undefined) return refuse(`there is no part ${show(given.part)}: use ${oneOf([...this.#parts.keys()])}`)
-    const isCurrent = version >= this.version
+    const isCurrent = version >= this.wantedVersion
     if (!isCurrent && part.isNew && version > FIRST_VERSION) throw this.#tooEarlyError(part, version)
     const { machine, versionInForce } = part
     const command =
       machine.beforePropose === undefined
         ? given.command
         : machine.beforePropose(given.command, { version: versionInForce })
-    const versions = isCurrent && this.#mayRaise() ? { versions: this.#newestVersions() } : {}
+    const versions = isCurrent && this.#mayRaise() ? { versions: this.#wantedVersions() } : {}
     return { part: given.part, command, ...versions } as CombinedCommand<Parts>
   }
 
@@ -113,14 +119,14 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     )
   }
 
-  /** Whether this program can apply more than what is in force. */
+  /** Whether a part asks for more than what is in force. */
   #mayRaise(): boolean {
-    for (const { version, newestVersion } of this.#parts.values()) if (version < newestVersion) return true
+    for (const { version, wantedVersion } of this.#parts.values()) if (version < wantedVersion) return true
     return false
   }
 
-  #newestVersions(): Readonly<Record<string, number>> {
-    return Object.fromEntries([...this.#parts].map(([name, { newestVersion }]) => [name, newestVersion]))
+  #wantedVersions(): Readonly<Record<string, number>> {
+    return Object.fromEntries([...this.#parts].map(([name, { wantedVersion }]) => [name, wantedVersion]))
   }
 
   /** @throws RaftError RAFT_VERSION before anything is applied */
@@ -137,7 +143,7 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
   #tooEarlyError({ name }: Part, version: number): RaftError {
     return new RaftError(
       'RAFT_VERSION',
-      `not every member knows the part '${name}' yet: the cluster applies version ${version}, and has it from version ${this.version} on; ` +
+      `not every member knows the part '${name}' yet: the cluster applies version ${version}, and has it from version ${this.wantedVersion} on; ` +
         'deploy this program to all members, then try again',
       { retryable: true },
     )

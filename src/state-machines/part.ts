@@ -27,6 +27,11 @@ export class Part {
     return this.machine.version ?? FIRST_VERSION
   }
 
+  /** The version that it asks for now. */
+  get wantedVersion(): number {
+    return Math.max(this.versionInForce, Math.min(this.newestVersion, this.machine.wantedVersion ?? this.newestVersion))
+  }
+
   /** As snapshots have it. */
   get version(): number {
     return this.#version

@@ -51,6 +51,12 @@ export function statusPage(
   const inquiry = others === undefined ? null : new Inquiry(others, checkMs('timeoutMs', timeoutMs))
   let recorder = recorders.get(node)
   if (recorder === undefined) recorders.set(node, (recorder = new Recorder(node, systemClock)))
-  const handler = new PageHandler({ node, recorder, inquiry, clock: systemClock, queues: () => cluster?.queues() ?? [] })
+  const handler = new PageHandler({
+    node,
+    recorder,
+    inquiry,
+    clock: systemClock,
+    queues: () => cluster?.queues() ?? [],
+  })
   return (request, response) => handler.answer(request, response)
 }

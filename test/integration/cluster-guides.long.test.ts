@@ -59,6 +59,17 @@ describe('the guides to the cluster', () => {
     270_000,
   )
 
+  it('run each job of the queue in one process, and go on when that is killed', async () => {
+    const trial = tryOut('docs/how-to/run-jobs-in-the-background.md', 'mails.mjs')
+    const said = /^(\S+) goes to /
+    const [first = '', ...jobs] = await trial.next(said)
+    const [, second = ''] = await trial.next(said)
+    trial.type(`kill ${first}`)
+    for (let id = first; id === first; ) [id = ''] = await trial.next(said)
+    expect([...jobs, second.split('@')[0]]).toEqual(['welcome-ada', 'digest'])
+    await trial.end()
+  }, 270_000)
+
   it('let one process send the mail, as the README begins', async () => {
     const trial = tryOut('README.md', 'app.mjs')
     const [first] = await trial.next(/this one sends the mail$/)

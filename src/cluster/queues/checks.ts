@@ -48,11 +48,14 @@ function templateIn(queue: string, data: unknown, options: JobOptions): JobTempl
 
 /** The interval in whole ms; undefined for a rule with `next`. @throws RaftError RAFT_INVALID_OPTION */
 export function intervalOf(rule: ScheduleRule): number | undefined {
-  const use = "{ everyMs }, or for a cron pattern { next: (after) => new Cron('0 9 * * 1').nextRun(after) } with the package croner"
+  const use =
+    "{ everyMs }, or for a cron pattern { next: (after) => new Cron('0 9 * * 1').nextRun(after) } with the package croner"
   const { everyMs, next } = checkObject('the rule of the schedule', rule, use)
   checkGivenKeys(rule, ['everyMs', 'next'], 'field of the rule')
-  if ((everyMs === undefined) === (next === undefined)) refuse(`the rule of the schedule needs everyMs or next: use ${use}`)
-  if (next !== undefined) checkFunction('next', next, 'a function that returns the first date after the one it is given')
+  if ((everyMs === undefined) === (next === undefined))
+    refuse(`the rule of the schedule needs everyMs or next: use ${use}`)
+  if (next !== undefined)
+    checkFunction('next', next, 'a function that returns the first date after the one it is given')
   return spanOf('everyMs', everyMs as number | undefined, 1)
 }
 

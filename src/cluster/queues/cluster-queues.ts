@@ -46,14 +46,21 @@ export class ClusterQueues {
     return all.sort((one, other) => (one.name < other.name ? -1 : 1))
   }
 
-  addedOf(job: { readonly queue: string; readonly id: string; readonly number: number }, added: boolean): AddedJob<unknown> {
+  addedOf(
+    job: { readonly queue: string; readonly id: string; readonly number: number },
+    added: boolean,
+  ): AddedJob<unknown> {
     return { id: job.id, added, result: (options = {}) => this.news.resultOf(job, options) }
   }
 
   /** @throws RaftError RAFT_INVALID_OPTION */
   work(queue: string, run: RunJob<unknown, unknown> | URL, options: WorkOptions): Working {
     if (!isUrl(run)) {
-      checkFunction('the first argument of work', run, "a function, or new URL('./job.js', import.meta.url) for threads")
+      checkFunction(
+        'the first argument of work',
+        run,
+        "a function, or new URL('./job.js', import.meta.url) for threads",
+      )
     }
     checkWorkOptions(options)
     const { engine } = this.link

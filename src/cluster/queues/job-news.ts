@@ -107,7 +107,10 @@ export class JobNews {
       for (const [job, isCancelled] of unread) if (!isOver()) yield this.infoOf(job, isCancelled)
       if (isBehind && !isOver()) {
         end()
-        throw new RaftError('RAFT_OVERLOADED', `a watcher of queue '${queue}' reads too slowly: watch again, and do less for each change`)
+        throw new RaftError(
+          'RAFT_OVERLOADED',
+          `a watcher of queue '${queue}' reads too slowly: watch again, and do less for each change`,
+        )
       }
       if (unread.length === 0) await new Promise<void>((resolve) => (watcher.wake = resolve))
     }

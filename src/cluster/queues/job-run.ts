@@ -123,7 +123,8 @@ export class JobRun {
     const { clock } = this.#engine
     const progress = this.#nextProgress
     this.#nextProgress = null
-    this.#progressTimer = progress === null ? null : clock.schedule(clock.now() + PROGRESS_MS, () => this.#tellProgress())
+    this.#progressTimer =
+      progress === null ? null : clock.schedule(clock.now() + PROGRESS_MS, () => this.#tellProgress())
     if (progress === null) return
     const { queue, id } = this.job
     const { process, token } = this.#run

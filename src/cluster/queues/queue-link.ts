@@ -3,7 +3,7 @@
 import { isRaftError, RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import type { Engine } from '../engine.js'
-import type { AnswerOf, CommandOf } from '../state/cluster-state.js'
+import { type AnswerOf, type CommandOf, QUEUES_WANTED } from '../state/cluster-state.js'
 import type { ProcessKey } from '../state/part.js'
 import { QUEUES_VERSION } from '../state/queues/limits.js'
 
@@ -60,8 +60,9 @@ export class QueueLink {
 
   async #untilInForce(left: () => CallOptions): Promise<void> {
     if (this.#isInForce) return
-    const { life } = this.engine
-    await life.linked(left())
+    const { life, state } = this.engine
+    if (state.wantedVersion < QUEUES_VERSION) await this.engine.propose('orders', QUEUES_WANTED, left())
+    else await life.linked(left())
     void this.#look()
     try {
       await life.waits.until(() => this.#isInForce || undefined, { ...left(), what: 'queues', topic: this })
@@ -75,7 +76,7 @@ export class QueueLink {
     if (this.#isLooking) return
     this.#isLooking = true
     const { life, aliveMs } = this.engine
-    for (let pauseMs = FIRST_LOOK_MS; pauseMs < aliveMs / 3 && !this.#isInForce && !life.isOver; pauseMs *= 2) {
+    for (let pauseMs = FIRST_LOOK_MS; pauseMs < aliveMs / 3 && !this.#isInForce && !life.isOver; pauseMs *= 1.5) {
       await this.engine.tick().catch(() => {})
       await life.waits.pause(pauseMs)
     }
@@ -86,14 +87,20 @@ export class QueueLink {
     const reasons = node.status().configuration.members.flatMap(({ id }) => {
       const process = state.processes.of(id)?.process
       if (id === node.id || (process !== undefined && this.#upgraded.has(process))) return []
-      return process === undefined ? `'${id}' isn't running` : `'${id}' runs an older release of helios-raft or has just stopped`
+      return process === undefined
+        ? `'${id}' isn't running`
+        : `'${id}' runs an older release of helios-raft or has just stopped`
     })
     const text =
       reasons.length > 0
         ? `${reasons.join(', ')}: start or upgrade it, or remove it from the cluster`
         : 'one of them has the option maxVersion, or an older version of one of your states'
-    return new RaftError('RAFT_VERSION', `queues can be used once every member has said that it knows them, and ${text}`, {
-      retryable: true,
-    })
+    return new RaftError(
+      'RAFT_VERSION',
+      `queues can be used once every member has said that it knows them, and ${text}`,
+      {
+        retryable: true,
+      },
+    )
   }
 }

@@ -18,7 +18,9 @@ export function dateAfter(next: Next, after: number): number | undefined {
   if (date === null) return undefined
   if (isDate(date) && date.getTime() > after && date.getTime() <= MAX_SPAN_MS) return date.getTime()
   const given = isDate(date) ? String(date.toJSON()) : show(date)
-  return refuse(`next was given ${new Date(after).toISOString()} and returned ${given}: return a later Date, or null for no more runs`)
+  return refuse(
+    `next was given ${new Date(after).toISOString()} and returned ${given}: return a later Date, or null for no more runs`,
+  )
 }
 
 export class ScheduleRules {
@@ -44,7 +46,11 @@ export class ScheduleRules {
     this.#hasBegun = true
     void this.#link.inEachLife((life) => {
       const all = [...this.#rules.values()]
-      return Promise.all(all.map((rule) => this.#link.engine.tell(life, 'queues', { type: 'knows', queue: rule.queue, name: rule.name })))
+      return Promise.all(
+        all.map((rule) =>
+          this.#link.engine.tell(life, 'queues', { type: 'knows', queue: rule.queue, name: rule.name }),
+        ),
+      )
     })
   }
 
@@ -53,12 +59,24 @@ export class ScheduleRules {
     const next = this.#rules.get(keyOf({ queue, name }))?.next
     const schedule = state.parts.queues.table(queue)?.schedules.get(name)
     const own = state.processes.of(node.id)?.process
-    if (next === undefined || own === undefined || schedule?.dueAt !== 0 || schedule.knownTo[0] !== own || life.isOver) return
+    if (next === undefined || own === undefined || schedule?.dueAt !== 0 || schedule.knownTo[0] !== own || life.isOver)
+      return
     try {
       const { question, after } = schedule
-      await this.#link.engine.tell(own, 'queues', { type: 'date', queue, name, question, dueAt: dateAfter(next, after) })
+      await this.#link.engine.tell(own, 'queues', {
+        type: 'date',
+        queue,
+        name,
+        question,
+        dueAt: dateAfter(next, after),
+      })
     } catch (error) {
-      reportError(logger, { node: node.id, queue, schedule: name }, 'The rule of a schedule gave no date: it is asked again in a minute', error)
+      reportError(
+        logger,
+        { node: node.id, queue, schedule: name },
+        'The rule of a schedule gave no date: it is asked again in a minute',
+        error,
+      )
       await life.waits.pause(AGAIN_MS)
       void this.#answer({ queue, name })
     }

@@ -2,7 +2,13 @@
 // can't leave it out, and it runs both as a module and as a script, since a thread inherits that choice.
 
 export type ToThread =
-  | { readonly type: 'run'; readonly id: string; readonly data: unknown; readonly attempt: number; readonly token: number }
+  | {
+      readonly type: 'run'
+      readonly id: string
+      readonly data: unknown
+      readonly attempt: number
+      readonly token: number
+    }
   | { readonly type: 'abort'; readonly token: number; readonly code: unknown; readonly message: string }
 
 export interface ThrownInThread {

@@ -19,7 +19,9 @@ export class Threads {
   /** @throws RaftError RAFT_INVALID_OPTION: there is no such file */
   constructor(url: URL, clock: Clock) {
     if (url.protocol === 'file:' && !existsSync(fileURLToPath(url.href))) {
-      refuse(`work is given ${url.href}, and there is no such file: name the module as it is after the build, with its ending`)
+      refuse(
+        `work is given ${url.href}, and there is no such file: name the module as it is after the build, with its ending`,
+      )
     }
     this.#url = url.href
     this.#clock = clock

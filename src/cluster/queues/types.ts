@@ -28,7 +28,12 @@ export interface Queue<Data, Result> {
    * Adds a job again and again. There is one schedule of this name, however many processes say so, and the rule that was given last counts.
    * It stays until `unschedule`. A run is left out while the last one still waits, and missed runs are made up for by one.
    */
-  schedule<Given = Data>(name: string, rule: ScheduleRule, data: Plain<Data, Given>, options?: JobOptions): Promise<void>
+  schedule<Given = Data>(
+    name: string,
+    rule: ScheduleRule,
+    data: Plain<Data, Given>,
+    options?: JobOptions,
+  ): Promise<void>
   /** False: there was none. */
   unschedule(name: string): Promise<boolean>
   /** No job begins anywhere until `resume`. Those that run go on. */

@@ -175,7 +175,15 @@ export class QueueWorker {
       if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
       // The node was given a lower limit for commands.
       const { error: text } = failureOf(error)
-      await this.#engine.insist(process, 'queues', { type: 'finish', queue, id, token, how: 'failed', error: text ?? '', isFinal: true })
+      await this.#engine.insist(process, 'queues', {
+        type: 'finish',
+        queue,
+        id,
+        token,
+        how: 'failed',
+        error: text ?? '',
+        isFinal: true,
+      })
     }
   }
 
@@ -183,6 +191,7 @@ export class QueueWorker {
     const isLast = isFinal === true || failures + 1 >= attempts
     const text = isLast ? 'A job has failed' : 'A job threw an error, and will be tried again'
     const fields = { node: this.#engine.node.id, queue, job: id, attempt: failures + 1, reason: error }
-    if (this.#throttle.allows(`${text} ${error}`)) this.#engine.logger.warn({ ...fields, ...(stack && { stack }) }, text)
+    if (this.#throttle.allows(`${text} ${error}`))
+      this.#engine.logger.warn({ ...fields, ...(stack && { stack }) }, text)
   }
 }

@@ -3,7 +3,7 @@
 import { RaftError } from '../../errors.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import { refuse, show } from '../../option-checks.js'
-import { isCommand } from './command-form.js'
+import { isCommand, MAX_SPAN_MS } from './command-form.js'
 import { StateNews } from './events.js'
 import { Locks } from './locks.js'
 import { Maps } from './maps.js'
@@ -60,6 +60,9 @@ export type ClusterAnswer =
 /** The shortest time between two entries that is told as a `gap`, ms. */
 const GAP_MS = 1_000
 
+/** How a process asks for queues in the words of version 1: a job of `once` that is never forgotten, with a key that no caller can use. */
+export const QUEUES_WANTED: CommandOf<'orders'> = { type: 'claim', key: '', ticket: 0, by: '', forMs: MAX_SPAN_MS }
+
 interface Whole {
   readonly processes: Processes
   readonly parts: Parts
@@ -77,6 +80,11 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   /** Timestamp of the last entry, ms since 1970. */
   get logTime(): number {
     return this.#logTime
+  }
+
+  /** Version 2 only once a process has asked for queues: until then an application can go back to a release without them. */
+  get wantedVersion(): number {
+    return this.parts.orders.get(QUEUES_WANTED.key) === undefined ? this.#versionInForce : QUEUES_VERSION
   }
 
   /** As of the last entry. */

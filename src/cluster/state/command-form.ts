@@ -19,7 +19,8 @@ const span: Test = (value) => count(value) && (value as number) <= MAX_SPAN_MS
 const listOf =
   (part: string, types: readonly string[]): Test =>
   (value) =>
-    Array.isArray(value) && value.every((each) => hasForm(part, each) && types.includes((each as { type: string }).type))
+    Array.isArray(value) &&
+    value.every((each) => hasForm(part, each) && types.includes((each as { type: string }).type))
 
 /** Three thousand years. */
 export const MAX_SPAN_MS = 1e14

@@ -14,7 +14,7 @@ export type ProcessCommand =
       /** Of the status of its node: tells a cluster from another one that began with the same backup. */
       readonly foundingId: string
     }
-  /** `knows` is the newest version that the process can apply, as long as an older one is in force. It changes no state. */
+  /** `knows` is the newest version that the process can apply, while the cluster waits for that. It changes no state. */
   | { readonly type: 'beat'; readonly process: ProcessKey; readonly knows?: number | undefined }
   /** It closed the cluster. */
   | { readonly type: 'bye'; readonly process: ProcessKey }

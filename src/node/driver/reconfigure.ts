@@ -14,8 +14,8 @@ export function reconfigure(wiring: Wiring, values: SettingValues): void {
   const before = settings.values
   settings.replace(values)
   // Each change restarts the timers, so don't report one if nothing changed.
-  const changed = coreSettings(values, stateMachine.newestVersion)
-  if (!isSame(coreSettings(before, stateMachine.newestVersion), changed)) loop.push({ type: 'reconfigure', ...changed })
+  const changed = coreSettings(values, stateMachine.wantedVersion)
+  if (!isSame(coreSettings(before, stateMachine.wantedVersion), changed)) loop.push({ type: 'reconfigure', ...changed })
   snapshots.onPolicy(before.snapshot)
   log.onReconfigured()
   narrator.onReconfigured(values)

@@ -71,6 +71,8 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
   readonly #hooks: WiringHooks
   /** Closed, in this order, and waited for at the end. */
   readonly #rooms: readonly Room[]
+  /** As the core knows it. */
+  #wantedVersion: number
   #isClosed = false
 
   constructor(options: RunningOptions, recovered: Recovered, internals: Internals, hooks: WiringHooks) {
@@ -81,6 +83,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
     this.rules = nodeRulesOf(internals)
     this.state = core.state
     this.#hooks = hooks
+    this.#wantedVersion = options.stateMachine.wantedVersion
     this.narrator = new Narrator(this)
     this.notices = new Notices(this, this.narrator, hooks.emit)
     this.calls = new Calls(this)
@@ -202,6 +205,10 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
   onAppliedBatch(index: LogIndex): void {
     this.notices.onApplied(index)
     this.loop.push({ type: 'applied', index })
+    const { wantedVersion } = this.options.stateMachine
+    if (wantedVersion === this.#wantedVersion) return
+    this.#wantedVersion = wantedVersion
+    this.loop.push({ type: 'reconfigure', ...coreSettings(this.settings.values, wantedVersion) })
   }
 
   onApplyStalled(): void {
@@ -234,7 +241,7 @@ function makeCore(
   const { id, maxClockDriftRatio, seed, clock, settings, stateMachine } = options
   const [boot, { storeId }] = [bootNumber(identity), identity]
   const own = { id, seed: jitterSeed(id, seed), boot, storeId, maxClockDriftRatio }
-  const coreOptions = { ...own, ...coreSettings(settings.values, stateMachine.newestVersion) }
+  const coreOptions = { ...own, ...coreSettings(settings.values, stateMachine.wantedVersion) }
   const now = clock.now()
   observeStart?.({ options: coreOptions, restored, now })
   const core = new RaftCore(coreOptions, restored, now, { ...RULES, ...rules })

@@ -131,10 +131,10 @@ export function changedValues(
   }
 }
 
-/** The settings that the core uses. @param newestVersion - of the state machine that this program can apply */
-export function coreSettings(values: SettingValues, newestVersion: number): Omit<ReconfigureEvent, 'type' | 'now'> {
+/** The settings that the core uses. @param wantedVersion - that the state machine asks for */
+export function coreSettings(values: SettingValues, wantedVersion: number): Omit<ReconfigureEvent, 'type' | 'now'> {
   const { electionTimeoutMs, heartbeatIntervalMs, limits, maxVersion } = values
-  const stateVersion = Math.min(newestVersion, maxVersion)
+  const stateVersion = Math.min(wantedVersion, maxVersion)
   const { appendEntries, inflightMessages } = limits
   const entryBytes = surelyTakenBytes(limits)
   return { electionTimeoutMs, heartbeatIntervalMs, appendEntries, inflightMessages, entryBytes, stateVersion }

@@ -45,6 +45,14 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     return this.#parts.stateMachine.version ?? FIRST_VERSION
   }
 
+  /** The one that it asks for now. */
+  get wantedVersion(): number {
+    const { wantedVersion } = this.#parts.stateMachine
+    return Number.isInteger(wantedVersion)
+      ? Math.max(FIRST_VERSION, Math.min(wantedVersion as number, this.newestVersion))
+      : this.newestVersion
+  }
+
   /**
    * That configuration came into the log.
    * @throws RaftError RAFT_VERSION when the state machine doesn't know the rules behind it

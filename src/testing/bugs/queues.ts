@@ -33,7 +33,10 @@ export const QUEUE_BUGS: BugTable = {
       return { ...command, token: queues.table(command.queue)?.jobs.get(command.id)?.run?.token ?? 0 }
     }),
   ),
-  'stall-at-close': bug('a process that closes in good order counts against the jobs that it gives back', endedAs(false)),
+  'stall-at-close': bug(
+    'a process that closes in good order counts against the jobs that it gives back',
+    endedAs(false),
+  ),
   'stall-not-counted': bug('a job that kills its process is given to the next one, without end', endedAs(true)),
   'jobs-die-with-process': bug('the jobs of a process that has ended are dropped', (queues) => {
     const ended = queues.processEnded.bind(queues)
@@ -45,7 +48,8 @@ export const QUEUE_BUGS: BugTable = {
   'job-back-at-the-end': bug('the jobs of a process that has ended go to the end of the line', (queues) => {
     const ended = queues.processEnded.bind(queues)
     queues.processEnded = (process, context, isClosed) => {
-      for (const job of queues.jobsOf(process)) queues.table(job.queue)?.jobs.set(job.id, { ...job, place: job.run?.token ?? 0 })
+      for (const job of queues.jobsOf(process))
+        queues.table(job.queue)?.jobs.set(job.id, { ...job, place: job.run?.token ?? 0 })
       ended(process, context, isClosed)
     }
   }),
@@ -83,7 +87,10 @@ export const QUEUE_BUGS: BugTable = {
     ...bug('a snapshot lacks the places of jobs in the line', (queues) => {
       const save = queues.save.bind(queues)
       const PLACE = 10
-      queues.save = () => [...save()].map((record, at) => (Array.isArray(record) ? [...(record as unknown[])].fill(-at, PLACE, PLACE + 1) : record))
+      queues.save = () =>
+        [...save()].map((record, at) =>
+          Array.isArray(record) ? [...(record as unknown[])].fill(-at, PLACE, PLACE + 1) : record,
+        )
     }),
     hazard: 'H51',
   },

@@ -39,6 +39,10 @@ export class JudgedMachine<Command, Result> implements StateMachine<Command, Res
     }
   }
 
+  get wantedVersion(): number | undefined {
+    return this.#options.inner.wantedVersion
+  }
+
   readonly apply = (command: Command, context: ApplyContext): Result | Promise<Result> => {
     const { id, inner, invariants, gate } = this.#options
     // A process that died in this event still applies to the end of it. Nobody can see that, so it isn't judged.

@@ -19,6 +19,10 @@ export class LayerMachine implements StateMachine<ClusterCommand, ClusterAnswer>
     this.#onApplied = onApplied
   }
 
+  get wantedVersion(): number {
+    return this.state.wantedVersion
+  }
+
   apply(command: ClusterCommand, context: ApplyContext): ClusterAnswer {
     const answer = this.state.apply(command, context)
     this.#onApplied({ index: context.index, command, answer, state: this.state })

@@ -41,18 +41,21 @@ export class QueueJudge {
     this.#jobs = new Map(state.parts.queues.table(this.name)?.jobs)
     const asked = command[0] === 'queues' && answer.type !== 'ended' ? command[2] : null
     if (asked !== null && command[0] === 'queues') this.#note(asked, { ...entry, process: command[1], before })
-    for (const [key, { process }] of this.#workers) if (state.processes.get(process) === undefined) this.#workers.delete(key)
+    for (const [key, { process }] of this.#workers)
+      if (state.processes.get(process) === undefined) this.#workers.delete(key)
     for (const job of before.values()) {
       const now = this.#jobs.get(job.id)
       if (now?.number !== job.number) this.#expectGone(job, asked)
       else if (job.run !== null && now.run?.token !== job.run.token) this.#expectEnd(job, now, entry)
     }
     for (const job of this.#jobs.values()) {
-      if (job.run !== null && job.run.token !== before.get(job.id)?.run?.token) this.#expectTurn(job, state.logTime, asked)
+      if (job.run !== null && job.run.token !== before.get(job.id)?.run?.token)
+        this.#expectTurn(job, state.logTime, asked)
     }
     const ready = this.#ready()[0]
     const free = [...this.#workers].find(([key, { room }]) => this.#count(({ run }) => keyOf(run) === key) < room)
-    if (ready !== undefined && free !== undefined) this.#fail('job-handed-out', ready, `waits beside the free worker ${free[0]}`)
+    if (ready !== undefined && free !== undefined)
+      this.#fail('job-handed-out', ready, `waits beside the free worker ${free[0]}`)
   }
 
   #note(asked: QueueCommand, entry: AppliedEntry & { process: ProcessKey; before: ReadonlyMap<string, Job> }): void {
@@ -69,7 +72,8 @@ export class QueueJudge {
     this.#expectAdded(asked, answer.isNew, before.get(asked.id ?? ''))
     const dueAt = Math.floor(entry.state.logTime) + (asked.inMs ?? 0)
     if (answer.isNew) this.#asked.set(answer.number, { attempts: asked.attempts ?? 5, dueAt })
-    if (this.#jobs.get(answer.id)?.number !== answer.number) this.#fail('job-kept', answer, 'is not there after its add')
+    if (this.#jobs.get(answer.id)?.number !== answer.number)
+      this.#fail('job-kept', answer, 'is not there after its add')
   }
 
   #expectAdded({ id = 'without an id' }: AddCommand, isNew: boolean, before: Job | undefined): void {
@@ -87,10 +91,12 @@ export class QueueJudge {
   /** Only its own `finish`, or the end of its process, ends a run. */
   #expectEnd(job: Job, now: Job, { command, state }: AppliedEntry): void {
     const { process, token, recall } = job.run as NonNullable<Job['run']>
-    const finish = command[0] === 'queues' && command[2].type === 'finish' && command[2].token === token ? command[2] : null
+    const finish =
+      command[0] === 'queues' && command[2].type === 'finish' && command[2].token === token ? command[2] : null
     const isClosed = command[0] === 'processes' && command[1].type === 'bye'
     const how = state.processes.get(process) !== undefined ? finish?.how : isClosed ? 'returned' : 'stalled'
-    if (how === undefined) return this.#fail('job-kept', job, `is taken from process ${process}, which lives and hasn't said so`)
+    if (how === undefined)
+      return this.#fail('job-kept', job, `is taken from process ${process}, which lives and hasn't said so`)
     this.#coverage.count(`layer.queue.${how}`)
     if (recall !== null) return
     if (how === 'done' && !this.#returned.has(token)) this.#fail('job-kept', job, 'is done, and no run has done it')
@@ -102,7 +108,11 @@ export class QueueJudge {
     const isRight = now.stalls === stalls && now.failures === failures && (now.state === 'failed') === isAside
     if (!isRight || (now.state === 'done') !== (how === 'done')) {
       const counted = `${now.state} with ${now.failures} failures and ${now.stalls} stalls`
-      this.#fail('job-attempts', job, `is ${counted} after a run that ended as ${how}: ${failures} and ${stalls} are right`)
+      this.#fail(
+        'job-attempts',
+        job,
+        `is ${counted} after a run that ended as ${how}: ${failures} and ${stalls} are right`,
+      )
     }
     const isBack = how === 'returned' || (how === 'stalled' && !isAside)
     if (isBack && now.place !== job.place) this.#fail('job-handed-out', job, 'has lost its place in the line')
@@ -117,9 +127,11 @@ export class QueueJudge {
     const { atOnceInAll = Number.POSITIVE_INFINITY, atOncePerGroup = Number.POSITIVE_INFINITY } = this.#limits
     const room = this.#workers.get(keyOf(job.run))?.room ?? 0
     if (this.#isPaused) fail('begins while its queue is paused')
-    if (this.#count(({ run }) => keyOf(run) === keyOf(job.run)) > room) fail(`is given to a worker beyond its room of ${room}`)
+    if (this.#count(({ run }) => keyOf(run) === keyOf(job.run)) > room)
+      fail(`is given to a worker beyond its room of ${room}`)
     if (this.#count(() => true) > atOnceInAll) fail('is one more than atOnceInAll')
-    if (job.group !== '' && this.#count(({ group }) => group === job.group) > atOncePerGroup) fail('is one more than atOncePerGroup')
+    if (job.group !== '' && this.#count(({ group }) => group === job.group) > atOncePerGroup)
+      fail('is one more than atOncePerGroup')
   }
 
   /** Those that could begin. */

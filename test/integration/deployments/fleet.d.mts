@@ -17,11 +17,12 @@ export class Fleet {
   readonly configurations: number
   readonly longestPauseMs: number
   readonly longestCloseMs: number
-  found(ids: readonly string[]): Promise<void>
+  found(ids: readonly string[], options?: { readonly release?: string }): Promise<void>
   add(id: string, options?: { readonly address?: string }): Promise<void>
-  start(id: string, options?: { readonly until?: 'isServed' }): Promise<void>
+  start(id: string, options?: { readonly until?: 'isServed'; readonly release?: string }): Promise<void>
   close(id: string): Promise<void>
   kill(id: string): Promise<void>
+  ask<Answer = void>(id: string, type: string, args?: object): Promise<Answer>
   addressOf(id: string): string
   until(what: string, isReached?: (view: View) => boolean): Promise<View>
   newWrite(): Promise<void>

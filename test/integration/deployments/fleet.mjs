@@ -97,6 +97,11 @@ export class Fleet {
     return this.#processes.get(id).kill()
   }
 
+  /** Calls a handler of program.mjs. */
+  ask(id, type, args) {
+    return this.#processes.get(id).ask(type, args)
+  }
+
   loseDisk(id) {
     rmSync(this.#processes.get(id).directory, { recursive: true })
   }

@@ -5,6 +5,7 @@ import { appendFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { answerCalls } from '../answer-calls.mjs'
 
@@ -44,6 +45,21 @@ answerCalls({
   async keys({ timeoutMs }) {
     await cluster.sync({ timeoutMs })
     return [...cluster.map('writes')].map(([key]) => key)
+  },
+  /** Each run leaves a line in the file when it begins, and one when it has done its work. */
+  async work({ file, jobMs }) {
+    const note = (what, id) => appendFileSync(file, `${what} ${id} ${cluster.node.id} ${Date.now()}\n`)
+    cluster.queue('jobs').work(async ({ id }) => {
+      note('begun', id)
+      await pause(jobMs)
+      note('done', id)
+    })
+  },
+  async add({ ids }) {
+    await Promise.all(ids.map((id) => cluster.queue('jobs').add(null, { id })))
+  },
+  async counts() {
+    return cluster.queue('jobs').counts
   },
   async transfer({ to }) {
     await cluster.node.transferLeadership(to)

@@ -2,10 +2,9 @@
 // intended change raise the version of ClusterState, keep the old file beside the new one, and run vitest with -u.
 import { readFile } from 'node:fs/promises'
 import { msgpackCodec } from 'helios-raft'
-import { expect, test } from 'vitest'
-import { type ClusterCommand, ClusterState } from '../../../src/cluster/state/cluster-state.js'
+import { describe, expect, test } from 'vitest'
+import { type ClusterCommand, ClusterState, QUEUES_WANTED } from '../../../src/cluster/state/cluster-state.js'
 
-const GOLDEN = new URL('../../golden/cluster-state-1.txt', import.meta.url)
 const STARTED = 1_700_000_000_000.5
 
 const hello = { type: 'hello', after: 0, aliveMs: 10_000, foundingId: 'f' } as const
@@ -13,7 +12,7 @@ const claim = { type: 'claim', by: 'a', forMs: 60_000.5 } as const
 const set = { type: 'set', map: 'settings', value: Uint8Array.of(0xa4, 0x64, 0x61, 0x72, 0x6b) } as const
 
 /** Each kind of command, and each field that one can have. */
-const commands: readonly ClusterCommand[] = [
+const OF_VERSION_1: readonly ClusterCommand[] = [
   ['processes', { ...hello, id: 'a' }],
   ['processes', { ...hello, id: 'b' }],
   ['processes', { ...hello, id: 'c' }],
@@ -42,6 +41,43 @@ const commands: readonly ClusterCommand[] = [
   ['processes', { ...hello, id: 'a', after: 1, foundingId: 'g' }],
 ]
 
+const [queue, data] = ['mails', set.value]
+const add = { type: 'add', queue, data } as const
+/** The first number that the entry at this place gives out. */
+const numberAt = (place: number): number => Math.floor(STARTED + 100 * place) * 1_000
+const runOf = (id: string, place: number) => ({ queue, id, token: numberAt(place) + 1 })
+
+const OF_VERSION_2: readonly ClusterCommand[] = [
+  ['processes', { ...hello, id: 'a' }],
+  ['processes', { ...hello, id: 'b' }],
+  ['orders', 1, QUEUES_WANTED],
+  ['processes', { type: 'beat', process: 1, knows: 2 }],
+  ['queues', 1, { type: 'room', queue, worker: 1, room: 3, atOnceInAll: 9, atOncePerGroup: 1 }],
+  ['queues', 2, { ...add, id: 'done' }],
+  ['queues', 1, { type: 'finish', ...runOf('done', 5), how: 'done', result: data }],
+  ['queues', 2, { ...add, id: 'failed', attempts: 2, retryMs: 5, timeoutMs: 9, priority: -1, group: 'g' }],
+  ['queues', 1, { type: 'finish', ...runOf('failed', 7), how: 'failed', error: 'no', stack: 'at', isFinal: true }],
+  ['queues', 2, { ...add, id: 'runs' }],
+  ['queues', 1, { type: 'progress', ...runOf('runs', 9), progress: data }],
+  ['queues', 2, { ...add, id: 'cancelled' }],
+  ['queues', 2, { type: 'cancel', queue, id: 'cancelled' }],
+  ['queues', 2, { ...add, id: 'stalled' }],
+  ['queues', 2, { type: 'pause', queue, isPaused: true }],
+  ['queues', 1, { type: 'finish', ...runOf('stalled', 13), how: 'stalled' }],
+  ['queues', 2, { type: 'retry', queue, id: 'failed' }],
+  ['queues', 2, { ...add, inMs: 60_000 }],
+  ['queues', 2, { type: 'schedule', queue, name: 'often', everyMs: 250, data, group: 'g' }],
+  ['queues', 2, { type: 'schedule', queue, name: 'by rule', data }],
+  ['queues', 1, { type: 'knows', queue, name: 'by rule' }],
+  ['queues', 2, { type: 'date', queue, name: 'by rule', question: numberAt(19), dueAt: 1_800_000_000_000 }],
+  ['queues', 2, { type: 'unschedule', queue, name: 'none' }],
+  [
+    'writes',
+    2,
+    { type: 'write', changes: [{ ...set, key: 'order', ifVersion: 0 }], jobs: [add, { ...add, id: 'done' }] },
+  ],
+]
+
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
 async function contentOf(state: ClusterState): Promise<string> {
@@ -50,29 +86,35 @@ async function contentOf(state: ClusterState): Promise<string> {
   return `${hex(Buffer.concat(chunks))} ${state.digest()}`
 }
 
-const apply = (state: ClusterState, command: ClusterCommand, at: number): string =>
-  JSON.stringify(state.apply(command, { index: at + 1, term: 1, timestamp: STARTED + 100 * at }))
+describe.each([
+  [1, OF_VERSION_1],
+  [2, OF_VERSION_2],
+])('version %i', (version, commands) => {
+  const golden = new URL(`../../golden/cluster-state-${version}.txt`, import.meta.url)
+  const apply = (state: ClusterState, command: ClusterCommand, at: number): string =>
+    JSON.stringify(state.apply(command, { index: at + 1, term: 1, timestamp: STARTED + 100 * at, version }))
 
-test('the commands and the snapshot of a cluster', async () => {
-  const state = new ClusterState()
-  const lines = commands.map((command, at) => `${hex(msgpackCodec.encode(command))} ${apply(state, command, at)}`)
-  await expect(`${lines.join('\n')}\n${await contentOf(state)}\n`).toMatchFileSnapshot(GOLDEN.pathname)
-})
-
-test('what version 1 wrote means what it meant', async () => {
-  const lines = (await readFile(GOLDEN, 'utf8')).trim().split('\n')
-  const [snapshot = '', ...digest] = (lines.pop() ?? '').split(' ')
-  const state = new ClusterState()
-  const answers = lines.map((line, at) => {
-    const command = msgpackCodec.decode(Buffer.from(line.slice(0, line.indexOf(' ')), 'hex')) as ClusterCommand
-    expect(state.beforePropose(command)).toBe(command)
-    return apply(state, command, at)
+  test('the commands and the snapshot of a cluster', async () => {
+    const state = new ClusterState()
+    const lines = commands.map((command, at) => `${hex(msgpackCodec.encode(command))} ${apply(state, command, at)}`)
+    await expect(`${lines.join('\n')}\n${await contentOf(state)}\n`).toMatchFileSnapshot(golden.pathname)
   })
-  expect(answers).toEqual(lines.map((line) => line.slice(line.indexOf(' ') + 1)))
-  const restored = new ClusterState()
-  async function* bytes(): AsyncGenerator<Uint8Array> {
-    yield Buffer.from(snapshot, 'hex')
-  }
-  await restored.restore(bytes())
-  expect([restored.digest(), state.digest()]).toEqual([digest.join(' '), digest.join(' ')])
+
+  test('what that version wrote means what it meant', async () => {
+    const lines = (await readFile(golden, 'utf8')).trim().split('\n')
+    const [snapshot = '', ...digest] = (lines.pop() ?? '').split(' ')
+    const state = new ClusterState()
+    const answers = lines.map((line, at) => {
+      const command = msgpackCodec.decode(Buffer.from(line.slice(0, line.indexOf(' ')), 'hex')) as ClusterCommand
+      expect(state.beforePropose(command)).toBe(command)
+      return apply(state, command, at)
+    })
+    expect(answers).toEqual(lines.map((line) => line.slice(line.indexOf(' ') + 1)))
+    const restored = new ClusterState()
+    async function* bytes(): AsyncGenerator<Uint8Array> {
+      yield Buffer.from(snapshot, 'hex')
+    }
+    await restored.restore(bytes())
+    expect([restored.digest(), state.digest()]).toEqual([digest.join(' '), digest.join(' ')])
+  })
 })

@@ -57,7 +57,9 @@ describe('a job', () => {
     a.work(({ data }) => (data === 'bad' ? Promise.reject(new JobError('no', { retry: false })) : data))
     expect(await stage.settled(Promise.all(added.map((job) => job.result())))).toEqual(['first', 'first', 'first'])
     expect((await stage.settled(a.add('second', { id: 'x' }))).added).toBe(false)
-    await expect(stage.settled((await stage.settled(a.add('bad', { id: 'y' }))).result())).rejects.toThrow('has failed: no')
+    await expect(stage.settled((await stage.settled(a.add('bad', { id: 'y' }))).result())).rejects.toThrow(
+      'has failed: no',
+    )
     expect(await stage.settled((await stage.settled(a.add('good', { id: 'y' }))).result())).toBe('good')
   })
 
@@ -82,7 +84,9 @@ describe('a job', () => {
     const error = await stage.settled(job.result().catch((thrown: unknown) => thrown))
     expect(error).toMatchObject({ code: 'RAFT_JOB_FAILED', cause: { message: 'half a character \uFFFD in run 3' } })
     expect(began.slice(1).map((at, before) => Math.round((at - began[before]!) / 1_000))).toEqual([1, 4])
-    expect([...a.list('failed')]).toMatchObject([{ id: job.id, failures: 3, error: { stack: expect.stringContaining('queue.test.ts') } }])
+    expect([...a.list('failed')]).toMatchObject([
+      { id: job.id, failures: 3, error: { stack: expect.stringContaining('queue.test.ts') } },
+    ])
     expect(warnings.filter((text) => text.startsWith('A job has failed'))).toHaveLength(1)
     expect(await stage.settled(c.retry(job.id))).toBe(true)
     await stage.runUntil(() => a.get(job.id)?.state === 'done')
@@ -131,7 +135,11 @@ describe('a job', () => {
     b.work(run, { atOnce: 5 })
     const [running, later] = await stage.settled(Promise.all([a.add('old', { id: 'x' }), a.add(0, { inMs: 500 })]))
     const results = Promise.allSettled([running.result(), later.result()])
-    expect(await stage.settled(Promise.all([c.cancel('x'), c.cancel(later.id), c.cancel('none')]))).toEqual([true, true, false])
+    expect(await stage.settled(Promise.all([c.cancel('x'), c.cancel(later.id), c.cancel('none')]))).toEqual([
+      true,
+      true,
+      false,
+    ])
     expect(await stage.settled(results)).toMatchObject(Array(2).fill({ reason: { code: 'RAFT_JOB_FAILED' } }))
     const again = await stage.settled(a.add('new', { id: 'x' }))
     await stage.run(1_000)
@@ -196,7 +204,9 @@ describe('workers', () => {
     })
     await stage.settled(Promise.all([a.add('light', { id: 'light' }), a.add('heavy', { id: 'heavy' })]))
     await stage.runUntil(() => a.counts.done === 2)
-    expect(warnings).toEqual([expect.stringMatching(/stood still.*new URL.*"job":"'heavy' of queue 'mails'","blockedMs":4\d\d/)])
+    expect(warnings).toEqual([
+      expect.stringMatching(/stood still.*new URL.*"job":"'heavy' of queue 'mails'","blockedMs":4\d\d/),
+    ])
   })
 })
 
@@ -259,7 +269,10 @@ describe('when a process ends', () => {
       await stage.run(3_000)
     }
     expect([kills, a.counts.done]).toEqual([3, 2])
-    expect(a.get('poison')).toMatchObject({ state: 'failed', error: { message: 'its process ended 3 times while it ran' } })
+    expect(a.get('poison')).toMatchObject({
+      state: 'failed',
+      error: { message: 'its process ended 3 times while it ran' },
+    })
   })
 })
 
@@ -267,7 +280,8 @@ describe('a schedule', () => {
   it('that all processes give is one, and saying it again puts nothing off', async () => {
     const ran: string[] = []
     a.work(({ id }) => void ran.push(id))
-    const everywhere = () => stage.settled(Promise.all([a, b, c].map((queue) => queue.schedule('digest', { everyMs: 2_000 }, 1))))
+    const everywhere = () =>
+      stage.settled(Promise.all([a, b, c].map((queue) => queue.schedule('digest', { everyMs: 2_000 }, 1))))
     await everywhere()
     await stage.run(1_500)
     await everywhere()
@@ -306,6 +320,23 @@ describe('a schedule', () => {
     await stage.run(700)
     expect(a.counts.done).toBe(before + 1)
   })
+})
+
+it('the version that has queues comes with their first use, so that an application without any can go back', async () => {
+  const versions = (): unknown[] => all.map(({ node }) => node.status().configuration.stateVersion ?? 1)
+  await stage.settled(all[0]!.cluster.map('m').set('k', 1))
+  await stage.run(5_000)
+  expect([versions(), a.counts.waiting]).toEqual([[1, 1, 1], 0])
+  await stage.kill(all[2]!)
+  await stage.run(3_000)
+  await expect(stage.settled(a.add(1))).rejects.toMatchObject({
+    code: 'RAFT_VERSION',
+    message: expect.stringContaining("and 'c' isn't running"),
+  })
+  all[2] = await stage.start('c')
+  await stage.settled(a.add(1))
+  await stage.run(500)
+  expect(versions()).toEqual([2, 2, 2])
 })
 
 describe('write', () => {

@@ -121,7 +121,12 @@ export class Stage {
     // Without the handshake they speak the first protocol, in which no version of the state is ever raised.
     for (const other of this.processes.keys()) {
       const [here, there] = [this.network.local(id), this.network.local(other)]
-      if (other !== id && there !== undefined) for (const [from, to] of [[here, there], [there, here]]) to!.accept(from!.hello)
+      if (other !== id && there !== undefined)
+        for (const [from, to] of [
+          [here, there],
+          [there, here],
+        ])
+          to!.accept(from!.hello)
     }
     engine.begin()
     return process

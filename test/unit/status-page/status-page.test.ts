@@ -211,6 +211,21 @@ describe('the other members', () => {
   })
 })
 
+test('the page of a cluster shows its queues, with their names as text, and says why jobs wait', async () => {
+  const node = (await begin()).node('a')
+  const counts = { waiting: 1_200, delayed: 2, running: 0, done: 4, failed: 5 }
+  const queues = () => [
+    { name: '<b>mails', counts, room: 0, isPaused: false },
+    { name: 'images', counts, room: 30, isPaused: true },
+  ]
+  const { words } = await ask(statusPage({ node, queues }))
+  expect(words).toContain(
+    '<b>mails Workers none jobs wait until a process calls work Waiting 1,200 Delayed 2 Running 0 Done 4 Failed 5',
+  )
+  expect(words).toContain('images Workers paused')
+  expect((await look(node)).words).not.toContain('Queues')
+})
+
 describe('a request', () => {
   test('for JSON gets what the node says of itself, which another page can use', async () => {
     const cluster = await begin()

@@ -118,5 +118,7 @@ function pauseOf({ retryMs, failures }: Job): number {
 
 /** What it counts towards a bound in bytes. Progress doesn't: the number of jobs that run is bounded. */
 export function sizeOf({ id, data, group, result, error }: Job): number {
-  return id.length + data.length + group.length + result.length + (error ? error.message.length + error.stack.length : 0)
+  return (
+    id.length + data.length + group.length + result.length + (error ? error.message.length + error.stack.length : 0)
+  )
 }

@@ -37,7 +37,8 @@ export class Jobs {
   firstToForget(now: number): Job | undefined {
     const [done, failed] = [this.#done, this.#failed]
     // Of the kind that takes more, so that a flood of one kind doesn't push out the other.
-    if (done.bytes + failed.bytes > QUEUE_LIMITS.endedBytes) return (done.bytes >= failed.bytes ? done : failed).jobs.first
+    if (done.bytes + failed.bytes > QUEUE_LIMITS.endedBytes)
+      return (done.bytes >= failed.bytes ? done : failed).jobs.first
     if ((done.jobs.first?.at ?? now) + REMEMBERED_MS.done <= now) return done.jobs.first
     return (failed.jobs.first?.at ?? now) + REMEMBERED_MS.failed <= now ? failed.jobs.first : undefined
   }

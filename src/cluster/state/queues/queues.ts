@@ -54,13 +54,17 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
 
   /** The jobs that this life of a process runs, in the order in which it was given them. */
   jobsOf(process: ProcessKey): readonly Job[] {
-    const all = this.#workers.of(process).flatMap(({ table, jobs }) => [...jobs].flatMap((id) => table.jobs.get(id) ?? []))
+    const all = this.#workers
+      .of(process)
+      .flatMap(({ table, jobs }) => [...jobs].flatMap((id) => table.jobs.get(id) ?? []))
     return all.sort((one, other) => (one.run?.token ?? 0) - (other.run?.token ?? 0))
   }
 
   get digest(): string {
     if (this.#lastNumber === 0 && this.#tables.size === 0) return ''
-    return [this.#lastNumber, this.#tables.size, this.#jobs.digest, this.#workers.digest, this.#schedules.digest].join('/')
+    return [this.#lastNumber, this.#tables.size, this.#jobs.digest, this.#workers.digest, this.#schedules.digest].join(
+      '/',
+    )
   }
 
   apply(command: QueueCommand, process: ProcessKey, { timestamp }: PartContext): QueueAnswer {
@@ -130,7 +134,10 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     else if ('worker' in record) this.#workers.setRoom(table, record)
     else if ('template' in record) this.#schedules.load(table, record)
     else {
-      this.#loading = Object.assign(new QueueTable(record.table), { isPaused: record.isPaused, atOnceInAll: record.atOnceInAll })
+      this.#loading = Object.assign(new QueueTable(record.table), {
+        isPaused: record.isPaused,
+        atOnceInAll: record.atOnceInAll,
+      })
       this.#loading.line.atOncePerGroup = record.atOncePerGroup
       this.#tables.set(record.table, this.#loading)
     }
@@ -140,7 +147,9 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     if (command.type === 'add') return this.limitOf([command])
     const table = this.#tables.get(command.queue)
     const makesOne =
-      command.type === 'schedule' || (command.type === 'room' && command.room > 0) || (command.type === 'pause' && command.isPaused)
+      command.type === 'schedule' ||
+      (command.type === 'room' && command.room > 0) ||
+      (command.type === 'pause' && command.isPaused)
     if (table === undefined && makesOne && this.#tables.size >= QUEUE_LIMITS.queues) return 'queues'
     if (command.type === 'retry') {
       const job = table?.jobs.get(command.id)
@@ -220,7 +229,8 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     if (next === null) this.#jobs.remove(this.#touch(job.queue), job)
     else {
       // The errors of a million jobs that wait for their retry would take more than their data.
-      const isTooMuch = next.state === 'delayed' && this.#limitOfMore({ jobs: 0, bytes: sizeOf(next) - sizeOf(job) }) !== null
+      const isTooMuch =
+        next.state === 'delayed' && this.#limitOfMore({ jobs: 0, bytes: sizeOf(next) - sizeOf(job) }) !== null
       this.#put(isTooMuch ? { ...next, error: null } : next)
     }
     if (job.run !== null) this.#workers.forgetIfOver(job.run.process, job.run.worker)
@@ -269,7 +279,13 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
       while (table.isOpen) {
         const [free, job] = [table.free.first, table.line.next]
         if (free === undefined || job === undefined) break
-        const run = { process: free.process, worker: free.worker, token: this.#moment().number, progress: '', recall: null }
+        const run = {
+          process: free.process,
+          worker: free.worker,
+          token: this.#moment().number,
+          progress: '',
+          recall: null,
+        }
         this.#jobs.put(table, { ...job, state: 'running', run })
       }
       if (table.isEmpty) this.#tables.delete(table.name)
