@@ -147,12 +147,13 @@ class Lives {
     this.#holds.push(hold)
   }
 
-  /** The signal of a process that stands still is right, too. */
+  /** The signal of a process that stands still is right, too. That of a killed one isn't asked any more. */
   #judge(hold: Hold): void {
     if (hold.held.signal.aborted) return
     for (const { lock, process, held } of this.#holds) {
       const isOther = lock === hold.lock && held !== hold.held
-      if (!isOther || held.signal.aborted) continue
+      const isKilled = this.#stage.processes.get(process.id) !== process
+      if (!isOther || isKilled || held.signal.aborted) continue
       this.#problems.push(`${process.id} and ${hold.process.id} have ${lock} at ${this.#stage.clock.now()}`)
     }
   }
