@@ -111,8 +111,12 @@ export function checkAddress(address: unknown, what: string): asserts address is
 /** @throws RaftError RAFT_INVALID_OPTION */
 function resolveMetadata(given: MemberSpec['metadata'], what: string): Pick<Member, 'metadata'> {
   if (given === undefined) return {}
-  const isObject = typeof given === 'object' && given !== null
-  if (!isObject || !Object.values(given).every((value) => typeof value === 'string')) {
+  // Not as `!(typeof given === 'object' && given !== null)`, which the minifier of webpack 5.114 turns into its opposite.
+  if (
+    typeof given !== 'object' ||
+    given === null ||
+    !Object.values(given).every((value) => typeof value === 'string')
+  ) {
     refuse(`${what} must be an object of strings`)
   }
   const length = Object.entries(given).reduce((sum, [name, value]) => sum + name.length + value.length, 0)
