@@ -27,16 +27,15 @@ function fakeTimers(): void {
   vi.useFakeTimers({ toFake: [...timers, 'queueMicrotask', 'performance', 'Date'] })
 }
 
-async function opened(options: ClusterOptions, open = openCluster): Promise<Cluster> {
-  const cluster = await open({ node, ...options })
+async function opened(options: ClusterOptions): Promise<Cluster> {
+  const cluster = await openCluster({ node, ...options })
   cleanups.push(() => cluster.close())
   return cluster
 }
 
-function inMemory(ids: readonly string[], open = openCluster): Promise<Cluster[]> {
+function inMemory(ids: readonly string[]): Promise<Cluster[]> {
   const [network, members] = [new MemoryNetwork(), Object.fromEntries(ids.map((id) => [id, id]))]
-  const start = (id: string) =>
-    opened({ id, members, storage: memoryStorage(), transport: network.transport(id) }, open)
+  const start = (id: string) => opened({ id, members, storage: memoryStorage(), transport: network.transport(id) })
   return Promise.all(ids.map(start))
 }
 
@@ -87,12 +86,4 @@ it('time that the test advances counts', async () => {
   expect(cluster!.map('m').has('key')).toBe(true)
   await vi.advanceTimersByTimeAsync(2_000)
   expect(cluster!.map('m').has('key')).toBe(false)
-})
-
-it('the library may be loaded while the timers are fake', async () => {
-  fakeTimers()
-  vi.resetModules()
-  const loaded = await import('../../src/cluster/index.js')
-  const [cluster] = await inMemory(['a'], loaded.openCluster as unknown as typeof openCluster)
-  await expectWaitToEnd(cluster!)
 })

@@ -4,6 +4,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 import { crc32 } from 'node:zlib'
 import { RaftError, type Message, type TransportLocal } from 'helios-raft'
 import { TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
+// eslint-disable-next-line helios/public-only -- no public option replaces the timers of a transport
 import { platformOf, TCP_PLATFORM, type TcpPlatform } from '../../src/transports/tcp/platform.js'
 
 export const KIND = { controlHello: 0, bulkHello: 1, message: 2, ping: 3, pong: 4, refused: 5 } as const
