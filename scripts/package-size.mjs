@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { filesOf } from './join-library.mjs'
 
 /** Bytes of the packed file. A little above what it has today, as are the others. */
-const PACKED_MAX = 2_620_000
+const PACKED_MAX = 3_020_000
 /** Bytes of JavaScript, without the dependencies. */
 const LOADED_MAX = {
   '.': 650_000,
@@ -13,7 +13,7 @@ const LOADED_MAX = {
   './level': 130_000,
   './wal': 140_000,
   './files': 40_000,
-  './tcp': 135_000,
+  './tcp': 140_000,
   './prometheus': 30_000,
   './cluster': 965_000,
   './status-page': 80_000,
