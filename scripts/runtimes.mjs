@@ -9,11 +9,10 @@ import { fileURLToPath } from 'node:url'
 import { packLibrary } from './packed-library.mjs'
 import { binaryOf } from './runtimes/binaries.mjs'
 import { FEATURES, RUNTIMES } from './runtimes/list.mjs'
-import { putInto, tableOf } from './runtimes/table.mjs'
+import { putIntoPage, tableOf } from './runtimes/table.mjs'
 import { problemOf } from './runtimes/trials.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const page = join(root, 'docs/reference/compatibility.md')
 const { devDependencies, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 // What npm tells its scripts about this project must not reach the npm of another one.
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
@@ -61,19 +60,11 @@ try {
       problems.push(await problemOf(feature, program, folder))
       console.error(`${runtime.name} ${runtime.version}, ${feature.name}: ${problems.at(-1) ?? 'works'}`)
     }
-    results.push({ runtime, problems })
+    results.push({ title: `${runtime.name} ${runtime.version}`, problems })
   }
-  const table = tableOf(results)
+  const table = tableOf(FEATURES, results)
   console.log(table)
-  const before = readFileSync(page, 'utf8')
-  const after = putInto(before, table)
-  if (isCheck && after !== before) {
-    console.error(
-      'docs/reference/compatibility.md says something else: look why, and run `npm run runtimes` if this is meant',
-    )
-    process.exitCode = 1
-  }
-  if (!isCheck && chosen.length === RUNTIMES.length) writeFileSync(page, after)
+  if (isCheck || chosen.length === RUNTIMES.length) putIntoPage(table, { script: 'runtimes', isCheck })
 } finally {
   rmSync(folder, { recursive: true, force: true })
 }

@@ -32,6 +32,7 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: LONG_TEST_PARTS=1 .ci/run
       - run: npm run runtimes -- --check
+      - run: npm run loaders -- --check
       - name: Pack what is published
         run: |
           mkdir release

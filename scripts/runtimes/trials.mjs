@@ -32,7 +32,8 @@ function problemOfLife([binary, ...before], args, { folder, signal }) {
   })
 }
 
-function reasonIn(stderr, error) {
+/** One line: the first error in what a process has printed, or how it ended. */
+export function reasonIn(stderr, error) {
   const text = stripVTControlCharacters(stderr)
   const [, found] = ERROR.exec(text) ?? []
   if (found !== undefined) return found

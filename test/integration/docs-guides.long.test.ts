@@ -94,6 +94,11 @@ describe('samples of the documentation', () => {
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 25)])
   })
 
+  it('the tests of the guide to testing an application pass', async () => {
+    const { code, printed } = await run(samplesOf('docs/how-to/test-an-application.md'), ['--test'])
+    expect([code, printed]).toEqual([0, expect.stringMatching(/^# pass 2$/m)])
+  })
+
   it('the transport of the guide keeps the contract', async () => {
     const { code, printed } = await run(samplesOf('docs/how-to/write-a-transport.md'), ['--test'])
     expect(printed).toMatch(/^# fail 0$/m)

@@ -33,10 +33,10 @@ describe('samples of the documentation', () => {
     expect((await run(directory, ['scheduled.mjs'])).printed).toBe('every order of writes will do\n')
     const sample = readFileSync(join(directory, 'stock.mjs'), 'utf8')
     const lazy = 'for (const pair of this.items) yield new TextEncoder().encode(`${JSON.stringify(pair)} `)'
-    const restore = "JSON.parse(`[${(await new Blob(bytes).text()).trim().replaceAll('] [', '],[')}]`)"
+    const restore = "JSON.parse(`[${Buffer.concat(bytes).toString().trim().replaceAll('] [', '],[')}]`)"
     const changed = sample
       .replace(/yield new TextEncoder.*/, lazy)
-      .replace('JSON.parse(await new Blob(bytes).text())', restore)
+      .replace('JSON.parse(Buffer.concat(bytes).toString())', restore)
     writeFileSync(join(directory, 'stock.mjs'), changed)
     const once = readFileSync(join(directory, 'stock.test.mjs'), 'utf8')
       .replace("import test from 'node:test'\n", '')

@@ -20,7 +20,7 @@ class Dictionary implements StateMachine<Command, string | null> {
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const parts: Uint8Array[] = []
     for await (const chunk of chunks) parts.push(chunk)
-    const entries = JSON.parse(await new Blob(parts as Uint8Array<ArrayBuffer>[]).text()) as [string, string][]
+    const entries = JSON.parse(Buffer.concat(parts).toString()) as [string, string][]
     this.values.clear()
     for (const [key, value] of entries) this.values.set(key, value)
   }

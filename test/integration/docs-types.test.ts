@@ -1,0 +1,53 @@
+// What readers copy into a strict TypeScript project compiles there, against the built package. One run of the compiler for all of it.
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, expect, it } from 'vitest'
+import { cleanUp, removeLater, root, run } from './docs-samples.js'
+
+afterEach(cleanUp)
+
+/** With the types of browsers, as in a project that names no `lib`. */
+const compilerOptions = {
+  target: 'es2023',
+  module: 'nodenext',
+  strict: true,
+  types: ['node'],
+  noEmit: true,
+  skipLibCheck: true,
+}
+
+/** What the group `code` of `pattern` finds in the pages of these folders, with a name of a file that says where it is from. */
+function partsOf(folders: readonly string[], pattern: RegExp): (readonly [name: string, code: string])[] {
+  return folders.flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).flatMap((page) => {
+      const text = page.endsWith('.md') ? readFileSync(join(root, folder, page), 'utf8') : ''
+      return [...text.matchAll(pattern)].map(({ index, groups }) => {
+        const line = text.slice(0, index).split('\n').length
+        return [`${page.replaceAll(/\W/g, '-')}-${line}.ts`, groups?.['code'] ?? ''] as const
+      })
+    }),
+  )
+}
+
+/** A method of a program in JavaScript, with the type that `StateMachine` gives its argument. What it takes from around it is declared loosely. */
+function typedRestore(body: string): string {
+  return `declare let count: number, machine: any, DueQueue: new (dueOf: (item: any) => number) => unknown
+export async function restore(this: any, chunks: AsyncIterable<Uint8Array>): Promise<void> {\n${body}}\n`
+}
+
+it('the TypeScript of the guides, each `restore` of the documentation, and what maps refuse and allow', async () => {
+  const samples = partsOf(['docs/how-to'], /^```ts\n(?<code>[^]*?)^```/gm)
+  const restores = partsOf(['docs'], /^(?<indent> +)async restore\(chunks\) \{\n(?<code>[^]*?)^\k<indent>\}/gm)
+  expect(samples.length).toBeGreaterThan(2)
+  expect(restores.length).toBeGreaterThan(9)
+
+  // Inside the package, so that its own name means the built package.
+  mkdirSync(join(root, 'data'), { recursive: true })
+  const directory = removeLater(mkdtempSync(join(root, 'data', 'docs-')))
+  for (const [name, code] of samples) writeFileSync(join(directory, name), code)
+  for (const [name, body] of restores) writeFileSync(join(directory, name), typedRestore(body))
+  cpSync(join(root, 'test/package/fixture/src/map-values.ts'), join(directory, 'map-values.ts'))
+  writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
+  const compiler = join(root, 'node_modules/typescript-native/bin/tsc')
+  expect(await run(directory, [compiler])).toEqual({ code: 0, printed: '' })
+})
