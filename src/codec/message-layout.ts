@@ -35,7 +35,11 @@ const ofSession = { term: integer, addedAt: integer }
 const previous = { prevLogIndex: integer, prevLogTerm: integer, leaderCommit: integer }
 
 const LAYOUTS: {
-  readonly [M in Message as M['type']]: { readonly number: number; readonly since?: 2 | 3; readonly fields: Fields<M> }
+  readonly [M in Message as M['type']]: {
+    readonly number: number
+    readonly since?: 2 | 3 | 4
+    readonly fields: Fields<M>
+  }
 } = {
   preVote: {
     number: 1,
@@ -154,6 +158,7 @@ const LAYOUTS: {
   digestRequest: { number: 22, since: 2, fields: { term: integer, index: integer, outvotedAt: integer } },
   digestResponse: { number: 23, since: 2, fields: { term: integer, index: integer, digest: text } },
   traceContext: { number: 24, since: 3, fields: { ...forwarded, position: integer, parent: text } },
+  unansweredForward: { number: 25, since: 4, fields: { term: integer, sizeBytes: integer } },
 }
 
 function checkMessage(message: Message): string | null {

@@ -3,6 +3,7 @@
 import { assert } from './assert.js'
 import { observeFreshness } from './read-index.js'
 import type { Core } from './core.js'
+import { reportUnansweredForward } from './large-messages.js'
 import { promiseTo } from './lease.js'
 import { adoptConfiguration, noteConfiguration } from './members.js'
 import { noteLogTime } from './log-time.js'
@@ -69,6 +70,7 @@ export function handleHeartbeat(core: Core, from: NodeId, message: Heartbeat): v
   if (isOfThisTerm) {
     followLeader(core, from)
     noteKnownCommit(core, from, message)
+    reportUnansweredForward(core, from)
     if (state.installing === null) {
       const isFound = matchesLeader(state.log, prevLogIndex, prevLogTerm)
       index = isFound ? Math.min(prevLogIndex, state.persistedIndex) : -1

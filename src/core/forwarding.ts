@@ -4,6 +4,7 @@
 import type { Core } from './core.js'
 import type { ProposeEvent } from './event.js'
 import { FORWARD_WINDOW, originOf, remember } from './forward-origins.js'
+import { noteForwardAnswered, watchForward } from './large-messages.js'
 import type { ProposeRefusal, ProposeRequest, ProposeResponse } from './messages.js'
 import { broadcastAppends, appendToOwnLog } from './replication.js'
 import { send } from './send.js'
@@ -23,7 +24,9 @@ export function onPropose(core: Core, { id, entryType, commands }: Omit<ProposeE
   } else {
     state.forwardNumber += 1
     const [term, boot, number] = [state.currentTerm, options.boot, state.forwardNumber]
-    send(core, state.leaderId, { type: 'proposeRequest', term, boot, number, entryType, commands })
+    const request: ProposeRequest = { type: 'proposeRequest', term, boot, number, entryType, commands }
+    send(core, state.leaderId, request)
+    watchForward(core, request)
     output.results.push({ type: 'forwarded', id, number, term })
   }
 }
@@ -57,6 +60,7 @@ export function handleProposeRequest(core: Core, from: NodeId, message: ProposeR
 export function handleProposeResponse(core: Core, message: ProposeResponse): void {
   const { options, output } = core
   if (message.boot !== options.boot) return
+  noteForwardAnswered(core, message)
   const { number, refusal, firstIndex, entryTerm: term } = message
   output.results.push(
     refusal === null ? { type: 'accepted', number, firstIndex, term } : { type: 'refused', number, refusal },

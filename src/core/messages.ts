@@ -323,6 +323,14 @@ export interface MembershipResponse {
   readonly configuration: Configuration | null
 }
 
+/** A follower hears its leader, but has no answer to a large forward. Since version 4 of the protocol. */
+export interface UnansweredForward {
+  readonly type: 'unansweredForward'
+  readonly term: Term
+  /** Of the commands of that forward. */
+  readonly sizeBytes: number
+}
+
 /** What travels between nodes. */
 export type Message =
   | PreVote
@@ -339,6 +347,7 @@ export type Message =
   | ProposeRequest
   | TraceContext
   | ProposeResponse
+  | UnansweredForward
   | ReadIndexRequest
   | ReadIndexResponse
   | MembershipRequest

@@ -52,6 +52,10 @@ export interface Progress {
   probeSent: boolean
   /** Since when an acknowledgement is awaited, ms: after a heartbeat interval something may be lost. */
   waitingSince: number
+  /** Since when it has answered heartbeats and acknowledged none of the entries that it lacks, ms; else null. */
+  stuckSince: number | null
+  /** When entries were last found lost on their way to it since then, ms; null if none were. */
+  lostAt: number | null
   /** When the peer was last heard in this term, ms; null for never. */
   contactAt: number | null
   /** Newest time at which we sent something that the peer answered in this term. */
@@ -100,6 +104,8 @@ export function newProgress(lastIndex: LogIndex, addedAt: LogIndex): Progress {
     transferPauseMs: 0,
     probeSent: false,
     waitingSince: 0,
+    stuckSince: null,
+    lostAt: null,
     contactAt: null,
     confirmedAt: Number.NEGATIVE_INFINITY,
     promisedUntil: Number.NEGATIVE_INFINITY,

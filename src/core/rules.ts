@@ -58,6 +58,10 @@ export interface Rules {
   nextStallPatience(patienceMs: number): number
   /** Whether a leader asks others to take over, because it applied nothing for that long. */
   isStuck(stuckMs: number, patienceMs: number): boolean
+  /** Whether a leader gives up on reaching a peer with entries, of which some were lost after it had been stuck that long (H132). */
+  isCutOffFromEntries(lostAfterMs: number, patienceMs: number): boolean
+  /** Whether a follower tells its leader of a large forward that has had no answer for that long (H132). */
+  isForwardOverdue(waitedMs: number, electionTimeoutMs: number): boolean
   /** §6, raft-dev 2015: no configuration is appended before an entry of the leader's own term is committed (H39). */
   mayChangeMembers(commitIndex: LogIndex, termFirstIndex: LogIndex): boolean
   /** §6: the next configuration waits until the one in force is committed (H40, H42). */
@@ -133,6 +137,8 @@ export const RULES: Rules = Object.freeze({
   isAheadOfStall: (matchIndex: LogIndex, persistedIndex: LogIndex) => matchIndex > persistedIndex,
   nextStallPatience: (patienceMs: number) => Math.max(patienceMs, Math.min(2 * patienceMs, MAX_STALL_PATIENCE_MS)),
   isStuck: (stuckMs: number, patienceMs: number) => stuckMs >= patienceMs,
+  isCutOffFromEntries: (lostAfterMs: number, patienceMs: number) => lostAfterMs >= patienceMs,
+  isForwardOverdue: (waitedMs: number, electionTimeoutMs: number) => waitedMs >= electionTimeoutMs,
   mayChangeMembers: (commitIndex: LogIndex, termFirstIndex: LogIndex) => commitIndex >= termFirstIndex,
   isConfigurationCommitted: (configurationIndex: LogIndex, commitIndex: LogIndex) => configurationIndex <= commitIndex,
   needsJointConsensus: (votersThatDiffer: number) => votersThatDiffer > 1,

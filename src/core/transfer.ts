@@ -45,10 +45,11 @@ export function continueTransfer(core: Core): void {
     endTransfer(core, 'notVoter')
     return
   }
-  if (!rules.isCaughtUp(progress.matchIndex, state.log.lastIndex)) return
+  const isEscape = transfer.kind === 'escape'
+  if (!isEscape && !rules.isCaughtUp(progress.matchIndex, state.log.lastIndex)) return
   // Clients wait for what this leader appended. Once it is left out it no longer hears that their entries are
   // committed.
-  if (!isVoter(state.quorum, options.id) && state.commitIndex < state.log.lastIndex) return
+  if (!isEscape && !isVoter(state.quorum, options.id) && state.commitIndex < state.log.lastIndex) return
   if (transfer.toldAt !== null && transfer.kind === 'offer') return
   if (transfer.toldAt !== null && state.now - transfer.toldAt < options.heartbeatIntervalMs) return
   state.transfer = { ...transfer, toldAt: state.now }

@@ -56,7 +56,7 @@ export interface LogEntry {
   readonly index: LogIndex
   /** The term of the leader that appended it. */
   readonly term: Term
-  /** `noop` is the first entry of each leader; `configuration` changes the members. */
+  /** `noop` is the first entry of each leader, or tests the network with data that means nothing; `configuration` changes the members. */
   readonly type: ProposedType | 'noop' | 'configuration'
   /** Leader's wall clock at append in ms since 1970, never decreasing along the log. */
   readonly timestamp: number

@@ -51,6 +51,8 @@ function describeMessage(message: Message): string {
       return `${term} number=${message.number} ${message.refusal ?? `at ${message.firstIndex}/${message.entryTerm}`}`
     case 'traceContext':
       return `${term} number=${message.number} ${message.parent}`
+    case 'unansweredForward':
+      return `${term} bytes=${message.sizeBytes}`
     case 'replicasRequest':
       return `${term} number=${message.number} index=${message.index}`
     case 'replicasResponse':

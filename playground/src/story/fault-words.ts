@@ -32,6 +32,8 @@ export function faultText(fault: Fields): FaultText | null {
       return detail(`The disk of ${node} gets another speed.`)
     case 'fullDisk':
       return harm(`The disk of ${node} is full.`)
+    case 'narrowPort':
+      return harm(`Large messages get neither to ${node} nor from it.`)
     case 'hangDisk':
       return harm(`The disk of ${node} hangs.`)
     case 'rotDisk':

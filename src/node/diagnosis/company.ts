@@ -1,5 +1,6 @@
 // What only several nodes together can tell: who is down, who is looked for in the wrong place, who can't be heard, who lags.
 import type { Member, NodeId } from '../../core/types.js'
+import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../driver/large-message-words.js'
 import type { PeerStatus } from '../driver/peer-status.js'
 import type { RaftStatus } from '../driver/status.js'
 import { lossesBorne, weakerHalf } from '../rules/losses.js'
@@ -44,6 +45,20 @@ export function troublesOfPeers(evidence: Evidence): readonly Finding[] {
       ? silence(evidence, { leader, peer, member, own: nodes.get(peer.id) })
       : lag(leader, peer, member)
     return found === null ? [] : [found]
+  })
+}
+
+/** Links that carry heartbeats and no entries, as the leader sees them or a former leader remembers them. */
+export function largeMessagesAmong({ nodes, leader }: Evidence): readonly Finding[] {
+  return [...nodes.values()].flatMap(({ id, largeMessagesLostTo: peers = [] }) => {
+    if (peers.length === 0) return []
+    const isPast = id !== leader?.id
+    const past = isPast ? ` So '${id}' gave up its leadership within the last minute.` : ''
+    return finding('largeMessages', isPast ? 'warning' : 'error', {
+      cause: `${largeMessagesText(id, peers)}${past}`,
+      mend: LARGE_MESSAGES_ADVICE,
+      members: [id, ...peers],
+    })
   })
 }
 
@@ -128,7 +143,7 @@ function marginText({ leader: { lossesBorne: more }, member }: SilentPeer): stri
 
 function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): Finding | null {
   const { id, behindMs = 0, matchIndex, state } = peer
-  if (behindMs < BEHIND_MS || isUnderRepair(peer)) return null
+  if (behindMs < BEHIND_MS || isUnderRepair(peer) || leader.largeMessagesLostTo?.includes(id) === true) return null
   const lacks = `it has lacked entries for ${duration(behindMs)}, now ${leader.commitIndex - matchIndex}`
   const kind = suffrage === 'learner' ? `The learner '${id}' does not catch up` : `'${id}' is far behind`
   return finding('behind', 'warning', {

@@ -1,6 +1,6 @@
 // What is wrong with a cluster, by what several of its nodes say of themselves: causes, and what to do about each. Pure.
 import type { RaftStatus } from '../driver/status.js'
-import { distantVoters, evenVoters, leaderless, troublesOfPeers } from './company.js'
+import { distantVoters, evenVoters, largeMessagesAmong, leaderless, troublesOfPeers } from './company.js'
 import { evidenceOf } from './evidence.js'
 import type { Finding } from './finding.js'
 import { lostEntriesAmong } from './old-disks.js'
@@ -23,7 +23,9 @@ export function diagnose(statuses: readonly RaftStatus[]): readonly Finding[] {
   if (evidence === null) return []
   const noLeader = leaderless(evidence)
   const found = [
-    ...[strangersAmong, failedAmong, troublesOfPeers, slowDisksAmong].flatMap((look) => look(evidence)),
+    ...[strangersAmong, failedAmong, troublesOfPeers, largeMessagesAmong, slowDisksAmong].flatMap((look) =>
+      look(evidence),
+    ),
     ...noLeader,
   ]
   const isExplained = (id: string): boolean => noLeader.length > 0 || found.some(({ members }) => members.includes(id))

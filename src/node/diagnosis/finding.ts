@@ -19,6 +19,7 @@ export interface Finding {
     | 'behind'
     | 'distant'
     | 'partition'
+    | 'largeMessages'
     | 'noLeader'
     | 'standstill'
     | 'lostEntries'

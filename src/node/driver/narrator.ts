@@ -1,6 +1,7 @@
 // The log lines of a running node, in the words of the documentation, with the facts as fields.
 // Decides nothing.
 import type { Output, Repair, RoleChange } from '../../core/output.js'
+import { peersWithoutEntries } from '../../core/large-messages.js'
 import type { Envelope } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
 import { hasQuorum } from '../../core/quorum.js'
@@ -13,6 +14,7 @@ import type { Divergence } from '../agreement/divergence.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { LogThrottle } from '../platform/logger.js'
 import { marksOf } from '../rules/marks.js'
+import { LARGE_MESSAGES_ADVICE, largeMessagesText } from './large-message-words.js'
 import { entriesText, forgottenText, standstillText } from './old-disk-words.js'
 import { PauseWatch } from './pause-watch.js'
 import type { Standstill } from './standstill.js'
@@ -37,6 +39,8 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
   /** A node begins as a follower, and no change of role says so. */
   #hasSaidRole = false
   #lastIndex: LogIndex
+  /** Of the heartbeat round after which lost messages were last looked for. */
+  #lookedBefore = 0
 
   constructor(wire: Wire) {
     const { options, clock, state } = wire
@@ -81,6 +85,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
     this.#pauses.onTurn(state.now)
     this.#sayWhomItRefuses(output.messages)
     this.#sayWhomItRefuses(output.messagesAfterPersist)
+    this.#sayWhatGetsLost(output, state)
     if (logTimeJumpMs !== undefined) {
       this.#logger.warn({ node: id, jumpMs: logTimeJumpMs }, 'Log time jumped to the wall clock')
     }
@@ -158,6 +163,23 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
 
   onStandstill(standstill: Standstill): void {
     this.#logger.warn({ node: this.#options.id, ...standstill }, standstillText(standstill))
+  }
+
+  #sayWhatGetsLost({ messages }: Output, state: CoreView): void {
+    const { id: node, settings } = this.#options
+    for (const { to: leader, message } of messages) {
+      if (message.type !== 'unansweredForward' || !this.#throttle.allows('unanswered')) continue
+      const fields = { node, leader, sizeBytes: message.sizeBytes }
+      this.#logger.warn(
+        fields,
+        'Large command unanswered, although the leader is heard: it is lost, or the line is slow',
+      )
+    }
+    if (state.role !== 'leader' || state.heartbeatDeadline === this.#lookedBefore) return
+    this.#lookedBefore = state.heartbeatDeadline
+    const peers = peersWithoutEntries(state, settings.electionTimeoutMs)
+    if (peers.length === 0 || !this.#throttle.allows(`large ${peers.join()}`)) return
+    this.#logger.warn({ node, peers: peers.join() }, `${largeMessagesText(node, peers)} ${LARGE_MESSAGES_ADVICE}`)
   }
 
   /** A vote that is granted has a line of its own. */

@@ -1,6 +1,7 @@
 // What a node says about itself: its state at one moment and, when it can't serve, what it waits for in words.
 import { findMember } from '../../core/configuration.js'
 import { currentConfiguration } from '../../core/core.js'
+import { commitsWithout, peersWithoutEntries } from '../../core/large-messages.js'
 import { leaseEnd } from '../../core/lease.js'
 import { isVoter } from '../../core/quorum.js'
 import type { CoreView } from '../../core/state.js'
@@ -15,6 +16,7 @@ import { successorOf } from '../../core/storage-stall.js'
 import { systemCodeOf } from '../rules/failures.js'
 import { lossesBorne, weakerHalf } from '../rules/losses.js'
 import { oneLine } from '../../values.js'
+import { LARGE_MESSAGES_ADVICE, largeMessagesLostTo, largeMessagesText } from './large-message-words.js'
 import { standstillText } from './old-disk-words.js'
 import { type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
 import type { Standstill } from './standstill.js'
@@ -91,6 +93,11 @@ export interface RaftStatus {
    * while they are no majority. During a change of the voters the worse of the old and the new ones counts. Null elsewhere.
    */
   readonly lossesBorne?: number | null | undefined
+  /**
+   * The members that answer the heartbeats of this leader while its entries get lost on their way to them, as with a wrong MTU. A node that
+   * handed over because of that names them for another minute.
+   */
+  readonly largeMessagesLostTo?: readonly NodeId[] | undefined
   /** What ended a node whose `role` is `failed`. */
   readonly failure?: StatusFailure | undefined
 }
@@ -159,6 +166,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     connected: [...facts.connected],
     standstill: facts.standstill ?? null,
     lossesBorne: state.role === 'leader' && !facts.hidesLeader ? lossesOfLeader(state, facts) : null,
+    largeMessagesLostTo: largeMessagesLostTo(state, facts.settings.electionTimeoutMs),
   }
 }
 
@@ -260,6 +268,8 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
       : `The leader '${state.leaderId}' was not heard ${within}, and ${explainNoVote(state, facts)}${hint}`
   }
   if (stuck !== null) return stuck
+  const lost = explainLostEntries(state, facts)
+  if (lost !== null) return lost
   if (facts.isReady) return explainDivergence(facts)
   return state.role === 'leader' && state.commitIndex < state.termFirstIndex
     ? `This leader waits for a quorum of ${votersText(state)} to commit the first entry of term ${state.currentTerm}.${hint}`
@@ -319,6 +329,15 @@ interface StallFacts {
 export function nobodyTakesOver(state: CoreView, { id, settings }: StallFacts): boolean {
   const options = { id, electionTimeoutMs: settings.electionTimeoutMs }
   return state.transfer === null && successorOf({ state, options, rules: RULES }) === null
+}
+
+/** Says that this leader commits nothing because its entries don't arrive; null if enough of them do. */
+function explainLostEntries(state: CoreView, facts: StatusFacts): string | null {
+  const { id } = facts.options
+  const peers = peersWithoutEntries(state, facts.settings.electionTimeoutMs)
+  const options = { id, electionTimeoutMs: facts.settings.electionTimeoutMs }
+  if (peers.length === 0 || commitsWithout({ state, options, rules: RULES }, peers)) return null
+  return `${largeMessagesText(id, peers)} Nothing is committed. This leader hands over if the others can elect one of them. ${LARGE_MESSAGES_ADVICE}`
 }
 
 /** Says that states differ; null if nobody has noticed it. */

@@ -32,6 +32,18 @@ export const TRANSFER_BUGS: BugTable = {
     profile: 'liveness',
     internals: { rules: { isStuck: () => false } },
   },
+  'heartbeats-keep-leader': {
+    description: 'a leader stays while its heartbeats are answered, although its entries never reach a majority',
+    hazard: 'H132',
+    profile: 'liveness',
+    internals: { rules: { isCutOffFromEntries: () => false } },
+  },
+  'lost-forward-untold': {
+    description: 'a follower never tells its leader that large commands get lost on their way there',
+    hazard: 'H132',
+    profile: 'liveness',
+    internals: { rules: { isForwardOverdue: () => false } },
+  },
   'every-candidate-disturbs': {
     description: 'each vote is asked for as if the leader had told the candidate to campaign: nobody is sticky',
     hazard: 'H20, H9',

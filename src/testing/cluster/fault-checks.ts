@@ -49,6 +49,7 @@ const FIELDS: Readonly<Record<FaultKind['type'], Readonly<Record<string, FieldCh
     latencyMs: checkSpan,
     damageRatio: optional(checkRatio),
   },
+  narrowPort: { node: checkTarget, maxBytes: (name, value) => checkCount(name, value, 1) },
   slowDisk: { node: checkTarget, writeMs: checkSpan },
   failWrite: { node: checkTarget },
   hangDisk: { node: checkTarget },

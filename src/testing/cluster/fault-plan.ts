@@ -79,6 +79,8 @@ export type FaultKind =
       readonly is: 'silent' | 'unknown' | 'taken'
       readonly forMs: number
     }
+  /** Until `heal`, messages of more bytes get neither to the node nor from it, as with a wrong MTU. */
+  | { readonly type: 'narrowPort'; readonly node: NodeId | 'leader'; readonly maxBytes: number }
   /** Sets how long writes take from now on. */
   | {
       readonly type: 'slowDisk'
@@ -115,6 +117,7 @@ const TYPES: Readonly<Record<FaultKind['type'], true>> = {
   heal: true,
   reset: true,
   link: true,
+  narrowPort: true,
   slowDisk: true,
   failWrite: true,
   hangDisk: true,

@@ -118,6 +118,8 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
         return this.#cluster.oldDisks.putBack(process, process.clocks.earliestWallMs(this.#cluster.nowMs))
       case 'stranger':
         return this.#knockAt(process.id)
+      case 'narrowPort':
+        return void this.#cluster.network.narrowPorts.set(process.id, fault.maxBytes)
       case 'slowDisk':
         process.disk.speed = { ...process.disk.speed, writeMs: fault.writeMs }
     }

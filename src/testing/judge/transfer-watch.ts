@@ -41,7 +41,8 @@ export class TransferWatch {
     }
     if (message.type !== 'timeoutNow' || this.#state === null || this.#state.transfer === null) return null
     const matchIndex = this.#state.progress.get(to)?.matchIndex ?? 0
-    if (matchIndex === this.#state.log.lastIndex) return null
+    // Entries that don't arrive can't be waited for (H132).
+    if (matchIndex === this.#state.log.lastIndex || this.#state.transfer.kind === 'escape') return null
     return `it told ${to} to campaign, which has ${matchIndex} of ${this.#state.log.lastIndex} entries (H20)`
   }
 }

@@ -56,6 +56,8 @@ export function forgetTime(state: CoreState, keeps: KeptTimes): void {
     progress.transferAt = now
     progress.transferPauseMs = 0
     progress.busyAt = Number.NEGATIVE_INFINITY
+    progress.stuckSince = null
+    progress.lostAt = null
     progress.contactAt = null
     const hasAnswered = keeps.echoes && progress.peerSentMs >= 0
     progress.confirmedAt = hasAnswered ? NOW : Number.NEGATIVE_INFINITY

@@ -130,6 +130,7 @@ export function messageText(message: Message, name: NameOf = OWN_NAME): string {
     case 'digestRequest':
     case 'digestResponse':
     case 'traceContext':
+    case 'unansweredForward':
       // Nothing is forwarded in any model.
       return JSON.stringify(message)
   }

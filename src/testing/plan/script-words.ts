@@ -41,6 +41,7 @@ const FAULT_FIELDS: {
   reset: { nodes: 'nodes' },
   slowDisk: { node: 'node', writeMs: 'range' },
   failWrite: { node: 'node' },
+  narrowPort: { node: 'node', maxBytes: 'number' },
   hangDisk: { node: 'node' },
   fullDisk: { node: 'node' },
   rotDisk: { node: 'node' },

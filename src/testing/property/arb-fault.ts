@@ -48,6 +48,7 @@ export function endOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[]
       return [{ ...fault, type: 'putBack' }, ...endOf({ ...fault, type: 'putBack' }, otherNode)]
     case 'partition':
     case 'cut':
+    case 'narrowPort':
       return [{ type: 'heal' }]
     case 'slowDisk':
       return [{ ...fault, writeMs: CALM_DISK.writeMs }]
@@ -128,6 +129,10 @@ const MAKERS: Readonly<Record<FaultType, Maker>> = {
     return fc.subarray([...nodes], { minLength: 1 }).map((voters) => ({ type: 'members', voters }))
   },
   resume: (fc, { nodes }) => fc.constantFrom(...nodes).map((node) => ({ type: 'resume', node })),
+  narrowPort: (fc, { nodes }) => {
+    const maxBytes = fc.constantFrom(1_400, 250)
+    return fc.tuple(arbNode(fc, nodes), maxBytes).map(([node, most]) => ({ type: 'narrowPort', node, maxBytes: most }))
+  },
   clockRate: (fc, { nodes }) => {
     // In steps of 0.001 from 1, towards which it shrinks.
     const rate = fc.integer({ min: -100, max: 100 }).map((steps) => (1_000 + steps) / 1_000)

@@ -297,6 +297,7 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
     'hit.hungWrite',
     'message.timeoutNow',
     'point.hungMachine',
+    'point.narrowPort',
     'transfer.RAFT_TIMEOUT',
     'transfer.RAFT_TRANSFERRING',
     'transfer.resolved',

@@ -31,6 +31,7 @@ import { healRandomQuorum } from '../liveness/random-quorum.js'
 import { expectCatchUpOverSlowLine, LONG_COMMAND_BYTES } from '../liveness/slow-line.js'
 import { expectSteadyLeader } from '../liveness/steady-leader.js'
 import { expectLeaderThatApplies, expectSnapshotGivenUp } from '../liveness/hung-machine.js'
+import { expectWritesPastNarrowPort } from '../liveness/narrow-port.js'
 import { expectResultsOfSlowLeader } from '../liveness/slow-leader.js'
 import { drawSwarm, isOfLayer, type Profile } from '../swarm/swarm.js'
 import type { SwarmSettings } from '../swarm/swarm-settings.js'
@@ -136,6 +137,7 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
     const hang = (machine: ChainMachine): (() => void) => machine.hang()
     await expectLeaderThatApplies({ cluster, caller, electionTimeoutMs, nextCommand, hang })
     await expectSnapshotGivenUp({ cluster, electionTimeoutMs, hang })
+    await expectWritesPastNarrowPort(liveness, { nextCommand, random: random.fork('narrow port') })
   }
   // After all nodes have caught up, because to catch up on a slow disk would take longer than any bound.
   if (random.fork('slow disks').chance(SLOW_DISKS_RATIO)) {

@@ -5,6 +5,7 @@ import type { NodeId } from '../../core/types.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 import type { TcpPlatform } from '../../transports/tcp/platform.js'
 import { CALM_LINKS, type LinkFaults } from './link-faults.js'
+import { NarrowPorts } from './narrow-ports.js'
 import type { ProcessGate } from './process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { SlowLines } from './slow-lines.js'
@@ -72,6 +73,7 @@ export class VirtualNetwork {
   readonly #clogs = new Map<string, number>()
   /** Addresses that lead astray, and until when. */
   readonly #astray = new Map<NodeId, { readonly trouble: AddressTrouble; readonly untilMs: number }>()
+  readonly narrowPorts: NarrowPorts = new NarrowPorts()
   #links: LinkFaults = CALM_LINKS
   #inFlight = 0
 
@@ -143,6 +145,7 @@ export class VirtualNetwork {
 
   /** Ends all cuts and partitions, and what is wrong with addresses. Clogged links stay clogged until their time is over. */
   heal(): void {
+    this.narrowPorts.clear()
     this.#cuts.clear()
     this.#clogs.clear()
     this.#astray.clear()
@@ -154,8 +157,8 @@ export class VirtualNetwork {
     return Math.max(this.#options.timeline.nowMs, ...this.#lastArrivalMs.values())
   }
 
-  isCut(from: NodeId, to: NodeId): boolean {
-    return this.#cuts.has(linkOf(from, to))
+  isCut(from: NodeId, to: NodeId, sent: Message | number = 0): boolean {
+    return this.#cuts.has(linkOf(from, to)) || this.narrowPorts.blocks(from, to, sent)
   }
 
   /** Both ends see a RST, and half of the messages under way between them are lost. */
@@ -207,7 +210,7 @@ export class VirtualNetwork {
     watch?.onSend?.(from, to.id, message)
     if (to.address === undefined && !this.#isConnected(from, to.id)) return this.#fault('noConnection')
     if (to.address !== undefined && to.address !== VirtualNetwork.addressOf(to.id)) return this.#fault('wrongAddress')
-    if (this.isCut(from.id, to.id)) return this.#fault('cut')
+    if (this.isCut(from.id, to.id, message)) return this.#fault('cut')
     const { lossRatio, bulkLossRatio } = this.#links
     if (random.chance(lossRatio)) return this.#fault('loss')
     const isBulk = message.type === 'appendEntries' && message.entries.length > 0

@@ -281,7 +281,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
       const { peer } = this
       if (peer === null || this.#underWay[0] !== first) return
       const { network, timeline, onFault } = this.#world.options
-      if (network.isCut(this.host.id, peer.host.id)) {
+      if (network.isCut(this.host.id, peer.host.id, first.sizeBytes)) {
         onFault('cut')
         return this.#deliverAt(timeline.nowMs + RESEND_MS, first)
       }

@@ -5,7 +5,7 @@
 import type { Connection, LaneName } from './connection.js'
 import { Detour } from './detour.js'
 import { Dialler } from './dialler.js'
-import { FORGET_AFTER_MS, MAX_SHARED_BULK_BYTES, NEXT_PLACE_MS, TWIN_MS } from './limits.js'
+import { FORGET_AFTER_MS, MAX_SHARED_BULK_BYTES, NEXT_PLACE_MS, ONE_PACKET_BYTES, TWIN_MS } from './limits.js'
 import type { Places } from './places.js'
 import type { TcpPlatform } from './platform.js'
 
@@ -41,6 +41,8 @@ export class Lane {
   #placesVersion = 0
   /** Since when the lane has had something to send and no connection of its own; null when it has one. */
   #wantingSinceMs: number | null = null
+  /** A connection of its own has ended, maybe because large packets get lost. */
+  #hasLostOne = false
 
   constructor(context: LaneContext) {
     this.#context = context
@@ -130,6 +132,7 @@ export class Lane {
   ended(connection: Connection, hasOtherWay: boolean): void {
     if (this.#isInUse) this.#lastUsedMs = this.#context.platform.now()
     this.#isInUse = false
+    this.#hasLostOne ||= connection.wasEstablished
     if (this.#heard === connection) this.#heard = null
     if (this.#accepted === connection) this.#accepted = null
     if (this.#dialled === connection) this.#dialled = null
@@ -218,9 +221,13 @@ export class Lane {
     return true
   }
 
-  /** A long message would hold up the other lane, and an attempt that has just begun mostly succeeds in a moment. */
+  /**
+   * A long message would hold up the other lane, and an attempt that has just begun mostly succeeds in a moment. What wedged this lane's
+   * connection would wedge the one for heartbeats, too (H132).
+   */
   #isWorthWaiting({ byteLength }: Uint8Array): boolean {
-    if (byteLength <= MAX_SHARED_BULK_BYTES || this.#wantingSinceMs === null) return false
+    if (byteLength <= (this.#hasLostOne ? ONE_PACKET_BYTES : MAX_SHARED_BULK_BYTES) || this.#wantingSinceMs === null)
+      return false
     return this.#context.platform.now() - this.#wantingSinceMs < NEXT_PLACE_MS
   }
 

@@ -50,6 +50,8 @@ export const MAX_ADDRESSES_OF_NAME: number = 32
  * longer. So control waits behind one message at most, or behind this much (H94).
  */
 export const MAX_SHARED_BULK_BYTES: number = 64 * 1024
+/** A frame of this size fits into one packet on any network, bytes. */
+export const ONE_PACKET_BYTES: number = 500
 /** How long bulk waits, at most, for the peer to confirm what went over the other lane before it moves on, ms. */
 export const MOVE_PATIENCE_MS: number = 1000
 

@@ -5,7 +5,7 @@ import { complaintsIn, declares, filesIn, isOfSimulator, read, textOf } from './
 
 const PAGE = 'docs/internals/hazards-map.md'
 /** Hazards are numbered from H1 without a gap. A new one raises this. */
-const LAST_HAZARD = 131
+const LAST_HAZARD = 132
 
 interface Row {
   readonly hazard: number

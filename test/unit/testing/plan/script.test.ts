@@ -37,6 +37,7 @@ const FIELDS: Readonly<Record<FaultKind['type'], object>> = {
   reset: { nodes: fc.tuple(node, node) },
   slowDisk: { node, writeMs: range },
   failWrite: { node: fc.constant('leader') },
+  narrowPort: { node, maxBytes: fc.integer({ min: 1, max: 9_000 }) },
   hangDisk: { node },
   fullDisk: { node },
   rotDisk: { node },

@@ -119,6 +119,7 @@ describe('simulate', () => {
       { type: 'link', lossRatio: 1, duplicateRatio: 0, latencyMs: [0, 0], damageRatio: undefined },
       { type: 'slowDisk', node: 'leader', writeMs: [1, 1] },
       { type: 'clockRate', node: 'n1', ratio: 1.05 },
+      { type: 'narrowPort', node: 'leader', maxBytes: 1_400 },
     ]
     const faults = kinds.map((kind, atMs) => ({ atMs, ...kind }))
     await expect(simulated({ faults: { faults } })).resolves.toMatchObject({ seed: 1n })

@@ -24,6 +24,7 @@ const MESSAGE_FIELDS: { readonly [Type in Message['type']]: readonly (keyof Extr
   replicasResponse: ['type', 'term', 'boot', 'number', 'count'],
   digestRequest: ['type', 'term', 'index', 'outvotedAt'],
   digestResponse: ['type', 'term', 'index', 'digest'],
+  unansweredForward: ['type', 'term', 'sizeBytes'],
   traceContext: ['type', 'term', 'boot', 'number', 'position', 'parent'],
   stateVersionRequest: ['type', 'term', 'addedAt'],
   stateVersionResponse: ['type', 'term', 'addedAt', 'boot', 'version'],
@@ -64,7 +65,7 @@ const STATE_FIELDS = [
 
 /** In these runs nobody hands over, changes the membership, counts replicas or raises a version, and no log is compacted. */
 function isExpected(type: string): boolean {
-  return !/^(timeoutNow|membership|replicas|stateVersion|digest|traceContext|installSnapshot)/.test(type)
+  return !/^(timeoutNow|membership|replicas|stateVersion|digest|traceContext|unanswered|installSnapshot)/.test(type)
 }
 
 /** Its run is short and has all kinds of steps and messages. */

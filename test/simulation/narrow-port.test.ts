@@ -1,0 +1,46 @@
+// H132 with the shipped TCP transport: a large packet that is lost wedges its connection until the silence ends that.
+import { describe, expect, it } from 'vitest'
+import { bytesCodec } from '../../src/codec/bytes.js'
+import { SimulationRandom } from '../../src/testing/base/prng.js'
+import { Cluster } from '../../src/testing/cluster/cluster.js'
+import { ChainMachine } from '../../src/testing/swarm/chain-machine.js'
+
+/** Writes 5 kB again and again for half a minute, while the port of `narrow` passes 700 bytes. n1 leads at first. */
+async function writeThrough(writer: string, narrow: string): Promise<{ firstMs: number; changes: number }> {
+  const cluster = new Cluster({
+    shape: { voters: 3, options: { electionTimeoutMs: 1_000, heartbeatIntervalMs: 200 } },
+    stateMachine: () => new ChainMachine(),
+    codec: bytesCodec,
+    random: new SimulationRandom(1n),
+    usesTcp: true,
+  })
+  cluster.startAll()
+  await cluster.run(10_000)
+  expect(cluster.leader?.id).toBe('n1')
+  const [since, { leaderChanges }] = [cluster.nowMs, cluster.invariants]
+  cluster.inject({ type: 'narrowPort', node: narrow, maxBytes: 700 })
+  let firstMs = Number.POSITIVE_INFINITY
+  const note = (): void => void (firstMs = Math.min(firstMs, cluster.nowMs - since))
+  for (let second = 0; second < 30; second++) {
+    const through = writer === 'leader' ? cluster.leader : cluster.process(writer)
+    through?.current?.node.propose(new Uint8Array(5_000), { timeoutMs: 1_000 }).then(note, () => {})
+    await cluster.run(cluster.nowMs + 1_000)
+  }
+  expect(cluster.invariants.violation).toBeNull()
+  return { firstMs, changes: cluster.invariants.leaderChanges - leaderChanges }
+}
+
+describe('a port that loses large packets', () => {
+  it.each(['leader', 'n2'])(
+    'at the leader costs one election and some seconds, for writes through %s',
+    async (writer) => {
+      const { firstMs, changes } = await writeThrough(writer, 'n1')
+      expect(changes).toBe(1)
+      expect(firstMs).toBeLessThan(9_000)
+    },
+  )
+
+  it.each(['leader', 'n3'])('at a follower costs no election, for writes through %s', async (writer) => {
+    expect((await writeThrough(writer, 'n3')).changes).toBe(0)
+  })
+})

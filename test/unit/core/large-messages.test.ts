@@ -1,0 +1,173 @@
+// H132: heartbeats pass and large messages don't. When a leader hands over for that, and when it must not.
+import type { NodeId } from 'helios-raft/core'
+import { describe, expect, it } from 'vitest'
+import { peersWithoutEntries } from '../../../src/core/large-messages.js'
+import { CoreCluster, type Match, ofType } from '../../support/core-cluster.js'
+
+const LARGE = 'x'.repeat(5_000)
+
+const isLarge: Match = ({ message }) => {
+  if (message.type === 'appendEntries') return message.entries.some(({ data }) => data.length > 1_000)
+  return message.type === 'proposeRequest' && message.commands.some(({ length }) => length > 1_000)
+}
+const largeAt =
+  (...ids: readonly NodeId[]): Match =>
+  (packet) =>
+    isLarge(packet) && (ids.includes(packet.from) || ids.includes(packet.to))
+const BULK = ofType('appendEntries', 'proposeRequest')
+
+/** Led by a, with an election timeout of 100 ms. */
+function ledByA(voters = ['a', 'b', 'c']): CoreCluster {
+  const cluster = new CoreCluster({ voters })
+  cluster.elect('a')
+  return cluster
+}
+
+function run(cluster: CoreCluster, ms: number, { lost, held }: { lost?: Match; held?: Match }): void {
+  for (let passed = 0; passed < ms; passed += 10) {
+    do if (lost !== undefined) cluster.drop(lost)
+    while (cluster.deliver((packet) => held?.(packet) !== true && lost?.(packet) !== true) > 0)
+    cluster.advance(10)
+  }
+}
+
+const termOf = (cluster: CoreCluster): number | undefined => cluster.leader?.state.currentTerm
+const cutOff = (cluster: CoreCluster): readonly NodeId[] => peersWithoutEntries(cluster.node('a').state, 100)
+
+describe('a leader whose large messages get lost', () => {
+  it.each([[['a', 'b', 'c']], [['a', 'b', 'c', 'd', 'e']]])(
+    'hands over after two election timeouts: %j',
+    (voters) => {
+      const cluster = ledByA(voters)
+      cluster.node('a').propose(LARGE)
+      run(cluster, 200, { lost: largeAt('a') })
+      expect(cluster.leader?.id).toBe('a')
+      run(cluster, 200, { lost: largeAt('a') })
+      expect(termOf(cluster)).toBe(2)
+      expect(cluster.leader?.id).not.toBe('a')
+      cluster.leader?.propose(LARGE)
+      run(cluster, 5_000, { lost: largeAt('a') })
+      expect([termOf(cluster), cluster.checks.committedIndex]).toEqual([2, 3])
+    },
+  )
+
+  it('hands over as well where they wedge a connection, when that has ended', () => {
+    const cluster = ledByA()
+    cluster.node('a').propose(LARGE)
+    run(cluster, 6_000, { held: BULK })
+    expect(termOf(cluster)).toBe(1)
+    cluster.drop(BULK)
+    for (const peer of ['b', 'c']) cluster.node('a').peerStatus(peer, 'closed')
+    run(cluster, 100, { lost: largeAt('a') })
+    expect(termOf(cluster)).toBe(2)
+  })
+
+  it('hands over to the voter with the longest log, since no other could win', () => {
+    const cluster = ledByA()
+    cluster.node('a').propose(LARGE)
+    run(cluster, 10, { lost: (packet) => isLarge(packet) && packet.to === 'b' })
+    cluster.node('a').propose(LARGE)
+    run(cluster, 500, { lost: largeAt('a') })
+    expect([cluster.leader?.id, termOf(cluster)]).toEqual(['c', 2])
+  })
+
+  it('stays, and names the peer, if the others are no quorum without it', () => {
+    const cluster = ledByA()
+    cluster.crash('c')
+    cluster.node('a').propose(LARGE)
+    run(cluster, 3_000, { lost: largeAt('a') })
+    expect([termOf(cluster), cluster.node('a').transfers, cutOff(cluster)]).toEqual([1, [], ['b']])
+  })
+
+  it('stays, and names the follower until entries arrive again, if only that one loses them', () => {
+    const cluster = ledByA()
+    cluster.node('a').propose(LARGE)
+    run(cluster, 3_000, { lost: largeAt('c') })
+    expect([termOf(cluster), cluster.checks.committedIndex, cutOff(cluster)]).toEqual([1, 2, ['c']])
+    cluster.run(100)
+    expect(cutOff(cluster)).toEqual([])
+  })
+
+  it('hands over less and less often if all links lose them, at last once a minute', () => {
+    const cluster = ledByA()
+    const terms = [0, 1, 2, 3, 4, 5].map(() => {
+      const before = termOf(cluster) ?? 0
+      for (let step = 0; step < 120; step++) {
+        const { leader } = cluster
+        if (leader?.state.commitIndex === leader?.state.log.lastIndex) leader?.propose(LARGE)
+        run(cluster, 500, { lost: isLarge })
+      }
+      return (termOf(cluster) ?? 0) - before
+    })
+    expect(terms[0]).toBeGreaterThan(3)
+    expect(terms[0]).toBeLessThanOrEqual(15)
+    expect(Math.max(...terms.slice(4))).toBe(1)
+  })
+})
+
+describe('a leader whose entries only take long', () => {
+  it('stays on a slow line, also after a connection ended early on', () => {
+    const cluster = ledByA()
+    cluster.node('a').propose(LARGE)
+    run(cluster, 150, { held: BULK })
+    for (const peer of ['b', 'c']) cluster.node('a').peerStatus(peer, 'closed')
+    run(cluster, 20_000, { held: BULK })
+    expect(cutOff(cluster)).toEqual([])
+    cluster.run(10)
+    expect([termOf(cluster), cluster.checks.committedIndex]).toEqual([1, 2])
+  })
+
+  it('stays while the disks of its followers are slow, and blames no network when one of them dies', () => {
+    const cluster = ledByA()
+    for (const id of ['b', 'c']) cluster.node(id).persistence = 'later'
+    cluster.node('a').propose(LARGE)
+    cluster.run(3_000)
+    cluster.crash('c')
+    cluster.pass(1)
+    cluster.node('a').peerStatus('c', 'reset')
+    expect([termOf(cluster), cutOff(cluster)]).toEqual([1, []])
+  })
+})
+
+describe('a large forward without an answer', () => {
+  it('makes the leader test its links, and hand over if they lose the test, too', () => {
+    const cluster = ledByA()
+    cluster.node('b').propose(LARGE)
+    run(cluster, 150, { lost: largeAt('a') })
+    expect(cluster.node('a').entry(2)).toMatchObject({ type: 'noop', data: { length: 5_000 } })
+    run(cluster, 500, { lost: largeAt('a') })
+    expect(termOf(cluster)).toBe(2)
+  })
+
+  it("costs one test and no election if the fault is the follower's", () => {
+    const cluster = ledByA()
+    for (let round = 0; round < 20; round++) {
+      cluster.node('b').propose(LARGE)
+      run(cluster, 500, { lost: largeAt('b') })
+    }
+    expect([termOf(cluster), cluster.checks.committedIndex, cutOff(cluster)]).toEqual([1, 2, ['b']])
+  })
+
+  it('costs a test of 16 KiB at most, once in five seconds, if the line is only slow', () => {
+    const cluster = ledByA()
+    for (let round = 0; round < 18; round++) {
+      cluster.node('b').propose('x'.repeat(100_000))
+      run(cluster, 500, { held: ofType('proposeRequest') })
+    }
+    expect(cluster.node('a').log.map(({ data }) => data.length)).toEqual([0, 16_384, 16_384])
+    expect(termOf(cluster)).toBe(1)
+  })
+
+  it.each([
+    ['is small', 'x'.repeat(255), ofType('proposeRequest'), undefined],
+    ['was answered after all', LARGE, () => false, undefined],
+    ['comes while nobody could take over', LARGE, isLarge, 'c'],
+  ])('is not followed up if it %s', (_, command, lost, down) => {
+    const cluster = ledByA()
+    if (down !== undefined) cluster.crash(down)
+    cluster.run(100)
+    cluster.node('b').propose(command)
+    run(cluster, 1_000, { lost })
+    expect(cluster.node('a').log.filter(({ type }) => type === 'noop')).toHaveLength(1)
+  })
+})

@@ -1,0 +1,52 @@
+// H132: what log, status and `diagnose` say where heartbeats pass and entries don't.
+import { afterEach, describe, expect, it } from 'vitest'
+import type { TestCluster } from '../harness.js'
+import { begin, endAll, found, nodesOf } from './stage.js'
+
+afterEach(endAll)
+
+/** Led by a. From now on large entries get lost to and from `id`, and one is on its way. */
+async function narrowAt(id: string, ids = ['a', 'b', 'c']): Promise<{ cluster: TestCluster; warnings: string[] }> {
+  const warnings: string[] = []
+  const warn = (_: object, text: string): void => void warnings.push(text)
+  const cluster = await begin({ ids, options: { logger: { debug() {}, info() {}, warn, error: warn } } })
+  cluster.network.isLost = ({ from, to, message }) =>
+    (from === id || to === id) &&
+    message.type === 'appendEntries' &&
+    message.entries.some(({ data }) => data.length > 999)
+  cluster.leader.propose(new Uint8Array(2_000)).catch(() => {})
+  await cluster.clock.run(2_000)
+  return { cluster, warnings }
+}
+
+const lostBetween = (names: string): string =>
+  `Large messages get lost between ${names}: heartbeats are answered, but entries don't arrive.`
+
+describe('large messages that get lost', () => {
+  it('to a follower are named by the leader, until they arrive again', async () => {
+    const { cluster, warnings } = await narrowAt('c')
+    expect(cluster.node('a').status()).toMatchObject({ largeMessagesLostTo: ['c'], explanation: null })
+    expect(warnings).toEqual([expect.stringContaining(`${lostBetween("'a' and 'c'")} Most often an MTU is wrong`)])
+    expect(found(...nodesOf(cluster))).toMatchObject([
+      { kind: 'largeMessages', severity: 'error', cause: lostBetween("'a' and 'c'"), members: ['a', 'c'] },
+    ])
+    cluster.network.heal()
+    await cluster.clock.run(500)
+    expect(found(...nodesOf(cluster))).toEqual([])
+  })
+
+  it('from the leader are named by it for a minute after it has handed over', async () => {
+    const { cluster, warnings } = await narrowAt('a')
+    expect(cluster.node('a').isLeader).toBe(false)
+    expect(warnings).toContainEqual(expect.stringContaining(lostBetween("'a' and 'b', 'c'")))
+    const cause = `${lostBetween("'a' and 'b', 'c'")} So 'a' gave up its leadership within the last minute.`
+    expect(found(...nodesOf(cluster))).toMatchObject([{ kind: 'largeMessages', severity: 'warning', cause }])
+    await cluster.clock.run(60_000)
+    expect(found(...nodesOf(cluster))).toEqual([])
+  })
+
+  it('are what a leader explains that commits nothing and has no successor', async () => {
+    const { cluster } = await narrowAt('a', ['a', 'b'])
+    expect(cluster.node('a').status().explanation).toContain(`${lostBetween("'a' and 'b'")} Nothing is committed.`)
+  })
+})
