@@ -60,7 +60,7 @@ describe('Witness', () => {
       const witness = new Witness('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
       const state = { ...coreState({ lastIndex: 2, terms: [1, 2] }), role, votedFor: 'a' } as CoreState
       witness.observe(state, null, null)
-      const output = { append: { entries: [entry(2, 2, 7)] } } as unknown as Output
+      const output = { append: { entries: [entry(2, 2, 7)] }, messages: [] } as unknown as Output
       witness.observe({ ...state, currentTerm }, {} as CoreEvent, output)
       return lab.invariants.violation
     }
