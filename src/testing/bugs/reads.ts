@@ -3,7 +3,7 @@ import type { Output } from '../../core/output.js'
 import { observeFreshness } from '../../core/read-index.js'
 import type { CoreState } from '../../core/state.js'
 import type { BugTable } from './seeded-bug.js'
-import { tampered, withFields } from './tampered-core.js'
+import { received, tampered, type Tampering, type Victim, withFields } from './tampered-core.js'
 
 export const READ_BUGS: BugTable = {
   'read-without-round': {
@@ -70,6 +70,13 @@ export const READ_BUGS: BugTable = {
       },
     })),
   },
+  'round-named-after-request': {
+    description:
+      'answers to the round of a request also confirm a late copy of it, and the reads that wait before that',
+    hazard: 'H64, H65',
+    profile: 'staleReads',
+    internals: tampered(namesRoundsAfterRequests),
+  },
   'read-answer-of-earlier-boot': {
     description: 'the answer to a read of an earlier boot, whose numbers were the same, is taken',
     hazard: 'H66',
@@ -117,6 +124,26 @@ export const READ_BUGS: BugTable = {
     profile: 'staleReads',
     internals: tampered(() => ({ before: (event) => withFields(event, 'heartbeatResponse', { echoMs: event.now }) })),
   },
+}
+
+/** As etcd did, whose heartbeats carried the id of the request in place of a counter. */
+function namesRoundsAfterRequests({ state }: Victim): Tampering {
+  const firstRounds = new Map<string, number>()
+  const nameOf = ({ origin, boot, id }: CoreState['reads'][number]): string => `${origin} ${boot} ${id}`
+  return {
+    before: (event) => {
+      const round = received(event, 'heartbeatResponse')?.round
+      const isOfCopy = state.reads.some((read) => read.round !== round && firstRounds.get(nameOf(read)) === round)
+      if (round === undefined || !isOfCopy) return event
+      for (const read of state.reads) if (read.round === null) joinRound(state, read)
+      return withFields(event, 'heartbeatResponse', { round: state.readRound })
+    },
+    after: () => {
+      if (state.role !== 'leader') firstRounds.clear()
+      for (const read of state.reads)
+        if (read.round !== null && !firstRounds.has(nameOf(read))) firstRounds.set(nameOf(read), read.round)
+    },
+  }
 }
 
 function joinRound(state: CoreState, read: CoreState['reads'][number]): void {

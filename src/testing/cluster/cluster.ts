@@ -1,5 +1,6 @@
 // A simulated cluster: its processes, the network between them, the judge, and the loop that runs one event at a time. It
 // decides nothing by itself: a workload, a nemesis or a fault plan tells it what to do.
+import type { Message } from '../../core/messages.js'
 import type { MemberSpec, NodeId, Role } from '../../core/types.js'
 import type { Codec } from '../../interfaces/codec.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
@@ -75,6 +76,8 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   /** The changes of the membership that were asked for. */
   readonly changes: MembershipChanges
   readonly oldDisks: OldDisks = new OldDisks(this)
+  /** Told of each message that is about to arrive. */
+  onArrival: ((from: NodeId, to: NodeId, message: Message) => void) | null = null
   readonly #injector: Injector<Command, Result, SM>
   #processes: readonly SimulatedProcess<Command, Result, SM>[]
   readonly #listed: readonly MemberSpec[]
@@ -295,7 +298,10 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
           this.trace.record(this.nowMs, from.id, 'send', { to, ...messageFields(message) })
           this.trace.writer?.send(this.nowMs, from.id, to, message)
         },
-        loses: (from, to, message) => this.oldDisks.loses(from, to, message),
+        loses: (from, to, message) => {
+          this.onArrival?.(from, to, message)
+          return this.oldDisks.loses(from, to, message)
+        },
         onReceive: (from, to, message) => {
           this.trace.record(this.nowMs, to.id, 'receive', { from: from.id, type: message.type, term: message.term })
         },

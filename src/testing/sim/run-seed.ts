@@ -31,6 +31,7 @@ import { healRandomQuorum } from '../liveness/random-quorum.js'
 import { expectCatchUpOverSlowLine, LONG_COMMAND_BYTES } from '../liveness/slow-line.js'
 import { expectSteadyLeader } from '../liveness/steady-leader.js'
 import { expectLeaderThatApplies, expectSnapshotGivenUp } from '../liveness/hung-machine.js'
+import { expectNoReadByLateCopies } from '../liveness/late-read-copies.js'
 import { expectWritesPastNarrowPort } from '../liveness/narrow-port.js'
 import { expectResultsOfSlowLeader } from '../liveness/slow-leader.js'
 import { drawSwarm, isOfLayer, type Profile } from '../swarm/swarm.js'
@@ -127,6 +128,7 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   if (await replaceWiped(cluster, electionTimeoutMs)) await expectLiveness(liveness)
   await expectResultsOfSlowLeader({ cluster, caller, electionTimeoutMs, nextCommand })
   await expectSteadyLeader(cluster, { electionTimeoutMs, random: random.fork('steady') })
+  if (settings.bias === 'staleReads') await expectNoReadByLateCopies(liveness)
   if (settings.bias === 'lease') await expectLease(liveness)
   // A node that was cut off until now has asked all others for their votes, and is connected with them.
   if (settings.usesTcp === true) await expectServiceWithoutDials(liveness)

@@ -12,8 +12,13 @@ import { isReached } from './watched-internals.js'
 /** A bug must have made a difference by then, whether anybody noticed or not. */
 const MOST_SEEDS = 40
 
-/** What they wait for is rare: they are told of it by hand. */
-const RARE = ['read-answer-of-earlier-boot', 'forward-answer-of-earlier-boot', 'forward-taken-in-later-term']
+/** What they wait for is rare: they are told of it by hand, or have a scenario of their own. */
+const RARE = [
+  'round-named-after-request',
+  'read-answer-of-earlier-boot',
+  'forward-answer-of-earlier-boot',
+  'forward-taken-in-later-term',
+]
 
 /** Those that tamper with the core; the others replace a rule of the node, which needs no run to be seen. */
 const tampering = Object.entries({ ...READ_BUGS, ...FORWARD_BUGS }).filter(([name, { internals }]) => {
