@@ -15,7 +15,7 @@ const LONG = `${TEST}/**/*.long.test.ts`
 /** Sockets, disks and processes. */
 const REAL = `${TEST}/integration/**/*.test.ts`
 /** They mock a module, which works only where it isn't loaded yet. */
-const MOCKING = 'test/unit/stores/{file-system,spare-descriptor}.test.ts'
+const MOCKING = 'test/unit/stores/{file-system,shortage,spare-descriptor}.test.ts'
 /** `npx vitest run -t TestRaft` is for readers of the tutorial. The four names are here; to look for them everywhere takes minutes. */
 const TUTORIAL = 'test/learn-raft/*.test.ts'
 const isForTutorial = process.argv.some((word) => /^(?:-t=?|--testNamePattern=)?TestRaft/.test(word))

@@ -14,7 +14,7 @@ it.skipIf(process.platform === 'win32')(
   async () => {
     const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
     try {
-      const limited = ['-c', 'ulimit -n 80; exec "$@"', 'sh', process.execPath, PROGRAM, directory]
+      const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, PROGRAM, directory]
       const { stdout } = await promisify(execFile)('sh', limited)
       expect(JSON.parse(stdout)).toEqual({ answered: 200, missed: true, isSnapshotWhole: true })
     } finally {
@@ -29,7 +29,7 @@ it.skipIf(process.platform === 'win32')(
     const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
     try {
       const program = fileURLToPath(new URL('descriptors/level.mjs', import.meta.url))
-      const limited = ['-c', 'ulimit -n 80; exec "$@"', 'sh', process.execPath, program, directory]
+      const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory]
       const { stdout } = await promisify(execFile)('sh', limited)
       expect(JSON.parse(stdout)).toEqual({ written: 120, read: 120, opened: 3 })
     } finally {
@@ -44,10 +44,25 @@ it.skipIf(process.platform === 'win32')(
     const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
     try {
       const program = fileURLToPath(new URL('descriptors/owner.mjs', import.meta.url))
-      const limited = ['-c', 'ulimit -n 80; exec "$@"', 'sh', process.execPath, program, directory]
+      const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory]
       const { stdout } = await promisify(execFile)('sh', limited)
       const known = { isForeign: true, isMissing: true, names: ['owner-1'] }
       expect(JSON.parse(stdout)).toEqual({ renewed: [true, true], ...known, isSame: true })
+    } finally {
+      await rm(directory, { recursive: true, force: true })
+    }
+  },
+)
+
+it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
+  'a node beside clients that take every descriptor for good writes segments and snapshots from its reserve, on %s',
+  async (store) => {
+    const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
+    try {
+      const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))
+      const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory, store]
+      const { stdout } = await promisify(execFile)('sh', limited)
+      expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100 })
     } finally {
       await rm(directory, { recursive: true, force: true })
     }

@@ -1,7 +1,7 @@
 // Disks that are really full, under real nodes: a small file system in memory, which only root can mount. The node on it stops
 // with a typed error and promises nothing more, the others go on, and it comes back when there is space (H78, H86).
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isRaftError, MemoryNetwork, type RaftError, RaftNode, type RaftStorage, type StateMachine } from 'helios-raft'
@@ -145,6 +145,25 @@ describe.skipIf(!canMount).each(STORES)('store %s on a full disk', (_, storage) 
     // Of the one whose outcome is unknown either is right; nothing else was ever proposed.
     const others = [...second.counts.applied.keys()].filter((number) => !acknowledged.includes(number))
     expect(others.filter((number) => number !== 1_000_000 && number !== acknowledged.length + 1)).toEqual([])
+  })
+
+  test('says so when it is inodes that have run out, while it runs and at a start', async () => {
+    const disk = smallDisk()
+    execFileSync('mount', ['-o', `remount,size=${LARGE_MIB}m,nr_inodes=100`, disk.path])
+    const parts = () => ({ network: new MemoryNetwork(), storage: storage(join(disk.path, 'node')) })
+    const useUpInodes = (name: string): void => {
+      for (let left = statfsSync(disk.path).ffree; left > 0; left--) writeFileSync(join(disk.path, name + left), '')
+    }
+    const { node, fatal } = makeNode('a', ['a'], parts())
+    nodes.push(node)
+    await node.start()
+    await node.ready()
+    useUpInodes('litter-')
+    for (let number = 1; node.status().role !== 'failed'; number++) await node.propose(value(number)).catch(() => null)
+    expect((await fatal).message).toMatch(/of its 100 inodes are free \(df -i\)/)
+    await node.stop()
+    useUpInodes('more-litter-')
+    await expect(makeNode('a', ['a'], parts()).node.start()).rejects.toThrow(/inodes are free/)
   })
 
   test('stops one of three; the others go on, and it catches up after space returned', async () => {

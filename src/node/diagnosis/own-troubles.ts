@@ -38,7 +38,7 @@ export function failedAmong({ nodes }: Evidence): readonly Finding[] {
     if (status.role !== 'failed') return []
     if (failure?.systemCode === 'ENOSPC' || failure?.systemCode === 'EDQUOT') {
       return finding('fullDisk', 'error', {
-        cause: `'${id}' has stopped because its disk is full.`,
+        cause: `'${id}' has stopped because its disk is full: of bytes (df) or of files (df -i).`,
         mend: `Make room on the disk of '${id}', or give it a larger one, then start it again: it catches up by itself. Leave its directory as it is.`,
         members: [id],
       })

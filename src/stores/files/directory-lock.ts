@@ -12,6 +12,7 @@ import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
 import type { StorePlace } from '../../interfaces/log-store.js'
 import { hasCode } from '../../values.js'
+import { DESCRIPTOR_RESERVE } from './descriptor-reserve.js'
 import { warningsAbout } from './file-system.js'
 import { type Machine, MachineNote, THIS_MACHINE } from './machine.js'
 import { idsAmong, OwnerFiles, SERVES, SIGN, SOCKET, STARTS } from './owner-files.js'
@@ -67,6 +68,7 @@ export class DirectoryLock implements StorePlace {
       note: await MachineNote.about(directory),
       machine: THIS_MACHINE,
     })
+    if (this.#claim === null) DESCRIPTOR_RESERVE.hold()
     this.#claim = claim
     this.lost = claim.lost
     try {
@@ -87,6 +89,7 @@ export class DirectoryLock implements StorePlace {
   async release(): Promise<void> {
     const claim = this.#claim
     this.#claim = null
+    if (claim !== null) DESCRIPTOR_RESERVE.release()
     await claim?.release()
   }
 }

@@ -1,10 +1,11 @@
 // Directories that survive a power cut: created with mode 0700, each new name durable in its parent. The files in them
 // are up to the callers. Source: H53.
-import { mkdir, open, readdir, stat } from 'node:fs/promises'
+import { mkdir, stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { hasCode } from '../../values.js'
-import { lacksDescriptors, whenFree } from './shortage.js'
+import { namesIn, openFile } from './open-file.js'
+import { shortageAdvice } from './shortage.js'
 
 const OWNER_ONLY = 0o700
 /** What systems say to a sync of a directory when they know none. A disk that fails says EIO. */
@@ -59,7 +60,7 @@ function unlessItExists(error: unknown): void {
 
 /** Size of all files in the directory, bytes. Ignores a file that disappears meanwhile. Rejects as the system does. */
 export async function sizeOfFiles(directory: string): Promise<number> {
-  const names = await whenFree(() => readdir(directory))
+  const names = await namesIn(directory)
   const sizes = await Promise.all(
     names.map((name) =>
       stat(join(directory, name)).then(
@@ -79,7 +80,7 @@ export async function syncDirectory(directory: string): Promise<boolean> {
   // Windows can't open a directory, and its renames are durable in the order of its journal.
   if (process.platform === 'win32') return true
   try {
-    const handle = await whenFree(() => open(directory, 'r'))
+    const handle = await openFile(directory, 'r')
     await handle.sync().finally(() => handle.close())
     return true
   } catch (error) {
@@ -92,8 +93,9 @@ export async function syncDirectory(directory: string): Promise<boolean> {
 export function fileFailure(what: string, error: unknown): RaftError {
   if (isRaftError(error)) return error
   const reason = textOf(error)
-  const advice = lacksDescriptors(error)
-    ? 'Raise the limit of open files (ulimit -n) or find out what holds them, then start the node again'
-    : 'Check the disk, its free space and its permissions, then start the node again'
-  return new RaftError('RAFT_STORAGE', `${what}: ${reason}. ${advice}.`, { cause: error, outcome: 'unknown' })
+  const advice = shortageAdvice(error) ?? 'Check the disk, its free space and its permissions'
+  return new RaftError('RAFT_STORAGE', `${what}: ${reason}. ${advice}, then start the node again.`, {
+    cause: error,
+    outcome: 'unknown',
+  })
 }

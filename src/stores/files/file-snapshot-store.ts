@@ -2,7 +2,7 @@
 // committed and which is the latest; snapshot-sink.ts writes them and snapshot-file.ts reads them. A damaged file is
 // reported and left alone. No older snapshot replaces it, because the log may begin after that one (H60).
 import { randomUUID } from 'node:crypto'
-import { open, readdir, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
@@ -17,7 +17,7 @@ import {
   type SnapshotPosition,
   snapshotFileName,
 } from './snapshot-file.js'
-import { whenFree } from './shortage.js'
+import { namesIn, openFile } from './open-file.js'
 import { FileSink } from './snapshot-sink.js'
 
 /** Options of `FileSnapshotStore`. */
@@ -172,7 +172,7 @@ export class FileSnapshotStore implements SnapshotStore {
   /** Removes the files whose names match. Returns the names of the others. */
   async #removeAll(matches: (name: string) => boolean): Promise<readonly string[]> {
     try {
-      const names = await whenFree(() => readdir(this.#directory))
+      const names = await namesIn(this.#directory)
       for (const name of names.filter(matches)) {
         await this.#guard.guard(() => rm(join(this.#directory, name), { force: true }))
       }
@@ -191,7 +191,7 @@ export class FileSnapshotStore implements SnapshotStore {
 async function isSpentPartial(path: string, newestIndex: LogIndex): Promise<boolean> {
   const damage = (reason: string) => new RaftError('RAFT_CORRUPTION', `The partial '${path}' is torn: ${reason}`)
   try {
-    const handle = await open(path, 'r')
+    const handle = await openFile(path, 'r')
     const { header } = await readHeader(handle, damage).finally(() => handle.close())
     return header.meta.lastIncludedIndex <= newestIndex
   } catch (error) {

@@ -7,7 +7,8 @@ import { devNull } from 'node:os'
 import { join } from 'node:path'
 import { crc32 } from '../../codec/crc32.js'
 import { hasCode } from '../../values.js'
-import { isShortage, lacksDescriptors, whenFree } from './shortage.js'
+import { lacksDescriptors } from './descriptor-reserve.js'
+import { isShortage, whenFree } from './shortage.js'
 
 /** The name of a sign of life is this, and then the id of its claim. */
 export const SIGN = 'owner-'
@@ -48,7 +49,7 @@ export function idsAmong(names: readonly string[], kind: typeof SIGN | typeof SO
 /** Another machine sees each step as soon as it has resolved. */
 export class OwnerFiles {
   readonly #directory: string
-  /** A descriptor in reserve. Without it, a server with as many clients as files would stop. */
+  /** A descriptor of its own, which no snapshot can use up. Without it, a server with as many clients as files would stop. */
   #spare: number | null = null
   /** What the own sign seems to hold, if a text didn't fit. */
   #untold: { readonly seems: string; readonly text: string } | null = null

@@ -7,7 +7,8 @@ import { connect, createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { hasCode } from '../../values.js'
-import { isShortage, lacksDescriptors, whenFree } from './shortage.js'
+import { lacksDescriptors } from './descriptor-reserve.js'
+import { isShortage, whenFree } from './shortage.js'
 
 /** Most bytes in the path of a socket. With the zero at its end, macOS and BSD allow 104, Linux 108. */
 const MAX_PATH_BYTES = 103
@@ -43,7 +44,8 @@ export class OwnerSocket {
       return true
     } catch (error) {
       // The directory takes other files, so it is sockets that it doesn't know. Each system has another code for that.
-      if (isShortage(error)) throw error
+      // Its address is no path any more when somebody looks for what is short.
+      if (isShortage(error)) throw Object.assign(error as Error, { path: join(this.#directory, name) })
       return false
     }
   }

@@ -1,20 +1,50 @@
-// What a machine may lack for a moment: descriptors, memory, space. A process that serves many clients runs out of files while they
+// What a machine may lack for a moment: descriptors, memory, space, inodes. A process that serves many clients runs out of files while they
 // come, and has them again when they leave. To open a file touches nothing, so it is repeated; a write or a sync never is (H78).
+import { statfsSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { hasCode } from '../../values.js'
+import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
 
 const RETRY_MS = 20
 /** Whoever needs a file waits so long for a descriptor. A node with a disk that slow hands over meanwhile. */
 const PATIENCE_MS = 10_000
+/** Inodes are what is short if fewer are free, beside so many bytes. A start that fails has removed its first files again. */
+const FEW_INODES = 16
+const SOME_BYTES = 1024 * 1024
 
-/** Whether the process or the machine has too many open files. */
-export function lacksDescriptors(error: unknown): boolean {
-  return hasCode(error, 'EMFILE', 'ENFILE')
-}
+/** For a process that has too many open files. */
+export const RAISE_LIMIT = 'Raise the limit of open files (ulimit -n) or find out what holds them'
 
 /** Whether something failed because descriptors, memory or space ran out. */
 export function isShortage(error: unknown): boolean {
   return lacksDescriptors(error) || hasCode(error, 'ENOMEM', 'ERR_MEMORY_ALLOCATION_FAILED', 'ENOSPC', 'EDQUOT')
+}
+
+/** What has run out, and what to do about it; null if the error of the system doesn't tell, or its own words do. */
+export function shortageAdvice(error: unknown): string | null {
+  if (hasCode(error, 'EMFILE')) return RAISE_LIMIT
+  if (hasCode(error, 'ENFILE'))
+    return 'The whole machine has too many open files: raise its limit (sysctl fs.file-max) or find out what holds them'
+  if (hasCode(error, 'EDQUOT'))
+    return 'The quota of this user, for space or for the number of files, is used up: raise it'
+  if (!hasCode(error, 'ENOSPC')) return null
+  // Only a call that makes a file has a path.
+  const { path } = error as { path?: unknown }
+  return typeof path === 'string' ? inodeAdvice(dirname(path)) : null
+}
+
+/** The system says "no space left" for inodes too, and `df` then shows a disk that is nearly empty. Null if there are enough. */
+export function inodeAdvice(directory: string): string | null {
+  try {
+    const { files, ffree, bavail, bsize } = statfsSync(directory)
+    // A file system that makes inodes when it needs them counts none, or none free once its space is gone.
+    if (files === 0 || ffree >= FEW_INODES || bavail * bsize < SOME_BYTES) return null
+    const state = `${ffree} of its ${files} inodes are free (df -i), although ${Math.floor((bavail * bsize) / 1e6)} MB are`
+    return `The file system takes no more files: ${state}. Remove files there, however small`
+  } catch {
+    return null
+  }
 }
 
 /** Opens something, as soon as there is a descriptor for it. Rejects as `open` does when there is none for ten seconds. */
@@ -29,6 +59,7 @@ export async function whenFree<T>(
     } catch (error) {
       if (!isLacking(error) || performance.now() >= endsAt) throw error
     }
+    DESCRIPTOR_RESERVE.giveUp()
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
   }
 }

@@ -1,7 +1,7 @@
 // One committed snapshot file: its name, its header, and reads that verify the content while they stream it. A file is
 // only removed when a newer one is committed and nobody reads it, never because it can't be read (H60).
 import { createHash } from 'node:crypto'
-import { type FileHandle, open, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -9,7 +9,7 @@ import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { checkOffset, equalBytes } from '../snapshot-rules.js'
 import { fileFailure } from './directory.js'
-import { whenFree } from './shortage.js'
+import { type OpenFile, openFile } from './open-file.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
 
 /** Bytes of each chunk that a read yields; the last one may be smaller. */
@@ -111,7 +111,7 @@ export class SnapshotFile {
   }
 
   /** The content from `fromOffset` on. All of it is hashed; the last chunk is only handed out when the digest is right. */
-  async *#verified(handle: FileHandle, header: SnapshotHeader, fromOffset: number): AsyncGenerator<Uint8Array> {
+  async *#verified(handle: OpenFile, header: SnapshotHeader, fromOffset: number): AsyncGenerator<Uint8Array> {
     const hash = createHash('sha256')
     let offset = 0
     do {
@@ -129,8 +129,8 @@ export class SnapshotFile {
     } while (offset < header.sizeBytes)
   }
 
-  async #open(): Promise<FileHandle> {
-    return await whenFree(() => open(this.#path, 'r')).catch((error: unknown) => {
+  async #open(): Promise<OpenFile> {
+    return await openFile(this.#path, 'r').catch((error: unknown) => {
       throw fileFailure(`The snapshot '${this.#path}' can't be opened`, error)
     })
   }
@@ -170,7 +170,7 @@ class FileSnapshot implements StoredSnapshot {
 }
 
 /** `length` bytes from `position`, in memory of their own; fewer only where the file ends. */
-export async function readExactly(handle: FileHandle, position: number, length: number): Promise<Uint8Array> {
+export async function readExactly(handle: OpenFile, position: number, length: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(length)
   let filled = 0
   while (filled < length) {
@@ -183,7 +183,7 @@ export async function readExactly(handle: FileHandle, position: number, length: 
 
 /** The header of a file and its length, bytes. `damage` makes the error for a file that isn't a snapshot. */
 export async function readHeader(
-  handle: FileHandle,
+  handle: OpenFile,
   damage: (reason: string) => RaftError,
 ): Promise<{ readonly header: SnapshotHeader; readonly headerBytes: number }> {
   const headerBytes = headerLength(await readExactly(handle, 0, FIXED_HEADER_BYTES), damage)

@@ -1,7 +1,7 @@
 // A snapshot file in the making: temporary until commit has written the header, synced the file, renamed it and synced
 // the directory, in that order (H53). A failed write or sync ends it; nothing is retried (H78).
 import { createHash, type Hash } from 'node:crypto'
-import { type FileHandle, open, rename, rm } from 'node:fs/promises'
+import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
 import type { SnapshotSink, StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -15,7 +15,7 @@ import {
   spentSink,
 } from '../snapshot-rules.js'
 import { type DirectoryGuard, fileFailure, syncDirectory } from './directory.js'
-import { whenFree } from './shortage.js'
+import { type OpenFile, openFile } from './open-file.js'
 import { READ_CHUNK_BYTES, readExactly } from './snapshot-file.js'
 import { encodeHeader } from './snapshot-header.js'
 import { WriteBehind, writeExactly } from './write-behind.js'
@@ -45,14 +45,14 @@ interface SinkPlan {
 export class FileSink implements SnapshotSink {
   readonly #plan: SinkPlan
   readonly #path: string
-  readonly #handle: FileHandle
+  readonly #handle: OpenFile
   readonly #hash: Hash
   readonly #content: WriteBehind
   #writtenBytes: number
   #ended = false
   #released = false
 
-  private constructor(plan: SinkPlan, handle: FileHandle, start: SinkStart) {
+  private constructor(plan: SinkPlan, handle: OpenFile, start: SinkStart) {
     this.#plan = plan
     this.#path = join(plan.directory, plan.name)
     this.#handle = handle
@@ -71,7 +71,7 @@ export class FileSink implements SnapshotSink {
       complete: false,
     })
     try {
-      const handle = await whenFree(() => openOrMake(path, plan.source !== undefined))
+      const handle = await openOrMake(path, plan.source !== undefined)
       try {
         return new FileSink(plan, handle, await begin(handle, header, plan.source))
       } catch (error) {
@@ -170,22 +170,22 @@ interface SinkStart {
   readonly writtenBytes: number
 }
 
-async function openOrMake(path: string, reuse: boolean): Promise<FileHandle> {
+async function openOrMake(path: string, reuse: boolean): Promise<OpenFile> {
   if (reuse) {
     try {
-      return await open(path, 'r+')
+      return await openFile(path, 'r+')
     } catch (error) {
       if (!hasCode(error, 'ENOENT')) throw error
     }
   }
-  return await open(path, 'wx+', OWNER_ONLY)
+  return await openFile(path, 'wx+', OWNER_ONLY)
 }
 
 /**
  * Continues with what the file holds of the same snapshot, else begins anew. Damage in it is found by the digest at
  * commit.
  */
-async function begin(handle: FileHandle, header: Uint8Array, source: SnapshotSource | undefined): Promise<SinkStart> {
+async function begin(handle: OpenFile, header: Uint8Array, source: SnapshotSource | undefined): Promise<SinkStart> {
   const hash = createHash('sha256')
   const headerBytes = header.byteLength
   const held = (await handle.stat()).size - headerBytes

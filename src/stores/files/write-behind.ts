@@ -2,7 +2,7 @@
 // fills. A writer that waited for the disk at each small chunk would mostly wait for its turn in a busy event loop. Each
 // piece goes to the disk at once, because the writes of the log wait for everything that a later sync would bring there.
 // The end is up to the owner.
-import type { FileHandle } from 'node:fs/promises'
+import type { OpenFile } from './open-file.js'
 
 /** Bytes that are written and synced at once. The rest of the node waits for the disk meanwhile. */
 const PIECE_BYTES: number = 512 * 1024
@@ -10,7 +10,7 @@ const PIECE_BYTES: number = 512 * 1024
 const NOTHING = new Uint8Array()
 
 export class WriteBehind {
-  readonly #handle: FileHandle
+  readonly #handle: OpenFile
   /** Where the next piece goes. */
   #position: number
   /** The piece that is filling, and the piece that is being written or was written last. Made when they are needed. */
@@ -18,7 +18,7 @@ export class WriteBehind {
   #filled = 0
   #writing: Promise<void> = Promise.resolve()
 
-  constructor(handle: FileHandle, position: number) {
+  constructor(handle: OpenFile, position: number) {
     this.#handle = handle
     this.#position = position
   }
@@ -71,7 +71,7 @@ export class WriteBehind {
 }
 
 /** Writes all of `bytes`, even when a call takes only a part. */
-export async function writeExactly(handle: FileHandle, bytes: Uint8Array, position: number): Promise<void> {
+export async function writeExactly(handle: OpenFile, bytes: Uint8Array, position: number): Promise<void> {
   let written = 0
   while (written < bytes.byteLength) {
     const { bytesWritten } = await handle.write(bytes, written, bytes.byteLength - written, position + written)

@@ -1,8 +1,10 @@
 // The errors of a log in LevelDB: what the database reports becomes a RaftError that names the place and says what to
 // do. Missing, unreadable and damaged are three different things (H88).
+import { dirname } from 'node:path'
 import { isRaftError, RaftError } from '../../errors.js'
 import { LEAVE_OFF } from '../files/failures.js'
-import { lacksDescriptors } from '../files/shortage.js'
+import { lacksDescriptors } from '../files/descriptor-reserve.js'
+import { inodeAdvice, RAISE_LIMIT, shortageAdvice } from '../files/shortage.js'
 import { hasCode, isError } from '../../values.js'
 
 /** The error for a failed call of the database. Never retried (H78). */
@@ -17,10 +19,17 @@ export function databaseFailure(place: string, doing: string, error: unknown): R
   if (codes.includes('LEVEL_CORRUPTION')) {
     return new RaftError('RAFT_CORRUPTION', `${text}. ${LEAVE_OFF}.`, { cause: error })
   }
-  const advice = lacksFiles(error)
-    ? 'Raise the limit of open files (ulimit -n) or find out what holds them, then start the node again'
-    : 'Nothing more is stored. Check the disk, its free space and its permissions, then start the node again'
-  return new RaftError('RAFT_STORAGE', `${text}. ${advice}.`, { cause: error, outcome: 'unknown' })
+  const advice = whatIsShort(error) ?? 'Nothing more is stored. Check the disk, its free space and its permissions'
+  return new RaftError('RAFT_STORAGE', `${text}. ${advice}, then start the node again.`, {
+    cause: error,
+    outcome: 'unknown',
+  })
+}
+
+function whatIsShort(error: unknown): string | null {
+  const path = NO_SPACE.exec(innermost(error))?.[1]
+  if (path !== undefined) return inodeAdvice(dirname(path))
+  return shortageAdvice(causesOf(error).at(-1)) ?? (lacksFiles(error) ? RAISE_LIMIT : null)
 }
 
 /**
@@ -34,6 +43,7 @@ export function lacksFiles(error: unknown): boolean {
   })
 }
 
+const NO_SPACE = /^IO error: (.+): No space left on device$/
 const LACKING = /: (Too many open files|No file descriptors available)/
 
 /** Deepest chain of causes that is looked at. */

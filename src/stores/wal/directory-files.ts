@@ -1,13 +1,13 @@
 // The files of an append-only log in a directory of the machine. Where the system has O_DSYNC, a durable write is one
 // call instead of two; elsewhere a sync follows it. Never repeats what failed (H78).
-import { close, constants, fdatasync, fstat, open, read, write } from 'node:fs'
-import { type FileHandle, open as openHandle, readdir, rename, unlink } from 'node:fs/promises'
+import { constants, fdatasync, fstat, read, write } from 'node:fs'
+import { rename, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { DirectoryLock } from '../files/directory-lock.js'
 import { ensureDirectory, syncDirectory } from '../files/directory.js'
 import { syncsWrites } from '../files/file-system.js'
-import { whenFree } from '../files/shortage.js'
+import { type Descriptor, namesIn, type OpenFile, openDescriptor, openFile } from '../files/open-file.js'
 import type { LogFile, LogFiles } from './log-files.js'
 
 const OWNER_ONLY = 0o600
@@ -16,8 +16,6 @@ const A_WHILE_MS = 1_000
 /** On macOS the flag is there, but leaves the bytes in the cache of the disk. */
 const DSYNC = process.platform === 'linux' || process.platform === 'freebsd' ? constants.O_DSYNC : 0
 
-const openFile = promisify(open)
-const closeFile = promisify(close)
 const sizeOf = promisify(fstat)
 const syncData = promisify(fdatasync)
 
@@ -48,24 +46,24 @@ export class DirectoryFiles implements LogFiles {
   }
 
   names(): Promise<readonly string[]> {
-    return whenFree(() => readdir(this.#directory))
+    return namesIn(this.#directory)
   }
 
   async create(name: string, sizeBytes: number): Promise<void> {
     await this.#lock.guard(async () => {
-      const file = await whenFree(() => openHandle(join(this.#directory, name), 'w', OWNER_ONLY))
+      const file = await openFile(join(this.#directory, name), 'w', OWNER_ONLY)
       await fill(file, sizeBytes).finally(() => file.close())
     })
   }
 
   async open(name: string): Promise<LogFile> {
-    const descriptor = await whenFree(() => openFile(join(this.#directory, name), constants.O_RDWR | DSYNC))
+    const descriptor = await openDescriptor(join(this.#directory, name), constants.O_RDWR | DSYNC)
     try {
-      const { size } = await sizeOf(descriptor)
+      const { size } = await sizeOf(descriptor.fd)
       this.#syncsWrites ??= DSYNC !== 0 && (await syncsWrites(this.#directory))
       return new DirectoryFile(descriptor, { sizeBytes: size, syncsWrites: this.#syncsWrites, lock: this.#lock })
     } catch (error) {
-      await closeFile(descriptor)
+      await descriptor.close()
       throw error
     }
   }
@@ -94,7 +92,7 @@ export class DirectoryFiles implements LogFiles {
  * Writes the zeros piece by piece and syncs each: a disk that had to take all of them at once would keep the writes of
  * the log waiting.
  */
-async function fill(file: FileHandle, sizeBytes: number): Promise<void> {
+async function fill(file: OpenFile, sizeBytes: number): Promise<void> {
   const zeros = Buffer.alloc(Math.min(ZEROS_BYTES, sizeBytes))
   for (let left = sizeBytes; left > 0; ) {
     const { bytesWritten } = await file.write(zeros, 0, Math.min(left, zeros.byteLength))
@@ -111,11 +109,11 @@ interface FileOptions {
 
 class DirectoryFile implements LogFile {
   readonly sizeBytes: number
-  readonly #descriptor: number
+  readonly #descriptor: Descriptor
   readonly #syncsWrites: boolean
   readonly #lock: DirectoryLock
 
-  constructor(descriptor: number, { sizeBytes, syncsWrites, lock }: FileOptions) {
+  constructor(descriptor: Descriptor, { sizeBytes, syncsWrites, lock }: FileOptions) {
     this.#descriptor = descriptor
     this.sizeBytes = sizeBytes
     this.#syncsWrites = syncsWrites
@@ -136,18 +134,18 @@ class DirectoryFile implements LogFile {
     await this.#lock.guard(async () => {
       // Nearly always one call; a full disk may take only a part.
       for (let done = 0; done < bytes.byteLength; ) done += await this.#writeSome(bytes, done, position + done)
-      if (!this.#syncsWrites) await syncData(this.#descriptor)
+      if (!this.#syncsWrites) await syncData(this.#descriptor.fd)
     })
   }
 
   async close(): Promise<void> {
-    await closeFile(this.#descriptor)
+    await this.#descriptor.close()
   }
 
   #readSome(bytes: Uint8Array, offset: number, position: number): Promise<number> {
     return new Promise((resolve, reject) => {
       const length = bytes.byteLength - offset
-      read(this.#descriptor, bytes, offset, length, position, (error, count) =>
+      read(this.#descriptor.fd, bytes, offset, length, position, (error, count) =>
         error ? reject(error) : resolve(count),
       )
     })
@@ -156,7 +154,7 @@ class DirectoryFile implements LogFile {
   #writeSome(bytes: Uint8Array, offset: number, position: number): Promise<number> {
     return new Promise((resolve, reject) => {
       const length = bytes.byteLength - offset
-      write(this.#descriptor, bytes, offset, length, position, (error, count) =>
+      write(this.#descriptor.fd, bytes, offset, length, position, (error, count) =>
         error ? reject(error) : resolve(count),
       )
     })

@@ -3,6 +3,7 @@
 import fs, { closeSync, openSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
+import './no-reserve.mjs'
 
 const [, , directory] = process.argv
 const ROUNDS = 3
@@ -40,9 +41,11 @@ let opened = 0
 let written = 0
 for (let round = 0; round < ROUNDS; round++) {
   const before = openings()
-  takeAll()
+  const missedBefore = missed
   // More than LevelDB keeps in memory, so that it needs new files.
   for (let left = ENTRIES; left > 0; left--) {
+    // Again and again, because LevelDB closes files in the background, and one is enough for it.
+    if (missed === missedBefore) takeAll()
     const data = new Uint8Array(256 * 1024).fill(written)
     await logStore.write({ entries: [{ index: ++written, term: 1, type: 'command', timestamp: 0, data }] })
     if (left % 10 === 0) await logStore.read(written, written, 1)

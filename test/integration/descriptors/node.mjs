@@ -2,6 +2,7 @@
 // writes were answered, and what else it could do afterwards.
 import fs, { closeSync, openSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
+import './no-reserve.mjs'
 
 const [, , directory] = process.argv
 const WRITES = 200

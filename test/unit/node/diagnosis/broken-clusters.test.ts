@@ -93,7 +93,7 @@ const BROKEN: readonly Broken[] = [
   ],
   [
     'a full disk',
-    "'b' has stopped because its disk is full.",
+    "'b' has stopped because its disk is full: of bytes (df) or of files (df -i).",
     'fullDisk',
     async () => {
       const cluster = await begin()

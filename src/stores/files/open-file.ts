@@ -1,0 +1,132 @@
+// Opens the files of the stores and lists their directories: as usual while the process has descriptors, then from the reserve, and
+// when that is empty too, as soon as one is free. Rejects as the system does.
+import { close, closeSync, fdatasync, fstat, fsync, ftruncate, open, openSync, read, readdirSync, write } from 'node:fs'
+import { open as openHandle, readdir } from 'node:fs/promises'
+import { promisify } from 'node:util'
+import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
+import { whenFree } from './shortage.js'
+
+/** The part of a FileHandle that the stores need. */
+export interface OpenFile {
+  read(bytes: Uint8Array, offset: number, length: number, position: number): Promise<{ readonly bytesRead: number }>
+  write(
+    bytes: Uint8Array,
+    offset: number,
+    length: number,
+    position?: number,
+  ): Promise<{ readonly bytesWritten: number }>
+  stat(): Promise<{ readonly size: number }>
+  truncate(sizeBytes: number): Promise<void>
+  sync(): Promise<void>
+  datasync(): Promise<void>
+  /** After the calls that are under way. Idempotent. */
+  close(): Promise<void>
+}
+
+/** For calls without the promises of a FileHandle. */
+export interface Descriptor {
+  readonly fd: number
+  /** Once, when no call is under way. */
+  close(): Promise<void>
+}
+
+export function openFile(path: string, flags: string, mode?: number): Promise<OpenFile> {
+  return orFromReserve<OpenFile>(
+    () => openHandle(path, flags, mode),
+    () => new LentFile(lent(openSync(path, flags, mode))),
+  )
+}
+
+export function openDescriptor(path: string, flags: number): Promise<Descriptor> {
+  return orFromReserve(
+    async () => {
+      const fd = await promisify(open)(path, flags)
+      return { fd, close: () => promisify(close)(fd) }
+    },
+    () => lent(openSync(path, flags)),
+  )
+}
+
+export function namesIn(directory: string): Promise<string[]> {
+  return orFromReserve(
+    () => readdir(directory),
+    () => {
+      const names = readdirSync(directory)
+      DESCRIPTOR_RESERVE.takeBack()
+      return names
+    },
+  )
+}
+
+function orFromReserve<T>(usual: () => Promise<T>, atOnce: () => T): Promise<T> {
+  return whenFree(async () => {
+    try {
+      return await usual()
+    } catch (error) {
+      const opened = lacksDescriptors(error) ? DESCRIPTOR_RESERVE.lend(atOnce) : null
+      if (opened === null) throw error
+      return opened
+    }
+  })
+}
+
+function lent(fd: number): Descriptor {
+  return {
+    fd,
+    close: async () => {
+      try {
+        closeSync(fd)
+      } finally {
+        DESCRIPTOR_RESERVE.takeBack()
+      }
+    },
+  }
+}
+
+/** A FileHandle can't be opened or closed within one turn, so this stands in for it. */
+class LentFile implements OpenFile {
+  readonly #descriptor: Descriptor
+  readonly #calls = new Set<Promise<unknown>>()
+  #closed: Promise<void> | null = null
+
+  constructor(descriptor: Descriptor) {
+    this.#descriptor = descriptor
+  }
+
+  read(bytes: Uint8Array, offset: number, length: number, position: number): ReturnType<OpenFile['read']> {
+    return this.#call((fd) => promisify(read)(fd, bytes, offset, length, position))
+  }
+
+  write(bytes: Uint8Array, offset: number, length: number, position?: number): ReturnType<OpenFile['write']> {
+    return this.#call((fd) => promisify(write)(fd, bytes, offset, length, position))
+  }
+
+  stat(): ReturnType<OpenFile['stat']> {
+    return this.#call((fd) => promisify(fstat)(fd))
+  }
+
+  truncate(sizeBytes: number): Promise<void> {
+    return this.#call((fd) => promisify(ftruncate)(fd, sizeBytes))
+  }
+
+  sync(): Promise<void> {
+    return this.#call(promisify(fsync))
+  }
+
+  datasync(): Promise<void> {
+    return this.#call(promisify(fdatasync))
+  }
+
+  close(): Promise<void> {
+    this.#closed ??= Promise.allSettled(this.#calls).then(() => this.#descriptor.close())
+    return this.#closed
+  }
+
+  /** After `close` the number may be that of a client's socket, or of the null device. */
+  async #call<T>(work: (fd: number) => Promise<T>): Promise<T> {
+    if (this.#closed !== null) throw Object.assign(new Error('file closed'), { code: 'EBADF' })
+    const call = work(this.#descriptor.fd)
+    this.#calls.add(call)
+    return await call.finally(() => this.#calls.delete(call))
+  }
+}

@@ -1,0 +1,57 @@
+// A node beside a server whose clients take every descriptor that becomes free, and never leave. Says how many writes were answered,
+// and what a restart finds afterwards.
+import { closeSync, openSync } from 'node:fs'
+import { bytesCodec, MemoryNetwork, RaftNode } from 'helios-raft'
+import { levelStorage } from 'helios-raft/level'
+import { walStorage } from 'helios-raft/wal'
+
+const [, , directory, store] = process.argv
+const isLevel = store === 'level'
+const held = []
+
+function takeAll() {
+  try {
+    for (;;) held.push(openSync(process.execPath, 'r'))
+  } catch (error) {
+    if (error.code !== 'EMFILE') throw error
+  }
+}
+
+async function start() {
+  const machine = {
+    count: 0,
+    apply: () => ++machine.count,
+    async *snapshot() {
+      yield Uint8Array.of(machine.count)
+    },
+    async restore(chunks) {
+      for await (const chunk of chunks) machine.count = chunk[0]
+    },
+  }
+  const node = new RaftNode({
+    ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport: new MemoryNetwork().transport('a') },
+    ...{ codec: bytesCodec, stateMachine: machine, snapshot: { trailingEntries: 0 } },
+    ...(isLevel ? levelStorage({ directory }) : walStorage({ directory, segmentBytes: 512 * 1024 })),
+  })
+  await node.start()
+  await node.ready({ timeoutMs: 20_000 })
+  return { node, machine }
+}
+
+const { node } = await start()
+takeAll()
+// LevelDB is only safe from the clients that are there already.
+const clients = isLevel ? undefined : setInterval(takeAll, 1)
+let answered = 0
+// Many more segments and snapshots than the reserve has descriptors.
+for (let round = 0; round < 20; round++) {
+  for (let left = 5; left > 0; left--)
+    answered = (await node.propose(new Uint8Array(128 * 1024), { timeoutMs: 20_000 })).result
+  await node.takeSnapshot({ timeoutMs: 20_000 })
+}
+await node.stop()
+clearInterval(clients)
+for (const descriptor of held) closeSync(descriptor)
+const again = await start()
+await again.node.stop()
+console.log(JSON.stringify({ answered, restored: again.machine.count }))

@@ -1,0 +1,32 @@
+// An error of a store names what has run out.
+import { statfsSync } from 'node:fs'
+import { expect, test, vi } from 'vitest'
+import { fileFailure } from '../../../src/stores/files/directory.js'
+import { databaseFailure } from '../../../src/stores/level/failures.js'
+
+vi.mock('node:fs', async (original) => ({ ...(await original<object>()), statfsSync: vi.fn() }))
+
+const systemError = (code: string): Error => Object.assign(new Error(code), { code, path: '/data/wal/unfinished' })
+const NO_SPACE_IN_LEVEL = new Error('IO error: /data/log/000009.log: No space left on device')
+
+test.each([
+  ['EMFILE', /ulimit -n/],
+  ['ENFILE', /whole machine .*fs\.file-max/],
+  ['EDQUOT', /quota/],
+  ['EIO', /Check the disk/],
+])('%s is explained by %s', (code, advice) => {
+  expect(fileFailure('A write failed', systemError(code)).message).toMatch(advice)
+})
+
+test.each([
+  ['no inodes, and space', { files: 3_000, ffree: 0, bavail: 100_000 }, /0 of its 3000 inodes .*409 MB/],
+  ['inodes, and no space', { files: 3_000, ffree: 2_000, bavail: 0 }, /its free space/],
+  ['neither', { files: 3_000, ffree: 0, bavail: 0 }, /its free space/],
+  ['no count of inodes', { files: 0, ffree: 0, bavail: 100_000 }, /its free space/],
+])('"no space left" on a file system with %s is explained as that by both stores', (_, counts, advice) => {
+  vi.mocked(statfsSync).mockReturnValue({ ...counts, bsize: 4096 } as never)
+  expect(fileFailure('A write failed', systemError('ENOSPC')).message).toMatch(advice)
+  expect(statfsSync).toHaveBeenLastCalledWith('/data/wal')
+  expect(databaseFailure("'/data'", 'A write', NO_SPACE_IN_LEVEL).message).toMatch(advice)
+  expect(statfsSync).toHaveBeenLastCalledWith('/data/log')
+})
