@@ -4,6 +4,7 @@ import type { Access } from '../access/access.js'
 import type { Administration } from '../admin/administration.js'
 import type { AtlasOptions } from '../config/options.js'
 import type { Address } from '../config/values.js'
+import type { ClientDescriptors } from '../doors/client-descriptors.js'
 import type { ClientFaults } from '../doors/client-faults.js'
 import type { DiskRoom } from '../node/disk-room.js'
 import type { Writer } from '../node/writer.js'
@@ -31,6 +32,8 @@ export interface HttpAppOptions {
   readonly hasOnlyMetrics?: boolean
   /** Room on the disk of the log. @defaultValue not told */
   readonly diskRoom?: () => Promise<DiskRoom | null>
+  /** Shared with the other ports. @defaultValue no limit */
+  readonly descriptors?: ClientDescriptors | undefined
   /** What browsers see at `/`. @defaultValue nothing */
   readonly page?: Page
   /** Joins the traces of clients. @defaultValue none */

@@ -39,7 +39,7 @@ export class HttpServer {
   /** @param door - TLS in front of it */
   constructor(options: HttpAppOptions, door: Door | null = null, maxConnections: number = MAX_CONNECTIONS) {
     this.#address = options.address
-    const places = new Places(maxConnections)
+    const places = new Places(maxConnections, options.descriptors)
     const turns = new TurnBudget({ now: () => performance.now() })
     const makeRoom = async (bytes: number): Promise<void> => {
       if (turns.isSpent) await turns.next()
@@ -77,6 +77,7 @@ export class HttpServer {
     places.watch(this.#server)
     if (options.faults !== undefined) watchClientErrors(this.#server, options.faults)
     door?.guard(this.#server)
+    options.descriptors?.guard(this.#server)
   }
 
   /** Rejects with the system's error. */

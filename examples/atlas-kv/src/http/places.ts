@@ -3,6 +3,7 @@
 // are let in, for probes alone, so that a busy server never looks dead.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import type { ClientDescriptors } from '../doors/client-descriptors.js'
 
 /** Connections beyond the limit that only probes may use. */
 const SPARE = 64
@@ -18,6 +19,7 @@ interface Exchange {
 
 export class Places {
   readonly #max: number
+  readonly #descriptors: ClientDescriptors | undefined
   /** The last request of each connection, null before the first; the connections that were heard longest ago come first. */
   readonly #exchanges = new Map<Socket, Exchange | null>()
   readonly #spare = new WeakSet<Socket>()
@@ -26,7 +28,8 @@ export class Places {
   #comeCount = 0
   #quiet: Promise<void> | null = null
 
-  constructor(max: number) {
+  constructor(max: number, descriptors?: ClientDescriptors) {
+    this.#descriptors = descriptors
     this.#max = max
   }
 
@@ -90,7 +93,8 @@ export class Places {
 
   #take(socket: Socket): void {
     this.#comeCount += 1
-    if (this.#exchanges.size >= this.#max && !this.#makePlace()) {
+    const { size } = this.#exchanges
+    if ((size >= this.#max || this.#descriptors?.isShort(size) === true) && !this.#makePlace()) {
       if (this.#exchanges.size >= this.#max + SPARE) return void socket.destroy()
       this.#spare.add(socket)
     }

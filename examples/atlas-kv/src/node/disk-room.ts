@@ -8,6 +8,9 @@ export interface DiskRoom {
   /** What a program without special rights can still write. */
   readonly freeBytes: number
   readonly sizeBytes: number
+  /** How many more files it takes, and how many in all; both 0 where the file system has no such limit. */
+  readonly freeInodes: number
+  readonly inodes: number
 }
 
 /** The answer is null where the system doesn't tell, or not soon. */
@@ -23,8 +26,8 @@ export function diskRoomOf(directory: string): () => Promise<DiskRoom | null> {
 
 async function roomOf(directory: string): Promise<DiskRoom | null> {
   try {
-    const { bsize, bavail, blocks } = await statfs(directory)
-    return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize }
+    const { bsize, bavail, blocks, ffree, files } = await statfs(directory)
+    return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize, freeInodes: ffree, inodes: files }
   } catch {
     return null
   }

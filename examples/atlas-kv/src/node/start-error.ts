@@ -15,7 +15,7 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ['ENOTDIR', 'a part of the path is a file; choose another directory'],
   ['EISDIR', 'it is a directory; name a file'],
   ['EEXIST', 'a file is in its place; choose another directory'],
-  ['ENOSPC', 'the disk is full; make room or choose another disk'],
+  ['ENOSPC', 'the disk is full, or has no inodes left (df -i); make room or choose another disk'],
   ['EROFS', 'the disk is read-only; choose another directory'],
   ['ECONNREFUSED', 'nothing listens there; is the node up, and does it have HTTP (--http)?'],
   ['ETIMEDOUT', 'nothing answers there; is the machine up, and the port open?'],

@@ -6,6 +6,7 @@ import type { RaftNode } from 'helios-raft'
 import type { Access } from '../access/access.js'
 import type { Administration } from '../admin/administration.js'
 import { type Address, formatAddress } from '../config/values.js'
+import type { ClientDescriptors } from '../doors/client-descriptors.js'
 import type { ClientFaults } from '../doors/client-faults.js'
 import type { Door } from '../doors/door.js'
 import { Gatekeeper } from '../doors/gatekeeper.js'
@@ -37,6 +38,8 @@ export interface RespServerOptions {
   readonly isRaftEnabled?: boolean
   /** TLS in front of it. */
   readonly door?: Door | null | undefined
+  /** Shared with the other ports. @defaultValue no limit */
+  readonly descriptors?: ClientDescriptors | undefined
   readonly version: string
   /** Log time now, ms. TTLs are counted from it. */
   readonly logTime: () => number
@@ -83,6 +86,7 @@ export class RespServer {
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket))
     options.access.onChange(() => this.#endWithdrawn())
     options.door?.guard(this.#server)
+    options.descriptors?.guard(this.#server)
   }
 
   /** Answers LOADING until `serve`. Rejects with the system's error. */
@@ -151,8 +155,9 @@ export class RespServer {
 
   #accept(socket: Socket): void {
     this.#host.counters.connectionsReceived += 1
-    const { maxConnections = MAX_CONNECTIONS } = this.#options
-    if (this.#connections.size >= maxConnections && !this.#makePlace()) {
+    const { maxConnections = MAX_CONNECTIONS, descriptors } = this.#options
+    const { size } = this.#connections
+    if ((size >= maxConnections || descriptors?.isShort(size) === true) && !this.#makePlace()) {
       this.#host.counters.connectionsRejected += 1
       turnAway(socket)
       return

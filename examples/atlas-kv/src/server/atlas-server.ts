@@ -10,6 +10,7 @@ import type { AtlasOptions } from '../config/options.js'
 import { NEW_STORE } from '../config/store.js'
 import type { Address } from '../config/values.js'
 import { formatAddress, isWildcard } from '../config/values.js'
+import { ClientDescriptors } from '../doors/client-descriptors.js'
 import { ClientFaults } from '../doors/client-faults.js'
 import { NodeClient } from '../doors/node-client.js'
 import { diskRoomOf } from '../node/disk-room.js'
@@ -93,6 +94,7 @@ export class AtlasServer {
       readConsistency: options.readConsistency,
       followerWrites: options.followerWrites,
       faults,
+      descriptors: new ClientDescriptors({ logger, now }),
       report: unexpectedErrors(logger, now),
     }
     this.#resp = new RespServer({

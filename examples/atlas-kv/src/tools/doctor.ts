@@ -9,6 +9,7 @@ import { ANSWER_MS, askMembers, type Inquiry } from './cluster-status.js'
 
 /** A disk with less free than that, and less than its share, is nearly full. */
 const MOST_WORRYING_BYTES = 5_000_000_000
+const MOST_WORRYING_INODES = 10_000
 const WORRYING_SHARE = 0.05
 const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice']
 
@@ -100,10 +101,23 @@ function withHint(found: Finding, { nodes }: Inquiry['cluster']): Finding {
 
 /** A node whose disk is full stops, and can't say so any more: it is told before. */
 function disk(status: RaftStatus): readonly Finding[] {
-  const { freeBytes, sizeBytes } = ((status as { readonly disk?: unknown }).disk ?? {}) as Partial<DiskRoom>
+  const room = ((status as { readonly disk?: unknown }).disk ?? {}) as Partial<DiskRoom>
+  const space = fewBytes(status.id, room)
+  // A file system that makes inodes as it needs them has few once its space is gone.
+  return space.length > 0 ? space : fewInodes(status.id, room)
+}
+
+function fewInodes(id: string, { freeInodes, inodes }: Partial<DiskRoom>): readonly Finding[] {
+  if (typeof freeInodes !== 'number' || typeof inodes !== 'number') return []
+  if (freeInodes >= MOST_WORRYING_INODES || freeInodes >= WORRYING_SHARE * inodes) return []
+  const cause = `The disk of '${id}' takes few more files: ${freeInodes} of ${inodes} inodes are free (df -i).`
+  const mend = 'Remove files there, however small: a node that can make no file stops, and the others go on without it.'
+  return [{ kind: 'fullDisk', severity: 'warning', cause, mend, members: [id] }]
+}
+
+function fewBytes(id: string, { freeBytes, sizeBytes }: Partial<DiskRoom>): readonly Finding[] {
   if (typeof freeBytes !== 'number' || typeof sizeBytes !== 'number') return []
   if (freeBytes >= MOST_WORRYING_BYTES || freeBytes >= WORRYING_SHARE * sizeBytes) return []
-  const { id } = status
   const cause = `The disk of '${id}' is nearly full: ${megabytes(freeBytes)} of ${megabytes(sizeBytes)} MB are free.`
   const mend =
     'Make room, or give it a larger disk: a node that can write no more stops, and the others go on without it.'

@@ -81,6 +81,16 @@ describe('atlasctl doctor', () => {
     expect(isHealthy).toBe(false)
   })
 
+  it('warns of a disk that takes few more files, unless its file system counts none', async () => {
+    const space = { freeBytes: 1e10, sizeBytes: 1e10 }
+    const disks = { a: [0, 0], b: [12, 3_000], c: [150, 3_000] } as Record<string, number[]>
+    const doctor = await serve(['a', 'b', 'c'], (id, status) => {
+      return { disk: { ...space, freeInodes: disks[id]![0], inodes: disks[id]![1] }, ...status }
+    })
+    const text = "warning: The disk of 'b' takes few more files: 12 of 3000 inodes are free (df -i)."
+    expect(await doctor('simple')).toEqual({ text, isHealthy: false })
+  })
+
   it('examines the cluster also when one of the nodes that are named is down, be it the first', async () => {
     const doctor = await serve(['a', 'b', 'c'])
     const place = await deadPlace()

@@ -1,0 +1,55 @@
+// More idle clients than the process may have open files. They stay, and the node writes new segments and snapshots all the same.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { connect } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { freePorts } from './atlas-process.js'
+
+const ATLASD = fileURLToPath(new URL('../../bin/helios-atlasd.js', import.meta.url))
+const VALUE = 'x'.repeat(500_000)
+const SET = `*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${VALUE.length}\r\n${VALUE}\r\n`
+
+/** A server under `ulimit -n 100`. */
+async function startLimited(store: string) {
+  const directory = await mkdtemp(join(tmpdir(), 'atlas-idle-'))
+  const [resp = 0, http = 0, raft = 0] = await freePorts(3)
+  const places = ['--listen', `127.0.0.1:${resp}`, '--http', `127.0.0.1:${http}`, '--raft-addr', `127.0.0.1:${raft}`]
+  const flags = [...places, '--data-dir', directory, '--store', store, '--snapshot-threshold', '20']
+  const server = spawn('sh', ['-c', 'ulimit -n 100; exec "$@"', 'sh', process.execPath, ATLASD, ...flags])
+  const ended = once(server, 'exit')
+  onTestFinished(async () => {
+    server.kill('SIGKILL')
+    await ended
+    await rm(directory, { recursive: true, force: true })
+  })
+  let log = ''
+  for (const stream of [server.stdout, server.stderr]) stream.on('data', (text) => (log += text))
+  await vi.waitFor(() => expect(log).toContain('Serving clients'), { timeout: 30_000 })
+  return { resp, http, log: () => log }
+}
+
+it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
+  'a server on %s turns clients away before they take the files of its log, and says so',
+  { timeout: 120_000 },
+  async (store) => {
+    const { resp, http, log } = await startLimited(store)
+    const writer = connect(resp, '127.0.0.1')
+    const write = async (): Promise<string> => {
+      writer.write(SET)
+      return String((await once(writer, 'data'))[0])
+    }
+    expect(await write()).toBe('+OK\r\n')
+    const idle = Array.from({ length: 150 }, () => connect(resp, '127.0.0.1').on('error', () => undefined))
+    onTestFinished(() => [writer, ...idle].forEach((socket) => void socket.destroy()))
+    const told = await Promise.any(idle.map((socket) => once(socket, 'data')))
+    expect(String(told[0])).toBe('-ERR max number of clients reached\r\n')
+    for (let count = 0; count < 80; count++) expect(await write()).toBe('+OK\r\n')
+    expect((await fetch(`http://127.0.0.1:${http}/admin/status`)).status).toBe(200)
+    expect(log().match(/Clients are turned away.*ulimit -n/g)).toHaveLength(1)
+    expect(log()).not.toMatch(/EMFILE|Snapshot failed/)
+  },
+)
