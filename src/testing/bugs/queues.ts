@@ -71,10 +71,13 @@ export const QUEUE_BUGS: BugTable = {
     'the jobs of a group run side by side whatever atOncePerGroup says',
     misread((command) => (command.type === 'room' ? { ...command, atOncePerGroup: undefined } : command)),
   ),
-  'id-counts-twice': bug(
-    'a job is added although one of its id is there',
-    misread((command) => (command.type === 'add' ? { ...command, id: undefined } : command)),
-  ),
+  'id-counts-twice': bug('a job is added in place of the one of its id that is there', (queues) => {
+    const apply = queues.apply.bind(queues)
+    queues.apply = (command, process, context) => {
+      if (command.type === 'add') apply({ type: 'cancel', queue: command.queue, id: command.id ?? '' }, process, context)
+      return apply(command, process, context)
+    }
+  }),
   'delay-ignored': bug(
     'a job that was added for later begins at once',
     misread((command) => (command.type === 'add' ? { ...command, inMs: 0 } : command)),
