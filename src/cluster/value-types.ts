@@ -10,15 +10,25 @@ export type Frozen<V> = StillAssignable<V> | { 0: V }[OnlyIfGeneric<StillAssigna
 /** An array in a frozen value. Unlike `readonly T[]` it is assignable to `T[]`. */
 export interface FrozenArray<T> extends Array<T> {
   readonly [index: number]: T
+  /** How many elements it has. */
   readonly length: number
+  /** Refused: copy the array first. */
   push(this: never, ...items: T[]): number
+  /** Refused: copy the array first. */
   pop(this: never): T | undefined
+  /** Refused: copy the array first. */
   shift(this: never): T | undefined
+  /** Refused: copy the array first. */
   unshift(this: never, ...items: T[]): number
+  /** Refused: copy the array first. */
   splice(this: never, start: number, deleteCount?: number, ...items: T[]): T[]
+  /** Refused: copy the array first. */
   sort(this: never, compare?: (a: T, b: T) => number): this
+  /** Refused: copy the array first. */
   reverse(this: never): T[]
+  /** Refused: copy the array first. */
   fill(this: never, value: T, start?: number, end?: number): this
+  /** Refused: copy the array first. */
   copyWithin(this: never, target: number, start: number, end?: number): this
 }
 
