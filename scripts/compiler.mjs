@@ -7,7 +7,7 @@ const at = (path) => fileURLToPath(new URL(`../${path}`, import.meta.url))
 const timeOf = (file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0
 
 /** For Node to run. */
-export const COMPILER = at('node_modules/typescript-native/bin/tsc')
+export const COMPILER = fileURLToPath(new URL('../node_modules/typescript-native/bin/tsc', import.meta.url))
 
 /** Below `dist`: what scripts/commonjs.mjs makes of the compiled library. */
 export const COMMONJS = 'commonjs'
