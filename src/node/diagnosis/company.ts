@@ -1,6 +1,6 @@
 // What only several nodes together can tell: who is down, who is looked for in the wrong place, who can't be heard, who lags.
 import type { Member, NodeId } from '../../core/types.js'
-import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../driver/large-message-words.js'
+import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-words.js'
 import type { PeerStatus } from '../driver/peer-status.js'
 import type { RaftStatus } from '../driver/status.js'
 import { lossesBorne, weakerHalf } from '../rules/losses.js'

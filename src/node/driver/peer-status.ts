@@ -1,6 +1,7 @@
 // What a leader says about each of its peers: how far it is, whether it is heard, and what it has lost.
 import { findMember } from '../../core/configuration.js'
 import { currentConfiguration } from '../../core/core.js'
+import { peersWithoutEntries } from '../../core/large-messages.js'
 import { heardAt, type LostEntries } from '../../core/progress.js'
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, Member, NodeId } from '../../core/types.js'
@@ -47,6 +48,8 @@ export interface PeerStatus {
 const SILENT_TIMEOUTS = 2
 /** A peer that is refused tries again within that time, ms. */
 const REFUSED_FOR_MS = 30_000
+/** For how long a node that handed over because of lost entries says so, ms. Where all links lose them, only former leaders know. */
+const REMEMBERED_MS = 60_000
 
 /** What beside the core's state goes into the status of a peer. */
 export interface PeerStatusFacts extends PeerFacts, LogFacts {
@@ -78,6 +81,15 @@ export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerS
     lagBytes: lagBytesOf(progress.matchIndex, state, facts),
     lostEntries: progress.lostEntries === null ? null : { ...progress.lostEntries },
   }))
+}
+
+/** The peers to which this node loses large messages, as far as it knows. */
+export function largeMessagesLostTo(state: CoreView, electionTimeoutMs: number): readonly NodeId[] {
+  const { escape, now } = state
+  const remembered = escape !== null && now - escape.at < REMEMBERED_MS ? escape.peers : []
+  // A leader sees for itself when a peer has everything again.
+  const open = remembered.filter((id) => (state.progress.get(id)?.matchIndex ?? -1) < state.log.lastIndex)
+  return [...new Set([...peersWithoutEntries(state, electionTimeoutMs), ...open])]
 }
 
 /** Whoever is refused with an empty store under the id of a member that had another one is that member, without its disk. */

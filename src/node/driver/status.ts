@@ -16,9 +16,9 @@ import { successorOf } from '../../core/storage-stall.js'
 import { systemCodeOf } from '../rules/failures.js'
 import { lossesBorne, weakerHalf } from '../rules/losses.js'
 import { oneLine } from '../../values.js'
-import { LARGE_MESSAGES_ADVICE, largeMessagesLostTo, largeMessagesText } from './large-message-words.js'
+import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-words.js'
 import { standstillText } from './old-disk-words.js'
-import { type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
+import { largeMessagesLostTo, type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
 import type { Standstill } from './standstill.js'
 
 /** A node at one moment. Indexes are those of the log; times are ms. */

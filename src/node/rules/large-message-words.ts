@@ -1,0 +1,13 @@
+// What log, status and `diagnose` say where small messages pass and large ones don't (H132).
+import type { NodeId } from '../../core/types.js'
+
+/** What to do about it. */
+export const LARGE_MESSAGES_ADVICE: string =
+  'Most often an MTU is wrong, on a VPN, an overlay network or a switch without jumbo frames: try ping with large packets that ' +
+  'may not be fragmented.'
+
+/** One sentence. */
+export function largeMessagesText(id: NodeId, peers: readonly NodeId[]): string {
+  const names = peers.map((peer) => `'${peer}'`).join(', ')
+  return `Large messages get lost between '${id}' and ${names}: heartbeats are answered, but entries don't arrive.`
+}
