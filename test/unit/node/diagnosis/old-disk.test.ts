@@ -80,7 +80,7 @@ describe('a member whose disk was put back', () => {
     expect(said('a', /forgotten|repaired/)).toEqual([`warn ${LOSS}. It is being repaired`])
     expect(lossOf(cluster, 'b')).toEqual({ firstIndex: 4, lastIndex: 8, isRepaired: false })
     expect(lossOf(cluster, 'c')).toBeNull()
-    expect(cluster.node('b').status().explanation).toContain('it has applied 0 of 8 entries')
+    expect(cluster.node('b').status().explanation).toContain('it has applied 3 of 8 entries')
     expect(found(cluster.node('a'))).toMatchObject([
       { kind: 'lostEntries', severity: 'warning', cause: `${LOSS}.`, members: ['b'] },
     ])
