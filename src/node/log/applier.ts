@@ -1,7 +1,7 @@
 // Applies committed, durable entries to the state machine, in order and one at a time (H76), and runs reads between two
 // of them (H130). Yields to the event loop within a time budget, so that heartbeats go on under load (H16). No entry is
 // ever skipped: an error in the state machine stops the node (H75).
-import type { LogEntry, LogIndex } from '../../core/types.js'
+import type { LogEntry, LogIndex, Term } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { ApplyWatch } from './apply-watch.js'
 import type { EntryCache } from './entry-cache.js'
@@ -32,6 +32,7 @@ export class Applier {
   readonly #context: ApplierContext
   #appliedIndex: LogIndex
   #appliedTimestamp: number
+  #appliedTerm: Term | null = null
   #appliedBytes = 0
   /** A snapshot is replacing the state: nothing is applied and no query runs. */
   #isPaused = false
@@ -66,6 +67,11 @@ export class Applier {
   /** Timestamp of the entry at `appliedIndex`. */
   get appliedTimestamp(): number {
     return this.#appliedTimestamp
+  }
+
+  /** Term of that entry; null while it is the last one of a snapshot that was restored. */
+  get appliedTerm(): Term | null {
+    return this.#appliedTerm
   }
 
   /** Payload of the entries applied since the start, bytes. */
@@ -108,6 +114,7 @@ export class Applier {
   /** The state machine now holds the snapshot of `index`. Goes on with the entries after it. */
   jump(index: LogIndex, timestamp: number): void {
     this.#appliedIndex = index
+    this.#appliedTerm = null
     this.#appliedTimestamp = timestamp
     this.#target = index
     this.#reported = index
@@ -219,6 +226,7 @@ export class Applier {
 
   #applied(entry: LogEntry, result: unknown): void {
     this.#appliedIndex = entry.index
+    this.#appliedTerm = entry.term
     this.#appliedTimestamp = entry.timestamp
     this.#appliedBytes += entry.data.length
     this.#wire.onApplied(entry.index, entry.term, result)

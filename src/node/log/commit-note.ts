@@ -1,11 +1,11 @@
 // Tells the log store now and then how far the log is committed, so that the next start applies as much without a leader. It names
 // what is applied, which is committed and durable here, and which the state machine is known to get through. Nothing waits for it.
-import { termAt } from '../../core/log-trail.js'
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { storeError } from '../rules/failures.js'
 import type { LogWire } from '../wire/wire.js'
+import type { Applier } from './applier.js'
 import type { LogReader } from './log-reader.js'
 
 /** Least time between two notes, ms. */
@@ -14,14 +14,16 @@ export const COMMIT_NOTE_MS = 1_000
 export class CommitNote {
   readonly #wire: LogWire
   readonly #reader: Pick<LogReader, 'noteCommitted'>
+  readonly #applier: Applier
   /** What the stores know to be committed. */
   #notedIndex: LogIndex
   #notBefore = Number.NEGATIVE_INFINITY
   #isUnderWay = false
 
-  constructor(wire: LogWire, reader: Pick<LogReader, 'noteCommitted'>) {
+  constructor(wire: LogWire, reader: Pick<LogReader, 'noteCommitted'>, applier: Applier) {
     this.#wire = wire
     this.#reader = reader
+    this.#applier = applier
     this.#notedIndex = wire.state.commitIndex
   }
 
@@ -43,10 +45,10 @@ export class CommitNote {
 
   /** Returns whether there was anything new. */
   #noteApplied(): boolean {
-    const { appliedIndex: index, state } = this.#wire
-    const term = index > this.#notedIndex ? termAt(state.log, index) : null
-    if (term !== null) this.#note({ index, term })
-    return term !== null
+    const { appliedIndex: index, appliedTerm: term } = this.#applier
+    if (term === null || index <= this.#notedIndex) return false
+    this.#note({ index, term })
+    return true
   }
 
   #note(position: LogPosition): void {

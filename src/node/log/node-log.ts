@@ -61,7 +61,7 @@ export class NodeLog implements Room {
     this.#writer = new LogWriter(wire, this.#watch, answersWait)
     const { cache, reader, budget } = this
     this.#applier = new Applier(wire, { cache, reader, budget, watch: this.#applyWatch }, appliedTimestamp)
-    this.#commitNote = new CommitNote(wire, reader)
+    this.#commitNote = new CommitNote(wire, reader, this.#applier)
   }
 
   get appliedIndex(): LogIndex {

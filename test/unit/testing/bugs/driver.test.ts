@@ -65,6 +65,7 @@ describe('a seeded bug of the driver', () => {
       isSessionAnswerKept: (rules) => rules.isSessionAnswerKept(),
       keepsSessionsInSnapshots: (rules) => rules.keepsSessionsInSnapshots(),
       sequenceOfAttempt: (rules) => rules.sequenceOfAttempt(3, 2),
+      compactableIndex: (rules) => rules.compactableIndex({ byEntries: 3, byBytes: 7 }),
       maySendRange: (rules) => rules.maySendRange(false),
       endsMessage: (rules) => rules.endsMessage(0, true),
       asksFirst: (rules) => rules.asksFirst(true),

@@ -14,7 +14,11 @@ function contracted(): {
   const problems: string[] = []
   const inner = new MemoryLogStore()
   const world = { isWriting: false }
-  const contract = { isWriting: () => world.isWriting, onMisuse: (problem: string) => void problems.push(problem) }
+  const contract = {
+    isWriting: () => world.isWriting,
+    sizeBytes: () => 0,
+    onMisuse: (problem: string) => void problems.push(problem),
+  }
   return { store: new ContractedStore(inner, contract), inner, problems, world }
 }
 
