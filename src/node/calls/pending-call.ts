@@ -203,10 +203,7 @@ export class PendingCalls {
     this.#isLeaderSilent = isLeaderSilent
   }
 
-  /**
-   * What to append to the error of a call that no leader has answered; empty while one is heard. A learner goes on knowing its
-   * last leader when all voters are gone.
-   */
+  /** What to append to the error of a call that no leader has answered; empty while one is heard. */
   whyUnanswered(isLeaderless: boolean): string {
     return isLeaderless || this.#isLeaderSilent() ? `. ${this.#explain() ?? 'No leader is known.'}` : ''
   }

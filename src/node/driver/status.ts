@@ -262,7 +262,7 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   if (!isQuorumOk(state, facts)) {
     const within = `within ${settings.electionTimeoutMs} ms`
     if (state.role === 'leader') return `This leader heard no quorum of ${votersText(state)} ${within}.${hint}`
-    // A learner holds no election, so it remembers its last leader however long that is gone.
+    // A node without a vote holds no election.
     return isVoter(state.quorum, options.id)
       ? `The leader '${state.leaderId}' was not heard ${within}: an election is near.${hint}`
       : `The leader '${state.leaderId}' was not heard ${within}, and ${explainNoVote(state, facts)}${hint}`

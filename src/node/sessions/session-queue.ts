@@ -49,6 +49,10 @@ export class SessionQueue implements SessionStepOwner {
     this.#proposals = proposals
   }
 
+  get isLeaderless(): boolean {
+    return this.#wire.state.leaderId === null
+  }
+
   /** Called before a call gets its sequence. @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE, RAFT_STOPPED */
   checkRoom(sizeBytes: number): void {
     if (this.calls.refusesNew)

@@ -12,6 +12,8 @@ import type { SessionRefusal, SessionReply } from '../replicated/session-table.j
 /** What a step needs of its queue. */
 export interface SessionStepOwner {
   readonly calls: PendingCalls
+  /** This node knows no leader. */
+  readonly isLeaderless: boolean
   /** Null where nobody traces. */
   readonly spans: Spans | null
   released(step: SessionStep): void
@@ -123,7 +125,10 @@ export class SessionStep extends PendingCall<unknown> {
     // That the last attempt was refused says nothing about the earlier ones.
     const isRepeated = isInDoubt && failure?.outcome === 'rejected'
     const waited = failure === null ? 'it waited behind earlier calls' : 'it was being sent again'
-    const why = failure === null || isRepeated ? waited + this.#owner.calls.whyUnanswered(false) : failure.message
+    const why =
+      failure === null || isRepeated
+        ? waited + this.#owner.calls.whyUnanswered(this.#owner.isLeaderless)
+        : failure.message
     const { code, how } = earlyEnd(reason, !isInDoubt && isRaftError(failure, 'RAFT_NO_LEADER'))
     const text = endText(`${how} before ${this.plan.what} was answered: ${why}`, reason, cause)
     return this.#errorOf(code, text, { isInDoubt, cause })

@@ -27,7 +27,7 @@ it('names the reason of the status, in a proposal, a read, a session and a backu
   expect(said).toMatch(/^No leader is known: this node asks whether it could win/)
 })
 
-it('names the voters that a learner misses, though it never learns that its leader is gone', async () => {
+it('names the voters that a learner misses, also in a call that waits for an earlier one of its session', async () => {
   cluster = await new TestCluster().start()
   const node = cluster.node('c')
   await cluster.settled(cluster.leader.demote('c'))
