@@ -74,7 +74,8 @@ export class LocalCluster implements Cluster {
     return this.#maps.map(name)
   }
 
-  queue<Data = unknown, Result = void>(name: string): Queue<Data, Result> {
+  queue<Data = unknown, Result = unknown>(name: string, ...more: readonly unknown[]): Queue<Data, Result> {
+    if (isOptions(more[0])) refuse('queue takes only a name: give options to add and work')
     return new ClusterQueue(this.#queues, name)
   }
 
@@ -102,6 +103,8 @@ export class LocalCluster implements Cluster {
   }
 
   once(key: string, options: { readonly forMs: number }, task: (held: Held) => Promise<void> | void): Promise<boolean> {
+    // While the close waits for the jobs of queues: it would take the job from the others, and then cut it short.
+    if (this.#closed !== null) return Promise.reject(new RaftError('RAFT_STOPPED', 'the cluster was closed here'))
     return this.#jobs.once(key, options, task)
   }
 
@@ -123,7 +126,8 @@ export class LocalCluster implements Cluster {
   }
 
   health(): Health {
-    return this.#members.health()
+    const health = this.#members.health()
+    return this.#closed === null ? health : { ...health, ready: false, isClosing: true }
   }
 
   async close(options: CloseOptions = {}): Promise<void> {

@@ -55,7 +55,7 @@ export interface RunCoordinatorOptions {
   readonly onLost?: ((run: LostRun) => void) | undefined
 }
 
-type CronCluster = Pick<Cluster, 'once' | 'runOf' | 'map' | 'lock'>
+type CronCluster = Parameters<typeof runCoordinator>[0]
 
 /** A run that this process asks for, or has. */
 interface OwnRun extends Run {
@@ -77,7 +77,7 @@ const DECIDED = new Error('another process has decided the run')
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function runCoordinator(
-  cluster: Pick<Cluster, 'once' | 'runOf' | 'map' | 'lock'>,
+  cluster: Pick<Cluster, 'once' | 'runOf' | 'map' | 'lock'> & Partial<Pick<Cluster, 'health'>>,
   options: RunCoordinatorOptions = {},
 ): RunCoordinator {
   checkKeys(options, ['tasks', 'onLost'], 'option of runCoordinator')
@@ -113,6 +113,8 @@ class Coordinator implements RunCoordinator {
   async #ask(asked: Run, forMs: number, begin: () => void): Promise<void> {
     const { key, name } = asked
     const waitMs = longestWaitMs(forMs)
+    // It would take the run from the others, and then not begin it.
+    if (this.#cluster.health?.().isClosing) return
     if (this.#own.has(key) || isDecided(this.#cluster.map<Runs>(MAP).get(name) ?? NO_RUNS, asked)) return
     const callOff = (): void => void (run.isCalledOff = true)
     const on = { complete: callOff, 'task:stopped': callOff, 'task:failed': callOff }

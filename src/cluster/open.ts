@@ -25,6 +25,8 @@ import { WaitReport } from './wait-report.js'
 
 /** The state of the layer, beside those of the application. */
 const PART = 'cluster'
+/** Set by queues/thread-program.ts. */
+const IN_JOB_THREAD = Symbol.for('helios-raft/job thread')
 
 /**
  * Makes this process a part of a cluster. Resolves when it runs and listens; what is called then waits, within its deadline, until
@@ -45,6 +47,9 @@ const PART = 'cluster'
  * await cluster.close()
  */
 export async function openCluster(options: ClusterOptions): Promise<Cluster> {
+  if (IN_JOB_THREAD in globalThis) {
+    refuse('openCluster is called in the thread of a job: let the module of the job import nothing that opens the cluster')
+  }
   const logger = options?.node?.logger ?? consoleLogger('warn')
   const waits = new WaitReport(logger)
   const resolved = await resolveClusterOptions(options, (warning) => waits.warned(warning))

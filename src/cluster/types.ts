@@ -94,7 +94,7 @@ export interface Cluster extends AsyncDisposable {
    * await job.result() // sending welcome
    * await cluster.close()
    */
-  queue<Data = unknown, Result = void>(name: IfPlain<Data, string>): Queue<Data, Result>
+  queue<Data = unknown, Result = unknown>(name: IfPlain<Data, IfPlain<Result, string>>): Queue<Data, Result>
   /** The queues that have a job, a worker or a schedule, or are paused, by name, as far as this process has heard. */
   queues(): readonly QueueSummary[]
   /**
@@ -153,6 +153,8 @@ export interface Health {
    * rollout stops the next process only when that is safe. Then it stays true as long as this process is served.
    */
   readonly ready: boolean
+  /** There from the call of `close` on. This process is then not `ready`. */
+  readonly isClosing?: true
   /** The same in words: `3 of 3 voters answer: one more may fail`. */
   readonly text: string
 }
