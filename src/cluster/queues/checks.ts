@@ -1,7 +1,16 @@
 // What a caller may give to a queue, as the commands that it becomes, and how the caller hears of a bound.
 import { encodePlain } from '../../codec/msgpack.js'
 import { RaftError } from '../../errors.js'
-import { checkCount, checkFunction, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
+import type { CallOptions } from '../../node/options/call-options.js'
+import {
+  checkCount,
+  checkFunction,
+  checkGivenKeys,
+  checkMethods,
+  checkObject,
+  refuse,
+  show,
+} from '../../option-checks.js'
 import { checkName } from '../names.js'
 import { MAX_SPAN_MS } from '../state/command-form.js'
 import type { AddCommand, FullQueues, JobTemplate } from '../state/queues/commands.js'
@@ -70,6 +79,14 @@ export function checkWorkOptions(options: WorkOptions): void {
     refuse(`atOnce is ${options.atOnce}: a process runs up to ${jobsOfProcess} jobs at a time, so start more processes`)
   }
   spanOf('closeMs', options.closeMs, 0)
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION */
+export function checkResultOptions(options: CallOptions): void {
+  checkOptions(options, ['timeoutMs', 'signal'], 'result')
+  const { timeoutMs, signal } = options
+  if (timeoutMs !== Number.POSITIVE_INFINITY) spanOf('timeoutMs', timeoutMs, 0)
+  if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
 }
 
 /** The same call succeeds only when jobs have ended, or something was removed. */

@@ -1,10 +1,11 @@
 // Jobs as callers see them, and those in this process that wait to hear of one: `result` and `watch`.
 import { RaftError } from '../../errors.js'
-import { type CallOptions, resolveCallOptions } from '../../node/options/call-options.js'
+import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import type { Engine } from '../engine.js'
 import { bytesOfKept, type KeptBytes, storedValue } from '../state/map-value.js'
 import { type Job, sizeOf } from '../state/queues/job.js'
+import { checkResultOptions } from './checks.js'
 import type { JobInfo } from './types.js'
 
 /** What one watcher may leave unread. */
@@ -55,13 +56,13 @@ export class JobNews {
 
   /** @throws RaftError as `result` of an added job */
   async resultOf(name: JobName, options: CallOptions): Promise<unknown> {
-    const call = resolveCallOptions(options, Number.POSITIVE_INFINITY)
+    checkResultOptions(options)
     const what = `job '${name.id}' of queue '${name.queue}'`
     const own: { end: Job | null | undefined } = { end: undefined }
     const all = this.#awaited.get(name.number) ?? new Set()
     this.#awaited.set(name.number, all.add(own))
     const look = (): Job | null | undefined => (own.end === undefined ? this.#endOf(name) : own.end)
-    const job = await this.#engine.life.waits.until(look, { ...call, what, topic: all }).finally(() => {
+    const job = await this.#engine.life.waits.until(look, { ...options, what, topic: all }).finally(() => {
       all.delete(own)
       if (all.size === 0) this.#awaited.delete(name.number)
     })

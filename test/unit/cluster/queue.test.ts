@@ -376,6 +376,7 @@ it.each<[string, () => unknown]>([
   ['up to 1000 jobs at a time', () => a.work(() => {}, { atOnce: 1_001 })],
   ['croner', () => a.schedule('s', '0 9 * * 1' as never, 1)],
   ['return a later Date', () => a.schedule('s', { next: (after) => after }, 1)],
+  ['timeoutMs is -1', async () => (await stage.settled(a.add(1))).result({ timeoutMs: -1 })],
   ["list is given 'active'", () => a.list('active' as never)],
 ])('a wrong call is told: %s', async (text, call) => {
   await expect((async () => call())()).rejects.toThrow(text)
