@@ -29,6 +29,9 @@ export interface ThreadData {
   readonly aborted: Int32Array
 }
 
+/** So many messages with progress in that time, and the last one later: a tight loop would send more than the event loop can read. */
+const PROGRESS = { messages: 20, ms: 100 }
+
 export const THREAD_PROGRAM: string = `
 import('node:worker_threads').then(async ({ parentPort: port, workerData: { url, aborted } }) => {
   const fail = (error, more) => {
@@ -57,7 +60,15 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
     }
     const throwIfAborted = () => { if (ask('aborted')) throw ask('reason') }
     Object.defineProperties(signal, { aborted: { get: () => ask('aborted') }, throwIfAborted: { value: throwIfAborted } })
-    const progress = (value) => port.postMessage({ type: 'progress', token, value })
+    let [since, count, latest, timer] = [0, 0]
+    const progress = (value) => {
+      const now = performance.now()
+      if (now - since >= ${PROGRESS.ms}) [since, count] = [now, 0]
+      latest = value
+      if (count++ >= ${PROGRESS.messages}) return void (timer ??= setTimeout(() => ((timer = undefined), progress(latest)), ${PROGRESS.ms}))
+      timer = void clearTimeout(timer)
+      port.postMessage({ type: 'progress', token, value })
+    }
     let result
     try {
       result = await work({ id, data, attempt, token, signal, progress })

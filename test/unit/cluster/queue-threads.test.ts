@@ -1,0 +1,25 @@
+// What a worker thread sends to the event loop of its process.
+import { expect, it, onTestFinished } from 'vitest'
+import { Threads } from '../../../src/cluster/queues/threads.js'
+import { ManualClock } from '../node/harness.js'
+
+const STEPS = 200_000
+const MODULE = `export default ({ data, progress }) => {
+  for (let step = 1; step <= data; step++) progress(step)
+  return new Promise(() => {})
+}`
+
+it('a thread that tells its progress in a tight loop floods nobody, and its last word arrives', async () => {
+  const threads = new Threads(new URL(`data:text/javascript,${encodeURIComponent(MODULE)}`), new ManualClock())
+  onTestFinished(() => threads.close())
+  let heard = 0
+  await new Promise<void>((resolve, reject) => {
+    const progress = (step: unknown): void => {
+      heard += 1
+      if (step === STEPS) resolve()
+    }
+    const { signal } = new AbortController()
+    threads.run({ id: 'x', data: STEPS, attempt: 1, token: 1, signal, progress }).catch(reject)
+  })
+  expect(heard).toBeLessThan(STEPS / 20)
+})
