@@ -97,6 +97,15 @@ describe('the bounds of queues', () => {
   })
 })
 
+it('runs still get tokens of their own after a clock has taken log time to the year 2300', () => {
+  const log = new Log()
+  log.timestamp = Date.UTC(2300, 0)
+  log.ask({ type: 'room', worker: 1, room: 2 })
+  for (const id of ['x', 'y']) log.ask({ type: 'add', id, data })
+  const tokens = [...log.table!.jobs.values()].map(({ run }) => run!.token)
+  expect(new Set(tokens.filter(Number.isSafeInteger)).size).toBe(2)
+})
+
 it('a queue command is refused while version 1 is in force, and leaves no trace in its snapshots', async () => {
   const state = new ClusterState()
   expect(() => state.beforePropose(['queues', 1, { type: 'add', queue: 'q', data }])).toThrow('no command')

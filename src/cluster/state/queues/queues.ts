@@ -19,6 +19,8 @@ const YES = { type: 'yes' } as const
 const NO = { type: 'no' } as const
 /** Numbers go on from log time in µs, so that ids and tokens also grow over a backup that was restored. */
 const NUMBERS_PER_MS = 1_000
+/** In the year 2223. After a clock that was set later than that they only count on: beyond 2^53, adding 1 changes nothing. */
+const LAST_TIMED_NUMBER = 8e15
 /** Counted for an id that is made here. */
 const ID_LENGTH = 11
 
@@ -305,7 +307,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   }
 
   #moment(): Moment {
-    this.#lastNumber = Math.max(this.#lastNumber + 1, this.#now * NUMBERS_PER_MS)
+    this.#lastNumber = Math.max(this.#lastNumber + 1, Math.min(this.#now * NUMBERS_PER_MS, LAST_TIMED_NUMBER))
     return { now: this.#now, number: this.#lastNumber }
   }
 }
