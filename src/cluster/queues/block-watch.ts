@@ -54,11 +54,12 @@ export class BlockWatch {
   }
 
   #look(suspects: Iterable<JobName>): void {
-    const { clock, aliveMs, logger, node } = this.#engine
+    const { clock, aliveMs, logger, node, life } = this.#engine
     const now = clock.now()
     const blockedMs = Math.round(now - this.#lookedAt)
     this.#lookedAt = now
-    if (blockedMs < aliveMs * TOO_LONG) return
+    // After a close no timer looks any more.
+    if (blockedMs < aliveMs * TOO_LONG || life.isOver) return
     const all = [...suspects]
     const [first] = all
     if (first === undefined || !this.#throttle.allows(first.queue)) return

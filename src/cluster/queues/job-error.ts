@@ -1,5 +1,4 @@
 // What a job throws, and what of it is kept.
-import { textOf } from '../../errors.js'
 import type { RunEnd } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 
@@ -27,12 +26,17 @@ const MESSAGE_CHARACTERS = 1_024
 
 /** By fields, because the error may come from another thread, or from another copy of this package. */
 export function failureOf(thrown: unknown): RunEnd & { readonly how: 'failed' } {
-  const { stack, retry, message } = Object(thrown) as { stack?: unknown; retry?: unknown; message?: unknown }
-  return {
-    how: 'failed',
-    error: cut(typeof message === 'string' && message !== '' ? message : textOf(thrown), MESSAGE_CHARACTERS),
-    stack: typeof stack === 'string' ? cut(stack, QUEUE_LIMITS.noteSize - MESSAGE_CHARACTERS) : '',
-    isFinal: retry === false,
+  try {
+    const { stack, retry, message } = Object(thrown) as { stack?: unknown; retry?: unknown; message?: unknown }
+    return {
+      how: 'failed',
+      error: cut(typeof message === 'string' && message !== '' ? message : String(thrown), MESSAGE_CHARACTERS),
+      stack: typeof stack === 'string' ? cut(stack, QUEUE_LIMITS.noteSize - MESSAGE_CHARACTERS) : '',
+      isFinal: retry === false,
+    }
+  } catch {
+    // Such as an object without a prototype. Nobody would catch this error, and the job would run for ever.
+    return { how: 'failed', error: 'what it threw has no text', stack: '', isFinal: false }
   }
 }
 
