@@ -5,7 +5,7 @@ import { reportError } from '../../node/platform/last-resort.js'
 import { LogThrottle } from '../../node/platform/logger.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine.js'
 import type { ProcessKey } from '../state/part.js'
-import type { RoomCommand, RunEnd } from '../state/queues/commands.js'
+import type { QueueAnswer, RoomCommand, RunEnd } from '../state/queues/commands.js'
 import type { Job, Run } from '../state/queues/job.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import { failureOf } from './job-error.js'
@@ -36,6 +36,7 @@ export class QueueWorker {
   readonly #runs = new Map<number, JobRun | null>()
   #busy = 0
   #life: ProcessKey | null = null
+  #told: Promise<unknown> = Promise.resolve()
   #stopped: Promise<void> | null = null
 
   constructor(link: QueueLink, plan: WorkerPlan) {
@@ -102,24 +103,42 @@ export class QueueWorker {
   }
 
   async #offer(life: ProcessKey): Promise<void> {
-    if (this.#stopping.signal.aborted) return
+    const { state, life: own } = this.#engine
+    const { signal } = this.#stopping
     const { room } = this.#plan
-    this.#life = life
-    const answer = await this.#engine.tell(life, 'queues', room)
-    if (answer === null || (answer.type === 'room' && answer.room === room.room)) return
+    const isWorthAsking = (): true | undefined =>
+      state.processes.get(life) === undefined || state.parts.queues.hasRoomFor(life, room.queue) || undefined
+    for (let isFirst = true; !signal.aborted; isFirst = false) {
+      this.#life = life
+      const answer = await this.#tellRoom(life, room.room)
+      if (answer === null || (answer.type === 'room' && answer.room === room.room)) return
+      if (isFirst) this.#sayShort(answer)
+      // It is looked at with each sign of life.
+      await own.waits.until(isWorthAsking, { what: 'room', signal })
+    }
+  }
+
+  /** One after the other: an offer that was refused and sent again must not overtake the stop, or jobs would go to nobody. */
+  #tellRoom(life: ProcessKey, room: number): Promise<QueueAnswer | null> {
+    const told = this.#told.then(() => this.#engine.tell(life, 'queues', { ...this.#plan.room, room }))
+    this.#told = told.catch(() => {})
+    return told
+  }
+
+  #sayShort(answer: QueueAnswer): void {
     const { queues, jobsOfProcess } = QUEUE_LIMITS
-    const fields = { node: this.#engine.node.id, queue: room.queue }
+    const fields = { node: this.#engine.node.id, queue: this.#plan.room.queue }
     const text =
       answer.type === 'room'
         ? `A worker runs only ${answer.room} jobs at a time, because a process runs up to ${jobsOfProcess} in all: lower atOnce of the others`
-        : `A worker takes no jobs, because there are ${queues} queues already: use fewer, and call work again`
+        : `A worker takes no jobs, because there are ${queues} queues already: use fewer`
     this.#engine.logger.warn(fields, text)
   }
 
   async #stop(): Promise<void> {
     this.#stopping.abort()
-    const { room, threads, onGone } = this.#plan
-    const told = this.#life === null ? null : this.#engine.tell(this.#life, 'queues', { ...room, room: 0 })
+    const { threads, onGone } = this.#plan
+    const told = this.#life === null ? null : this.#tellRoom(this.#life, 0)
     const gone = Promise.resolve(told)
       .then(() => this.#until(() => this.#runs.size === 0))
       .finally(onGone)

@@ -62,6 +62,11 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return all.sort((one, other) => (one.run?.token ?? 0) - (other.run?.token ?? 0))
   }
 
+  /** Whether a worker of this process could get more room in that queue. */
+  hasRoomFor(process: ProcessKey, queue: string): boolean {
+    return (this.#tables.has(queue) || this.#tables.size < QUEUE_LIMITS.queues) && this.#workers.roomLeft(process) > 0
+  }
+
   get digest(): string {
     if (this.#lastNumber === 0 && this.#tables.size === 0) return ''
     return [this.#lastNumber, this.#tables.size, this.#jobs.digest, this.#workers.digest, this.#schedules.digest].join(

@@ -22,13 +22,17 @@ export class Workers {
     return [...(this.#all.get(process)?.values() ?? [])].sort((one, other) => one.worker - other.worker)
   }
 
+  /** What the workers of a process haven't taken. */
+  roomLeft(process: ProcessKey): number {
+    let left: number = QUEUE_LIMITS.jobsOfProcess
+    for (const { room, jobs } of this.#all.get(process)?.values() ?? []) left -= Math.max(room, jobs.size)
+    return left
+  }
+
   /** Gives a worker the room that it asks for, or as much as its process has left, and returns that. */
   setRoom(table: QueueTable, { process, worker, room, turn }: Omit<Worker, 'table' | 'jobs'>): number {
     const own = this.get(process, worker) ?? { table, process, worker, room: 0, turn, jobs: new Set<string>() }
-    let left: number = QUEUE_LIMITS.jobsOfProcess
-    for (const other of this.#all.get(process)?.values() ?? []) {
-      if (other !== own) left -= Math.max(other.room, other.jobs.size)
-    }
+    const left = this.roomLeft(process) + Math.max(own.room, own.jobs.size)
     this.#leave(own)
     own.room = Math.max(0, Math.min(room, left))
     this.#enter(own)
