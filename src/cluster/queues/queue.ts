@@ -61,11 +61,12 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     }
     const everyMs = intervalOf(rule)
     const template = templateOf(this.name, data, options)
-    const next = everyMs === undefined && 'next' in rule ? (after: Date) => rule.next(after) : null
+    const declare = () => this.#propose({ type: 'schedule', queue: this.name, name, everyMs, ...template })
+    if (everyMs !== undefined || !('next' in rule)) return void (await declare())
+    const next = (after: Date) => rule.next(after)
     // A rule that is wrong is told here, and not later in a log.
-    if (next !== null) dateAfter(next, Math.floor(this.#queues.link.engine.clock.wallTime()))
-    this.#queues.rules.set({ queue: this.name, name }, next)
-    await this.#propose({ type: 'schedule', queue: this.name, name, everyMs, ...template })
+    dateAfter(next, Math.floor(this.#queues.link.engine.clock.wallTime()))
+    await this.#queues.rules.give({ queue: this.name, name }, next, declare)
   }
 
   async unschedule(name: string): Promise<boolean> {

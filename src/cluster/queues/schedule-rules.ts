@@ -12,6 +12,12 @@ const AGAIN_MS = 60_000
 type Next = (after: Date) => Date | null
 type ScheduleName = Pick<Schedule, 'queue' | 'name'>
 
+interface Rule extends ScheduleName {
+  readonly next: Next
+  /** The cluster has heard of it. Until then, the end of a schedule of its name is that of an earlier one. */
+  isHeard: boolean
+}
+
 /** Ms since 1970; undefined for no more runs. @throws what the rule throws, RaftError RAFT_INVALID_OPTION */
 export function dateAfter(next: Next, after: number): number | undefined {
   const date: unknown = next(new Date(after))
@@ -25,7 +31,7 @@ export function dateAfter(next: Next, after: number): number | undefined {
 
 export class ScheduleRules {
   readonly #link: QueueLink
-  readonly #rules = new Map<string, ScheduleName & { readonly next: Next }>()
+  readonly #rules = new Map<string, Rule>()
   #hasBegun = false
 
   constructor(link: QueueLink) {
@@ -33,15 +39,24 @@ export class ScheduleRules {
     const { news } = link.engine.state
     // Not inside of `apply`.
     news.on('undated', (schedule) => queueMicrotask(() => void this.#answer(schedule)))
+    news.on('unruled', (schedule) => {
+      if (this.#rules.get(keyOf(schedule))?.isHeard) this.#rules.delete(keyOf(schedule))
+    })
     news.on('restored', () => {
       for (const rule of this.#rules.values()) void this.#answer(rule)
     })
   }
 
-  /** Before the cluster hears of it, which asks at once. Null forgets the rule. */
-  set({ queue, name }: ScheduleName, next: Next | null): void {
-    if (next === null) return void this.#rules.delete(keyOf({ queue, name }))
-    this.#rules.set(keyOf({ queue, name }), { queue, name, next })
+  /** Keeps the rule for as long as the cluster may ask for it, which begins before `declare` has resolved. */
+  async give(name: ScheduleName, next: Next, declare: () => Promise<unknown>): Promise<void> {
+    const rule: Rule = { ...name, next, isHeard: false }
+    this.#rules.set(keyOf(name), rule)
+    this.#begin()
+    await declare()
+    rule.isHeard = true
+  }
+
+  #begin(): void {
     if (this.#hasBegun) return
     this.#hasBegun = true
     void this.#link.inEachLife((life) => {

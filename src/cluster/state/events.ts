@@ -22,6 +22,8 @@ export interface StateEvents {
   cancelled: (job: Job) => void
   /** A schedule waits for the date of its next run. */
   undated: (schedule: Schedule) => void
+  /** A schedule is gone, or has an interval now: no process is asked for its dates any more. */
+  unruled: (schedule: Schedule) => void
   /** A process says that it can apply a version that isn't in force yet. */
   knows: (process: ProcessKey) => void
   /** Another version is in force. */

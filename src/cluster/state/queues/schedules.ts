@@ -39,6 +39,7 @@ export class Schedules {
       dueAt: everyMs > 0 ? after + everyMs : 0,
       knownTo: everyMs > 0 ? [] : [process, ...others],
     })
+    if (before?.everyMs === 0 && everyMs > 0) this.#tell('unruled', before)
   }
 
   /** Its run has been added. However many were missed, the next one is in the future. */
@@ -70,6 +71,7 @@ export class Schedules {
   remove(table: QueueTable, schedule: Schedule): void {
     this.#count(schedule, -1)
     table.schedules.delete(schedule.name)
+    this.#tell('unruled', schedule)
   }
 
   #count(schedule: Schedule, by: 1 | -1): void {

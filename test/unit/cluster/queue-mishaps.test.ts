@@ -1,0 +1,104 @@
+// Queues when things go wrong in the process that uses them, on virtual time.
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { RaftError } from '../../../src/errors.js'
+import { type Process, Stage } from './stage.js'
+
+let stage: Stage
+let a: Process, b: Process
+let warnings: string[]
+
+const queueOf = ({ cluster }: Process) => cluster.queue<any, any>('mails')
+const roomOf = ({ cluster }: Process): number => cluster.queues()[0]?.room ?? 0
+const everySecond = { next: (after: Date) => new Date(after.getTime() + 1_000) }
+
+/** As the session of a process does while too many calls wait. */
+function refuseNext({ engine }: Process): void {
+  vi.spyOn(engine.life.session!, 'propose').mockRejectedValueOnce(new RaftError('RAFT_OVERLOADED', 'too many calls'))
+}
+
+beforeEach(async () => {
+  warnings = []
+  const note = (_: object, text: string): void => void warnings.push(text)
+  stage = new Stage(undefined, { logger: { debug() {}, info() {}, warn: note, error: note } })
+  ;[a, b] = (await stage.startAll()) as [Process, Process]
+  await stage.settled(queueOf(a).resume())
+  await stage.run(500)
+})
+afterEach(() => stage.stop())
+
+it.each<[string, unknown, string]>([
+  ['an object without a prototype', Object.create(null), 'what it threw has no text'],
+  ['an error whose message is an object', Object.assign(new Error('x'), { message: { status: 500 } }), 'Error'],
+  ['an error without a message', new TypeError(), 'TypeError'],
+])('a job that throws %s has failed, and its process goes on', async (_, thrown, text) => {
+  queueOf(b).work(() => Promise.reject(thrown))
+  const job = await stage.settled(queueOf(a).add(1, { attempts: 1 }))
+  await expect(stage.settled(job.result(), 3_000)).rejects.toThrow(`has failed: ${text}`)
+})
+
+describe('a worker', () => {
+  it('that stops while its offer waits to be sent again leaves no room that nobody serves', async () => {
+    refuseNext(b)
+    const working = queueOf(b).work(() => {})
+    await stage.run(50)
+    await stage.settled(working.stop())
+    await stage.run(1_000)
+    expect(roomOf(a)).toBe(0)
+  })
+
+  it('that got no room gets it when another has stopped', async () => {
+    const first = queueOf(b).work(() => 'first', { atOnce: 1_000 })
+    queueOf(b).work(() => 'second', { atOnce: 7 })
+    await stage.run(2_000)
+    await stage.settled(first.stop())
+    await stage.run(2_000)
+    expect([roomOf(a), warnings]).toEqual([7, [expect.stringContaining('runs only 0 jobs')]])
+  })
+
+  it('blames no job for the time after the close', async () => {
+    let end = (): void => {}
+    queueOf(b).work(() => new Promise<void>((resolve) => (end = resolve)), { closeMs: 0 })
+    await stage.settled(queueOf(a).add(1))
+    await stage.run(500)
+    await stage.settled(b.cluster.close())
+    end()
+    await stage.run(100)
+    expect(warnings).toEqual([])
+  })
+})
+
+describe('the rule of a schedule', () => {
+  it('still gives dates after a call that should have replaced it was refused', async () => {
+    queueOf(a).work(() => {})
+    await stage.settled(queueOf(b).schedule('digest', everySecond, 1))
+    await stage.run(500)
+    refuseNext(b)
+    await expect(stage.settled(queueOf(b).schedule('digest', { everyMs: 5 }, 1))).rejects.toThrow('too many calls')
+    await stage.run(3_000)
+    expect(queueOf(a).counts.done).toBe(3)
+  })
+
+  it('is forgotten with its schedule, whoever ends that', async () => {
+    for (const name of ['removed', 'replaced', 'kept']) await stage.settled(queueOf(b).schedule(name, everySecond, 1))
+    await stage.settled(queueOf(b).schedule('over', { next: () => null }, 1))
+    await stage.settled(queueOf(a).unschedule('removed'))
+    await stage.settled(queueOf(a).schedule('replaced', { everyMs: 1_000 }, 1))
+    await stage.run(500)
+    // Each new life of a process names all rules that it has.
+    const tell = vi.spyOn(b.engine, 'tell')
+    stage.cutOff(b)
+    await stage.runUntil(() => a.state.processes.of('b') === undefined)
+    stage.heal(b)
+    await stage.run(3_000)
+    const known = tell.mock.calls.flatMap(([, , command]) => (command.type === 'knows' ? [command.name] : []))
+    expect(known).toEqual(['kept'])
+  })
+
+  it('that is given again while its schedule is being removed counts', async () => {
+    queueOf(a).work(() => {})
+    await stage.settled(queueOf(b).schedule('digest', everySecond, 1))
+    await stage.settled(Promise.all([queueOf(b).unschedule('digest'), queueOf(b).schedule('digest', everySecond, 1)]))
+    await stage.run(2_500)
+    expect(queueOf(a).counts.done).toBe(2)
+  })
+})
