@@ -48,7 +48,9 @@ const IN_JOB_THREAD = Symbol.for('helios-raft/job thread')
  */
 export async function openCluster(options: ClusterOptions): Promise<Cluster> {
   if (IN_JOB_THREAD in globalThis) {
-    refuse('openCluster is called in the thread of a job: let the module of the job import nothing that opens the cluster')
+    refuse(
+      'openCluster is called in the thread of a job: let the module of the job import nothing that opens the cluster',
+    )
   }
   const logger = options?.node?.logger ?? consoleLogger('warn')
   const waits = new WaitReport(logger)

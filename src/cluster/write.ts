@@ -62,9 +62,9 @@ function collected(collect: (writes: Writes) => unknown): { changes: MapCommand[
     },
     queue(name) {
       checkName('the name of the queue', name)
-      const add = (data: unknown, options = {}): void => {
+      const add = (data: unknown, options = {}, ...more: readonly unknown[]): void => {
         checkRoom()
-        jobs.push(addCommandOf(name, data, options))
+        jobs.push(addCommandOf(name, data, options, ...more))
       }
       return { add }
     },

@@ -1,6 +1,6 @@
 // The jobs of queue-threads.test.ts. Their data says what they do.
 import { isMainThread } from 'node:worker_threads'
-import { JobError } from 'helios-raft/cluster'
+import { JobError, openCluster } from 'helios-raft/cluster'
 
 let count = 0
 
@@ -8,6 +8,7 @@ export default function run({ id, data, signal, progress }) {
   count += 1
   if (data.count) return count
   if (data.refuse) throw new JobError(data.refuse, { retry: false })
+  if (data.opens) return openCluster({})
   if (data.exit) process.exit(data.exit)
   if (data.echo) return { id, echo: data.echo, isMainThread }
   progress('computing')

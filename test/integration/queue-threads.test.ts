@@ -45,6 +45,7 @@ it('gives a thread its job, and brings back results and errors', async () => {
   await expect(resultOf(queue, { refuse: 'no such user' }, { attempts: 5 })).rejects.toMatchObject({
     cause: { message: 'no such user', stack: expect.stringContaining('queue-threads.mjs') },
   })
+  await expect(resultOf(queue, { opens: true })).rejects.toThrow('openCluster is called in the thread of a job')
   await expect(resultOf(queue, { exit: 3 })).rejects.toThrow('its thread ended with exit code 3')
   expect(await resultOf(queue, { echo: 'in a new thread' })).toMatchObject({ echo: 'in a new thread' })
 })

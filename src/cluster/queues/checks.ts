@@ -8,6 +8,7 @@ import {
   checkGivenKeys,
   checkMethods,
   checkObject,
+  isOptions,
   refuse,
   show,
 } from '../../option-checks.js'
@@ -19,6 +20,14 @@ import type { AddOptions, JobOptions, ScheduleRule, WorkOptions } from './types.
 
 const JOB_OPTIONS = ['attempts', 'retryMs', 'timeoutMs', 'priority', 'group']
 const ADD_OPTIONS = ['id', 'inMs', ...JOB_OPTIONS]
+/** What other queues call it. */
+const INSTEAD: ReadonlyMap<string, string> = new Map([
+  ['delay', 'inMs'],
+  ['jobId', 'id'],
+  ['backoff', 'retryMs'],
+  ['repeat', 'the method schedule'],
+  ['concurrency', 'atOnce'],
+])
 const NOTHING = new Uint8Array(0)
 
 /** Empty for undefined. @param what - for errors. @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
@@ -32,7 +41,20 @@ export function bytesOf(what: string, value: unknown, most: number = QUEUE_LIMIT
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
-export function addCommandOf(queue: string, data: unknown, options: AddOptions): AddCommand {
+export function addCommandOf(
+  queue: string,
+  data: unknown,
+  options: AddOptions,
+  ...more: readonly unknown[]
+): AddCommand {
+  // `add(name, data)`, as other queues have it, would take the data for options.
+  const isNamed =
+    typeof data === 'string' && isOptions(options) && Object.keys(options).some((key) => !ADD_OPTIONS.includes(key))
+  if (isNamed || more[0] !== undefined) {
+    refuse(
+      `add takes (data, options), and a job has no name: write add({ name, …data }), with the options ${ADD_OPTIONS.join(', ')} after it`,
+    )
+  }
   checkOptions(options, ADD_OPTIONS, 'add')
   const id = options.id === undefined ? undefined : checkName('the id of the job', options.id)
   return { type: 'add', queue, id, inMs: spanOf('inMs', options.inMs, 0), ...templateIn(queue, data, options) }
@@ -60,9 +82,9 @@ export function intervalOf(rule: ScheduleRule): number | undefined {
   const use =
     "{ everyMs }, or for a cron pattern { next: (after) => new Cron('0 9 * * 1').nextRun(after) } with the package croner"
   const { everyMs, next } = checkObject('the rule of the schedule', rule, use)
-  checkGivenKeys(rule, ['everyMs', 'next'], 'field of the rule')
   if ((everyMs === undefined) === (next === undefined))
     refuse(`the rule of the schedule needs everyMs or next: use ${use}`)
+  checkGivenKeys(rule, ['everyMs', 'next'], 'field of the rule')
   if (next !== undefined)
     checkFunction('next', next, 'a function that returns the first date after the one it is given')
   return spanOf('everyMs', everyMs as number | undefined, 1)
@@ -103,6 +125,8 @@ export function fullError(limit: FullQueues): RaftError {
 
 function checkOptions(options: object, known: readonly string[], call: string): void {
   checkObject(`the options of ${call}`, options, `an object with ${known.join(', ')}`)
+  const foreign = Object.keys(options).find((key) => INSTEAD.has(key))
+  if (foreign !== undefined) refuse(`unknown option of ${call} '${foreign}': use ${INSTEAD.get(foreign)}`)
   checkGivenKeys(options, known, `option of ${call}`)
 }
 

@@ -2,6 +2,8 @@
 import { availableParallelism } from 'node:os'
 import { checkFunction } from '../../option-checks.js'
 import type { Engine } from '../engine.js'
+import type { Job } from '../state/queues/job.js'
+import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import { BlockWatch } from './block-watch.js'
 import { checkWorkOptions } from './checks.js'
 import { JobNews } from './job-news.js'
@@ -31,6 +33,7 @@ export class ClusterQueues {
     this.#blocks = new BlockWatch(engine)
     const { news } = engine.state
     news.on('job', (job) => job.run && this.#workers.get(job.run.worker)?.given(job, job.run))
+    news.on('job', (job) => job.state === 'failed' && job.stalls >= QUEUE_LIMITS.stalls && sayPutAside(engine, job))
     news.on('cancelled', ({ run }) => run && this.#workers.get(run.worker)?.cancelled(run))
     news.on('restored', () => {
       for (const worker of this.#workers.values()) worker.lookAgain()
@@ -59,7 +62,7 @@ export class ClusterQueues {
       checkFunction(
         'the first argument of work',
         run,
-        "a function, or new URL('./job.js', import.meta.url) for threads",
+        "a function, or new URL('./job.js', import.meta.url) for threads; in CommonJS, pathToFileURL(path)",
       )
     }
     checkWorkOptions(options)
@@ -94,6 +97,11 @@ export class ClusterQueues {
     for (const worker of this.#workers.values()) worker.leave()
     this.#workers.clear()
   }
+}
+
+/** Its own process can't say so any more. */
+function sayPutAside({ node, logger }: Engine, { queue, id, error }: Job): void {
+  if (node.isLeader) logger.warn({ node: node.id, queue, job: id, reason: error?.message }, 'A job has failed')
 }
 
 function workingOf(stop: () => Promise<void>): Working {

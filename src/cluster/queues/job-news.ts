@@ -62,10 +62,12 @@ export class JobNews {
     const all = this.#awaited.get(name.number) ?? new Set()
     this.#awaited.set(name.number, all.add(own))
     const look = (): Job | null | undefined => (own.end === undefined ? this.#endOf(name) : own.end)
-    const job = await this.#engine.life.waits.until(look, { ...options, what, topic: all }).finally(() => {
-      all.delete(own)
-      if (all.size === 0) this.#awaited.delete(name.number)
-    })
+    const job = await this.#engine.life.waits
+      .until(look, { ...options, what: () => `${what}${this.#holdUpOf(name)}`, topic: all })
+      .finally(() => {
+        all.delete(own)
+        if (all.size === 0) this.#awaited.delete(name.number)
+      })
     if (job === null) throw new RaftError('RAFT_JOB_FAILED', `${what} was cancelled, or is forgotten`)
     if (job.state === 'done') return valueOf(job.result)
     const { message = '', stack = '' } = job.error ?? {}
@@ -118,6 +120,17 @@ export class JobNews {
     // The node of this process has failed.
     const reason = this.#engine.life.over.reason as RaftError | undefined
     if (reason?.cause !== undefined) throw reason
+  }
+
+  #holdUpOf({ queue, id }: JobName): string {
+    const table = this.#engine.state.parts.queues.table(queue)
+    const state = table?.jobs.get(id)?.state
+    if (table === undefined || state !== 'waiting') return `, which is ${state ?? 'gone'}`
+    return table.isPaused
+      ? ', which is paused'
+      : table.workers.size === 0
+        ? ', on which no process works'
+        : ', which is waiting'
   }
 
   /** Null if it is gone; undefined while it hasn't ended. */

@@ -61,8 +61,12 @@ export class QueueLink {
   async #untilInForce(left: () => CallOptions): Promise<void> {
     if (this.#isInForce) return
     const { life, state } = this.engine
-    if (state.wantedVersion < QUEUES_VERSION) await this.engine.propose('orders', QUEUES_WANTED, left())
-    else await life.linked(left())
+    if (state.wantedVersion >= QUEUES_VERSION) await life.linked(left())
+    else if ((await this.engine.propose('orders', QUEUES_WANTED, left())).type === 'full') {
+      const text =
+        'the first use of a queue needs room for one job of once, and the cluster remembers too many: call again when one is over'
+      throw new RaftError('RAFT_OVERLOADED', text)
+    }
     void this.#look()
     try {
       await life.waits.until(() => this.#isInForce || undefined, { ...left(), what: 'queues', topic: this })
@@ -98,9 +102,7 @@ export class QueueLink {
     return new RaftError(
       'RAFT_VERSION',
       `queues can be used once every member has said that it knows them, and ${text}`,
-      {
-        retryable: true,
-      },
+      { retryable: true },
     )
   }
 }

@@ -1,5 +1,5 @@
 // `cluster.queue(name)`: reads the state of its own node at once, and writes through the cluster.
-import { checkGivenKeys, checkMethods, oneOf, refuse, show } from '../../option-checks.js'
+import { checkCount, checkGivenKeys, checkMethods, oneOf, refuse, show } from '../../option-checks.js'
 import { failedCall } from '../failed-call.js'
 import { checkName } from '../names.js'
 import type { Added, QueueAnswer, QueueCommand } from '../state/queues/commands.js'
@@ -27,8 +27,12 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     return { ...this.#table.counts }
   }
 
-  async add(data: Data, options: Public.AddOptions = {}): Promise<Public.AddedJob<Result>> {
-    const { id, number, isNew } = (await this.#propose(addCommandOf(this.name, data, options))) as Added
+  async add(
+    data: Data,
+    options: Public.AddOptions = {},
+    ...more: readonly unknown[]
+  ): Promise<Public.AddedJob<Result>> {
+    const { id, number, isNew } = (await this.#propose(addCommandOf(this.name, data, options, ...more))) as Added
     return this.#queues.addedOf({ queue: this.name, id, number }, isNew) as Public.AddedJob<Result>
   }
 
@@ -41,10 +45,16 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     return job && this.#infoOf(job)
   }
 
-  list(state: Public.JobState): Iterable<Public.JobInfo<Data, Result>> {
+  list(state: Public.JobState, limit: number = Number.MAX_SAFE_INTEGER): readonly Public.JobInfo<Data, Result>[] {
     const states = Object.keys(EMPTY.counts)
     if (!states.includes(state)) refuse(`list is given ${show(state)}: use ${oneOf(states)}`)
-    return this.#list(state)
+    checkCount('the limit of list', limit, 0)
+    const found: Public.JobInfo<Data, Result>[] = []
+    for (const job of this.#table.jobs.values()) {
+      if (found.length === limit) break
+      if (job.state === state) found.push(this.#infoOf(job))
+    }
+    return found
   }
 
   async cancel(id: string): Promise<boolean> {
@@ -83,6 +93,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
   }
 
   watch(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterable<Public.JobInfo<Data, Result>> {
+    if (typeof options === 'function') refuse('watch takes no function: write for await (const job of queue.watch()) …')
     checkGivenKeys(options, ['signal'], 'option of watch')
     const { signal } = options
     if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
@@ -91,10 +102,6 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
 
   get #table(): QueueTable {
     return this.#queues.link.engine.state.parts.queues.table(this.name) ?? EMPTY
-  }
-
-  *#list(state: Public.JobState): Generator<Public.JobInfo<Data, Result>> {
-    for (const job of this.#table.jobs.values()) if (job.state === state) yield this.#infoOf(job)
   }
 
   #infoOf(job: Job): Public.JobInfo<Data, Result> {

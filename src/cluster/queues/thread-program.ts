@@ -11,7 +11,7 @@ export type ToThread =
     }
   | { readonly type: 'abort'; readonly token: number; readonly code: unknown; readonly message: string }
 
-export interface ThrownInThread {
+interface ThrownInThread {
   readonly message: string
   readonly stack?: string
   readonly retry?: boolean
@@ -40,6 +40,7 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
   }
   let work
   try {
+    globalThis[Symbol.for('helios-raft/job thread')] = true
     const loaded = await import(url)
     work = loaded.default?.default ?? loaded.default
     if (typeof work !== 'function') throw new Error('its default export is no function: export default async (job) => { ... }')

@@ -16,8 +16,8 @@ export interface Queue<Data, Result> {
   work(run: RunJob<Data, Result> | URL, options?: WorkOptions): Working
   /** As far as this process has heard. Undefined if there is none, or it is forgotten. */
   get(id: string): JobInfo<Data, Result> | undefined
-  /** The jobs in that state, oldest first. It looks at every job of the queue as you iterate. */
-  list(state: JobState): Iterable<JobInfo<Data, Result>>
+  /** The jobs in that state, in the order in which their ids came. It looks at each job of the queue until it has `limit` of them. */
+  list(state: JobState, limit?: number): readonly JobInfo<Data, Result>[]
   /** How many jobs are in each state, as far as this process has heard. */
   readonly counts: Readonly<Record<JobState, number>>
   /** From any process. A job that waits is gone; one that runs gets its `signal` aborted, and isn't tried again. False: it has ended, or there is none. */
@@ -115,7 +115,7 @@ export interface WorkOptions {
 
 /** What `work` returns. */
 export interface Working extends AsyncDisposable {
-  /** Takes no further job. Resolves when those that run here have ended. */
+  /** Takes no further job. Resolves when those that run here have ended, so a job must not await it. */
   stop(): Promise<void>
 }
 

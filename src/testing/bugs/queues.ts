@@ -74,7 +74,8 @@ export const QUEUE_BUGS: BugTable = {
   'id-counts-twice': bug('a job is added in place of the one of its id that is there', (queues) => {
     const apply = queues.apply.bind(queues)
     queues.apply = (command, process, context) => {
-      if (command.type === 'add') apply({ type: 'cancel', queue: command.queue, id: command.id ?? '' }, process, context)
+      if (command.type === 'add')
+        apply({ type: 'cancel', queue: command.queue, id: command.id ?? '' }, process, context)
       return apply(command, process, context)
     }
   }),

@@ -84,7 +84,7 @@ describe('a job', () => {
     const error = await stage.settled(job.result().catch((thrown: unknown) => thrown))
     expect(error).toMatchObject({ code: 'RAFT_JOB_FAILED', cause: { message: 'half a character \uFFFD in run 3' } })
     expect(began.slice(1).map((at, before) => Math.round((at - began[before]!) / 1_000))).toEqual([1, 4])
-    expect([...a.list('failed')]).toMatchObject([
+    expect(a.list('failed')).toMatchObject([
       { id: job.id, failures: 3, error: { stack: expect.stringContaining('queue.test.ts') } },
     ])
     expect(warnings.filter((text) => text.startsWith('A job has failed'))).toHaveLength(1)
@@ -269,6 +269,8 @@ describe('when a process ends', () => {
       await stage.run(3_000)
     }
     expect([kills, a.counts.done]).toEqual([3, 2])
+    expect(a.list('done', 1)).toMatchObject([{ id: 'good' }])
+    expect(warnings.filter((text) => /^A job has failed.*poison/.test(text))).toHaveLength(1)
     expect(a.get('poison')).toMatchObject({
       state: 'failed',
       error: { message: 'its process ended 3 times while it ran' },
@@ -366,7 +368,12 @@ describe('write', () => {
 })
 
 it.each<[string, () => unknown]>([
-  ["unknown option of add 'delay'", () => a.add(1, { delay: 5 } as never)],
+  ['a job has no name', () => a.add('welcome', { to: 'ada' } as never)],
+  ['add takes (data, options)', () => (a.add as any)('tick', {}, { attempts: 1 })],
+  ['queue takes only a name', () => (all[0]!.cluster as any).queue('mails', { attempts: 1 })],
+  ['watch takes no function', () => a.watch((() => {}) as never)],
+  ['on which no process works', async () => stage.settled((await stage.settled(a.add(1))).result({ timeoutMs: 100 }))],
+  ["unknown option of add 'delay': use inMs", () => a.add(1, { delay: 5 } as never)],
   ['attempts is 0', () => a.add(1, { attempts: 0 })],
   ['inMs is NaN', () => a.add(1, { inMs: Number.NaN })],
   ['the id of the job is 17', () => a.add(1, { id: 17 as never })],

@@ -35,21 +35,18 @@ const termOf = (cluster: CoreCluster): number | undefined => cluster.leader?.sta
 const cutOff = (cluster: CoreCluster): readonly NodeId[] => peersWithoutEntries(cluster.node('a').state, 100)
 
 describe('a leader whose large messages get lost', () => {
-  it.each([[['a', 'b', 'c']], [['a', 'b', 'c', 'd', 'e']]])(
-    'hands over after two election timeouts: %j',
-    (voters) => {
-      const cluster = ledByA(voters)
-      cluster.node('a').propose(LARGE)
-      run(cluster, 200, { lost: largeAt('a') })
-      expect(cluster.leader?.id).toBe('a')
-      run(cluster, 200, { lost: largeAt('a') })
-      expect(termOf(cluster)).toBe(2)
-      expect(cluster.leader?.id).not.toBe('a')
-      cluster.leader?.propose(LARGE)
-      run(cluster, 5_000, { lost: largeAt('a') })
-      expect([termOf(cluster), cluster.checks.committedIndex]).toEqual([2, 3])
-    },
-  )
+  it.each([[['a', 'b', 'c']], [['a', 'b', 'c', 'd', 'e']]])('hands over after two election timeouts: %j', (voters) => {
+    const cluster = ledByA(voters)
+    cluster.node('a').propose(LARGE)
+    run(cluster, 200, { lost: largeAt('a') })
+    expect(cluster.leader?.id).toBe('a')
+    run(cluster, 200, { lost: largeAt('a') })
+    expect(termOf(cluster)).toBe(2)
+    expect(cluster.leader?.id).not.toBe('a')
+    cluster.leader?.propose(LARGE)
+    run(cluster, 5_000, { lost: largeAt('a') })
+    expect([termOf(cluster), cluster.checks.committedIndex]).toEqual([2, 3])
+  })
 
   it('hands over as well where they wedge a connection, when that has ended', () => {
     const cluster = ledByA()

@@ -46,7 +46,7 @@ export type RunEnd =
   /** Its process lost touch with the cluster, perhaps because of the job. */
   | { readonly how: 'stalled' }
 
-export type FinishCommand = { readonly type: 'finish' } & OfRun & RunEnd
+type FinishCommand = { readonly type: 'finish' } & OfRun & RunEnd
 
 export interface ScheduleCommand extends JobTemplate {
   readonly type: 'schedule'

@@ -4,14 +4,14 @@ import type { ProcessKey } from '../part.js'
 import type { Job, JobStage, Run } from './job.js'
 import type { QueueTable, Schedule } from './queue-table.js'
 
-export interface TableRecord {
+interface TableRecord {
   readonly table: string
   readonly isPaused: boolean
   readonly atOnceInAll: number
   readonly atOncePerGroup: number
 }
 
-export interface WorkerRecord {
+interface WorkerRecord {
   readonly process: ProcessKey
   readonly worker: number
   readonly room: number
