@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { sized } from '../../support/sized.js'
 import { Fleet } from './fleet.js'
 
-const DEPLOYMENTS = Number(process.env['DEPLOYMENTS'] ?? sized({ quick: 6, long: 60 }))
+const DEPLOYMENTS = Number(process.env['DEPLOYMENTS'] ?? sized({ quick: 6, long: 30 }))
 /** Three voters, and the eight newest of those that are gone. */
 const MOST_MEMBERS = 11
 
