@@ -7,7 +7,7 @@ import { configurationProblem } from './configuration.js'
 import type { Core } from './core.js'
 import type { SnapshotInstalledEvent, SnapshotReceivedEvent, SnapshotWrittenEvent } from './event.js'
 import { raiseLogTime } from './log-time.js'
-import { resetTo } from './log-trail.js'
+import { resetTo, termAt } from './log-trail.js'
 import { adoptConfiguration } from './members.js'
 import type { InstallSnapshot, InstallSnapshotResponse } from './messages.js'
 import { settleFreshness } from './read-index.js'
@@ -100,10 +100,21 @@ export function handleInstallSnapshotResponse(core: Core, from: NodeId, message:
  */
 function isHeld(core: Core, meta: SnapshotMeta): boolean {
   const { state, rules } = core
+  checkAgainstCommitted(core, meta)
   if (!rules.holdsSnapshot(meta, state.log, state.commitIndex)) return false
   const isNews = meta.lastIncludedIndex > state.commitIndex && state.installing === null
   if (isNews) setCommitIndex(core, meta.lastIncludedIndex)
   return true
+}
+
+/**
+ * A cluster that has lost more disks than it bears may contradict what is committed here. To call its snapshot held would leave this node
+ * with another history than its leader's, and answering reads from it.
+ */
+function checkAgainstCommitted({ state }: Core, { lastIncludedIndex: index, lastIncludedTerm }: SnapshotMeta): void {
+  const term = index <= state.commitIndex ? termAt(state.log, index) : null
+  const rule = 'the snapshot of % ends with the entry that is committed here, of term %, not %'
+  assert(term === null || term === lastIncludedTerm, rule, index, term, lastIncludedTerm)
 }
 
 function install(core: Core, meta: SnapshotMeta): void {

@@ -76,6 +76,10 @@ describe('a peer that breaks the rules of Raft stops the node', () => {
       () => follower().receive('b', append({ term: 2, entries: entriesOf(1, 2) })),
     ],
     [
+      'the snapshot of 1 ends with the entry that is committed here, of term 1, not 2',
+      () => follower().step(received(snapshotOf(1, 2))),
+    ],
+    [
       'entry 5 follows the one before it',
       () => follower().receive('b', append({ term: 2, prevLogIndex: 2, prevLogTerm: 1, entries: withGap })),
     ],

@@ -1,9 +1,10 @@
 // A node that starts alone applies what it knew to be committed, and nothing else.
-import { type LogPosition, MemoryLogStore, RaftError, type RestoredLog } from 'helios-raft'
-import { describe, expect, test } from 'vitest'
+import { type LogPosition, MemoryLogStore, memoryStorage, RaftError, type RestoredLog } from 'helios-raft'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { COMMIT_NOTE_MS } from '../../../../src/node/log/commit-note.js'
 import { INTERNALS, internalsOf } from '../../../../src/node/rules/internals.js'
 import { founded } from '../../../support/founded.js'
+import { bytes, TestCluster } from '../harness.js'
 import { SnapshotStage } from '../snapshot-stage.js'
 
 class WatchedStore extends MemoryLogStore {
@@ -81,6 +82,33 @@ describe('a node that starts alone', () => {
     const next = await alone(logStore, { observe })
     const noteAtFatal = new Promise((resolve) => next.node.on('fatal', () => resolve(logStore.notes.at(-1))))
     expect(await next.settled(noteAtFatal)).toEqual({ index: 0, term: 0 })
+  })
+})
+
+describe('a node that comes back to a cluster which has lost what it noted', () => {
+  test('stops at a snapshot that contradicts its log, and takes that snapshot after the next start', async () => {
+    const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
+    onTestFinished(() => cluster.stop())
+    const disks = { a: memoryStorage(), b: memoryStorage(), c: memoryStorage() }
+    const start = async (...ids: (keyof typeof disks)[]): Promise<void> => {
+      for (const id of ids) await cluster.make(id, disks[id]).start()
+      await cluster.clock.run(1_000)
+    }
+    await start('a', 'b', 'c')
+    for (let count = 0; count < 9; count++) await cluster.settled(cluster.node('c').propose(bytes(1)))
+    await cluster.stop()
+    Object.assign(disks, { a: memoryStorage(), b: memoryStorage() })
+    // Twice, so that the new history has a term that the old one hasn't.
+    await start('a', 'b')
+    await cluster.stop()
+    await start('a', 'b')
+    const { lastIncludedIndex } = await cluster.settled(cluster.leader.takeSnapshot())
+    await cluster.clock.run(1_000)
+
+    await start('c')
+    expect(cluster.node('c').status()).toMatchObject({ role: 'failed', explanation: expect.stringMatching(/snapshot/) })
+    await start('c')
+    expect(cluster.node('c').status()).toMatchObject({ ready: true, lastApplied: lastIncludedIndex })
   })
 })
 
