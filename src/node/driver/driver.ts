@@ -224,6 +224,7 @@ export class Driver {
   #onInstalled(meta: SnapshotMeta): void {
     const { snapshots, proposals, narrator, notices } = this.#wiring
     snapshots.installed(meta)
+    this.#wiring.noteWantedVersion()
     proposals.onJumped(meta.lastIncludedIndex)
     narrator.onInstalled(meta)
     notices.onSnapshot(meta, 'leader')

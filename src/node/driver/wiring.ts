@@ -205,6 +205,11 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
   onAppliedBatch(index: LogIndex): void {
     this.notices.onApplied(index)
     this.loop.push({ type: 'applied', index })
+    this.noteWantedVersion()
+  }
+
+  /** After the state has changed, by entries or by a snapshot of the leader. */
+  noteWantedVersion(): void {
     const { wantedVersion } = this.options.stateMachine
     if (wantedVersion === this.#wantedVersion) return
     this.#wantedVersion = wantedVersion

@@ -2,6 +2,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { RaftStorage, StateMachine } from '../../../src/index.js'
 import { MemoryNetwork, memoryStorage, RaftNode, recoverCluster, restoreBackup } from '../../../src/index.js'
+import { bytes, TestCluster } from './harness.js'
 
 /** Each command with the version that it was applied by. */
 class Witness implements StateMachine<string, number> {
@@ -25,6 +26,13 @@ class Witness implements StateMachine<string, number> {
     const parts: Uint8Array[] = []
     for await (const chunk of chunks) parts.push(chunk)
     this.seen = JSON.parse(Buffer.concat(parts).toString()) as [string, number][]
+  }
+}
+
+/** Asks for version 2 once it has seen a command. */
+class Hesitant extends Witness {
+  get wantedVersion(): number {
+    return this.seen.length === 0 ? 1 : 2
   }
 }
 
@@ -84,6 +92,24 @@ describe('the version of the state machine', () => {
     b.node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
     await a.node.waitFor(({ configuration }) => configuration.stateVersion === 3, { timeoutMs: 10_000 })
     expect((await a.node.propose('free')).result).toBe(3)
+  })
+
+  it('is raised when the last member gets the wish for it by a snapshot, and no entry follows', async () => {
+    const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
+    onTestFinished(() => cluster.stop())
+    for (const id of cluster.ids) cluster.make(id, { ...memoryStorage(), stateMachine: new Hesitant(2) as never })
+    const { leader, followers } = await cluster.start()
+    // A node asks for versions only those whose hello it has seen.
+    const locals = cluster.ids.map((id) => cluster.network.local(id))
+    for (const one of locals) for (const other of locals) if (one !== other) one.accept(other.hello)
+    cluster.network.isolate(followers[0]?.id ?? '')
+    await cluster.settled(leader.propose(bytes(1)))
+    await cluster.settled(leader.takeSnapshot())
+    await cluster.clock.run(1_000)
+    expect(leader.status().configuration.stateVersion).toBeUndefined()
+    cluster.network.heal()
+    await cluster.clock.run(1_000)
+    expect(leader.status().configuration.stateVersion).toBe(2)
   })
 
   it('stays when the members change, and in snapshots', async () => {
