@@ -97,9 +97,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
     return begin({ ...resolved, storage: walStorage({ directory: disk.folder }) }, logger, waits)
   }
   await disk?.afterStart(node, place, logger)
-  const onEnding = predecessor.succeed()
-  engine.life.over.addEventListener('abort', onEnding)
-  node.waitFor(() => false).catch(onEnding)
+  predecessor.succeed(node, engine.life.over)
   // A clock of a test may stand still until this has resolved.
   if (clock === systemClock) await replay(node)
   engine.begin()

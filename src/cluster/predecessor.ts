@@ -4,14 +4,16 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { isRaftError, RaftError } from '../errors.js'
 import type { LogStore } from '../interfaces/log-store.js'
 import type { Logger } from '../interfaces/logger.js'
+import type { AnyRaftNode } from '../node/raft-node.js'
+import { processWide } from '../process-wide.js'
 import { ownerIn } from '../stores/files/directory-lock.js'
 import { hasCode, oneLine } from '../values.js'
 import type { DamagedDisk } from './damaged-disk.js'
 import type { ResolvedClusterOptions } from './resolve-options.js'
 
 const RETRY_MS = 100
-/** Key of the folders that clusters of this process have open. It is global, since a hot reload may load this module again. */
-const OPEN: unique symbol = Symbol.for('helios-raft/open-folders') as never
+/** The folders that clusters of this process have opened, and whether each still runs. A hot reload may load this module again. */
+const openFolders = processWide('open-folders', () => new Map<string, () => boolean>())
 
 const COPIES =
   'If that is another copy of this program, as with pm2 -i, give each copy an id of its own and list all of them in members: ' +
@@ -50,19 +52,21 @@ export class Predecessor {
     logStore.open = () => this.outlast(open)
   }
 
-  /** The node has started. Returns what to call when it begins to end: from then on the next one waits for it. */
-  succeed(): () => void {
+  /** The node has started. Once `over` aborts or the node is stopped, the next one waits for it. */
+  succeed(node: AnyRaftNode, over: AbortSignal): void {
     const folder = this.#disk?.folder
-    if (folder === undefined) return () => {}
-    const open = openFolders().set(folder, this)
-    return () => void (open.get(folder) === this && open.delete(folder))
+    if (folder === undefined || over.aborted) return
+    // Asked only when needed: a `waitFor` would make each turn of the node compute its status.
+    const isOpen = (): boolean => node.status().role !== 'stopped'
+    openFolders.set(folder, isOpen)
+    over.addEventListener('abort', () => void (openFolders.get(folder) === isOpen && openFolders.delete(folder)))
   }
 
   async #waitAfter(error: unknown): Promise<void> {
     const { id, aliveMs } = this.#options
     const [owner, folder] = [ownerIn(error), this.#disk?.folder]
     if (owner === undefined && !(isRaftError(error) && hasCode(error.cause, 'EADDRINUSE'))) throw error
-    if (folder !== undefined && openFolders().has(folder)) throw openAlready(folder)
+    if (folder !== undefined && openFolders.get(folder)?.() === true) throw openAlready(folder)
     const taken =
       owner === undefined ? 'The port of this process is taken' : `The directory '${folder}' is in use by ${owner}`
     const seconds = `${aliveMs / 1_000} s`
@@ -82,12 +86,6 @@ export class Predecessor {
       `${taken}, which has the id '${id}' too, and has not ended. ${COPIES}. Otherwise stop that process.`,
     )
   }
-}
-
-function openFolders(): Map<string, object> {
-  const global = globalThis as { [OPEN]?: Map<string, object> }
-  global[OPEN] ??= new Map()
-  return global[OPEN]
 }
 
 function openAlready(folder: string): RaftError {
