@@ -113,8 +113,7 @@ class Coordinator implements RunCoordinator {
   async #ask(asked: Run, forMs: number, begin: () => void): Promise<void> {
     const { key, name } = asked
     const waitMs = longestWaitMs(forMs)
-    // It would take the run from the others, and then not begin it.
-    if (this.#cluster.health?.().isClosing) return
+    if (this.#isClosing) return
     if (this.#own.has(key) || isDecided(this.#cluster.map<Runs>(MAP).get(name) ?? NO_RUNS, asked)) return
     const callOff = (): void => void (run.isCalledOff = true)
     const on = { complete: callOff, 'task:stopped': callOff, 'task:failed': callOff }
@@ -123,7 +122,7 @@ class Coordinator implements RunCoordinator {
     this.#own.set(key, run)
     try {
       await this.#cluster.lock(lock).run({ waitMs }, async () => {
-        if (run.isCalledOff || !(await this.#take(run))) return
+        if (run.isCalledOff || this.#isClosing || !(await this.#take(run))) return
         if (await this.#cluster.once(key, { forMs }, ({ signal }) => this.#work(run, signal, begin))) return
         // A process of an earlier release was faster. While it is at work, the run stays open for it.
         if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
@@ -131,6 +130,11 @@ class Coordinator implements RunCoordinator {
     } finally {
       this.#own.delete(key)
     }
+  }
+
+  /** Then it would take a run from the others, and not begin it. */
+  get #isClosing(): boolean {
+    return this.#cluster.health?.().isClosing === true
   }
 
   #taskOf(name: string): CronTask | undefined {

@@ -149,6 +149,40 @@ describe('a run of node-cron', () => {
   })
 })
 
+describe('a process whose close waits for the job of a queue', () => {
+  beforeEach(async () => {
+    const queue = all[0].cluster.queue('mails')
+    let isRunning = false
+    queue.work(() => new Promise(() => (isRunning = true)), { closeMs: 3_000 })
+    await stage.settled(queue.add(1))
+    await stage.runUntil(() => isRunning)
+  })
+
+  it('says that it closes and is not ready, while its maps still work', async () => {
+    const { cluster } = all[0]
+    expect([cluster.health().ready, cluster.health().isClosing]).toEqual([true, undefined])
+    void cluster.close()
+    await stage.settled(cluster.map('last').set('words', true))
+    expect(cluster.health()).toMatchObject({ ready: false, isClosing: true, bears: 1 })
+  })
+
+  it('leaves a job of once to the others', async () => {
+    const ask = ({ cluster }: Process) => stage.settled(cluster.once('report', { forMs: MINUTE_MS }, () => {}))
+    void all[0].cluster.close()
+    await expect(ask(all[0])).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
+    expect(await ask(all[1])).toBe(true)
+  })
+
+  it.each(['after', 'right before'])('leaves a run to the others that it is asked for %s the close', async (when) => {
+    const [closing, other] = servers()
+    if (when === 'after') void all[0].cluster.close()
+    const asked = closing.ask(1)
+    void all[0].cluster.close()
+    expect(await stage.settled(asked)).toBe(false)
+    expect([await other.run(1), await other.run(2), lost]).toEqual([true, true, []])
+  })
+})
+
 describe('noOverlap', () => {
   it.each([
     ['a function', {}],
