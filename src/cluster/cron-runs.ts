@@ -28,7 +28,7 @@ export interface Run {
 
 /** What a process knows beside `Runs`, when it asks for a run. */
 export interface Asking {
-  readonly lock: string
+  readonly lock: string | undefined
   readonly noOverlap: boolean
   readonly nextAt: number | null
   /** Of an open run. */
@@ -67,7 +67,7 @@ export function decide(before: Runs, run: Run, asking: Asking): Decision {
   const runs = {
     open,
     nextAt: asking.nextAt === null ? null : Math.max(asking.nextAt, before.nextAt ?? 0),
-    locks: locksOf(open, { ...before.locks, [run.key]: asking.lock }),
+    locks: locksOf(open, { ...before.locks, ...(asking.lock !== undefined && { [run.key]: asking.lock }) }),
     // One that was told as missed must not come late after all: the application may have made up for it.
     past: [...(before.past ?? []), ...(missed === null ? [] : [missed.dueAt]), run.dueAt].slice(-MAX_PAST),
   }

@@ -15,7 +15,7 @@ import {
   withoutRun,
 } from './cron-runs.js'
 import { longestWaitMs } from './jobs.js'
-import type { Cluster } from './types.js'
+import type { Cluster, Lock } from './types.js'
 
 /** What node-cron asks, by its own names. */
 export interface RunCoordinator {
@@ -60,7 +60,8 @@ type CronCluster = Parameters<typeof runCoordinator>[0]
 /** A run that this process asks for, or has. */
 interface OwnRun extends Run {
   readonly task: CronTask | undefined
-  readonly lock: string
+  /** None if the coordinator was given a cluster without `lock`: then only `once` shows that the run is at work. */
+  readonly lock: string | undefined
   /** Called by what happens to the run in node-cron. Before it has begun, each of them keeps it from beginning. */
   readonly on: Record<'complete' | 'task:stopped' | 'task:failed', () => void>
   isCalledOff: boolean
@@ -77,7 +78,7 @@ const DECIDED = new Error('another process has decided the run')
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function runCoordinator(
-  cluster: Pick<Cluster, 'once' | 'runOf' | 'map' | 'lock'> & Partial<Pick<Cluster, 'health'>>,
+  cluster: Pick<Cluster, 'once' | 'runOf' | 'map'> & Partial<Pick<Cluster, 'lock' | 'health'>>,
   options: RunCoordinatorOptions = {},
 ): RunCoordinator {
   checkKeys(options, ['tasks', 'onLost'], 'option of runCoordinator')
@@ -117,16 +118,17 @@ class Coordinator implements RunCoordinator {
     if (this.#own.has(key) || isDecided(this.#cluster.map<Runs>(MAP).get(name) ?? NO_RUNS, asked)) return
     const callOff = (): void => void (run.isCalledOff = true)
     const on = { complete: callOff, 'task:stopped': callOff, 'task:failed': callOff }
-    const lock = `${MAP} ${globalThis.crypto.randomUUID()}`
+    const lock = this.#cluster.lock === undefined ? undefined : `${MAP} ${globalThis.crypto.randomUUID()}`
     const run: OwnRun = { ...asked, task: this.#taskOf(name), lock, on, isCalledOff: false }
     this.#own.set(key, run)
+    const attempt = async (): Promise<void> => {
+      if (run.isCalledOff || this.#isClosing || !(await this.#take(run))) return
+      if (await this.#cluster.once(key, { forMs }, ({ signal }) => this.#work(run, signal, begin))) return
+      // A process of an earlier release was faster. While it is at work, the run stays open for it.
+      if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
+    }
     try {
-      await this.#cluster.lock(lock).run({ waitMs }, async () => {
-        if (run.isCalledOff || this.#isClosing || !(await this.#take(run))) return
-        if (await this.#cluster.once(key, { forMs }, ({ signal }) => this.#work(run, signal, begin))) return
-        // A process of an earlier release was faster. While it is at work, the run stays open for it.
-        if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
-      })
+      await (this.#lockOf(lock)?.run({ waitMs }, attempt) ?? attempt())
     } finally {
       this.#own.delete(key)
     }
@@ -135,6 +137,10 @@ class Coordinator implements RunCoordinator {
   /** Then it would take a run from the others, and not begin it. */
   get #isClosing(): boolean {
     return this.#cluster.health?.().isClosing === true
+  }
+
+  #lockOf(name: string | undefined): Lock | undefined {
+    return name === undefined ? undefined : this.#cluster.lock?.(name)
   }
 
   #taskOf(name: string): CronTask | undefined {
@@ -180,7 +186,7 @@ class Coordinator implements RunCoordinator {
       ...{ lock, noOverlap: hasNoOverlap(task), nextAt: nextAtOf(task) },
       stateOf: (key, its) => {
         const outcome = cluster.runOf(key)?.outcome
-        if (outcome === 'running' || (its !== undefined && cluster.lock(its).holder !== null)) return 'running'
+        if (outcome === 'running' || this.#lockOf(its)?.holder) return 'running'
         // `failed` says only that `once` gave up on it. Without a lock nothing shows that it has ended badly.
         return outcome === 'done' || (outcome === 'failed' && its === undefined) ? 'ended' : 'broken'
       },
@@ -205,8 +211,7 @@ class Coordinator implements RunCoordinator {
       const fail = (text: string): void => reject(new RaftError('RAFT_ABORTED', `the run '${run.key}' ${text}`))
       if (run.isCalledOff) return fail('did not begin: its task was stopped')
       // Another process may have told of it, or begun the next run beside it.
-      if (this.#cluster.lock(run.lock).holder === null)
-        return fail('did not begin: this process was silent for too long')
+      if (this.#lockOf(run.lock)?.holder === null) return fail('did not begin: this process was silent for too long')
       let ended: Promise<void> | null = null
       const end = (): void => resolve((ended ??= this.#end(run)))
       run.on.complete = end

@@ -139,6 +139,17 @@ describe('a run of node-cron', () => {
     expect(await stage.settled(all[2].cluster.once(keyOf(3), { forMs: TTL_MS }, () => {}))).toBe(false)
   })
 
+  it('needs only once, runOf and map of a cluster', async () => {
+    const [one, other] = all.map((process) => {
+      const { once, runOf, map } = changed(process, {})
+      return new Server({ once, runOf, map })
+    }) as [Server, Server]
+    expect([await one.run(1), await other.run(1), await one.begin(2)]).toEqual([true, false, true])
+    await stage.kill(all[0])
+    await stage.run(3_000)
+    expect([await other.run(3), lost]).toEqual([true, ['broken 2']])
+  })
+
   it('runs under a key of another form, too', async () => {
     const asked = all.map(({ cluster }) => runCoordinator(cluster).shouldRun('billing', TTL_MS))
     expect((await stage.settled(Promise.all(asked))).filter(Boolean)).toHaveLength(1)
