@@ -83,7 +83,7 @@ export class Jobs {
         // Null: the life of the process was over before, and nobody has taken the job for it.
         if (answer?.type !== 'claimed') continue
         // Log time may have jumped at this very entry.
-        if (await this.#isStillTaken(key, left())) {
+        if (await this.#isStillTaken(key, left(), answer.token)) {
           await this.#engine.insist(process, 'orders', { type: 'withdraw', key, ticket })
           return null
         }
@@ -104,10 +104,10 @@ export class Jobs {
   }
 
   /** Whether the time of the last run is over by a jump of log time alone. */
-  #isStillTaken(key: string, call: CallOptions): Promise<boolean> {
+  #isStillTaken(key: string, call: CallOptions, ownToken?: number): Promise<boolean> {
     const { life, jumps } = this.#engine
     const what = 'the other processes to show whether log time has jumped rightly'
-    return life.waits.until(() => jumps.isTaken(key), { ...call, what, topic: jumps })
+    return life.waits.until(() => jumps.isTaken(key, ownToken), { ...call, what, topic: jumps })
   }
 
   #begin({ key, process, ticket, token, forMs }: Begun): Claim {

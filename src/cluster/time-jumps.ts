@@ -7,9 +7,15 @@ import type { ProcessKey } from './state/part.js'
 /** Jumps that are remembered. Beyond it the oldest is forgotten, whose jobs the later ones have taken over. */
 const MAX_JUMPS = 8
 
+interface TakenJob {
+  /** The log time at which it ends if the jump doesn't count. */
+  readonly until: number
+  readonly token: number
+}
+
 interface Jump {
-  /** By key: the log time at which the job ends if the jump doesn't count. */
-  readonly jobs: ReadonlyMap<string, number>
+  /** By key. */
+  readonly jobs: Map<string, TakenJob>
   readonly lastUntil: number
   /** Who lived before it. If all of them end without another word, the whole cluster was down, and only wall clocks know for how long. */
   readonly witnesses: ReadonlySet<ProcessKey>
@@ -40,6 +46,10 @@ export class TimeJumps {
       for (const jump of this.#jumps) jump.isLivedThrough ||= jump.witnesses.has(process)
       this.#review()
     })
+    news.on('withdrawn', (key, token) => {
+      for (const { jobs } of this.#jumps) if (jobs.get(key)?.token === token) jobs.delete(key)
+      this.#review()
+    })
     news.on('ended', () => this.#review())
     news.on('restored', () => {
       this.#setClock()
@@ -47,9 +57,15 @@ export class TimeJumps {
     })
   }
 
-  /** Whether only a jump has freed the job. Undefined until a process from before the jump is heard, or all of them have ended. */
-  isTaken(key: string): boolean | undefined {
-    const jumps = this.#jumps.filter(({ jobs }) => (jobs.get(key) ?? 0) > this.#logTime)
+  /**
+   * Whether only a jump has freed the job. Undefined until a process from before the jump is heard, or all of them have ended.
+   * @param ownToken - of the claim that asks. A jump may come right after it, and it must not stand in its own way
+   */
+  isTaken(key: string, ownToken?: number): boolean | undefined {
+    const jumps = this.#jumps.filter(({ jobs }) => {
+      const job = jobs.get(key)
+      return job !== undefined && job.token !== ownToken && job.until > this.#logTime
+    })
     if (jumps.length === 0) return false
     return jumps.some(({ isLivedThrough }) => isLivedThrough) || undefined
   }
@@ -71,12 +87,12 @@ export class TimeJumps {
     const jumpMs = timestamp - this.#logTime
     // Signs of life leave shorter gaps, and a process that reads its log again sees none of them pass.
     if (jumpMs <= aliveMs) return
-    const jobs = new Map<string, number>()
+    const jobs = new Map<string, TakenJob>()
     let lastUntil = 0
-    const taken = parts.orders.save().map(({ key, until }) => [key, until] as const)
-    for (const [key, until] of [...taken, ...this.#jumps.flatMap((jump) => [...jump.jobs])]) {
-      if (until + jumpMs <= Math.max(timestamp, jobs.get(key) ?? 0)) continue
-      jobs.set(key, until + jumpMs)
+    const taken = parts.orders.save().map((order) => [order.key, order] as const)
+    for (const [key, { until, token }] of [...taken, ...this.#jumps.flatMap((jump) => [...jump.jobs])]) {
+      if (until + jumpMs <= Math.max(timestamp, jobs.get(key)?.until ?? 0)) continue
+      jobs.set(key, { until: until + jumpMs, token })
       lastUntil = Math.max(lastUntil, until + jumpMs)
     }
     this.#aheadMs = timestamp - clock.now()

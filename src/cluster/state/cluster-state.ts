@@ -33,7 +33,7 @@ function makeParts(tell: StateNews['tell']): Parts {
     locks: new Locks(tell, 'first'),
     roles: new Locks(tell, 'fewest'),
     maps,
-    orders: new Orders(),
+    orders: new Orders(tell),
     queues,
     writes: new Writes(maps, queues),
   }

@@ -14,6 +14,8 @@ export interface StateEvents {
   closed: (id: string) => void
   /** A ticket got what it waited for. */
   granted: (process: ProcessKey, ticket: number) => void
+  /** The job of `once` that was taken with this token never began, and is free again. */
+  withdrawn: (key: string, token: number) => void
   /** A change of the map of that name, which has this version now. Key null: its history began anew. */
   changed: (map: string, key: string | null, version: number) => void
   /** A job of a queue is new, or has changed. */

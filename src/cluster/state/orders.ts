@@ -1,5 +1,6 @@
 // Jobs of which each has a key, and runs once for it: who has taken it, until when nobody else may, and how it went. What doesn't run any
 // more ends by log time, because whoever asked for it named a time; nothing has to happen then, so there are no ticks for it.
+import type { StateNews } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, ProcessKey, StatePart } from './part.js'
 
@@ -47,6 +48,11 @@ export class Orders implements StatePart<OrderCommand, OrderAnswer> {
   /** Keys of the jobs that run. */
   readonly #running = new Map<ProcessKey, Set<string>>()
   readonly #fingerprint = new Fingerprint()
+  readonly #tell: StateNews['tell']
+
+  constructor(tell: StateNews['tell']) {
+    this.#tell = tell
+  }
 
   /** Perhaps one that is over. */
   get(key: string): Order | undefined {
@@ -62,8 +68,10 @@ export class Orders implements StatePart<OrderCommand, OrderAnswer> {
     const order = this.#orders.get(command.key)
     // After `until` somebody else may have it.
     if (order?.process !== process || order.ticket !== command.ticket) return { type: 'noted' }
-    if (command.type === 'withdraw') this.#delete(order)
-    else this.#put({ ...order, outcome: command.isDone ? 'done' : 'failed' })
+    if (command.type === 'withdraw') {
+      this.#delete(order)
+      this.#tell('withdrawn', order.key, order.token)
+    } else this.#put({ ...order, outcome: command.isDone ? 'done' : 'failed' })
     return { type: 'noted' }
   }
 

@@ -134,6 +134,30 @@ describe('once, when log time leaps', () => {
     expect(await asked(survivor)).toBe(false)
   })
 
+  /** The leader appends a sign of life and a claim when the others have just died. Applied together with what follows, they look like a leap. */
+  async function claimAtOutage(outageMs: number): Promise<{ survivor: Process; answer: Promise<unknown> }> {
+    const { leader, followers } = stage
+    for (const process of followers) await stage.kill(process)
+    const beat = ['processes', { type: 'beat', process: leader.state.processes.of(leader.id)!.process }]
+    leader.node.propose(beat).catch(() => {})
+    const answer = ask(leader).catch((error: unknown) => error)
+    await stage.run(outageMs)
+    await stage.start(followers[0]!.id)
+    return { survivor: leader, answer }
+  }
+
+  it('runs a job whose own claim is committed only after an outage', async () => {
+    const { survivor, answer } = await claimAtOutage(5_000)
+    expect([await stage.settled(answer), await asked(survivor)]).toEqual([true, false])
+  })
+
+  it('runs a job that was given back because the outage took too long', async () => {
+    const { survivor, answer } = await claimAtOutage(FOR_MS + 1_000)
+    expect(await answer).toMatchObject({ code: 'RAFT_TIMEOUT' })
+    await stage.run(3_000)
+    expect([survivor.cluster.runOf('report'), await asked(survivor)]).toEqual([null, true])
+  })
+
   it('runs it on time in a process that saw the time pass', async () => {
     await asked(all[0]!)
     const [, survivor] = await restartBesideSurvivor(FOR_MS, 0)
