@@ -8,8 +8,9 @@ const PATIENCE_MS = 5_000
 
 export class WaitReport {
   readonly #logger: Logger
-  #hasBegun = false
-  #lastWarning: string | null = null
+  /** Null until the node is followed. */
+  #clock: Clock | null = null
+  #lastWarning: { readonly text: string; readonly at: number } | null = null
 
   constructor(logger: Logger) {
     this.#logger = logger
@@ -17,14 +18,14 @@ export class WaitReport {
 
   /** Of the transport. While processes start and stop, failed connections are nothing unusual. */
   warned(warning: string): void {
-    if (!this.#hasBegun) return this.#logger.warn({}, warning)
-    this.#lastWarning = warning
+    if (this.#clock === null) return this.#logger.warn({}, warning)
+    this.#lastWarning = { text: warning, at: this.#clock.now() }
     this.#logger.info({}, warning)
   }
 
   /** Looks at the node now and then, until `over` aborts. A `waitFor` would make each turn of the node compute its status. */
   follow(node: AnyRaftNode, clock: Clock, over: AbortSignal): void {
-    this.#hasBegun = true
+    this.#clock = clock
     let said: string | null = null
     let wasReady = false
     const look = (): void => {
@@ -32,7 +33,10 @@ export class WaitReport {
       if (role === 'stopped' || role === 'failed') return
       // A moment without a leader is nothing to speak of.
       if (!ready && !wasReady && explanation !== said) {
-        const met = this.#lastWarning === null ? '' : ` Last: ${this.#lastWarning}`
+        const last = this.#lastWarning
+        // A transport doesn't say when a trouble is over.
+        const met =
+          last === null ? '' : ` Last warning, ${Math.round((clock.now() - last.at) / 1_000)} s ago: ${last.text}`
         this.#logger.warn({ node: node.id }, `The cluster does not answer yet: ${explanation}${met}`)
         said = explanation
       }

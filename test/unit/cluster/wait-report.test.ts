@@ -1,6 +1,7 @@
 // What a process of openCluster says while it waits, and that looking at its node costs a write nothing.
 import { RaftNode } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { WaitReport } from '../../../src/cluster/wait-report.js'
 import { Fleet } from './fleet.js'
 
 let fleet: Fleet
@@ -30,6 +31,19 @@ describe('a process of a cluster', () => {
     }
     // Timers look now and then: fewer times than there were rounds, let alone turns.
     expect(status.mock.calls.length).toBeLessThan(10)
+  })
+
+  it('says how old the last warning of its transport is, which may be over by now', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.stop()
+    const { node } = await fleet.open('a')
+    const said: string[] = []
+    const report = new WaitReport({ debug() {}, info() {}, warn: (_, text) => void said.push(text), error() {} })
+    report.follow(node, fleet.clock, new AbortController().signal)
+    await fleet.run(1_000)
+    report.warned('ECONNREFUSED')
+    await fleet.run(4_500)
+    expect(said).toEqual([expect.stringMatching(/ Last warning, 4 s ago: ECONNREFUSED$/)])
   })
 
   it('says once what it waits for, and nothing after its node has stopped', async () => {
