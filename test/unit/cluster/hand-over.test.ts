@@ -97,6 +97,17 @@ describe('during a close', () => {
     expect(other!.cluster.runOf('report')?.outcome).toBe('broken')
   })
 
+  it('a job that returns at its signal is not taken for done', async () => {
+    const untilAborted = ({ signal }: Held): Promise<void> =>
+      new Promise((resolve) => signal.addEventListener('abort', () => resolve()))
+    const ran = closing!.cluster.once('report', { forMs: 60_000 }, untilAborted)
+    await stage.run(100)
+    void closing!.cluster.close()
+    await endWith(ran)
+    await stage.run(300)
+    expect(other!.cluster.runOf('report')?.outcome).toBe('broken')
+  })
+
   it('run still settles when nobody answers', async () => {
     const ran = closing!.cluster.lock('door').run({}, passesSignalOn)
     await stage.run(100)
