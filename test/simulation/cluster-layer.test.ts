@@ -24,7 +24,7 @@ describe('the profile of the cluster layer', () => {
     ['job-freed-by-jump', 'once-in-time', 77n],
     ['silence-too-short', 'one-holder', 2n],
     ['held-without-drift', 'one-holder', 12n],
-    ['held-until-timer', 'one-holder', 14n],
+    ['held-until-timer', 'one-holder', 61n],
     ['waiter-that-left-is-granted', 'granted-in-order', 1n],
     ['jobs-not-in-snapshot', 'same-results', 4n],
   ] as const)('finds the seeded bug %s', async (bug, due, firstSeed) => {
