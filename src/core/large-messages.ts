@@ -8,6 +8,7 @@ import { appendToOwnLog, broadcastAppends } from './replication.js'
 import { MAX_STALL_PATIENCE_MS } from './rules.js'
 import { send } from './send.js'
 import type { CoreView } from './state.js'
+import { noteArrival } from './stuck-peer.js'
 import { beginTransfer, bestOf } from './transfer.js'
 import type { NodeId } from './types.js'
 
@@ -67,22 +68,6 @@ export function commitsWithout(context: Context, peers: readonly NodeId[]): bool
   const { state, options, rules } = context
   const reached = peersWhere(state, (progress) => isHeard(context, progress)).filter((id) => !peers.includes(id))
   return rules.hasWon(state.quorum, new Set([options.id, ...reached]))
-}
-
-/** Entries reach the peer, or it waits for none. */
-export function noteArrival(progress: Progress): void {
-  progress.stuckSince = null
-  progress.lostAt = null
-}
-
-/** Entries that were sent to the peer are lost: it answered a later question without them, or their connection ended. */
-export function noteLoss({ state }: Core, progress: Progress): void {
-  if (progress.stuckSince !== null) progress.lostAt = state.now
-}
-
-/** Whether the next probe goes without entries. One that is lost gets no answer, so the loss would never show. */
-export function probesEmpty({ state, options }: Core, { stuckSince }: Progress): boolean {
-  return stuckSince !== null && state.now - stuckSince >= options.electionTimeoutMs
 }
 
 /** A forward leaves. If it is lost, the leader has nothing to replicate and can't notice. So one large forward at a time is watched. */

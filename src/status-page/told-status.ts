@@ -68,6 +68,7 @@ const isWhole = having({
     ]),
   ),
   ...Object.fromEntries(['clusterId', 'foundingId', 'address'].map((name) => [name, maybe(isText)])),
+  largeMessagesLostTo: (value) => value === undefined || listOf(isText)(value),
   connected: maybe(listOf(isText, MOST_CONNECTED)),
   standstill: maybe(having({ commitIndex: isNumber, toldBy: isText })),
   failure: maybe(isFields),

@@ -35,7 +35,7 @@ describe('the profile of membership', () => {
   )
 
   it('notices a leader that counts one half of a joint configuration only (H41)', async () => {
-    const { check } = await runSeed(21n, { profile: 'membership', bug: 'joint-half-commits' })
+    const { check } = await runSeed(37n, { profile: 'membership', bug: 'joint-half-commits' })
     expect(check).toBe('committed-is-durable')
   })
 })

@@ -248,20 +248,22 @@ describe('simulate', () => {
   })
 
   it('does not take a node that can never catch up for one whose state differs', async () => {
-    // n3 lost its disk, and its vote is needed once the leader is removed.
+    // n3 lost its disk, and its vote is needed once the leader is removed. So nobody leads when the learner comes back.
     const faults = [
+      { atMs: 1_000, type: 'crash', node: 'n5' },
       { atMs: 1_594, type: 'wipe', node: 'n3' },
       { atMs: 4_214, type: 'demote', node: 'leader' },
       { atMs: 4_430, type: 'remove', node: 'leader' },
+      { atMs: 5_000, type: 'crash', node: 'leader' },
+      { atMs: 9_000, type: 'restart', node: 'n5' },
     ] as const
-    const limits = { appendEntries: 2, inflightMessages: 1, inflightBytes: 256 }
     const step = { atMs: 3_075, client: 0, on: 'leader', action: { type: 'propose', command: { add: 1 } } } as const
     const report = await simulate({
       stateMachine: () => new Counter(),
       workload: [step],
       faults: { faults },
-      cluster: { voters: 4, options: { electionTimeoutMs: 1_000, heartbeatIntervalMs: 200, limits } },
-      seed: 570_244_956n,
+      cluster: { voters: 4, learners: 1, options: { electionTimeoutMs: 1_000, heartbeatIntervalMs: 200 } },
+      seed: 1n,
     })
     expect(new Set([...report.stateMachines.values()].map(({ sum }) => sum)).size).toBe(2)
   })

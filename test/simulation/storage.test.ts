@@ -7,7 +7,7 @@ import { parseScript, printScript } from '../../src/testing/plan/script.js'
 import { runSeed } from '../../src/testing/sim/run-seed.js'
 
 /** Between them they meet every fault of a disk, and are short. */
-const SEEDS = [4n, 9n, 16n, 17n, 21n, 31n, 40n] as const
+const SEEDS = [4n, 9n, 16n, 17n, 21n, 29n, 31n, 40n] as const
 
 describe('nodes whose disks are what goes wrong', () => {
   it('never find a write whole that one crash tore and the next would have completed', async () => {

@@ -91,7 +91,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     for (const command of commands) {
       const before = this.#tables.get(command.map)?.entries.get(command.key)
       if (command.ifVersion !== undefined && command.ifVersion !== (before?.version ?? 0)) return 'other'
-      if (command.type === 'delete') continue
+      if (command.type !== 'set') continue
       more.bytes += Math.max(0, command.key.length + command.value.length - (before?.size ?? 0))
       if (before === undefined) more.keys += 1
       if (command.whileAlive && !command.keepsEnd && before?.owner !== process) more.keysOfProcess += 1

@@ -21,6 +21,9 @@ export class LogRecord<Command> {
     const { version, digest, beforePropose } = machine
     return {
       version,
+      get wantedVersion() {
+        return machine.wantedVersion
+      },
       ...(digest === undefined ? {} : { digest: digest.bind(machine) }),
       ...(beforePropose === undefined ? {} : { beforePropose: beforePropose.bind(machine) }),
       apply: (command, context) => {

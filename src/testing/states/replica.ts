@@ -80,12 +80,12 @@ export class Replica {
    * @throws Untried: it refuses to begin, so it isn't written yet
    */
   async restore(bytes: Uint8Array, of: Replica, chunkBytes: number): Promise<string | null> {
-    const { index, term, timestamp } = (this.#last = of.#last)
+    const { index, term, timestamp, version = 1 } = (this.#last = of.#last)
     const meta: SnapshotMeta = {
       lastIncludedIndex: index,
       lastIncludedTerm: term,
       lastIncludedTimestamp: timestamp,
-      configuration: { members: [], votersOutgoing: [] },
+      configuration: { members: [], votersOutgoing: [], ...(version > 1 && { stateVersion: version }) },
       configurationIndex: 0,
     }
     let isRead = false
