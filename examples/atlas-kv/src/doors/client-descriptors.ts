@@ -21,6 +21,13 @@ interface ClientDescriptorsOptions {
   readonly limit?: number | undefined
 }
 
+/** Clients of any port that found no place. */
+export interface Refusals {
+  /** Since the start. */
+  readonly count: number
+  readonly sinceLastMs: number
+}
+
 export class ClientDescriptors {
   readonly #options: ClientDescriptorsOptions
   readonly #limit: number
@@ -29,6 +36,8 @@ export class ClientDescriptors {
   readonly #mostServed: number
   #openCount = 0
   #warnedAt = Number.NEGATIVE_INFINITY
+  #refusedCount = 0
+  #refusedAt = 0
 
   constructor(options: ClientDescriptorsOptions) {
     const { limit = openFilesLimit() } = options
@@ -38,13 +47,37 @@ export class ClientDescriptors {
     this.#mostServed = this.#mostOpen - Math.min(SLACK.most, Math.floor(this.#mostOpen * SLACK.share))
   }
 
-  /** Counts the connections of a server. Call it last, when its listeners and its door are set. */
-  guard(server: Server): void {
+  /** How many clients are served, on all ports together. Infinity without a limit. */
+  get mostServed(): number {
+    return this.#mostServed
+  }
+
+  /** Null before the first. */
+  get refusals(): Refusals | null {
+    if (this.#refusedCount === 0) return null
+    return { count: this.#refusedCount, sinceLastMs: Math.round(this.#options.now() - this.#refusedAt) }
+  }
+
+  /** For a port that turns a client away itself. */
+  countRefusal(): void {
+    this.#refusedCount += 1
+    this.#refusedAt = this.#options.now()
+  }
+
+  /**
+   * Counts the connections of a server. Call it last, when its listeners and its door are set.
+   * @param onDropped - a connection was closed without a word, and the server never sees it
+   */
+  guard(server: Server, onDropped?: () => void): void {
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')
     server.on('connection', (socket: Socket) => {
       if (this.#openCount >= this.#mostServed) this.#warn()
-      if (this.#openCount >= this.#mostOpen) return void socket.destroy()
+      if (this.#openCount >= this.#mostOpen) {
+        this.countRefusal()
+        onDropped?.()
+        return void socket.destroy()
+      }
       this.#openCount += 1
       socket.once('close', () => {
         this.#openCount -= 1

@@ -15,7 +15,7 @@ const ADMIN_BODY_BYTES = 4_096
 
 /** Adds the routes. */
 export function addAdminRoutes(app: Hono, options: HttpAppOptions): void {
-  const { admin, node, version, diskRoom } = options
+  const { admin, node, version, diskRoom, descriptors } = options
   app.get('/admin/status', honours(), async (c) => {
     const disk = (await diskRoom?.()) ?? null
     const status = node.status()
@@ -24,6 +24,7 @@ export function addAdminRoutes(app: Hono, options: HttpAppOptions): void {
     return c.json({
       version,
       disk,
+      refusals: descriptors?.refusals ?? null,
       addresses: Object.assign(Object.create(null) as object, Object.fromEntries(addresses)),
       ...status,
     })

@@ -58,7 +58,9 @@ export class HttpServer {
         const { socket, rawHeaders } = (env as HttpBindings).incoming
         if (rawHeaders.length > 2 * MAX_HEADERS) return refusal(431, 'TOO_MANY_HEADERS', TOO_MANY_HEADERS)
         const isProbe = PROBES.has(new URL(request.url).pathname)
-        return !isProbe && places.isSpare(socket) ? refusal(503, 'CROWDED', CROWDED) : app.fetch(request, env)
+        if (isProbe || !places.isSpare(socket)) return app.fetch(request, env)
+        options.descriptors?.countRefusal()
+        return refusal(503, 'CROWDED', CROWDED)
       },
       // For HTTP/1.0, which has no header for it.
       hostname: 'localhost',

@@ -95,7 +95,10 @@ export class Places {
     this.#comeCount += 1
     const { size } = this.#exchanges
     if ((size >= this.#max || this.#descriptors?.isShort(size) === true) && !this.#makePlace()) {
-      if (this.#exchanges.size >= this.#max + SPARE) return void socket.destroy()
+      if (this.#exchanges.size >= this.#max + SPARE) {
+        this.#descriptors?.countRefusal()
+        return void socket.destroy()
+      }
       this.#spare.add(socket)
     }
     this.#exchanges.set(socket, null)

@@ -7,7 +7,7 @@ import { CLIENT_COMMAND } from './client-commands.js'
 import type { CommandSpec } from './command-spec.js'
 import { requireVersion } from './data-version.js'
 import { renderInfo } from './info.js'
-import { CLIENTS_BYTES, IDLE_MS, MAX_CONNECTIONS } from './limits.js'
+import { CLIENTS_BYTES, IDLE_MS } from './limits.js'
 import { LOGIN_FLAGS } from './login-commands.js'
 import type { ReplyWriter } from './reply-writer.js'
 import type { RespHost, Session } from './session.js'
@@ -93,7 +93,7 @@ function settingsOf(host: RespHost): readonly (readonly [string, string])[] {
     ['appendfsync', 'always'],
     ['appendonly', 'yes'],
     ['databases', String(DATABASES)],
-    ['maxclients', String(MAX_CONNECTIONS)],
+    ['maxclients', String(host.settings.maxClients)],
     ['maxmemory', String(host.room.maxBytes)],
     ['maxmemory-clients', String(CLIENTS_BYTES)],
     ['maxmemory-policy', 'noeviction'],

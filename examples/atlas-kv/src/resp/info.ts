@@ -5,7 +5,6 @@ import { countMembers } from '../admin/node-view.js'
 import { oneField, oneLine } from '../log/one-line.js'
 import { endpointOf } from '../node/addresses.js'
 import { raftState } from '../node/raft-state.js'
-import { MAX_CONNECTIONS } from './limits.js'
 import type { RespHost } from './session.js'
 
 /** Version of Redis whose commands and texts these are, because clients look at it. */
@@ -73,7 +72,7 @@ const SECTIONS: Readonly<Record<Section, (host: RespHost) => readonly Line[]>> =
   ],
   clients: (host) => [
     ['connected_clients', [...host.sessions()].length],
-    ['maxclients', MAX_CONNECTIONS],
+    ['maxclients', host.settings.maxClients],
   ],
   memory: (host) => {
     const { usedBytes, maxBytes } = host.room

@@ -86,7 +86,10 @@ export class RespServer {
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket))
     options.access.onChange(() => this.#endWithdrawn())
     options.door?.guard(this.#server)
-    options.descriptors?.guard(this.#server)
+    options.descriptors?.guard(this.#server, () => {
+      this.#host.counters.connectionsReceived += 1
+      this.#host.counters.connectionsRejected += 1
+    })
   }
 
   /** Answers LOADING until `serve`. Rejects with the system's error. */
@@ -159,6 +162,7 @@ export class RespServer {
     const { size } = this.#connections
     if ((size >= maxConnections || descriptors?.isShort(size) === true) && !this.#makePlace()) {
       this.#host.counters.connectionsRejected += 1
+      descriptors?.countRefusal()
       turnAway(socket)
       return
     }
@@ -192,10 +196,12 @@ export class RespServer {
 function hostOf(options: RespServerOptions, connections: ReadonlySet<RespConnection>): OwnHost {
   const { node, writer, machine, admin, access, version, now, report } = options
   const { readConsistency, followerWrites, commandBytes = COMMAND_BYTES, isRaftEnabled = true } = options
+  const { maxConnections = MAX_CONNECTIONS, descriptors } = options
+  const maxClients = Math.min(maxConnections, descriptors?.mostServed ?? maxConnections)
   const status: RespHost['status'] = () => node.status()
   return {
     version,
-    settings: { port: 0, readConsistency, followerWrites, commandBytes, isRaftEnabled },
+    settings: { port: 0, readConsistency, followerWrites, commandBytes, isRaftEnabled, maxClients },
     isLoading: true,
     machine,
     dataVersion: new VersionOfMachine(machine, { status, riseMs: options.riseMs ?? RISE_MS }),

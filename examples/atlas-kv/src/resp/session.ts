@@ -75,6 +75,8 @@ export interface RespSettings {
   readonly isRaftEnabled: boolean
   /** Largest command of the log, bytes. */
   readonly commandBytes: number
+  /** Most connections that are served; clients of HTTP take from them where open files are short. */
+  readonly maxClients: number
 }
 
 export interface RespCounters {

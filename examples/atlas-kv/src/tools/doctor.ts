@@ -2,6 +2,7 @@
 import { diagnose, type Finding, type RaftStatus } from 'helios-raft'
 import { StartError } from '../config/usage-error.js'
 import { type Address, formatAddress } from '../config/values.js'
+import type { Refusals } from '../doors/client-descriptors.js'
 import { atlasWords } from '../log/raft-words.js'
 import type { DiskRoom } from '../node/disk-room.js'
 import { type AdminClient, SILENT } from './admin-client.js'
@@ -11,10 +12,12 @@ import { ANSWER_MS, askMembers, type Inquiry } from './cluster-status.js'
 const MOST_WORRYING_BYTES = 5_000_000_000
 const MOST_WORRYING_INODES = 10_000
 const WORRYING_SHARE = 0.05
+/** How long a client that was turned away is worth a warning. */
+const CROWDED_MS = 60_000
 const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice']
 
-/** `unanswered`: the cluster hears the node, and an operator doesn't. */
-export type Complaint = Omit<Finding, 'kind'> & { readonly kind: Finding['kind'] | 'unanswered' }
+/** `unanswered`: the cluster hears the node, and an operator doesn't. `crowded`: it has turned clients away. */
+export type Complaint = Omit<Finding, 'kind'> & { readonly kind: Finding['kind'] | 'unanswered' | 'crowded' }
 
 interface Examination {
   /** The worst first. */
@@ -53,7 +56,7 @@ export async function examine(client: AdminClient, others: readonly Address[] = 
     const mend = `See whether '${id}' runs, and whether this machine reaches that address.`
     return [{ kind: 'unanswered', severity: 'warning', cause, mend, members: [id] }]
   })
-  const findings = [...unanswered, ...silent, ...found]
+  const findings = [...unanswered, ...silent, ...found, ...statuses.flatMap(crowding)]
     .map((each) => ({ ...each, cause: atlasWords(each.cause), mend: atlasWords(each.mend) }))
     .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
   return { findings, isHealthy: !findings.some(isWrong) }
@@ -97,6 +100,17 @@ function withHint(found: Finding, { nodes }: Inquiry['cluster']): Finding {
   if (found.kind !== 'down' || !isUnknown) return found
   const hint = 'Add its HTTP address to --addr, behind a comma, to hear what it says itself.'
   return { ...found, mend: `${found.mend} ${hint}` }
+}
+
+/** A node of an older release tells of no refusals. */
+function crowding(status: RaftStatus): readonly Complaint[] {
+  const { count, sinceLastMs } = ((status as { readonly refusals?: unknown }).refusals ?? {}) as Partial<Refusals>
+  if (typeof count !== 'number' || typeof sinceLastMs !== 'number' || sinceLastMs >= CROWDED_MS) return []
+  const seconds = Math.floor(sinceLastMs / 1000)
+  const cause = `'${status.id}' had no place for a client ${seconds} s ago, and has turned away ${count} since its start.`
+  const mend =
+    'Close idle connections, or spread the clients over the nodes. If maxclients of INFO is below 10000, raise its limit of open files (ulimit -n, or LimitNOFILE of systemd).'
+  return [{ kind: 'crowded', severity: 'warning', cause, mend, members: [status.id] }]
 }
 
 /** A node whose disk is full stops, and can't say so any more: it is told before. */

@@ -48,7 +48,10 @@ it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
     const told = await Promise.any(idle.map((socket) => once(socket, 'data')))
     expect(String(told[0])).toBe('-ERR max number of clients reached\r\n')
     for (let count = 0; count < 80; count++) expect(await write()).toBe('+OK\r\n')
-    expect((await fetch(`http://127.0.0.1:${http}/admin/status`)).status).toBe(200)
+    const status = await fetch(`http://127.0.0.1:${http}/admin/status`)
+    expect(status.status).toBe(200)
+    // Of the 23 places the writer has one.
+    expect(await status.json()).toMatchObject({ refusals: { count: 150 - 22 } })
     expect(log().match(/Clients are turned away.*ulimit -n/g)).toHaveLength(1)
     expect(log()).not.toMatch(/EMFILE|Snapshot failed/)
   },

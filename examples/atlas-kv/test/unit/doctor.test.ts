@@ -70,6 +70,16 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple')).toEqual({ text: cause, isHealthy: true })
   })
 
+  it('warns for a minute of a node that has turned clients away', async () => {
+    const told: Record<string, object> = {
+      b: { count: 127, sinceLastMs: 59_999 },
+      c: { count: 5, sinceLastMs: 60_000 },
+    }
+    const doctor = await serve(['a', 'b', 'c'], (id, status) => ({ refusals: told[id] ?? null, ...status }))
+    const text = "warning: 'b' had no place for a client 59 s ago, and has turned away 127 since its start."
+    expect(await doctor('simple')).toEqual({ text, isHealthy: false })
+  })
+
   it('warns of a disk that is nearly full, as a node tells of its own', async () => {
     const room = await diskRoomOf('.')()
     expect(room!.freeBytes).toBeLessThanOrEqual(room!.sizeBytes)

@@ -99,6 +99,7 @@ export class CommandRunner {
           followerWrites: 'forward',
           commandBytes: 2 ** 20,
           isRaftEnabled: true,
+          maxClients: 10_000,
         },
         isLoading: false,
         dataVersion: this.dataVersion,

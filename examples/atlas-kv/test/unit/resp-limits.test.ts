@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { ClientDescriptors } from '../../src/doors/client-descriptors.js'
 import { BATCH_COMMANDS, SILENT_MS, STALLED_MS } from '../../src/resp/limits.js'
 import type { RespServer, RespServerOptions } from '../../src/resp/resp-server.js'
 import { set } from './commands.js'
@@ -106,6 +107,37 @@ describe('the RESP server', () => {
     } finally {
       vi.useRealTimers()
     }
+  })
+
+  it.each([
+    [100, 23],
+    [65_536, 10_000],
+    [Number.POSITIVE_INFINITY, 10_000],
+  ])('says how many clients it serves with %d open files', async (limit, most) => {
+    await listen({ descriptors: new ClientDescriptors({ logger: { warn: () => {} }, now: () => 0, limit }) })
+    const [one, other] = [await connect(), await connect()]
+    expect(await one.exchange('INFO clients\n', '\r\n')).toContain(`maxclients:${most}\r\n`)
+    expect(await other.exchange('CONFIG GET maxclients\n', '\r\n')).toContain(`\r\n${most}\r\n`)
+  })
+
+  it('counts every client that it turns away, also those that it has no descriptor to tell', async () => {
+    let clock = 0
+    const descriptors = new ClientDescriptors({ logger: { warn: () => {} }, now: () => clock, limit: 100 })
+    await listen({ descriptors, now: () => 0 })
+    for (let count = 0; count < 23; count++) await (await connect()).exchange('PING\n', '\r\n')
+    expect(descriptors.refusals).toBeNull()
+    clock = 1_000
+    // They keep their side open, so each one that is told holds a descriptor.
+    const late = Array.from(
+      { length: 30 },
+      () => new Client(createConnection({ host: '127.0.0.1', port: server.port, allowHalfOpen: true })),
+    )
+    clients.push(...late)
+    await Promise.all(late.map(({ socket }) => once(socket, 'end')))
+    expect(late.some(({ socket }) => socket.bytesRead === 0)).toBe(true)
+    expect(server.host.counters).toMatchObject({ connectionsReceived: 53, connectionsRejected: 30 })
+    clock = 1_500
+    expect(descriptors.refusals).toEqual({ count: 30, sinceLastMs: 500 })
   })
 
   it('gives the place of a client that never said a word to a new one', async () => {
