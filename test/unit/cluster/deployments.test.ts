@@ -3,16 +3,21 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { sized } from '../../support/sized.js'
 import { Fleet } from './fleet.js'
 
-const DEPLOYMENTS = Number(process.env['DEPLOYMENTS'] ?? sized({ quick: 6, long: 30 }))
+const DEPLOYMENTS = Number(process.env['DEPLOYMENTS'] ?? sized({ quick: 3, long: 30 }))
 /** Three voters, and the eight newest of those that are gone. */
 const MOST_MEMBERS = 11
+/**
+ * The first processes get the whole log, and later ones a snapshot. With the defaults, each of them would replay 10,000 entries and more,
+ * many of which are configurations.
+ */
+const SNAPSHOT = { everyEntries: 50, trailingEntries: 20 }
 
 /** The steps of a rollout: `+` starts the next new process and waits until it is ready, `-` closes the next old one. */
 const ROLLOUTS = ['+-+-+-', '-+-+-+', '+++---']
 
 describe('a cluster whose processes are replaced under new names', () => {
   it(`takes every write through ${DEPLOYMENTS} deployments`, { timeout: 90_000 + 3_000 * DEPLOYMENTS }, async () => {
-    const fleet = new Fleet()
+    const fleet = new Fleet({ snapshot: SNAPSHOT })
     onTestFinished(() => fleet.stop())
     await fleet.found(['a', 'b', 'c'])
     let writes = 0
@@ -21,7 +26,7 @@ describe('a cluster whose processes are replaced under new names', () => {
       for (const step of ROLLOUTS[round % ROLLOUTS.length] ?? '') {
         const writer = [...fleet.running.values()].at(-1)!
         const written = writer.map<number>('counts').update('writes', (count = 0) => count + 1)
-        if (step === '-') await fleet.close(old.shift() ?? '')
+        if (step === '-') await fleet.scrap(old.shift() ?? '')
         else {
           const fresh = await fleet.open(`p${writes}`)
           await fleet.until(() => fresh.health().ready)

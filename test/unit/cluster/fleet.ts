@@ -1,5 +1,5 @@
 // Processes that open one cluster, come and go, on a clock that a test moves and a network in memory.
-import { type Logger, MemoryNetwork, memoryStorage, type RaftStorage } from 'helios-raft'
+import { type Logger, MemoryNetwork, memoryStorage, type RaftStorage, type SnapshotPolicy } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { ManualClock } from '../node/harness.js'
 
@@ -18,7 +18,12 @@ export class Fleet {
   /** Each begins with the id of the process. */
   readonly warnings: string[] = []
   readonly #disks = new Map<string, RaftStorage>()
+  readonly #snapshot: SnapshotPolicy | undefined
   #founders: Readonly<Record<string, string>> = {}
+
+  constructor({ snapshot }: { readonly snapshot?: SnapshotPolicy } = {}) {
+    this.#snapshot = snapshot
+  }
 
   async found(ids: readonly string[], optionsOf: (id: string) => ClusterOptions = () => ({})): Promise<void> {
     this.#founders = Object.fromEntries(ids.map((id) => [id, id]))
@@ -35,7 +40,13 @@ export class Fleet {
       if (!USUAL.includes(text)) this.warnings.push(`${id}: ${text}`)
     }
     const logger: Logger = { debug() {}, info() {}, warn, error: warn }
-    const node = { clock: this.clock, logger, electionTimeoutMs: 200, heartbeatIntervalMs: 50 }
+    const node = {
+      clock: this.clock,
+      logger,
+      electionTimeoutMs: 200,
+      heartbeatIntervalMs: 50,
+      snapshot: this.#snapshot,
+    }
     const transport = this.network.transport(id)
     const cluster = await this.settled(
       openCluster({ id, ...place, transport, aliveMs: ALIVE_MS, node, ...options, storage }),
@@ -61,6 +72,12 @@ export class Fleet {
   async close(id: string, options?: Parameters<Cluster['close']>[0]): Promise<void> {
     await this.settled(this.of(id).close(options))
     this.running.delete(id)
+  }
+
+  /** It closes like any other, and its disk is thrown away. */
+  async scrap(id: string): Promise<void> {
+    await this.close(id)
+    this.#disks.delete(id)
   }
 
   /** It says nothing to anybody. */
