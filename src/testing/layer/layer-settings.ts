@@ -74,3 +74,26 @@ export function drawLayer(random: SimulationRandom): LayerSettings {
     maxEvents: MAX_EVENTS,
   }
 }
+
+/** What many runs of the profile must have done at least once. */
+export const LAYER_BUCKETS: readonly string[] = [
+  'layer.begins.job',
+  'layer.begins.lock',
+  'layer.begins.queued',
+  'layer.begins.role',
+  'layer.leaseEnded',
+  'layer.lock.rejected.RAFT_TIMEOUT',
+  'layer.once.elsewhere',
+  'layer.queue.done',
+  'layer.queue.failed',
+  'layer.queue.known',
+  'layer.queue.putAside',
+  'layer.queue.returned',
+  'layer.queue.stalled',
+  'layer.watch.delete',
+  'layer.watch.expire',
+  'layer.watch.reset',
+  'layer.watch.set',
+  'message.installSnapshot',
+  'point.snapshot',
+]

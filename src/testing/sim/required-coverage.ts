@@ -2,6 +2,7 @@
 // `judge/coverage.ts` makes most of the names.
 
 import { DEPLOYMENT_BUCKETS } from '../deployments/settings.js'
+import { LAYER_BUCKETS } from '../layer/layer-settings.js'
 import type { Profile } from '../swarm/swarm.js'
 
 /** Buckets that a run of many seeds must hit. */
@@ -365,27 +366,7 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
     'point.liveOverSlowLine',
     'point.liveWithoutDials',
   ],
-  cluster: [
-    'layer.begins.job',
-    'layer.begins.lock',
-    'layer.begins.queued',
-    'layer.begins.role',
-    'layer.leaseEnded',
-    'layer.lock.rejected.RAFT_TIMEOUT',
-    'layer.once.elsewhere',
-    'layer.queue.done',
-    'layer.queue.failed',
-    'layer.queue.known',
-    'layer.queue.putAside',
-    'layer.queue.returned',
-    'layer.queue.stalled',
-    'layer.watch.delete',
-    'layer.watch.expire',
-    'layer.watch.reset',
-    'layer.watch.set',
-    'message.installSnapshot',
-    'point.snapshot',
-  ],
+  cluster: LAYER_BUCKETS,
   deployments: DEPLOYMENT_BUCKETS,
   storage: [
     'hit.failedSnapshot',

@@ -113,12 +113,10 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
       : [new SessionClients(cluster, judge, settings.sessions, random.fork('sessions'))]
   await runFaults(cluster, settings, random.fork('start'), [workload, ...harm, ...sessions])
   recorder?.end()
-  const { electionTimeoutMs } = settings.shape.options
+  const { electionTimeoutMs, limits } = settings.shape.options
   const commands = new LivenessCommands()
   const nextCommand = (): Uint8Array => commands.next()
-  const nextWrite = (): CallerAction<Uint8Array, ChainMachine> => {
-    return { type: 'propose', commands: [nextCommand()], asMany: false, input: 'liveness' }
-  }
+  const nextWrite = () => writeOf(nextCommand())
   const liveness = { cluster, caller, electionTimeoutMs, nextWrite, query: queryState }
   const nodes = healRandomQuorum(cluster, random.fork('quorum'))
   await expectLiveness({ ...liveness, nodes })
@@ -132,7 +130,7 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   if (settings.bias === 'lease') await expectLease(liveness)
   // A node that was cut off until now has asked all others for their votes, and is connected with them.
   if (settings.usesTcp === true) await expectServiceWithoutDials(liveness)
-  const takesLong = (settings.shape.options.limits?.commandBytes ?? 0) >= LONG_COMMAND_BYTES
+  const takesLong = (limits?.commandBytes ?? 0) >= LONG_COMMAND_BYTES
   if (settings.usesTcp === true && takesLong) await expectCatchUpOverSlowLine(liveness, nextCommand)
   // A profile of its own has it, so that the runs of the others stay what they were.
   if (settings.bias === 'liveness') {
@@ -315,4 +313,8 @@ function resultOf(seed: bigint, cluster: ChainCluster | LayerCluster): SeedResul
     check: invariants.violatedCheck,
     coverage,
   }
+}
+
+function writeOf(command: Uint8Array): CallerAction<Uint8Array, ChainMachine> {
+  return { type: 'propose', commands: [command], asMany: false, input: 'liveness' }
 }

@@ -4,6 +4,7 @@ import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 import type { TcpPlatform } from '../../transports/tcp/platform.js'
+import { copyMessage } from './copy-message.js'
 import { CALM_LINKS, type LinkFaults } from './link-faults.js'
 import { NarrowPorts } from './narrow-ports.js'
 import type { ProcessGate } from './process-gate.js'
@@ -389,15 +390,6 @@ export class VirtualTransport implements Transport {
     this.#local = null
     return Promise.resolve()
   }
-}
-
-/** A copy that shares nothing changeable with the original. */
-function copyMessage(message: Message): Message {
-  if (message.type === 'appendEntries') {
-    return { ...message, entries: message.entries.map((entry) => ({ ...entry, data: entry.data.slice() })) }
-  }
-  if (message.type === 'proposeRequest') return { ...message, commands: message.commands.map((data) => data.slice()) }
-  return { ...message }
 }
 
 function linkOf(from: NodeId, to: NodeId): string {

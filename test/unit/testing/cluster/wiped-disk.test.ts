@@ -69,7 +69,7 @@ describe('judgeHello', () => {
       bootstrapDigest: nonce === '' ? 'digest' : '',
       maxMessageBytes: 1_000,
     }
-    const ends = { by: { id: 'a' }, other: { id: 'b', local: { hello: encodeHello(hello) } }, error }
+    const ends = { by: { id: 'a', local: null }, other: { id: 'b', local: { hello: encodeHello(hello) } }, error }
     return judgeHello(
       cluster as unknown as Parameters<typeof judgeHello>[0],
       ends as unknown as Parameters<typeof judgeHello>[1],

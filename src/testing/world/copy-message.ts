@@ -1,0 +1,11 @@
+// How a message crosses between simulated processes when it isn't encoded.
+import type { Message } from '../../core/messages.js'
+
+/** A copy that shares nothing changeable with the original. */
+export function copyMessage(message: Message): Message {
+  if (message.type === 'appendEntries') {
+    return { ...message, entries: message.entries.map((entry) => ({ ...entry, data: entry.data.slice() })) }
+  }
+  if (message.type === 'proposeRequest') return { ...message, commands: message.commands.map((data) => data.slice()) }
+  return { ...message }
+}
