@@ -89,9 +89,9 @@ export interface Cluster extends AsyncDisposable {
    *
    * const cluster = await openCluster({ storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
    * const mails = cluster.queue('mails')
-   * mails.work(async ({ data }) => console.log('sending', data))
+   * mails.work(async ({ data }) => `sent ${data}`)
    * const job = await mails.add('welcome', { id: 'welcome-17' })
-   * await job.result() // sending welcome
+   * console.log(await job.result()) // sent welcome
    * await cluster.close()
    */
   queue<Data = unknown, Result = unknown>(name: IfPlain<Data, IfPlain<Result, string>>): Queue<Data, Result>
