@@ -4,8 +4,8 @@ import { runSeed } from '../../src/testing/sim/run-seed.js'
 
 describe('a node that comes back', () => {
   it.each([
-    ['lease', 45n, 'promise-forgotten-at-restart', 'lease-exclusivity', 'point.boundByEarlierLife'],
-    ['snapshots', 31n, 'log-time-not-taken-from-snapshot', 'log-time', 'point.leadsBehindInstalled'],
+    ['lease', 62n, 'promise-forgotten-at-restart', 'lease-exclusivity', 'point.boundByEarlierLife'],
+    ['snapshots', 46n, 'log-time-not-taken-from-snapshot', 'log-time', 'point.leadsBehindInstalled'],
     ['snapshots', 4n, 'log-kept-before-snapshot', 'written-as-logged', 'point.logResetAtStart'],
     ['membership', 4n, 'founding-forgotten-at-restart', 'liveness', 'restore.whileFounding'],
   ] as const)('in the profile %s, seed %i: %s', async (profile, seed, bug, check, bucket) => {
