@@ -9,7 +9,7 @@ import { runSeed } from '../../src/testing/sim/run-seed.js'
 
 /** Of rare ones the first seed that finds it, so that the test is short; `npm run bugs` hunts all of them from seed 1 on. */
 const FIRST_SEEDS: Readonly<Record<string, bigint>> = {
-  'damaged-snapshot-restored': 10n,
+  'damaged-snapshot-restored': 32n,
 }
 
 describe('nodes that take snapshots', () => {
