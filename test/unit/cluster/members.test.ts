@@ -303,7 +303,8 @@ describe('a process without a disk', () => {
     await fleet.found(['a', 'b', 'c'])
     const { node } = await fleet.add('pod', DISKLESS)
     fleet.cutOff('pod')
-    await fleet.run(500)
+    // Up to two election timeouts, and then its next tick: a learner sets no timer for that moment.
+    await fleet.run(600)
     expect(node.status().leader).toBeNull()
     const tick = { part: 'cluster', command: ['tick'] }
     const refused = node.propose(tick, { timeoutMs: 50 }).catch((error: unknown) => error)
