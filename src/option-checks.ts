@@ -28,7 +28,7 @@ export function checkKeys(
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function checkGivenKeys(given: object, known: readonly string[], noun: string): void {
-  const empty = Object.entries(given).flatMap(([key, value]) => (value === undefined ? [key] : []))
+  const empty = Object.keys(given).filter((key) => (given as Record<string, unknown>)[key] === undefined)
   checkKeys(given, known, noun, empty)
 }
 

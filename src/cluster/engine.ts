@@ -27,12 +27,8 @@ const LEAVE_MS = 2_000
 /** What nobody else can free is told again after this time, ms. */
 const RETRY_MS = 250
 
-interface SendOptions extends CallOptions {
-  /** Its answer may say that the life of the process is over. @defaultValue false */
-  readonly isOfCluster?: boolean | undefined
-  /** Applied twice it does no harm. @defaultValue false */
-  readonly isRepeatable?: boolean | undefined
-}
+/** The answer to a command of the cluster may say that the life of its process is over. A `repeatable` one may be applied twice. */
+type CommandKind = 'once' | 'repeatable' | 'foreign'
 
 /** As that of a node. */
 const DRIFT_RATIO = 0.25
@@ -98,11 +94,8 @@ export class Engine {
     command: CommandOf<Name>,
     options: CallOptions = {},
   ): Promise<AnswerOf<Name>> {
-    const answer = await this.#send(({ process }) => this.#options.wrap([part, process, command] as never), {
-      ...options,
-      isOfCluster: true,
-    })
-    return answer as AnswerOf<Name>
+    const entryFor = ({ process }: Link): unknown => this.#options.wrap([part, process, command] as never)
+    return (await this.#send(entryFor, 'once', options)) as AnswerOf<Name>
   }
 
   /**
@@ -116,8 +109,8 @@ export class Engine {
     options: CallOptions = {},
   ): Promise<AnswerOf<Name> | null> {
     const entry = this.#options.wrap([part, life, command] as never)
-    const call = { ...options, isOfCluster: true, isRepeatable: true }
-    return (await this.#send(({ process }) => (process === life ? entry : null), call)) as AnswerOf<Name> | null
+    const entryFor = ({ process }: Link): unknown => (process === life ? entry : null)
+    return (await this.#send(entryFor, 'repeatable', options)) as AnswerOf<Name> | null
   }
 
   /**
@@ -155,7 +148,7 @@ export class Engine {
 
   /** For another state machine of the same node. @param command - as that of the node takes it. @throws RaftError as `propose` of a session */
   async proposeElsewhere(command: unknown, options: CallOptions = {}): Promise<unknown> {
-    return this.#send(() => command, options)
+    return this.#send(() => command, 'foreign', options)
   }
 
   /** An entry that only lets log time pass. When it resolves, this node has everything that the leader had before. */
@@ -218,10 +211,7 @@ export class Engine {
    * The session retries through changes of the leader. This loop only moves a command on to the next session or the next life of the
    * process. The command is made for those that it goes through; null ends the call.
    */
-  async #send(
-    commandFor: (link: Link) => unknown,
-    { isOfCluster = false, isRepeatable = false, ...call }: SendOptions,
-  ): Promise<unknown> {
+  async #send(commandFor: (link: Link) => unknown, kind: CommandKind, call: CallOptions): Promise<unknown> {
     const left = this.deadline(call)
     for (;;) {
       const link = await this.life.linked(left())
@@ -230,7 +220,7 @@ export class Engine {
       try {
         const { result } = await link.session.propose(command, left())
         // The life was over before the command was applied: it did nothing, and there will be another life.
-        if (!isOfCluster || (result as ClusterAnswer).type !== 'ended') return result
+        if (kind === 'foreign' || (result as ClusterAnswer).type !== 'ended') return result
       } catch (error) {
         // Somebody stopped the node itself. Whoever tries again for ever has to learn that it is over.
         if (isRaftError(error, 'RAFT_STOPPED')) this.life.end(error)
@@ -240,7 +230,7 @@ export class Engine {
         }
         if (!isRaftError(error, 'RAFT_SESSION_EXPIRED')) throw error
         this.life.expired(link)
-        if (error.outcome === 'unknown' && !isRepeatable) throw error
+        if (error.outcome === 'unknown' && kind !== 'repeatable') throw error
       }
     }
   }

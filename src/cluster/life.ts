@@ -87,13 +87,13 @@ export class Life {
   }
 
   /** Begins, if need be, and resolves when this process is part of the cluster. @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED */
-  linked(options: CallOptions): Promise<Link> {
+  linked({ timeoutMs, signal }: CallOptions): Promise<Link> {
     this.begin()
     const what = (): string => {
       const { explanation } = this.#options.node.status()
       return `the cluster to answer this process${explanation === null ? '' : `: ${explanation}`}`
     }
-    return this.waits.until(() => this.#link ?? undefined, { ...options, what })
+    return this.waits.until(() => this.#link ?? undefined, { what, timeoutMs, signal })
   }
 
   /** The session of `link` has ended. */

@@ -16,10 +16,13 @@ export function setCommandOf(place: Place, given: unknown, options: SetOptions):
   const value = bytesOfValue(place.map, given)
   checkValueBytes(value)
   return {
-    ...{ type: 'set', ...place, value },
-    ...(ttlMs === undefined ? {} : { ttlMs: Math.ceil(ttlMs) }),
-    ...(whileAlive ? { whileAlive } : {}),
-    ...(ifVersion === undefined ? {} : { ifVersion }),
+    type: 'set',
+    map: place.map,
+    key: place.key,
+    value,
+    ...(ttlMs !== undefined && { ttlMs: Math.ceil(ttlMs) }),
+    ...(whileAlive && { whileAlive }),
+    ...(ifVersion !== undefined && { ifVersion }),
   }
 }
 

@@ -78,9 +78,13 @@ function checkObject(value: object, rules: PlainValueRules, path: string, depth:
 function cleaned(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(cleaned)
-  if (isBytes(value)) return new Uint8Array(value)
-  const fields = Object.entries(value).filter(([, field]) => field !== undefined)
-  return Object.fromEntries(fields.map(([key, field]) => [key, cleaned(field)]))
+  if (isBytes(value)) return isForeign(value) ? new Uint8Array(value) : value
+  const copy: Record<string, unknown> = {}
+  for (const key of Object.keys(value)) {
+    const field = (value as Record<string, unknown>)[key]
+    if (field !== undefined) copy[key] = cleaned(field)
+  }
+  return copy
 }
 
 /**

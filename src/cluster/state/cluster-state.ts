@@ -66,6 +66,8 @@ export const QUEUES_WANTED: CommandOf<'orders'> = { type: 'claim', key: '', tick
 interface Whole {
   readonly processes: Processes
   readonly parts: Parts
+  /** The same, as a list. */
+  readonly all: readonly StatePart<never, unknown>[]
   lastToken: number
 }
 
@@ -106,7 +108,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     this.#logTime = entry.timestamp
     if ((entry.version ?? 1) > this.#versionInForce) this.news.tell('raised')
     this.#versionInForce = entry.version ?? 1
-    for (const part of this.#all()) part.takeDue(context)
+    for (const part of this.#whole.all) part.takeDue(context)
     const answer = this.#answer(command, context)
     this.news.flush()
     return answer
@@ -120,13 +122,14 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
 
   /** Log time at which something ends; null for never. */
   nextDue(): number | null {
-    const all = this.#all().flatMap((part) => part.nextDue() ?? [])
-    return all.length === 0 ? null : Math.min(...all)
+    let first = Number.POSITIVE_INFINITY
+    for (const part of this.#whole.all) first = Math.min(first, part.nextDue() ?? first)
+    return first === Number.POSITIVE_INFINITY ? null : first
   }
 
   digest(): string {
     const { processes, lastToken } = this.#whole
-    return [lastToken, processes.digest, ...this.#all().flatMap((part) => part.digest || [])].join(' ')
+    return [lastToken, processes.digest, ...this.#whole.all.flatMap((part) => part.digest || [])].join(' ')
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
@@ -156,11 +159,8 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
 
   #make(): Whole {
     const { tell } = this.news
-    return { processes: new Processes(tell), parts: makeParts(tell), lastToken: 0 }
-  }
-
-  #all(): readonly StatePart<never, unknown>[] {
-    return Object.values(this.#whole.parts)
+    const parts = makeParts(tell)
+    return { processes: new Processes(tell), parts, all: Object.values(parts), lastToken: 0 }
   }
 
   #answer(command: ClusterCommand, context: PartContext): ClusterAnswer {
@@ -169,7 +169,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
       if (this.processes.isOfNewCluster(command[1])) this.parts.maps.foundedAnew(context)
       const isClosed = command[1].type === 'bye'
       return this.processes.apply(command[1], (process) => {
-        for (const part of this.#all()) part.processEnded(process, context, isClosed)
+        for (const part of this.#whole.all) part.processEnded(process, context, isClosed)
       })
     }
     const [name, process, asked] = command

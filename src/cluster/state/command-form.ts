@@ -88,5 +88,5 @@ function hasForm(part: string, asked: unknown): boolean {
   const fields = asked as Readonly<Record<string, unknown>>
   const types = FORMS[part] ?? {}
   const form = Object.hasOwn(types, String(fields['type'])) ? types[String(fields['type'])] : undefined
-  return form !== undefined && Object.entries(form).every(([name, test]) => test(fields[name]))
+  return form !== undefined && Object.keys(form).every((name) => form[name]?.(fields[name]))
 }

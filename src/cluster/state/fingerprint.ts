@@ -16,11 +16,30 @@ export class Fingerprint {
   }
 }
 
-/** FNV-1a over the text of the fields, 32 bits, and mixed once more, so that sums of similar records differ. */
+const PRIME = 0x01000193
+const LOW_HALF = 1e8
+
+/** FNV-1a over the text of the fields with a zero between them, 32 bits, and mixed once more, so that sums of similar records differ. */
 function markOf(fields: readonly (string | number)[]): number {
-  const text = fields.join('\u0000')
-  let mark = 0x811c9dc5
-  for (let at = 0; at < text.length; at++) mark = Math.imul(mark ^ text.charCodeAt(at), 0x01000193)
+  let mark = 0x811c9dc5 | 0
+  for (let at = 0; at < fields.length; at++) {
+    if (at > 0) mark = Math.imul(mark, PRIME)
+    const field = fields[at] as string | number
+    mark = typeof field === 'string' ? withText(mark, field) : withNumber(mark, field)
+  }
   mark = Math.imul(mark ^ (mark >>> 15), 0x85ebca6b)
   return (mark ^ (mark >>> 13)) >>> 0
+}
+
+function withText(before: number, text: string): number {
+  let mark = before
+  for (let at = 0; at < text.length; at++) mark = Math.imul(mark ^ text.charCodeAt(at), PRIME)
+  return mark
+}
+
+/** The same as for its text. V8 converts small numbers many times as fast, so a large one goes in two halves. */
+function withNumber(mark: number, number: number): number {
+  if (number < LOW_HALF || !Number.isSafeInteger(number)) return withText(mark, `${number}`)
+  const high = Math.floor(number / LOW_HALF)
+  return withText(withText(mark, `${high | 0}`), `${(number - high * LOW_HALF) | 0}`.padStart(8, '0'))
 }

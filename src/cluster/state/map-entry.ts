@@ -1,7 +1,7 @@
 // A key of a replicated map with its value. It never changes, only gets replaced, so that a snapshot and a watcher may keep it. The bytes are
 // what all nodes have in common; the value is made of them when somebody asks for it.
 import { portableCrc32 } from '../../codec/portable-crc32.js'
-import { bytesOfKept, type KeptBytes, keptBytes, storedValue } from './map-value.js'
+import { bytesOfKept, copyOfKept, type KeptBytes, keptBytes, storedValue } from './map-value.js'
 import type { ProcessKey } from './part.js'
 
 /** The map that it is in. */
@@ -57,7 +57,7 @@ export class MapEntry implements EntryFields {
 
   /** A copy. */
   get bytes(): Uint8Array {
-    return new Uint8Array(bytesOfKept(this.#bytes))
+    return copyOfKept(this.#bytes)
   }
 
   /** Frozen, or made for this call alone. */

@@ -1,5 +1,6 @@
 // What a map can hold, how it is kept, and what its readers get: the value as it was, frozen, so that nobody changes what all others read.
 import { encodePlain, msgpackCodec } from '../../codec/msgpack.js'
+import { SharedChunks } from '../../codec/shared-chunks.js'
 import { RaftError } from '../../errors.js'
 import { isBytes } from '../../values.js'
 
@@ -35,12 +36,16 @@ function freeze(value: unknown): boolean {
 export type KeptBytes = string | Uint8Array
 
 const SHORT_BYTES = 256
+const NO_BYTES = new Uint8Array(0)
+const chunks = new SharedChunks()
 /** For the time of a call. */
 const scratch = new Uint8Array(SHORT_BYTES)
 
 /** Keeps nothing of `bytes`. */
 export function keptBytes(bytes: Uint8Array): KeptBytes {
-  return bytes.length <= SHORT_BYTES ? String.fromCharCode(...bytes) : new Uint8Array(bytes)
+  if (bytes.length > SHORT_BYTES) return new Uint8Array(bytes)
+  // Spreading the bytes would go through their iterator, which takes ten times as long.
+  return Reflect.apply(String.fromCharCode, undefined, bytes) as string
 }
 
 /** Valid until the next call, and not to be changed. */
@@ -48,4 +53,10 @@ export function bytesOfKept(kept: KeptBytes): Uint8Array {
   if (typeof kept !== 'string') return kept
   for (let at = 0; at < kept.length; at++) scratch[at] = kept.charCodeAt(at)
   return scratch.subarray(0, kept.length)
+}
+
+/** Short ones share their memory: getting memory for each would be most of the work of a snapshot. */
+export function copyOfKept(kept: KeptBytes): Uint8Array {
+  if (kept.length === 0) return NO_BYTES
+  return chunks.copy(bytesOfKept(kept))
 }

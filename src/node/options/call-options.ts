@@ -142,6 +142,7 @@ export function resolveMembershipOptions(options: MembershipOptions): ResolvedMe
 
 const CALL_KEYS: readonly string[] = ['signal', 'timeoutMs']
 const PROPOSE_KEYS: readonly string[] = [...CALL_KEYS, 'ifTerm']
+const SESSION_PROPOSE_KEYS: readonly string[] = [...PROPOSE_KEYS, 'sequence']
 const READ_KEYS: readonly string[] = [...CALL_KEYS, 'consistency', 'minIndex', 'maxStalenessMs']
 
 /** @throws RaftError RAFT_INVALID_OPTION */
@@ -170,11 +171,14 @@ const PROPOSE_DEFAULTS: ResolvedProposeOptions = Object.freeze({
 export function resolveProposeOptions(options: ProposeOptions | undefined): ResolvedProposeOptions {
   if (options === undefined) return PROPOSE_DEFAULTS
   checkKeys(options, PROPOSE_KEYS, 'option of the call')
-  const { ifTerm } = options
-  if (ifTerm !== undefined && !(Number.isSafeInteger(ifTerm) && ifTerm >= 0))
-    refuse(`ifTerm is ${show(ifTerm)}: use a term, a whole number from 0`)
+  const ifTerm = termOf(options)
   const { signal, timeoutMs } = resolveCommon(options, DEFAULT_CALL_TIMEOUT_MS)
   return { signal, timeoutMs, ifTerm }
+}
+
+function termOf({ ifTerm }: ProposeOptions): Term | undefined {
+  if (ifTerm === undefined || (Number.isSafeInteger(ifTerm) && ifTerm >= 0)) return ifTerm
+  return refuse(`ifTerm is ${show(ifTerm)}: use a term, a whole number from 0`)
 }
 
 export interface ResolvedSessionProposeOptions extends ResolvedProposeOptions {
@@ -183,12 +187,14 @@ export interface ResolvedSessionProposeOptions extends ResolvedProposeOptions {
 
 /** @throws RaftError RAFT_INVALID_OPTION */
 export function resolveSessionProposeOptions(options: SessionProposeOptions): ResolvedSessionProposeOptions {
-  checkKeys(options, [...PROPOSE_KEYS, 'sequence'], 'option of the call')
-  const { sequence, ...rest } = options
+  checkKeys(options, SESSION_PROPOSE_KEYS, 'option of the call')
+  const { sequence } = options
   if (sequence !== undefined && !(Number.isSafeInteger(sequence) && sequence >= 1)) {
     refuse(`sequence is ${show(sequence)}: use a whole number from 1`)
   }
-  return { ...resolveProposeOptions(rest), sequence }
+  const ifTerm = termOf(options)
+  const { signal, timeoutMs } = resolveCommon(options, DEFAULT_CALL_TIMEOUT_MS)
+  return { signal, timeoutMs, ifTerm, sequence }
 }
 
 /** @defaultValue of `ttlMs`: one hour */

@@ -8,9 +8,9 @@ import type { NodeRules } from '../rules/node-rules.js'
 import { Pieces } from '../platform/peekable-stream.js'
 import { isThenable } from '../platform/promises.js'
 import { decodeSessionEntry } from './session-entry.js'
-import type { SessionAnswer } from './session-record.js'
+import type { LiveSession, SessionAnswer } from './session-record.js'
 import { behindSessions, takeSessions } from './session-snapshot.js'
-import { type CommandVerdict, SessionTable } from './session-table.js'
+import { SessionTable } from './session-table.js'
 
 interface ReplicatedStateParts {
   readonly stateMachine: StateMachine<unknown, unknown>
@@ -103,10 +103,8 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     if (step.type === 'close') return this.#sessions.close(entry, step)
     const verdict = this.#sessions.judge(entry, step)
     if (verdict.type !== 'run') return verdict
-    const { index, term } = entry
     const result = this.#applyCommand(entry, step.command)
-    const keep = (settled: unknown): unknown =>
-      this.#keep(verdict, { sequence: step.sequence, index, term, result: settled })
+    const keep = (settled: unknown): unknown => this.#keep(verdict.session, step.sequence, entry, settled)
     return isThenable(result) ? Promise.resolve(result).then(keep) : keep(result)
   }
 
@@ -135,14 +133,11 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     }
   }
 
-  #keep(
-    { session }: Extract<CommandVerdict, { readonly type: 'run' }>,
-    { result, ...place }: Pick<SessionAnswer, 'sequence' | 'index' | 'term'> & { readonly result: unknown },
-  ): unknown {
-    const encoded = encodeResult(this.#parts.resultCodec, result)
-    const reply = this.#sessions.answered(session, { ...place, ...encoded })
+  #keep(session: LiveSession, sequence: number, { index, term }: LogEntry, result: unknown): unknown {
+    const { type, data } = encodeResult(this.#parts.resultCodec, result)
+    const reply = this.#sessions.answered(session, { sequence, index, term, type, data })
     // Whoever waits here still gets it, as without a session.
-    return encoded.type === 'unencodable' ? { ...reply, result } : reply
+    return type === 'unencodable' ? { ...reply, result } : reply
   }
 }
 

@@ -40,11 +40,18 @@ const KINDS = ['open', 'command', 'close'] as const
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
-/** The bytes of an id. @throws RaftError RAFT_INVALID_OPTION */
+/** Entries that are made in a row are mostly of one session, and converting its id costs more than all their other fields. */
+let lastId: { readonly text: string; readonly bytes: Uint8Array } | null = null
+
+/** The bytes of an id, which must not be changed. @throws RaftError RAFT_INVALID_OPTION */
 export function encodeSessionId(id: string): Uint8Array {
+  if (lastId !== null && lastId.text === id) return lastId.bytes
   const bytes = typeof id === 'string' ? encoder.encode(id) : new Uint8Array(0)
   // A malformed string would come back as a different one.
-  if (bytes.length > 0 && bytes.length <= MAX_SESSION_ID_BYTES && decoder.decode(bytes) === id) return bytes
+  if (bytes.length > 0 && bytes.length <= MAX_SESSION_ID_BYTES && decoder.decode(bytes) === id) {
+    lastId = { text: id, bytes }
+    return bytes
+  }
   throw new RaftError(
     'RAFT_INVALID_OPTION',
     `the id of a session is ${JSON.stringify(id)}: use a text of 1 to ${MAX_SESSION_ID_BYTES} bytes`,

@@ -33,8 +33,8 @@ export class SessionQueue implements SessionStepOwner {
   #waiting: SessionStep[] = []
   /** The steps in the proposal that is under way. */
   #sent: readonly SessionStep[] = []
-  #abort: AbortController | null = null
   #attempt: ProposalCall | null = null
+  #isGivenUp = false
   #retryTimer: Timer | null = null
   #watchTimer: Timer | null = null
   /** The last proposal was too large: the next one holds a single step. */
@@ -89,22 +89,20 @@ export class SessionQueue implements SessionStepOwner {
     else if (this.#sent.every((each) => each.isSettled) || this.#attempt?.stage === 'waiting') {
       // Either nobody waits for the proposal under way any more, and the next steps shouldn't either. Or no leader has seen it,
       // and this call was told so: the others are sent again without its commands.
-      this.#abort?.abort()
+      this.#giveUp()
     }
   }
 
   #pump(): void {
-    if (this.#abort !== null || this.#retryTimer !== null || this.calls.isOver) return
+    if (this.#sent.length > 0 || this.#retryTimer !== null || this.calls.isOver) return
     const steps = this.#take()
     const [first] = steps
     if (first === undefined) return
-    const abort = new AbortController()
-    this.#abort = abort
     this.#sent = steps
     const { ifTerm } = first.plan
     // What they share is shown once: below the first one that is recorded.
     const span = steps.find((step) => step.span?.carrier !== undefined)?.span ?? first.span ?? undefined
-    const options = { timeoutMs: Number.POSITIVE_INFINITY, signal: abort.signal, ifTerm, span }
+    const options = { timeoutMs: Number.POSITIVE_INFINITY, signal: undefined, ifTerm, span }
     try {
       const commands = steps.flatMap((step) => step.entries())
       const attempt = this.#proposals.propose({ entryType: 'session', commands, isMany: true }, options)
@@ -132,8 +130,14 @@ export class SessionQueue implements SessionStepOwner {
       if (this.#attempt !== attempt) return
       if (attempt.stage !== 'forwarded') return this.#watch(attempt)
       if (this.#hurriedMs !== null) this.#hurriedMs *= 2
-      this.#abort?.abort()
+      this.#giveUp()
     })
+  }
+
+  /** Ends the proposal that is under way. Not by an AbortController: making one costs as much as the rest of a proposal. */
+  #giveUp(): void {
+    this.#isGivenUp = true
+    if (this.#attempt?.isSettled === false) this.#attempt.end('aborted', undefined)
   }
 
   /** Takes the next steps, as many as fit into one proposal. */
@@ -185,7 +189,7 @@ export class SessionQueue implements SessionStepOwner {
 
   #onFailed(error: unknown): void {
     const failure = isRaftError(error) ? error : new RaftError('RAFT_INVARIANT', String(error), { outcome: 'unknown' })
-    const isGivenUp = this.#abort?.signal.aborted === true
+    const isGivenUp = this.#isGivenUp
     const steps = this.#takeSent().filter((step) => !step.isSettled)
     const isWithdrawn = isGivenUp && failure.outcome === 'rejected'
     for (const step of steps) {
@@ -211,8 +215,8 @@ export class SessionQueue implements SessionStepOwner {
   #takeSent(): readonly SessionStep[] {
     const steps = this.#sent
     this.#sent = []
-    this.#abort = null
     this.#attempt = null
+    this.#isGivenUp = false
     this.#watchTimer?.cancel()
     return steps
   }

@@ -53,16 +53,23 @@ export interface Moment {
   readonly number: number
 }
 
+const LOW_DIGITS = 5
+const LOW_HALF: number = 36 ** LOW_DIGITS
+
 /** Of a job that was given none. */
 export function idOf(number: number): string {
-  return number.toString(36)
+  // In two halves: V8 converts a number above 2^31 twenty times as slowly.
+  const high = Math.floor(number / LOW_HALF)
+  const low = (number - high * LOW_HALF).toString(36)
+  return high === 0 ? low : high.toString(36) + low.padStart(LOW_DIGITS, '0')
 }
 
 export function newJob(
-  given: JobTemplate & { readonly queue: string; readonly id: string; readonly inMs?: number | undefined },
+  { queue, id }: Pick<Job, 'queue' | 'id'>,
+  given: JobTemplate & { readonly inMs?: number | undefined },
   { now, number }: Moment,
 ): Job {
-  const { queue, id, inMs = 0, attempts = DEFAULT_ATTEMPTS, retryMs = DEFAULT_RETRY_MS } = given
+  const { inMs = 0, attempts = DEFAULT_ATTEMPTS, retryMs = DEFAULT_RETRY_MS } = given
   return {
     queue,
     id,

@@ -1,5 +1,5 @@
 // Queues in a snapshot: each begins with what holds for all of it and its workers, and its schedules and jobs follow.
-import { bytesOfKept, type KeptBytes, keptBytes } from '../map-value.js'
+import { copyOfKept, keptBytes } from '../map-value.js'
 import type { ProcessKey } from '../part.js'
 import type { Job, JobStage, Run } from './job.js'
 import type { QueueTable, Schedule } from './queue-table.js'
@@ -60,16 +60,13 @@ export function recordsOf(lastNumber: number, tables: Iterable<QueueTable>): Ite
   })()
 }
 
-const NO_BYTES = new Uint8Array(0)
-const copyOf = (kept: KeptBytes): Uint8Array => (kept.length === 0 ? NO_BYTES : new Uint8Array(bytesOfKept(kept)))
-
 function recordOf(job: Job): JobRecord {
   const { id, number, attempts, retryMs, timeoutMs, priority, group, addedAt, state, place, at, failures, stalls } = job
-  const run = job.run && { ...job.run, progress: copyOf(job.run.progress) }
+  const run = job.run && { ...job.run, progress: copyOfKept(job.run.progress) }
   // biome-ignore format: one line for what was given, one for what became of it
   return [
-    id, number, copyOf(job.data), attempts, retryMs, timeoutMs, priority, group, addedAt,
-    state, place, at, failures, stalls, run, copyOf(job.result), job.error,
+    id, number, copyOfKept(job.data), attempts, retryMs, timeoutMs, priority, group, addedAt,
+    state, place, at, failures, stalls, run, copyOfKept(job.result), job.error,
   ]
 }
 

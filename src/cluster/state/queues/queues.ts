@@ -204,9 +204,12 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     const before = command.id === undefined ? undefined : table.jobs.get(command.id)
     if (counts(before)) return { type: 'added', id: before.id, number: before.number, isNew: false }
     let moment = this.#moment()
-    while (command.id === undefined && table.jobs.has(idOf(moment.number))) moment = this.#moment()
-    const id = command.id ?? idOf(moment.number)
-    const job = newJob({ ...command, queue: table.name, id }, moment)
+    let id = command.id ?? idOf(moment.number)
+    while (command.id === undefined && table.jobs.has(id)) {
+      moment = this.#moment()
+      id = idOf(moment.number)
+    }
+    const job = newJob({ queue: table.name, id }, command, moment)
     // It waits for the end of the run that was cancelled, so that no id ever runs twice at once.
     this.#put(before?.run ? { ...job, state: 'running', run: { ...before.run, recall: 'replaced' } } : job)
     return { type: 'added', id, number: job.number, isNew: true }

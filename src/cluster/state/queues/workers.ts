@@ -43,11 +43,11 @@ export class Workers {
   count({ id, run }: Job, by: 1 | -1): void {
     const own = run === null ? undefined : this.get(run.process, run.worker)
     if (run === null || own === undefined) return
-    this.#leave(own)
+    own.table.free.delete(own)
     if (by === 1) own.jobs.add(id)
     else own.jobs.delete(id)
     own.turn = Math.max(own.turn, run.token)
-    this.#enter(own)
+    if (own.jobs.size < own.room) own.table.free.add(own)
   }
 
   /** Forgets a worker that has stopped, once its last job has ended. */

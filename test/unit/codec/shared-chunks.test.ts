@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { CHUNK_BYTES, CommandChunks } from '../../../../src/node/proposals/encoder.js'
+import { CHUNK_BYTES, SharedChunks } from '../../../src/codec/shared-chunks.js'
 
-describe('CommandChunks', () => {
+describe('SharedChunks', () => {
   test('gives each command bytes that no other one and no caller can change', () => {
-    const chunks = new CommandChunks()
+    const chunks = new SharedChunks()
     // Around both limits of what shares a chunk, and more of them than one chunk holds.
     const sizes = [0, 1, 64, 65, 66, 1_000, CHUNK_BYTES / 16, CHUNK_BYTES / 16 + 1]
     const given = Array.from({ length: 200 }, (_, at) => new Uint8Array(sizes[at % sizes.length] ?? 0).fill(at))
@@ -15,7 +15,7 @@ describe('CommandChunks', () => {
   })
 
   test('lets small commands share memory', () => {
-    const chunks = new CommandChunks()
+    const chunks = new SharedChunks()
     const [one, other] = [chunks.copy(new Uint8Array(100)), chunks.copy(new Uint8Array(100))]
     expect(other.buffer).toBe(one.buffer)
     expect(other.byteOffset).toBe(one.byteOffset + 100)
