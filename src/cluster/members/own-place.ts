@@ -91,16 +91,20 @@ export class OwnPlace {
 
   /** Waits as long as this process votes and the leader has a better set of voters to go to. */
   async #passVoteOn(signal: AbortSignal): Promise<void> {
-    const { engine, marks } = this.#outlook
+    const { engine, marks, presence } = this.#outlook
     const { rules } = engine
     const { status: first } = this.#outlook.look()
+    // While a leader is elected no sign of life gets into the log, and a spare only seems to fall silent.
+    const fit = new Set(this.#outlook.look('log').seen.flatMap(({ id, isFit }) => (isFit ? id : [])))
+    const hopeful = (one: Seen): Seen =>
+      fit.has(one.id) && presence.isAlive(one.id) ? { ...one, answers: true, isFit: true } : one
     if (marks.votes !== 'may' || (first.leader !== null && !isCaredFor(first))) return
     // The leader may have given this spare a vote just before it heard of the close. That stands in the log before this entry.
     if (first.suffrage === 'learner') await engine.tick({ signal })
     while (!signal.aborted) {
       const { status, seen, wanted } = this.#outlook.look('log')
       const isChanging = this.#outlook.areVotesMoving(status)
-      if (!isChanging && (status.suffrage !== 'voter' || rules.wantedVoters(seen, wanted) === null)) return
+      if (!isChanging && (status.suffrage !== 'voter' || rules.wantedVoters(seen.map(hopeful), wanted) === null)) return
       await this.#outlook.news(signal)
     }
   }

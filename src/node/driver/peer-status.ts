@@ -59,7 +59,7 @@ export interface PeerStatusFacts extends PeerFacts, LogFacts {
 }
 
 export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerStatus[] {
-  const { now, settings, committedForMs, refusalOf, roundTripMs } = facts
+  const { now, settings, committedForMs, refusalOf, withLaterStore, roundTripMs } = facts
   const configuration = currentConfiguration(state)
   return [...state.progress].map(([id, progress]) => ({
     id,
@@ -76,7 +76,8 @@ export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerS
       Math.max(0, now - state.quorumCheckSince),
     ),
     refusal: refusalOf(id, REFUSED_FOR_MS)?.error.message ?? null,
-    lostStore: hasLostStore(findMember(configuration, id), refusalOf(id, REFUSED_FOR_MS)),
+    lostStore:
+      withLaterStore.includes(id) || hasLostStore(findMember(configuration, id), refusalOf(id, REFUSED_FOR_MS)),
     roundTripMs: roundTripMs(id),
     lagBytes: lagBytesOf(progress.matchIndex, state, facts),
     lostEntries: progress.lostEntries === null ? null : { ...progress.lostEntries },

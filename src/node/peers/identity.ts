@@ -153,6 +153,16 @@ export class Identity {
     return expected !== undefined && said !== undefined && !this.#wire.rules.isMembersStore(expected, said.storeId)
   }
 
+  /**
+   * Whether the peer is that member without its disk, and was let in all the same: it connected before this node knew the member's store.
+   * It is never refused, and none of its answers counts.
+   */
+  hasLaterStore(peer: NodeId): boolean {
+    const [storeId, said] = [findMember(this.#wire.configuration, peer)?.storeId, this.#heard.get(peer)]
+    if (storeId === undefined || said === undefined || !this.hasOtherStore(peer)) return false
+    return said.nonce === '' || madeAt(said) > madeAt({ storeId })
+  }
+
   get clusterId(): string {
     return this.#identity.clusterId
   }

@@ -146,7 +146,8 @@ export class Joining {
 
   /** Whether the cluster may still be founded with this node. */
   #awaitsFounding(): boolean {
-    return this.#wire.options.bootstrap !== null && this.#identity.foundedPeers.length === 0
+    const { isFounded, foundedPeers } = this.#identity
+    return this.#wire.options.bootstrap !== null && !isFounded && foundedPeers.length === 0
   }
 
   /** A node that founds its cluster with others is brought in by the founder, and asks only if that doesn't happen. */
@@ -161,7 +162,8 @@ export class Joining {
 
   /** Knocks at all addresses at once, and asks those that answer, one after the other, until the leader has spoken. */
   async #askAround(): Promise<Outcome> {
-    const { id, join } = this.#wire.options
+    const { options, clock, settings } = this.#wire
+    const { id, join } = options
     const own = this.#ownAddress
     const nobody = (reason: string): Setback => ({ address: join[0] ?? '', reason, toldBy: 'nobody' })
     if (own === null) {
@@ -179,8 +181,12 @@ export class Joining {
       knocks.delete(found.address)
       // A name may stand for this node, too.
       if ('id' in found && found.id === id) continue
+      const askedAt = clock.now()
       const outcome = 'id' in found ? await this.#ask(found, own) : found
       if (outcome === null || outcome.toldBy === 'leader' || outcome.toldBy === 'busy') return outcome
+      // The others may have gone meanwhile, and each would be waited for as long.
+      if (clock.now() - askedAt > settings.electionTimeoutMs)
+        for (const address of knocks.keys()) knocks.set(address, this.#knock(address))
       if (setback === null || (setback.toldBy === 'nobody' && outcome.toldBy === 'member')) setback = outcome
     }
     return setback ?? nobody(`it knows no other address than its own, ${own}: give join that of a member`)

@@ -44,6 +44,8 @@ export interface PeerFacts {
   readonly longConnected: readonly NodeId[]
   /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
   readonly refusalOf: (peer: NodeId, withinMs: number) => RefusalFacts | null
+  /** Members under whose id a node with a later store is connected. */
+  readonly withLaterStore: readonly NodeId[]
   /** The shortest time in which a peer lately answered a heartbeat, ms; null for none. */
   readonly roundTripMs: (peer: NodeId) => number | null
 }
@@ -121,6 +123,7 @@ export class Peers implements Room {
         ? []
         : this.#inbound.connectedFor(DEAF_TIMEOUTS * settings.electionTimeoutMs),
       refusalOf: (peer, withinMs) => this.refusalOf(peer, withinMs),
+      withLaterStore: this.connected.filter((peer) => this.#identity.hasLaterStore(peer)),
       roundTripMs: (peer) => this.#inbound.roundTripMs(peer),
     }
   }

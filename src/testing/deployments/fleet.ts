@@ -72,6 +72,7 @@ export class Fleet {
     })
     this.cluster.setLinks(links)
     this.cluster.setDisks(disk)
+    this.cluster.network.keepAliveMs = 2 * settings.aliveMs
   }
 
   /** Those that were started, and have not begun to close. */

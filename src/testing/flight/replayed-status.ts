@@ -57,6 +57,7 @@ export function statusOf(
     connected: state.quorum.incoming,
     longConnected: [],
     refusalOf: () => null,
+    withLaterStore: [],
     roundTripMs: () => null,
     agreement: { divergence: null, outvotedAt: 0 },
   }

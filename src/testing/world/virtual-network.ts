@@ -75,6 +75,8 @@ export class VirtualNetwork {
   /** Addresses that lead astray, and until when. */
   readonly #astray = new Map<NodeId, { readonly trouble: AddressTrouble; readonly untilMs: number }>()
   readonly narrowPorts: NarrowPorts = new NarrowPorts()
+  /** After this time a peer learns that a machine has lost its power, as by the probes of TCP. Null for never. */
+  keepAliveMs: number | null = null
   #links: LinkFaults = CALM_LINKS
   #inFlight = 0
 
@@ -175,6 +177,10 @@ export class VirtualNetwork {
     const isPowerLoss = this.#options.random.chance(0.3)
     for (const peer of [...transport.connections.keys()]) {
       this.#disconnect(transport, peer, { tells: isPowerLoss ? [] : [peer] })
+      if (!isPowerLoss || this.keepAliveMs === null) continue
+      this.#options.timeline.after(this.keepAliveMs, () => {
+        if (!this.#isConnected(peer, transport.id)) this.#tell(peer, transport.id, 'reset')
+      })
     }
     this.#leave(transport)
   }
