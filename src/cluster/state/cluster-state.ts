@@ -3,7 +3,7 @@
 import { RaftError } from '../../errors.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import { refuse, show } from '../../option-checks.js'
-import { isCommand, MAX_SPAN_MS } from './command-form.js'
+import { isCommand, MAX_SPAN_MS, THIRD_VERSION } from './command-form.js'
 import { StateNews } from './events.js'
 import { Locks } from './locks.js'
 import { Maps } from './maps.js'
@@ -62,6 +62,8 @@ const GAP_MS = 1_000
 
 /** How a process asks for queues in the words of version 1: a job of `once` that is never forgotten, with a key that no caller can use. */
 export const QUEUES_WANTED: CommandOf<'orders'> = { type: 'claim', key: '', ticket: 0, by: '', forMs: MAX_SPAN_MS }
+/** The same for version 3. Its key is longer than a caller's can be. */
+export const THIRD_WANTED: CommandOf<'orders'> = { ...QUEUES_WANTED, key: 'version 3'.padEnd(1_025) }
 
 interface Whole {
   readonly processes: Processes
@@ -72,7 +74,7 @@ interface Whole {
 }
 
 export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer> {
-  readonly version: number = QUEUES_VERSION
+  readonly version: number = THIRD_VERSION
   /** What happens here, for this node alone. */
   readonly news: StateNews = new StateNews()
   #whole: Whole = this.#make()
@@ -84,9 +86,11 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     return this.#logTime
   }
 
-  /** Version 2 only once a process has asked for queues: until then an application can go back to a release without them. */
+  /** A newer version only once a process has asked for it: until then an application can go back to a release without it. */
   get wantedVersion(): number {
-    return this.parts.orders.get(QUEUES_WANTED.key) === undefined ? this.#versionInForce : QUEUES_VERSION
+    const { orders } = this.parts
+    if (orders.get(THIRD_WANTED.key) !== undefined) return THIRD_VERSION
+    return Math.max(this.#versionInForce, orders.get(QUEUES_WANTED.key) === undefined ? 1 : QUEUES_VERSION)
   }
 
   /** As of the last entry. */

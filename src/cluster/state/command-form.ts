@@ -24,6 +24,8 @@ const listOf =
 
 /** Three thousand years. */
 export const MAX_SPAN_MS = 1e14
+/** The version of ClusterState that has rate limits. */
+export const THIRD_VERSION = 3
 
 const TICKETS = { ask: { lock: text, ticket: count, waits: flag }, leave: { ticket: count } }
 const IN_MAP = { map: text, key: text, ifVersion: perhaps(count) }

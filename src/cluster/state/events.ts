@@ -27,7 +27,7 @@ export interface StateEvents {
   /** A schedule is gone, or has an interval now: no process is asked for its dates any more. */
   unruled: (schedule: Schedule) => void
   /** A process says that it can apply a version that isn't in force yet. */
-  knows: (process: ProcessKey) => void
+  knows: (process: ProcessKey, version: number) => void
   /** Another version is in force. */
   raised: () => void
   /** The next entry has this timestamp, more than a second after the last one. Told before it is applied. */

@@ -82,7 +82,7 @@ export class Processes {
     if (command.type === 'beat') {
       this.#put({ ...held, beats: held.beats + 1 })
       this.#tell('heard', held.process)
-      if (command.knows !== undefined) this.#tell('knows', held.process)
+      if (command.knows !== undefined) this.#tell('knows', held.process, command.knows)
       return { type: 'alive', process: held.process }
     }
     if (command.type === 'silent' && command.beats !== held.beats) return { type: 'alive', process: held.process }
