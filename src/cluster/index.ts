@@ -42,3 +42,12 @@ export type {
   Writes,
 } from './types.js'
 export type { Frozen, FrozenArray, IfPlain, Plain } from './value-types.js'
+export type { OutageOptions } from './web/outage.js'
+export {
+  type RateLimitStore,
+  rateLimitStore,
+  type RouteLimitCallback,
+  type RouteLimitStore,
+} from './web/rate-limit-store.js'
+export { sessionStore } from './web/session-store.js'
+export type { SessionStore, SessionStoreOptions } from './web/session-types.js'

@@ -66,6 +66,12 @@ export class LocalCluster implements Cluster {
     this.#onClosed = onClosed
   }
 
+  /** For stores that have commands of their own. @param caller - for the error. @throws RaftError RAFT_INVALID_OPTION */
+  static engineOf(cluster: unknown, caller: string): Engine {
+    if (cluster instanceof LocalCluster) return cluster.#engine
+    return refuse(`the first argument of ${caller} is ${show(cluster)}: use what \`await openCluster(…)\` gives`)
+  }
+
   async sync(options?: CallOptions): Promise<void> {
     await this.node.read(() => undefined, options)
   }

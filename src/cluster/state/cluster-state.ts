@@ -12,6 +12,7 @@ import type { PartContext, ProcessKey, StatePart } from './part.js'
 import { Processes, type ProcessAnswer, type ProcessCommand } from './processes.js'
 import { QUEUES_VERSION } from './queues/limits.js'
 import { Queues } from './queues/queues.js'
+import { Rates } from './rates.js'
 import { decodeRecords, encodeRecords } from './records.js'
 import { Writes } from './writes.js'
 
@@ -24,6 +25,8 @@ interface Parts {
   readonly orders: Orders
   readonly queues: Queues
   readonly writes: Writes
+  /** Of `rateLimitStore`. */
+  readonly rates: Rates
 }
 
 /** Their order is that of a snapshot, and of what is due at one entry: new ones go behind the others. */
@@ -36,6 +39,7 @@ function makeParts(tell: StateNews['tell']): Parts {
     orders: new Orders(tell),
     queues,
     writes: new Writes(maps, queues),
+    rates: new Rates(),
   }
 }
 

@@ -2,6 +2,7 @@
 // applies it, again at each start.
 import { isBytes } from '../../values.js'
 import { QUEUES_VERSION } from './queues/limits.js'
+import { RATE_LIMITS } from './rates.js'
 
 type Test = (value: unknown) => boolean
 
@@ -35,6 +36,7 @@ const TEMPLATE = {
   ...{ queue: text, data: isBytes, attempts: perhaps(count), retryMs: perhaps(span), timeoutMs: perhaps(span) },
   ...{ priority: perhaps(Number.isSafeInteger), group: perhaps(text) },
 }
+const OF_RATE = { name: text, key: (key: unknown) => typeof key === 'string' && key.length <= RATE_LIMITS.keyLength }
 const RUN_ENDS: readonly unknown[] = ['done', 'failed', 'returned', 'stalled']
 
 /** By part and type: the fields that are read. */
@@ -73,6 +75,11 @@ const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<str
     date: { ...OF_SCHEDULE, question: count, dueAt: perhaps(span) },
   },
   writes: { write: { changes: listOf('maps', ['set', 'delete']), jobs: listOf('queues', ['add']) } },
+  rates: {
+    draw: { ...OF_RATE, want: (want) => count(want) && (want as number) <= RATE_LIMITS.want, windowMs: span },
+    refund: { ...OF_RATE, window: count },
+    reset: OF_RATE,
+  },
 }
 
 /** @param version - that is in force */
@@ -81,6 +88,7 @@ export function isCommand(command: unknown, version: number): boolean {
   const [part, process, asked] = command as readonly unknown[]
   if (part === 'tick') return true
   if (version < QUEUES_VERSION && (part === 'queues' || part === 'writes')) return false
+  if (version < THIRD_VERSION && part === 'rates') return false
   const isOfProcesses = part === 'processes'
   return (isOfProcesses || count(process)) && hasForm(String(part), isOfProcesses ? process : asked)
 }

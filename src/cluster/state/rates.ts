@@ -1,0 +1,172 @@
+// The counters of rate limits: how many numbers were drawn for each key in its window. No number is given out twice, and none is freed
+// when a process ends. Windows end by log time; nothing has to happen then, so there are no ticks for them.
+import { Fingerprint } from './fingerprint.js'
+import type { PartContext, StatePart } from './part.js'
+import { SortedBlocks } from './queues/sorted-blocks.js'
+
+/** Constants of the format, because all nodes must refuse and forget alike. */
+export const RATE_LIMITS = {
+  /** Limiters that have a counter. */
+  names: 1_000,
+  /** Of all limiters together. */
+  counters: 100_000,
+  keyLength: 64,
+  /** Numbers in one draw. */
+  want: 1_000_000,
+  /** Counters of one limiter that end at one entry of the log. The others end at the next ones. */
+  endsAtOnce: 1_000,
+} as const
+
+export type RateCommand = { readonly name: string; readonly key: string } & (
+  | /** `windowMs` matters only if this begins a window. */
+  { readonly type: 'draw'; readonly want: number; readonly windowMs: number }
+  /** One request of that window doesn't count after all. */
+  | { readonly type: 'refund'; readonly window: number }
+  | { readonly type: 'reset' }
+)
+
+export type RateAnswer = Drawn | { readonly type: 'noted' } | { readonly type: 'full' }
+
+/** The numbers are `first..first + want - 1`. */
+export interface Drawn {
+  readonly type: 'drawn'
+  readonly window: number
+  readonly first: number
+  readonly leftMs: number
+  /** The limiter that lost a counter to make room for this one. */
+  readonly crowded?: string
+}
+
+/** The same object for as long as its window lasts, unless a snapshot replaces the state. */
+export interface Counter {
+  readonly name: string
+  readonly key: string
+  /** Index of the entry that began the window. */
+  readonly window: number
+  /** In log time. */
+  readonly endsAt: number
+  drawn: number
+}
+
+interface Limiter {
+  readonly byKey: Map<string, Counter>
+  readonly byEnd: SortedBlocks<Counter>
+}
+
+type Saved = readonly [name: string, key: string, window: number, endsAt: number, drawn: number]
+
+export class Rates implements StatePart<RateCommand, RateAnswer> {
+  readonly #limiters = new Map<string, Limiter>()
+  readonly #fingerprint = new Fingerprint()
+  #size = 0
+  /** No counter ends before it. It only saves work: what ends doesn't depend on it. */
+  #firstEnd = Number.POSITIVE_INFINITY
+
+  /** Perhaps one whose time is over, since log time passes only with entries. */
+  get(name: string, key: string): Readonly<Counter> | undefined {
+    return this.#limiters.get(name)?.byKey.get(key)
+  }
+
+  get digest(): string {
+    return this.#size === 0 ? '' : `${this.#size}/${this.#fingerprint.text}`
+  }
+
+  apply(command: RateCommand, _: unknown, context: PartContext): RateAnswer {
+    const counter = this.#limiters.get(command.name)?.byKey.get(command.key)
+    if (command.type === 'draw') return this.#draw(command, counter, context)
+    if (counter === undefined) return { type: 'noted' }
+    if (command.type === 'reset') this.#remove(counter)
+    else if (command.window === counter.window && counter.drawn > 0) this.#count(counter, -1)
+    return { type: 'noted' }
+  }
+
+  processEnded(): void {}
+
+  nextDue(): null {
+    return null
+  }
+
+  takeDue({ timestamp }: PartContext): void {
+    if (timestamp < this.#firstEnd) return
+    this.#firstEnd = Number.POSITIVE_INFINITY
+    for (const { byEnd } of this.#limiters.values()) {
+      for (let left: number = RATE_LIMITS.endsAtOnce; left > 0; left--) {
+        if (byEnd.first === undefined || byEnd.first.endsAt > timestamp) break
+        this.#remove(byEnd.first)
+      }
+      this.#firstEnd = Math.min(this.#firstEnd, byEnd.first?.endsAt ?? Number.POSITIVE_INFINITY)
+    }
+  }
+
+  save(): readonly Saved[] {
+    const counters = [...this.#limiters.values()].flatMap(({ byKey }) => [...byKey.values()])
+    return counters.map(savedOf)
+  }
+
+  load(record: object): void {
+    const [name, key, window, endsAt, drawn] = record as Saved
+    this.#add({ name, key, window, endsAt, drawn })
+  }
+
+  #draw(
+    { name, key, want, windowMs }: Extract<RateCommand, { readonly type: 'draw' }>,
+    before: Counter | undefined,
+    { index, timestamp }: PartContext,
+  ): RateAnswer {
+    if (before !== undefined && timestamp < before.endsAt) {
+      const first = before.drawn + 1
+      this.#count(before, want)
+      return { type: 'drawn', window: before.window, first, leftMs: before.endsAt - timestamp }
+    }
+    if (before !== undefined) this.#remove(before)
+    if (!this.#limiters.has(name) && this.#limiters.size >= RATE_LIMITS.names) return { type: 'full' }
+    const crowded = this.#size >= RATE_LIMITS.counters ? { crowded: this.#makeRoom() } : {}
+    this.#add({ name, key, window: index, endsAt: timestamp + windowMs, drawn: want })
+    return { type: 'drawn', window: index, first: 1, leftMs: windowMs, ...crowded }
+  }
+
+  /** At the cost of the limiter with the most counters, so that a flood of keys at one doesn't switch off the others. Returns its name. */
+  #makeRoom(): string {
+    let [largest, most] = ['', 0]
+    // By name among equals, because a node that began with a snapshot may have them in another order.
+    for (const [name, { byKey }] of this.#limiters) {
+      if (byKey.size > most || (byKey.size === most && name < largest)) [largest, most] = [name, byKey.size]
+    }
+    const counter = this.#limiters.get(largest)?.byEnd.first
+    if (counter !== undefined) this.#remove(counter)
+    return largest
+  }
+
+  #add(counter: Counter): void {
+    const limiter = this.#limiters.get(counter.name) ?? { byKey: new Map(), byEnd: new SortedBlocks(compareEnds) }
+    this.#limiters.set(counter.name, limiter)
+    limiter.byKey.set(counter.key, counter)
+    limiter.byEnd.add(counter)
+    this.#size += 1
+    this.#firstEnd = Math.min(this.#firstEnd, counter.endsAt)
+    this.#fingerprint.add(...savedOf(counter))
+  }
+
+  #remove(counter: Counter): void {
+    const limiter = this.#limiters.get(counter.name)
+    limiter?.byKey.delete(counter.key)
+    limiter?.byEnd.delete(counter)
+    if (limiter?.byKey.size === 0) this.#limiters.delete(counter.name)
+    this.#size -= 1
+    this.#fingerprint.remove(...savedOf(counter))
+  }
+
+  #count(counter: Counter, more: number): void {
+    this.#fingerprint.remove(...savedOf(counter))
+    counter.drawn += more
+    this.#fingerprint.add(...savedOf(counter))
+  }
+}
+
+function savedOf({ name, key, window, endsAt, drawn }: Counter): Saved {
+  return [name, key, window, endsAt, drawn]
+}
+
+function compareEnds(one: Counter, other: Counter): number {
+  return one.endsAt - other.endsAt || one.window - other.window
+}
