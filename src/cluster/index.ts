@@ -1,5 +1,5 @@
 // `helios-raft/cluster`: locks, roles, jobs, maps and queues for the processes of an application.
-export { type KeyvStore, keyvStore } from './keyv.js'
+export { type KeyvStore, keyvStore, type KeyvStoreOptions } from './keyv.js'
 export {
   type CronTask,
   type LostRun,

@@ -73,7 +73,7 @@ export class ClusterMaps implements WatchContext {
   }
 }
 
-class ClusterMap<V> implements ReplicatedMap<V> {
+export class ClusterMap<V> implements ReplicatedMap<V> {
   readonly #maps: ClusterMaps
   readonly #name: string
   readonly #state: ClusterState
@@ -84,6 +84,11 @@ class ClusterMap<V> implements ReplicatedMap<V> {
     this.#maps = maps
     this.#name = name
     this.#state = maps.engine.state
+  }
+
+  /** As `sync` of the cluster, for a store that has only the map. */
+  async sync(): Promise<void> {
+    await this.#maps.engine.node.read(() => undefined)
   }
 
   get size(): number {
