@@ -3,7 +3,12 @@
 import { readFile } from 'node:fs/promises'
 import { msgpackCodec } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { type ClusterCommand, ClusterState, QUEUES_WANTED } from '../../../src/cluster/state/cluster-state.js'
+import {
+  type ClusterCommand,
+  ClusterState,
+  QUEUES_WANTED,
+  THIRD_WANTED,
+} from '../../../src/cluster/state/cluster-state.js'
 
 const STARTED = 1_700_000_000_000.5
 
@@ -78,6 +83,23 @@ const OF_VERSION_2: readonly ClusterCommand[] = [
   ],
 ]
 
+const rate = { name: 'api', key: 'ada' }
+const draw = { type: 'draw', ...rate, want: 2, windowMs: 60_000 } as const
+
+const OF_RATES: readonly ClusterCommand[] = [
+  ['processes', { ...hello, id: 'a' }],
+  ['orders', 1, THIRD_WANTED],
+  ['rates', 1, draw],
+  ['rates', 1, { ...draw, want: 12 }],
+  ['rates', 1, { type: 'refund', ...rate, window: 3 }],
+  ['rates', 1, { type: 'refund', ...rate, window: 2 }],
+  ['rates', 1, draw],
+  ['rates', 1, { ...draw, name: 'logins', windowMs: 100 }],
+  ['rates', 1, { ...draw, name: 'logins' }],
+  ['rates', 1, { ...draw, key: 'reset' }],
+  ['rates', 1, { type: 'reset', ...rate, key: 'reset' }],
+]
+
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
 async function contentOf(state: ClusterState): Promise<string> {
@@ -89,8 +111,10 @@ async function contentOf(state: ClusterState): Promise<string> {
 describe.each([
   [1, OF_VERSION_1],
   [2, OF_VERSION_2],
+  [3, OF_RATES],
 ])('version %i', (version, commands) => {
-  const golden = new URL(`../../golden/cluster-state-${version}.txt`, import.meta.url)
+  const name = commands === OF_RATES ? '3-rates' : version
+  const golden = new URL(`../../golden/cluster-state-${name}.txt`, import.meta.url)
   const apply = (state: ClusterState, command: ClusterCommand, at: number): string =>
     JSON.stringify(state.apply(command, { index: at + 1, term: 1, timestamp: STARTED + 100 * at, version }))
 

@@ -1,0 +1,209 @@
+// express-rate-limit and @fastify/rate-limit over three members. Each request goes to another one than the one before.
+import fastifyRateLimit, { type RateLimitPluginOptions } from '@fastify/rate-limit'
+import express from 'express'
+import { type Options, rateLimit } from 'express-rate-limit'
+import { fastify } from 'fastify'
+import { rateLimitStore } from 'helios-raft/cluster'
+import { describe, expect, it } from 'vitest'
+import { serveExpress, serveFastify, threeMembers, times, Visitor } from './site.js'
+
+const HOUR = 3_600_000
+const members = threeMembers()
+let sites = 0
+
+const keyOf = ({ headers }: { readonly headers: Record<string, unknown> }): string => String(headers['x-key'])
+
+async function expressSite(options: Partial<Options>) {
+  const name = `limit ${++sites}`
+  /** What the package's own checks find wrong with a store. */
+  const complaints: unknown[] = []
+  const logger = { error: (error: unknown) => complaints.push(error), warn: (error: unknown) => complaints.push(error) }
+  const stores = members.map((cluster) => rateLimitStore(cluster, name))
+  const limiters = stores.map((store) => rateLimit({ windowMs: HOUR, keyGenerator: keyOf, store, logger, ...options }))
+  const refunds: Promise<void>[] = []
+  for (const store of stores) {
+    const { decrement } = store
+    store.decrement = (key) => refunds[refunds.push(decrement(key)) - 1]!
+  }
+  const urls = limiters.map((limiter, at) => {
+    const second = rateLimit({
+      limit: 1_000,
+      logger,
+      keyGenerator: keyOf,
+      legacyHeaders: false,
+      store: rateLimitStore(members[at]!, `${name}b`),
+    })
+    const app = express().use(limiter)
+    app.get('/', (_, response) => void response.send('ok'))
+    app.get('/twice', second, (_, response) => void response.send('ok'))
+    app.get('/wrong', (_, response) => void response.sendStatus(401))
+    return serveExpress(app)
+  })
+  const visitor = new Visitor(await Promise.all(urls))
+  /** The package takes a request back after its answer has gone out. */
+  const settledStatuses = async (...paths: readonly string[]): Promise<number[]> => {
+    const statuses: number[] = []
+    for (const path of paths) {
+      statuses.push((await visitor.open(path)).status)
+      await Promise.all(refunds)
+      await Promise.all(members.map((cluster) => cluster.sync()))
+    }
+    return statuses
+  }
+  return { visitor, limiters, complaints, settledStatuses }
+}
+
+async function fastifySite(options: RateLimitPluginOptions) {
+  const name = `limit ${++sites}`
+  const urls = members.map(async (cluster) => {
+    const app = fastify()
+    await app.register(fastifyRateLimit, {
+      timeWindow: HOUR,
+      keyGenerator: keyOf,
+      store: rateLimitStore(cluster, name),
+      ...options,
+    })
+    app.get('/', () => 'ok')
+    for (const path of ['/own', '/other']) app.get(path, { config: { rateLimit: { max: 2 } } }, () => 'ok')
+    for (const path of ['/send', '/resend'])
+      app.get(path, { config: { rateLimit: { max: 2, groupId: 'codes' } } }, () => 'ok')
+    const manual = { manual: app.createRateLimit({ max: 3 }), second: app.createRateLimit({ max: 4 }) }
+    app.get<{ Params: { which: 'manual' | 'second'; how: string } }>(
+      '/:which/:how',
+      { config: { rateLimit: false } },
+      async (request) => {
+        const { which, how } = request.params
+        const result = await manual[which](request, { increment: how !== 'read', refund: how === 'refund' })
+        return result.isAllowed ? '' : String(result.remaining)
+      },
+    )
+    return serveFastify(app)
+  })
+  return { visitor: new Visitor(await Promise.all(urls)) }
+}
+
+describe.each([
+  ['express-rate-limit', (limit: number | (() => number)) => expressSite({ limit })],
+  ['@fastify/rate-limit', (max: number | (() => number)) => fastifySite({ max })],
+])('%s', (_, siteWith) => {
+  it.each([
+    ['a number', 5],
+    ['a function', () => 5],
+  ])('counts down over all processes when the limit is %s', async (_, limit) => {
+    const { visitor } = await siteWith(limit)
+    const seen: string[] = []
+    for (let count = 0; count < 7; count++) {
+      const { status, headers } = await visitor.open('/')
+      seen.push(`${status} ${headers.get('x-ratelimit-remaining')}`)
+    }
+    expect(seen).toEqual(['200 4', '200 3', '200 2', '200 1', '200 0', '429 0', '429 0'])
+  })
+
+  it('lets 100 of 300 requests pass that come at once, and says when to come back', async () => {
+    const { visitor } = await siteWith(100)
+    const pages = (await Promise.all(times(10, 0).map(() => visitor.statuses(...times(30, '/'))))).flat()
+    expect([200, 429].map((status) => pages.filter((each) => each === status).length)).toEqual([100, 200])
+    expect(Math.ceil(Number((await visitor.open('/')).headers.get('retry-after')) / 600)).toBe(6)
+  })
+
+  it('counts each key for itself, however long it is', async () => {
+    const { visitor } = await siteWith(1)
+    const keys = ['', 'ada', '__proto__', `${'x'.repeat(5_000)}1`, `${'x'.repeat(5_000)}2`]
+    const statuses: number[] = []
+    for (const key of [...keys, ...keys]) statuses.push((await visitor.open('/', { 'x-key': key })).status)
+    expect(statuses).toEqual([...times(5, 200), ...times(5, 429)])
+  })
+
+  it('refuses everybody with a limit of 0', async () => {
+    expect(await (await siteWith(0)).visitor.statuses('/', '/')).toEqual([429, 429])
+  })
+})
+
+describe('express-rate-limit', () => {
+  it('has no complaint about the store, also with two limiters for one request', async () => {
+    const { visitor, complaints } = await expressSite({ limit: 5, standardHeaders: 'draft-8' })
+    expect(await visitor.statuses('/twice', '/twice')).toEqual([200, 200])
+    expect(complaints).toEqual([])
+  })
+
+  it('reads and resets a key from any process', async () => {
+    const { visitor, limiters, settledStatuses } = await expressSite({ limit: 4, keyGenerator: () => 'ada' })
+    expect(await limiters[0]!.getKey('ada')).toBeUndefined()
+    await visitor.statuses('/', '/')
+    expect(await limiters[2]!.getKey('ada')).toEqual({ totalHits: 2, resetTime: expect.any(Date) })
+    expect(await visitor.statuses(...times(5, '/'))).toEqual([200, 200, 429, 429, 429])
+    // Its type hides the promise.
+    await Promise.resolve(limiters[1]!.resetKey('ada'))
+    expect(await Promise.all(limiters.map(async (limiter) => limiter.getKey('ada')))).toEqual(times(3, undefined))
+    expect(await settledStatuses(...times(5, '/'))).toEqual([200, 200, 200, 200, 429])
+  })
+
+  it('counts only failures with skipSuccessfulRequests', async () => {
+    const { settledStatuses } = await expressSite({ limit: 2, skipSuccessfulRequests: true })
+    expect(await settledStatuses(...times(7, '/'), ...times(3, '/wrong'), '/')).toEqual([
+      ...times(7, 200),
+      401,
+      401,
+      429,
+      429,
+    ])
+  })
+
+  it('frees nothing by refused requests with skipFailedRequests', async () => {
+    const { settledStatuses } = await expressSite({ limit: 2, skipFailedRequests: true })
+    expect(await settledStatuses(...times(4, '/wrong'), ...times(9, '/'))).toEqual([
+      ...times(4, 401),
+      200,
+      200,
+      ...times(7, 429),
+    ])
+  })
+})
+
+describe('@fastify/rate-limit', () => {
+  it('counts a route with a limit of its own apart, and the routes of a group together', async () => {
+    const { visitor } = await fastifySite({ max: 1 })
+    expect(await visitor.statuses('/own', '/own', '/own', '/other', '/', '/')).toEqual([200, 200, 429, 200, 200, 429])
+    expect(await visitor.statuses('/send', '/resend', '/send')).toEqual([200, 200, 429])
+  })
+
+  it('reads without counting, and refunds down to zero', async () => {
+    const { visitor } = await fastifySite({})
+    const steps = ['read', 'count', 'count', 'read', 'read', 'refund', 'read', 'refund', 'refund', 'read']
+    const remaining: string[] = []
+    for (const how of steps) {
+      remaining.push(...(await visitor.read(`/manual/${how}`)))
+      await Promise.all(members.map((cluster) => cluster.sync()))
+    }
+    expect(remaining.join(' ')).toBe('3 2 1 1 1 2 2 3 3 3')
+    expect(await visitor.read('/manual/count', '/second/count')).toEqual(['2', '3'])
+  })
+
+  it('bans who goes on asking', async () => {
+    const { visitor } = await fastifySite({ max: 1, ban: 2 })
+    expect(await visitor.statuses(...times(3, '/'))).toEqual([200, 429, 429])
+    await Promise.all(members.map((cluster) => cluster.sync()))
+    expect(await visitor.statuses(...times(3, '/'))).toEqual(times(3, 403))
+  })
+
+  it.each(['continueExceeding', 'exponentialBackoff'])('is told at its start that there is no %s', async (option) => {
+    await expect(fastifySite({ [option]: true })).rejects.toThrow(`${option} would cost a write`)
+  })
+})
+
+describe('rateLimitStore', () => {
+  const store = () => rateLimitStore(members[0]!, 'wrong')
+  it.each([
+    [() => rateLimitStore(Promise.resolve() as never, 'api'), /first argument of rateLimitStore.*await openCluster/],
+    [() => rateLimitStore(members[0]!, undefined as never), /name of the rate limit is undefined/],
+    [() => rateLimitStore(members[0]!, 'api', { limit: 5 } as never), /unknown option of rateLimitStore 'limit'/],
+    [() => rateLimitStore(members[0]!, 'api', { alone: 'no' as never }), /alone is 'no'/],
+    [() => store().take(undefined as never, { limit: 1, windowMs: 1 }), /key of take is undefined/],
+    [() => store().take('ada', undefined as never), /use \{ limit, windowMs \}/],
+    [() => store().take('ada', { limit: 0.5, windowMs: 1 }), /limit is 0.5/],
+    [() => store().take('ada', { limit: 1, windowMs: Number.NaN }), /window of a rate limit is NaN/],
+    [() => store().increment('ada'), /has no window/],
+  ])('says what is wrong with its arguments: %#', async (call, message) => {
+    await expect((async () => call())()).rejects.toThrow(message)
+  })
+})

@@ -1,0 +1,269 @@
+// express-session and @fastify/session over three members. Each request goes to another one than the one before.
+import { promisify } from 'node:util'
+import fastifyCookie from '@fastify/cookie'
+import fastifySession, { type FastifySessionOptions } from '@fastify/session'
+import express from 'express'
+import session from 'express-session'
+import { fastify } from 'fastify'
+import { sessionStore } from 'helios-raft/cluster'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { serveExpress, serveFastify, threeMembers, times, Visitor } from './site.js'
+
+declare module 'express-session' {
+  interface SessionData {
+    basket: string[]
+  }
+}
+declare module 'fastify' {
+  interface Session {
+    basket?: string[]
+  }
+}
+
+const secret = 'a secret that is long enough for both'
+const HOUR = 3_600_000
+const members = threeMembers()
+let sites = 0
+
+/** Holds a request until the test lets it go on. */
+function gate(): { reached: Promise<void>; pass(): Promise<void>; open(): void } {
+  let [reach, open] = [(): void => {}, (): void => {}]
+  const reached = new Promise<void>((resolve) => (reach = resolve))
+  const opened = new Promise<void>((resolve) => (open = resolve))
+  const pass = (): Promise<void> => {
+    reach()
+    return opened
+  }
+  return { reached, pass, open }
+}
+
+async function expressSite(options: Partial<session.SessionOptions> = {}) {
+  const [map, slow] = [`sessions ${++sites}`, gate()]
+  const urls = members.map((cluster) => {
+    const store = sessionStore(cluster, { Store: session.Store, map })
+    const app = express().use(session({ secret, resave: false, saveUninitialized: false, store, ...options }))
+    app.get('/basket', (request, response) => void response.send((request.session.basket ?? []).join()))
+    app.get('/add/:item', (request, response) => {
+      request.session.basket ??= []
+      request.session.basket.push(request.params.item)
+      response.send('added')
+    })
+    app.get('/logout', (request, response) => void request.session.destroy(() => response.send('out')))
+    app.get('/regenerate', (request, response) => void request.session.regenerate(() => response.send('new')))
+    app.get('/max-age/:ms', (request, response) => {
+      request.session.cookie.maxAge = Number(request.params.ms)
+      response.send('set')
+    })
+    app.get('/slow', async (_, response) => void response.send(await slow.pass()))
+    app.get('/reload', async (request, response) => {
+      await slow.pass()
+      request.session.reload((error?: Error) => response.send(error?.message ?? request.session.basket?.join()))
+    })
+    return serveExpress(app)
+  })
+  return { visitor: new Visitor(await Promise.all(urls)), map, slow }
+}
+
+async function fastifySite(options: Partial<FastifySessionOptions> = {}) {
+  const [map, slow] = [`sessions ${++sites}`, gate()]
+  const urls = members.map(async (cluster) => {
+    const app = fastify()
+    await app.register(fastifyCookie)
+    const cookie = { secure: false, ...options.cookie }
+    await app.register(fastifySession, {
+      secret,
+      saveUninitialized: false,
+      store: sessionStore(cluster, { map }),
+      ...options,
+      cookie,
+    })
+    app.get('/basket', (request) => (request.session.basket ?? []).join())
+    app.get<{ Params: { item: string } }>('/add/:item', (request) => {
+      request.session.basket ??= []
+      request.session.basket.push(request.params.item)
+      return 'added'
+    })
+    app.get('/logout', (request) => request.session.destroy().then(() => 'out'))
+    app.get('/regenerate', (request) => request.session.regenerate().then(() => 'new'))
+    app.get<{ Params: { ms: string } }>('/max-age/:ms', (request) => {
+      request.session.options({ maxAge: Number(request.params.ms) })
+      return 'set'
+    })
+    app.get('/reload', async (request) => {
+      await slow.pass()
+      await request.session.reload()
+      return request.session.basket?.join()
+    })
+    return serveFastify(app)
+  })
+  return { visitor: new Visitor(await Promise.all(urls)), map, slow }
+}
+
+/** The versions of its sessions. A map counts its changes, so they tell how often it was written to. */
+async function versionsIn(name: string): Promise<unknown[]> {
+  await members[0]!.sync()
+  const map = members[0]!.map(name)
+  return [...map].map(([id]) => map.entryOf(id)?.version)
+}
+
+/** Moves the clock that cookies go by. Log time ignores such a jump. */
+function later(ms: number): void {
+  vi.setSystemTime(Date.now() + ms)
+}
+afterEach(() => void vi.useRealTimers())
+
+describe.each([
+  ['express-session', expressSite],
+  ['@fastify/session', fastifySite],
+])('%s', (_, siteWith) => {
+  const forAnHour = { cookie: { maxAge: HOUR } }
+
+  it('has at each process what the one before has saved', async () => {
+    const { visitor } = await siteWith()
+    const items = Array.from({ length: 30 }, (_, at) => `item${at}`)
+    await visitor.read(...items.map((item) => `/add/${item}`))
+    expect(await visitor.read(...times(3, '/basket'))).toEqual(times(3, items.join()))
+  })
+
+  it('keeps nothing of a visitor who only looks', async () => {
+    const { visitor, map } = await siteWith()
+    await visitor.read(...times(3, '/basket'))
+    expect(await versionsIn(map)).toEqual([])
+  })
+
+  it.each(['/logout', '/regenerate'])('knows the old cookie nowhere after %s', async (path) => {
+    const { visitor } = await siteWith()
+    await visitor.read('/add/bolt')
+    const { cookie } = visitor
+    await visitor.read(path)
+    for (const _ of members) expect((await visitor.open('/basket', { cookie })).text).toBe('')
+    expect(await visitor.read('/add/nut', '/basket')).toEqual(['added', 'nut'])
+    expect(visitor.cookie).not.toBe(cookie)
+  })
+
+  it('reloads what another process saved during the request', async () => {
+    const { visitor, slow } = await siteWith()
+    await visitor.read('/add/bolt')
+    const reloaded = visitor.open('/reload')
+    await slow.reached
+    await visitor.read('/add/nut')
+    slow.open()
+    expect((await reloaded).text).toBe('bolt,nut')
+  })
+
+  it('writes once for many requests, and again when a tenth of the time has passed', async () => {
+    const { visitor, map } = await siteWith(forAnHour)
+    later(0)
+    await visitor.read('/add/bolt')
+    const [first] = await versionsIn(map)
+    later(0.09 * HOUR)
+    await visitor.read(...times(30, '/basket'))
+    expect(await versionsIn(map)).toEqual([first])
+    later(0.02 * HOUR)
+    await visitor.read(...times(30, '/basket'))
+    expect(await versionsIn(map)).toEqual([Number(first) + 1])
+  })
+
+  it.each([
+    ['maxAge', forAnHour, HOUR],
+    ['a day, if the cookie has no end', {}, 24 * HOUR],
+  ])('keeps a session that is used, and ends it after %s', async (_, options, ms) => {
+    const { visitor } = await siteWith(options)
+    await visitor.read('/add/bolt')
+    for (const _ of members) {
+      later(0.8 * ms)
+      expect(await visitor.read('/basket')).toEqual(['bolt'])
+    }
+    later(ms)
+    expect(await visitor.read('/basket')).toEqual([''])
+  })
+
+  it('takes over a shorter maxAge at once', async () => {
+    const { visitor } = await siteWith(forAnHour)
+    await visitor.read('/add/bolt', '/max-age/60000')
+    later(60_000)
+    expect(await visitor.read('/basket')).toEqual([''])
+  })
+})
+
+describe('a request of express-session that changes nothing', () => {
+  it.each([
+    ['brings back no login that was ended meanwhile', '/logout', ''],
+    ['writes no old basket over one that was saved meanwhile', '/add/nut', 'bolt,nut'],
+  ])('%s', async (_, path, basket) => {
+    const { visitor, slow } = await expressSite({ cookie: { maxAge: HOUR } })
+    await visitor.read('/add/bolt')
+    const page = visitor.open('/slow')
+    await slow.reached
+    await visitor.read(path)
+    later(HOUR / 2)
+    slow.open()
+    await page
+    expect(await visitor.read('/basket')).toEqual([basket])
+  })
+})
+
+describe('sessionStore', () => {
+  const storesOf = (options = {}) => {
+    const map = `sessions ${++sites}`
+    return members.map((cluster) => {
+      const store = sessionStore(cluster, { map, ...options })
+      const { get, set, destroy, all, ids, length, clear } = store
+      const calls = { get: promisify(get), set: promisify(set), destroy: promisify(destroy), clear: promisify(clear) }
+      return { ...calls, all: promisify(all), ids: promisify(ids), length: promisify(length) }
+    })
+  }
+
+  it('lists, counts and clears the sessions of all processes, without those that are over', async () => {
+    const [a, b, c] = storesOf()
+    await a!.set('one', { user: 'ada', cookie: {} })
+    await b!.set('two', { since: new Date(0), cookie: { path: '/' } })
+    await c!.set('over', { cookie: { expires: new Date(Date.now() + HOUR) } })
+    later(HOUR)
+    expect([await a!.ids(), await b!.length()]).toEqual([['one', 'two'], 2])
+    expect(await c!.all()).toEqual([
+      { id: 'one', user: 'ada', cookie: {} },
+      { id: 'two', since: '1970-01-01T00:00:00.000Z', cookie: { path: '/' } },
+    ])
+    await a!.clear()
+    expect([await b!.length(), await c!.get('one')]).toEqual([0, null])
+  })
+
+  it('destroys a session that is saved with an end in the past', async () => {
+    const [a, b] = storesOf()
+    await a!.set('one', { cookie: {} })
+    await b!.set('one', { cookie: { expires: new Date(Date.now() - 1) } })
+    expect(await versionsIn(`sessions ${sites}`)).toEqual([])
+  })
+
+  it('refuses a new session beyond maxSessions, and still saves the others', async () => {
+    const [a] = storesOf({ maxSessions: 2 })
+    for (const id of ['one', 'two']) await a!.set(id, {})
+    await expect(a!.set('three', {})).rejects.toThrow(/2 sessions already.*raise maxSessions/)
+    await a!.set('two', { user: 'ada' })
+    await a!.destroy('one')
+    await a!.set('three', {})
+    expect(await a!.ids()).toEqual(['two', 'three'])
+  })
+
+  it('gives what it cannot store to the callback, and finds nothing by any odd id', async () => {
+    const [a] = storesOf()
+    await expect(a!.set('one', { big: 1n })).rejects.toThrow(/BigInt/)
+    await expect(a!.set('one', { text: 'x'.repeat(1_000_000) })).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })
+    await expect(a!.set('x'.repeat(1_025), {})).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+    expect(await Promise.all(['', '__proto__', 'x'.repeat(9_000)].map((id) => a!.get(id)))).toEqual(times(3, null))
+  })
+
+  it.each([
+    [
+      () => session({ secret, resave: false, saveUninitialized: false, store: sessionStore(members[0]!) as never }),
+      /Store: session.Store/,
+    ],
+    [() => sessionStore(Promise.resolve() as never), /first argument of sessionStore has no method 'map'/],
+    [() => sessionStore(members[0]!, { ttl: 60 } as never), /unknown option of sessionStore 'ttl'/],
+    [() => sessionStore(members[0]!, { ttlMs: 0 }), /ttlMs is 0/],
+    [() => sessionStore(members[0]!, { waitMs: 0 }), /waitMs is 0/],
+  ])('says what is wrong with its arguments: %#', (call, message) => {
+    expect(call).toThrow(message)
+  })
+})

@@ -1,0 +1,132 @@
+// A flood at three limiters while their processes are killed, cut off and stand still, and the wall clock jumps. Everything is drawn from a
+// seed. The judge counts from the outside: no request gets the number of another one, so no more than the limit pass in a window.
+import { rateLimitStore } from 'helios-raft/cluster'
+import { afterEach, expect, it, vi } from 'vitest'
+import { Rates } from '../../../src/cluster/state/rates.js'
+import { SimulationRandom } from '../../../src/testing/base/prng.js'
+import { sized } from '../../support/sized.js'
+import { type Process, Stage } from './stage.js'
+
+const IDS = ['a', 'b', 'c']
+const LIMIT = 100
+/** One window outlasts the run, whatever the clock does. The other one ends several times. */
+const WINDOWS = { long: 1e10, short: 4_000 }
+const STEPS = 20
+
+afterEach(() => void vi.restoreAllMocks())
+
+class Flood {
+  readonly #stage = new Stage()
+  readonly #random: SimulationRandom
+  /** By key: the windows that the cluster has begun, with the highest number that was drawn in each. */
+  readonly #windows = new Map<string, Map<number, number>>()
+  /** How often each number of a key was given to a request that passed. */
+  readonly #given = new Map<string, number>()
+  readonly problems: string[] = []
+  readonly passed = { long: 0, short: 0 }
+  requests = 0
+  #isOver = false
+
+  constructor(seed: number) {
+    this.#random = new SimulationRandom(BigInt(seed))
+    const { apply } = Rates.prototype
+    const windows = this.#windows
+    vi.spyOn(Rates.prototype, 'apply').mockImplementation(function (this: Rates, command, ...rest) {
+      const answer = apply.call(this, command, ...rest)
+      if (answer.type !== 'drawn' || command.type !== 'draw') return answer
+      const ofKey = windows.get(command.key) ?? new Map<number, number>()
+      const highest = Math.max(ofKey.get(answer.window) ?? 0, answer.first + command.want - 1)
+      windows.set(command.key, ofKey.set(answer.window, highest))
+      return answer
+    })
+  }
+
+  async run(): Promise<void> {
+    const stage = this.#stage
+    for (const id of IDS) await this.#start(id)
+    for (let step = 0; step < STEPS; step++) {
+      await stage.run(this.#draw(50, 1_200))
+      await this.#strike()
+    }
+    for (const id of IDS) {
+      const process = stage.processes.get(id)
+      if (process === undefined) await this.#start(id)
+      else {
+        stage.resume(process)
+        stage.delay(process, 0)
+      }
+    }
+    // Without faults a whole limit passes again, and the long window is used up.
+    const before = this.passed.short
+    const isUsedUp = (): boolean => Math.max(0, ...(this.#windows.get('long')?.values() ?? [])) >= LIMIT
+    await stage.runUntil(() => this.passed.short >= before + LIMIT && this.requests >= 1_000 && isUsedUp(), 60_000)
+    this.#isOver = true
+    await stage.stop()
+  }
+
+  #draw(least: number, most: number): number {
+    return least + (this.#random.uint32() % (most - least + 1))
+  }
+
+  async #start(id: string): Promise<void> {
+    const process = await this.#stage.start(id, this.#draw(90, 110) / 100)
+    const store = rateLimitStore(process.cluster, 'api', { alone: false })
+    const take = async (key: keyof typeof WINDOWS): Promise<void> => {
+      this.requests += 1
+      const taken = await store.take(key, { limit: LIMIT, windowMs: WINDOWS[key] }).catch(() => null)
+      if (taken?.allowed) this.#judge(process, key, LIMIT - taken.remaining)
+    }
+    const ask = async (): Promise<void> => {
+      while (!this.#isOver && !process.engine.life.isOver) {
+        // The long window gets fewer, so that faults come before it is used up.
+        for (let left = this.#draw(1, 6); left > 0; left--) void take(this.#draw(0, 9) === 0 ? 'long' : 'short')
+        await process.engine.life.waits.pause(this.#draw(5, 200))
+      }
+    }
+    void ask()
+  }
+
+  #judge({ id }: Process, key: keyof typeof WINDOWS, number: number): void {
+    const count = (this.#given.get(`${key} ${number}`) ?? 0) + 1
+    this.#given.set(`${key} ${number}`, count)
+    this.passed[key] += 1
+    const windows = [...(this.#windows.get(key)?.values() ?? [])].filter((highest) => highest >= number).length
+    if (count > windows)
+      this.problems.push(`${id} gave out ${number} of '${key}': ${count} times in ${windows} windows`)
+  }
+
+  async #strike(): Promise<void> {
+    const stage = this.#stage
+    const id = IDS[this.#draw(0, 2)] ?? 'a'
+    const process = stage.processes.get(id)
+    if (process === undefined) return this.#start(id)
+    const strikes: readonly (() => Promise<void> | void)[] = [
+      () => stage.kill(process),
+      () => stage.cutOff(process),
+      () => stage.mute(process),
+      () => stage.pause(process),
+      () => stage.resume(process),
+      () => stage.resume(process),
+      () => stage.delay(process, this.#draw(0, 100)),
+      () => void process.node.transferLeadership().catch(() => {}),
+      () => void (stage.clock.wallOffset += this.#draw(0, 120_000) - 60_000),
+      // Log time follows a jump at once when all start again.
+      async () => {
+        for (const each of [...stage.processes.values()]) await stage.kill(each)
+        stage.clock.wallOffset += 3_600_000
+        for (const each of IDS) await this.#start(each)
+      },
+    ]
+    await strikes[this.#draw(0, strikes.length - 1)]?.()
+  }
+}
+
+const seeds = Array.from({ length: sized({ quick: 3, long: 40 }) }, (_, at) => at + 1)
+
+it.each(seeds)('no number of a window is given out twice under the faults of seed %i', async (seed) => {
+  const flood = new Flood(seed)
+  await flood.run()
+  expect(flood.problems).toEqual([])
+  expect(flood.passed.long).toBeLessThanOrEqual(LIMIT)
+  expect(flood.passed.long).toBeGreaterThan(0)
+})

@@ -1,0 +1,118 @@
+// The counters of rate limits in the replicated state: their bounds, and that a node which began with a snapshot counts as the others do.
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { type ClusterAnswer, ClusterState } from '../../../src/cluster/state/cluster-state.js'
+import { RATE_LIMITS, type RateCommand } from '../../../src/cluster/state/rates.js'
+
+class Replica {
+  readonly state = new ClusterState()
+  timestamp = 1_700_000_000_000
+  #index = 1
+
+  constructor(version = 3) {
+    const hello = { type: 'hello', id: 'a', after: 0, aliveMs: 10, foundingId: 'f' } as const
+    this.state.apply(['processes', hello], { index: 1, term: 1, timestamp: this.timestamp, version })
+  }
+
+  apply(command: RateCommand): ClusterAnswer {
+    const context = { index: ++this.#index, term: 1, timestamp: this.timestamp, version: 3 }
+    return this.state.apply(['rates', 1, command], context)
+  }
+
+  draw(name: string, key: string, windowMs = 1_000): ClusterAnswer {
+    return this.apply({ type: 'draw', name, key, want: 1, windowMs })
+  }
+
+  has(name: string, key: string): boolean {
+    return this.state.parts.rates.get(name, key) !== undefined
+  }
+}
+
+describe('the counters of rate limits', () => {
+  it('begin again when the window is over, and no sooner', () => {
+    const replica = new Replica()
+    replica.draw('api', 'ada')
+    replica.timestamp += 999
+    expect(replica.draw('api', 'ada')).toMatchObject({ first: 2, leftMs: 1 })
+    replica.timestamp += 1
+    expect(replica.draw('api', 'ada')).toMatchObject({ first: 1, leftMs: 1_000 })
+  })
+
+  it('end by the thousand, and one that is over counts as gone before its turn', () => {
+    const replica = new Replica()
+    for (let key = 0; key < 2 * RATE_LIMITS.endsAtOnce + 2; key++) replica.draw('api', `${key}`)
+    replica.timestamp += 1_000
+    expect(replica.draw('api', '2001')).toMatchObject({ first: 1 })
+    expect([replica.has('api', '999'), replica.has('api', '1000')]).toEqual([false, true])
+    for (const _ of [1, 2]) replica.apply({ type: 'reset', name: 'api', key: '2001' })
+    expect(replica.state.parts.rates.digest).toBe('')
+  })
+
+  it('make room at the cost of the limiter with the most keys', () => {
+    const replica = new Replica()
+    replica.draw('logins', 'ada', 10)
+    for (let key = 2; key < RATE_LIMITS.counters; key++) replica.draw('api', `${key}`)
+    expect(replica.draw('api', 'last')).not.toHaveProperty('crowded')
+    expect(replica.draw('logins', 'bob', 10)).toMatchObject({ first: 1, crowded: 'api' })
+    expect([replica.has('logins', 'ada'), replica.has('api', '2'), replica.has('api', '3')]).toEqual([
+      true,
+      false,
+      true,
+    ])
+  })
+
+  it('are of a bounded number of limiters', () => {
+    const replica = new Replica()
+    for (let name = 1; name < RATE_LIMITS.names; name++) replica.draw(`${name}`, 'ada')
+    const answers = [replica.draw('last', 'ada'), replica.draw('one more', 'ada'), replica.draw('last', 'bob')]
+    expect(answers.map(({ type }) => type)).toEqual(['drawn', 'full', 'drawn'])
+    replica.timestamp += 1_000
+    expect(replica.draw('one more', 'ada').type).toBe('drawn')
+  })
+
+  const draw = {
+    type: 'draw',
+    name: 'api',
+    key: 'x'.repeat(RATE_LIMITS.keyLength),
+    want: RATE_LIMITS.want,
+    windowMs: 1,
+  }
+  it.each([
+    [3, draw, true],
+    [2, draw, false],
+    [3, { ...draw, key: `${draw.key}x` }, false],
+    [3, { ...draw, want: draw.want + 1 }, false],
+    [3, { ...draw, windowMs: Number.NaN }, false],
+    [3, { ...draw, name: undefined }, false],
+    [3, { ...draw, type: 'refund' }, false],
+  ])('take only commands of their form, and from version 3 on: %#', (version, command, isTaken) => {
+    const propose = expect(() => new Replica(version).state.beforePropose(['rates', 1, command] as never))
+    if (isTaken) propose.not.toThrow()
+    else propose.toThrow('is no command of the cluster')
+  })
+
+  it('go on from a snapshot, taken anywhere, as they do without one', async () => {
+    const place = { name: fc.constantFrom('api', 'logins'), key: fc.constantFrom('ada', 'bob', '') }
+    const command = fc.oneof(
+      {
+        weight: 4,
+        arbitrary: fc.record({ type: fc.constant('draw'), ...place, want: fc.nat(12), windowMs: fc.nat(900) }),
+      },
+      fc.record({ type: fc.constant('refund'), ...place, window: fc.nat(9) }),
+      fc.record({ type: fc.constant('reset'), ...place }),
+    ) as fc.Arbitrary<RateCommand>
+    const log = fc.array(fc.tuple(command, fc.constantFrom(0, 0.5, 300)), { minLength: 20 })
+    await fc.assert(
+      fc.asyncProperty(log, fc.nat(19), async (entries, cut) => {
+        const [one, other] = [new Replica(), new Replica()]
+        for (const [at, [asked, afterMs]] of entries.entries()) {
+          for (const replica of [one, other]) replica.timestamp += afterMs
+          expect(other.apply(asked)).toEqual(one.apply(asked))
+          if (at === cut) await other.state.restore(one.state.snapshot())
+          expect(other.state.digest()).toBe(one.state.digest())
+        }
+      }),
+      { numRuns: 50 },
+    )
+  })
+})

@@ -1,0 +1,245 @@
+// The stores for rate limits, sessions and Keyv on virtual time: what they write, and what they do while the cluster has trouble.
+import { promisify } from 'node:util'
+import { keyvStore, type OutageOptions, type RateLimitStore, rateLimitStore, sessionStore } from 'helios-raft/cluster'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { type Process, Stage } from './stage.js'
+
+const HOUR = 3_600_000
+let stage: Stage
+let all: Process[]
+let warnings: string[]
+
+beforeEach(async () => {
+  warnings = []
+  const warn = (fields: object, text: string): void => void warnings.push(`${text} ${JSON.stringify(fields)}`)
+  stage = new Stage(undefined, { logger: { debug() {}, info() {}, warn, error: warn } })
+  all = await stage.startAll()
+})
+afterEach(async () => {
+  vi.useRealTimers()
+  await stage.stop()
+})
+
+/** With the virtual time that it took. */
+async function timed<T>(call: Promise<T>): Promise<[T, number]> {
+  const startedAt = stage.clock.now()
+  const result = call.then((value): [T, number] => [value, stage.clock.now() - startedAt])
+  return stage.settled(result)
+}
+
+describe('a rate limit', () => {
+  async function storesOf(processes: readonly Process[], options?: OutageOptions): Promise<RateLimitStore[]> {
+    const stores = processes.map(({ cluster }) => rateLimitStore(cluster, 'api', options))
+    await stage.run(1_000)
+    return stores
+  }
+
+  /** How many of so many requests pass, one after the other and at each store in turn. */
+  function passed(
+    stores: readonly RateLimitStore[],
+    requests: number,
+    limit: number,
+    windowMs = HOUR,
+  ): Promise<number> {
+    const ask = async (): Promise<number> => {
+      let count = 0
+      for (let at = 0; at < requests; at++) {
+        if ((await stores[at % stores.length]!.take('ada', { limit, windowMs })).allowed) count += 1
+      }
+      return count
+    }
+    return stage.settled(ask())
+  }
+
+  function countDraws(): () => number {
+    const spy = vi.spyOn(all[0]!.state.parts.rates, 'apply')
+    return () => spy.mock.calls.length
+  }
+
+  it.each([
+    { limit: 5, requests: 12, writes: 6 },
+    { limit: 100, requests: 60, writes: 18 },
+    { limit: 100, requests: 1_000, writes: 35 },
+    { limit: 1_000, requests: 900, writes: 90 },
+    { limit: 1_000_000, requests: 9_000, writes: 40 },
+  ])('of $limit takes at most $writes writes for $requests requests', async ({ limit, requests, writes }) => {
+    const stores = await storesOf(all)
+    const draws = countDraws()
+    expect(await passed(stores, requests, limit)).toBe(Math.min(limit, requests))
+    expect(draws()).toBeLessThanOrEqual(writes)
+  })
+
+  it('takes two writes for a thousand requests at once', async () => {
+    const [store] = await storesOf([all[0]!])
+    const draws = countDraws()
+    const takes = Array.from({ length: 1_000 }, () => store!.take('ada', { limit: 100, windowMs: HOUR }))
+    expect((await stage.settled(Promise.all(takes))).filter(({ allowed }) => allowed)).toHaveLength(100)
+    expect(draws()).toBe(2)
+  })
+
+  it('refuses a client early by less than a dozen for each process that it has left', async () => {
+    const [a, b, c] = await storesOf(all)
+    const before = (await passed([a!], 41, 200)) + (await passed([b!], 41, 200))
+    expect(before + (await passed([c!], 200, 200))).toBeGreaterThanOrEqual(200 - 2 * 11)
+  })
+
+  it('allows as many again in the next window', async () => {
+    const stores = await storesOf(all)
+    expect(await passed(stores, 20, 10, 5_000)).toBe(10)
+    const { leftMs } = await stage.settled(stores[0]!.take('ada', { limit: 10, windowMs: 5_000 }))
+    await stage.run(leftMs - 50)
+    expect(await passed(stores, 3, 10, 5_000)).toBe(0)
+    await stage.run(100)
+    expect(await passed(stores, 20, 10, 5_000)).toBe(10)
+  })
+
+  it('uses no number of a window that is over, although it hears nothing', async () => {
+    const [store] = await storesOf([all[0]!], { alone: false })
+    await passed([store!], 5, 100, 2_000)
+    stage.cutOff(all[0]!)
+    expect(await passed([store!], 1, 100, 2_000)).toBe(1)
+    await stage.run(2_000)
+    await expect(passed([store!], 1, 100, 2_000)).rejects.toThrow("the rate limit 'api' failed")
+  })
+
+  it('waits for the next leader, and lets no more pass for it', async () => {
+    const stores = await storesOf(stage.followers)
+    const before = await passed(stores, 50, 100)
+    await stage.kill(stage.leader)
+    expect(before + (await passed(stores, 200, 100))).toBe(100)
+    expect(warnings).toEqual([])
+  })
+
+  it('allows its share of what is left while it is cut off, waits only once, and counts with the others again', async () => {
+    const [a, b] = await storesOf(stage.followers)
+    const [lost] = stage.followers
+    for (let count = 0; count < 3; count++) await passed([b!], 1, 12)
+    await stage.run(100)
+    stage.cutOff(lost!)
+    expect(await timed(a!.take('ada', { limit: 12, windowMs: HOUR }))).toMatchObject([{ allowed: true }, 3_000])
+    expect(await timed(a!.take('ada', { limit: 12, windowMs: HOUR }))).toMatchObject([{ allowed: true }, 0])
+    expect(await passed([a!], 20, 12)).toBe(1)
+    expect(warnings.filter((line) => line.includes('counted in this process alone'))).toHaveLength(1)
+    await stage.run(20_000)
+    stage.heal(lost!)
+    await stage.run(6_000)
+    await stage.settled(a!.take('bob', { limit: 1, windowMs: HOUR }))
+    expect((await stage.settled(b!.take('bob', { limit: 1, windowMs: HOUR }))).allowed).toBe(false)
+  })
+
+  it('leaves the version as it is until there is one, and counts alone until every member knows it', async () => {
+    const versions = (): number[] => all.map(({ state }) => state.versionInForce)
+    await stage.run(3_000)
+    expect(versions()).toEqual([1, 1, 1])
+    const [old] = stage.followers
+    old!.node.reconfigure({ maxVersion: 2 })
+    const stores = await storesOf(all.filter((process) => process !== old))
+    expect(await passed(stores, 100, 30)).toBe(20)
+    expect(warnings[0]).toContain('rate limits can be used once every member')
+    old!.node.reconfigure({ maxVersion: 3 })
+    await stage.run(3_000)
+    expect(versions()).toEqual([3, 3, 3])
+    expect(await passed(stores, 100, 30)).toBe(30)
+  })
+
+  it('tells keys apart that differ in half a character', async () => {
+    const [store] = await storesOf([all[0]!])
+    const allowed: boolean[] = []
+    for (const key of ['\ud800', '\ud801', '\ud800'])
+      allowed.push((await stage.settled(store!.take(key, { limit: 1, windowMs: HOUR }))).allowed)
+    expect(allowed).toEqual([true, true, false])
+  })
+
+  it('fails once the cluster is closed', async () => {
+    const [store] = await storesOf([all[0]!])
+    await stage.settled(all[0]!.cluster.close())
+    await expect(passed([store!], 1, 5)).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
+  })
+})
+
+describe('a session', () => {
+  const storeOf = ({ cluster }: Process, options?: OutageOptions) => {
+    const { get, set, touch } = sessionStore(cluster, options)
+    return { get: promisify(get), set: promisify(set), touch: promisify(touch) }
+  }
+  const withEnd = (basket: string) => ({ basket, cookie: { expires: new Date(Date.now() + HOUR) } })
+
+  it('is read as it was last saved, also by a process that hears late', async () => {
+    const [late] = stage.followers
+    await stage.settled(storeOf(stage.leader).set('id', { basket: 'old' }))
+    await stage.run(100)
+    stage.delay(late!, 60)
+    await stage.settled(storeOf(stage.leader).set('id', { basket: 'new' }))
+    expect(await stage.settled(storeOf(late!).get('id'))).toMatchObject({ basket: 'new' })
+  })
+
+  it('is saved although it looks unchanged to a process that hears late', async () => {
+    const [late] = stage.followers
+    await stage.settled(storeOf(stage.leader).set('id', { basket: 'old' }))
+    await stage.run(100)
+    stage.delay(late!, 60)
+    await stage.settled(storeOf(stage.leader).set('id', { basket: 'new' }))
+    await stage.settled(storeOf(late!).set('id', { basket: 'old' }))
+    expect(await stage.settled(storeOf(stage.leader).get('id'))).toMatchObject({ basket: 'old' })
+  })
+
+  it('is not brought back by the touch of a process that has not heard of the logout', async () => {
+    const [late] = stage.followers
+    await stage.settled(storeOf(stage.leader).set('id', withEnd('bolt')))
+    await stage.run(100)
+    stage.delay(late!, 60)
+    await stage.settled(stage.leader.cluster.map('sessions').delete('id'))
+    vi.setSystemTime(Date.now() + HOUR / 2)
+    await stage.settled(storeOf(late!).touch('id', withEnd('bolt')))
+    expect(await stage.settled(storeOf(stage.leader).get('id'))).toBeNull()
+  })
+
+  it('is found when the leader died before it told anybody of the login', async () => {
+    const { leader, followers } = stage
+    const [next] = followers
+    await stage.settled(storeOf(leader).set('other', {}))
+    stage.cutOff(next!)
+    await stage.settled(storeOf(leader).set('id', { basket: 'bolt' }))
+    await stage.kill(leader)
+    await stage.runUntil(() => next!.node.status().leader === null)
+    stage.heal(next!)
+    expect(await stage.settled(storeOf(next!).get('id'))).toMatchObject({ basket: 'bolt' })
+  })
+
+  it('can be read and touched without a majority, after one wait, and not be changed', async () => {
+    const [a, b, c] = all
+    const [store, strict] = [storeOf(a!), storeOf(a!, { alone: false })]
+    await stage.settled(store.set('id', withEnd('bolt')))
+    for (const process of [b!, c!]) stage.cutOff(process)
+    expect(await timed(store.get('id'))).toMatchObject([{ basket: 'bolt' }, 3_000])
+    vi.setSystemTime(Date.now() + HOUR / 2)
+    const request = Promise.all([store.get('id'), store.touch('id', withEnd('bolt')), store.set('id', withEnd('bolt'))])
+    expect((await timed(request))[1]).toBe(0)
+    await expect(stage.settled(store.set('id', withEnd('nut')))).rejects.toThrow("map 'sessions'")
+    await expect(stage.settled(strict.get('id'))).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
+  })
+
+  it('is fresh again after an outage, from the first request on', async () => {
+    const [lost] = stage.followers
+    const store = storeOf(lost!)
+    stage.cutOff(lost!)
+    await stage.settled(store.get('id'))
+    await stage.run(20_000)
+    stage.heal(lost!)
+    await stage.run(2_000)
+    stage.delay(lost!, 60)
+    await stage.settled(storeOf(stage.leader).set('id', { basket: 'new' }))
+    expect(await stage.settled(store.get('id'))).toMatchObject({ basket: 'new' })
+  })
+})
+
+it('keyvStore reads what another process has just written if it is fresh, and else what it has heard', async () => {
+  const [late] = stage.followers
+  const map = late!.cluster.map('codes')
+  stage.delay(late!, 60)
+  await stage.settled(keyvStore(stage.leader.cluster.map('codes')).set('ada', '4711'))
+  const [usual, fresh] = [keyvStore(map), keyvStore(map, { fresh: true })]
+  const reads = Promise.all([usual.get('ada'), fresh.get('ada'), fresh.has('ada'), fresh.iterator().next()])
+  expect(await stage.settled(reads)).toMatchObject([undefined, '4711', true, { value: ['ada', '4711'] }])
+  expect(() => keyvStore(map, { fresh: 1 as never })).toThrow('fresh is 1')
+})
