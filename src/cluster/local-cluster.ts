@@ -4,6 +4,8 @@ import type { StateMachine } from '../interfaces/state-machine.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { checkFunction, checkKeys, isOptions, oneOf, refuse, show } from '../option-checks.js'
+import { ClusterChannel } from './channels/channel.js'
+import type { Channel } from './channels/types.js'
 import type { Engine } from './engine.js'
 import { Jobs } from './jobs.js'
 import { ClusterLocks } from './lock.js'
@@ -91,6 +93,10 @@ export class LocalCluster implements Cluster {
 
   write(collect: (writes: Writes) => void): Promise<readonly AddedJob<unknown>[] | null> {
     return write(this.#queues, collect)
+  }
+
+  channel<M = unknown>(name: string): Channel<M> {
+    return new ClusterChannel(this.node, name)
   }
 
   lock(name: string): Lock {

@@ -3,6 +3,7 @@
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import type { StateMachine } from '../interfaces/state-machine.js'
+import type { Channel } from './channels/types.js'
 import type { AddedJob, AddOptions, Queue, QueueSummary } from './queues/types.js'
 import type { Frozen, IfPlain, Plain } from './value-types.js'
 
@@ -103,6 +104,23 @@ export interface Cluster extends AsyncDisposable {
    * @throws RaftError as `set` of a map and `add` of a queue
    */
   write(collect: (writes: Writes) => void): Promise<readonly AddedJob<unknown>[] | null>
+  /**
+   * The channel of this name: messages to the processes that are there now. They are plain data, and are never stored.
+   * @example
+   * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+   * import { openCluster } from 'helios-raft/cluster'
+   *
+   * const cluster = await openCluster({ id: 'a', storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
+   * const news = cluster.channel('news')
+   * const heard = news.listen()
+   * news.send({ stale: '/prices' })
+   * for await (const { from, message, missed } of heard) {
+   *   console.log(from, message, missed) // a { stale: '/prices' } 0
+   *   break
+   * }
+   * await cluster.close()
+   */
+  channel<M = unknown>(name: IfPlain<M, string>): Channel<M>
   /** A state machine of `states`. What is proposed is applied once. */
   state<Command, Result>(name: string): ClusterPart<Command, Result>
   /** How many more losses the cluster bears, and whether this process is ready, as it knows that now. */

@@ -83,10 +83,11 @@ function decodeByTable(bytes: Uint8Array): Message {
   return decoded
 }
 
-/** `control` must never wait behind `bulk`, which carries entries, commands and snapshots (H94). */
+/** `control` must never wait behind `bulk`, which carries entries, commands, snapshots and messages of channels (H94). */
 export function messageLane(message: Message): 'control' | 'bulk' {
   const { type } = message
-  return type === 'appendEntries' || type === 'proposeRequest' || type === 'installSnapshot' ? 'bulk' : 'control'
+  const isOfLog = type === 'appendEntries' || type === 'proposeRequest' || type === 'installSnapshot'
+  return isOfLog || type === 'channelBatch' ? 'bulk' : 'control'
 }
 
 /** The lowest version of the protocol that a peer must speak to understand the message. */

@@ -1,6 +1,6 @@
 // Which fields each message has on the wire, in their order (figure 2, thesis §6.4 and §9.6). Size, writing and reading
 // all follow from this one table, so that they can't disagree. A type number never gets another meaning.
-import type { Message } from '../core/messages.js'
+import type { ChannelBatch, Message } from '../core/messages.js'
 import { checkEntries, entryList } from './entries-field.js'
 import { checkSnapshot, digest, snapshotMeta } from './snapshot-field.js'
 import {
@@ -30,14 +30,18 @@ export interface MessageLayout {
   readonly check: (message: Message) => string | null
 }
 
+/** The version of the protocol that brought channels. */
+export const CHANNELS_SINCE = 5
+
 const forwarded = { term: integer, boot: integer, number: integer }
 const ofSession = { term: integer, addedAt: integer }
 const previous = { prevLogIndex: integer, prevLogTerm: integer, leaderCommit: integer }
+const ofLink = { term: integer, boot: integer, link: integer, sentBytes: integer }
 
 const LAYOUTS: {
   readonly [M in Message as M['type']]: {
     readonly number: number
-    readonly since?: 2 | 3 | 4
+    readonly since?: 2 | 3 | 4 | 5
     readonly fields: Fields<M>
   }
 } = {
@@ -159,11 +163,23 @@ const LAYOUTS: {
   digestResponse: { number: 23, since: 2, fields: { term: integer, index: integer, digest: text } },
   traceContext: { number: 24, since: 3, fields: { ...forwarded, position: integer, parent: text } },
   unansweredForward: { number: 25, since: 4, fields: { term: integer, sizeBytes: integer } },
+  channelBatch: {
+    number: 26,
+    since: CHANNELS_SINCE,
+    fields: { ...ofLink, wantsReceipt: boolean, name: text, confirmed: integer, first: integer, items: byteList },
+  },
+  channelReceipt: { number: 27, since: CHANNELS_SINCE, fields: { ...ofLink, name: text, last: integer } },
 }
 
 function checkMessage(message: Message): string | null {
   if (message.type === 'appendEntries') return checkEntries(message)
+  if (message.type === 'channelBatch') return checkBatch(message)
   return message.type === 'installSnapshot' ? checkSnapshot(message) : null
+}
+
+function checkBatch({ confirmed, first, items }: ChannelBatch): string | null {
+  if (first <= confirmed) return `its first number ${first} is not after the confirmed one, ${confirmed}`
+  return first - 1 > Number.MAX_SAFE_INTEGER - items.length ? 'its numbers go beyond 2^53 - 1' : null
 }
 
 /** By the name of the type. */

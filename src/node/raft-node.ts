@@ -28,6 +28,7 @@ import type { AnyCommand } from '../interfaces/codec.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import { reportError } from './platform/last-resort.js'
 import { GuardedEmitter } from './platform/guarded-emitter.js'
+import { channelsOfNode } from './channels/of-node.js'
 import { attachInstruments } from './instruments.js'
 import { internalsOf } from './rules/internals.js'
 import { LazyIterator } from './platform/lazy-iterator.js'
@@ -79,6 +80,7 @@ export class RaftNode<Command = AnyCommand, Result = unknown>
       onLeading: (term) => this.#tasks.onLeading(term),
     })
     this.#encode = this.#lifecycle.encode
+    channelsOfNode.set(this, () => this.#lifecycle.running().channels)
     attachInstruments(this, this.#options as ResolvedOptions, this.#lifecycle)
   }
 

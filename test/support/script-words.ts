@@ -51,6 +51,9 @@ function describeMessage(message: Message): string {
       return `${term} number=${message.number} ${message.refusal ?? `at ${message.firstIndex}/${message.entryTerm}`}`
     case 'traceContext':
       return `${term} number=${message.number} ${message.parent}`
+    case 'channelBatch':
+    case 'channelReceipt':
+      return message.name
     case 'unansweredForward':
       return `${term} bytes=${message.sizeBytes}`
     case 'replicasRequest':

@@ -97,6 +97,7 @@ export const library = [
     values: [
       ...[...GROUND, 'option-checks.ts', 'index.ts', 'codec', 'node/platform', 'node/rules/marks.ts'],
       ...['node/rules/losses.ts', 'node/options/healing.ts', 'state-machines', 'stores', 'transports'],
+      ...['node/channels/of-node.ts', 'node/channels/limits.ts'],
     ],
     types: ['core', 'interfaces', 'node'],
     packages: [],

@@ -27,6 +27,10 @@ export const node = [
     values: ['core', 'codec', 'node/platform', 'node/rules', 'node/options'],
     types: ['interfaces', 'node/wire', 'node/log'],
   }),
+  room('channels', {
+    values: ['codec', 'node/platform', 'node/options'],
+    types: ['core', 'interfaces', 'node/wire', 'node/peers'],
+  }),
   room('sessions', {
     values: [
       ...['option-checks.ts', 'node/platform', 'node/rules', 'node/options'],
@@ -48,7 +52,7 @@ export const node = [
   room('driver', {
     values: [
       ...['core', 'option-checks.ts', 'node/platform', 'node/rules', 'node/options', 'node/wire', 'node/log'],
-      ...['node/calls', 'node/proposals', 'node/peers', 'node/sessions', 'node/snapshots'],
+      ...['node/calls', 'node/proposals', 'node/peers', 'node/sessions', 'node/snapshots', 'node/channels'],
     ],
     types: ['interfaces', 'node/recovery', 'node/agreement'],
   }),

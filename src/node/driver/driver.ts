@@ -6,6 +6,7 @@ import type { Configuration, LogIndex, Member, NodeId, Term } from '../../core/t
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { TransportLocal } from '../../interfaces/transport.js'
 import type { Condition } from '../calls/conditions.js'
+import type { Channels } from '../channels/channels.js'
 import type {
   ResolvedCallOptions,
   ResolvedMembershipOptions,
@@ -43,6 +44,10 @@ export class Driver {
   /** What the transport is given. */
   get local(): TransportLocal {
     return this.#wiring.peers.local
+  }
+
+  get channels(): Channels {
+    return this.#wiring.channels
   }
 
   get isLeader(): boolean {

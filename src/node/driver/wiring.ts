@@ -12,6 +12,7 @@ import type { AgreementWire } from '../agreement/agreement.js'
 import type { Divergence } from '../agreement/divergence.js'
 import { Calls } from '../calls/calls.js'
 import type { Reads } from '../calls/reads.js'
+import { Channels } from '../channels/channels.js'
 import { NodeLog } from '../log/node-log.js'
 import { jitterSeed } from '../options/seed.js'
 import { coreSettings, type Settings } from '../options/settings.js'
@@ -67,6 +68,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
   readonly proposals: Proposals
   readonly sessions: Sessions
   readonly snapshots: Snapshots
+  readonly channels: Channels
   readonly loop: EventLoop
   readonly #hooks: WiringHooks
   /** Closed, in this order, and waited for at the end. */
@@ -93,11 +95,12 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
     this.proposals = new Proposals(this, { calls, budget: log.budget, peers })
     this.sessions = new Sessions(this, { calls: calls.pending, proposals: this.proposals }, recovered.identity)
     this.snapshots = new Snapshots(this, { log, calls, peers, latest: recovered })
+    this.channels = new Channels(this, peers, bootNumber(recovered.identity))
     this.loop = new EventLoop(this, {
       ...{ core, observer: internals, turns: hooks },
       ...{ budget: log.budget, proposals: this.proposals, reads: calls.reads },
     })
-    this.#rooms = [this.loop, peers, log, this.proposals, this.snapshots, calls]
+    this.#rooms = [this.loop, this.channels, peers, log, this.proposals, this.snapshots, calls]
     internals.observe?.(this.state, null, null)
   }
 
@@ -227,6 +230,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
   // For peers.
 
   intercepts(from: NodeId, message: Message): boolean {
+    if (this.channels.intercepts(from, message)) return true
     return this.calls.agreement.intercepts(from, message) || this.proposals.intercepts(from, message)
   }
 

@@ -16,7 +16,7 @@ import { marksOf } from '../rules/marks.js'
 import type { Wire } from '../wire/wire.js'
 
 /** Versions of the wire format that this version of the library speaks. */
-const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 4 })
+const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 5 })
 
 /** What a peer's newest hello said. */
 export interface Heard extends Run {

@@ -72,6 +72,10 @@ export class Inbound {
     return [...this.#upSince.keys()]
   }
 
+  isConnected(peer: NodeId): boolean {
+    return this.#upSince.has(peer)
+  }
+
   /** Peers whose connection has been up for at least `ms`. */
   connectedFor(ms: number): readonly NodeId[] {
     const now = this.#wire.clock.now()

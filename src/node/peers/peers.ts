@@ -178,6 +178,11 @@ export class Peers implements Room {
     return this.#identity.heardOf(peer)?.maxMessageBytes ?? Number.POSITIVE_INFINITY
   }
 
+  /** The newest version of the protocol that a peer speaks; null while no connection to it is up. */
+  protocolOf(peer: NodeId): number | null {
+    return this.#inbound.isConnected(peer) ? (this.#identity.heardOf(peer)?.maxVersion ?? null) : null
+  }
+
   close(): void {
     this.#founding.close()
     this.#joining.close()

@@ -130,6 +130,8 @@ export function messageText(message: Message, name: NameOf = OWN_NAME): string {
     case 'digestRequest':
     case 'digestResponse':
     case 'traceContext':
+    case 'channelBatch':
+    case 'channelReceipt':
     case 'unansweredForward':
       // Nothing is forwarded in any model.
       return JSON.stringify(message)

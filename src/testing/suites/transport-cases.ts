@@ -67,22 +67,25 @@ const EVERY_TYPE: readonly Message[] = [
   { type: 'installSnapshotResponse', ...session, transfer: 5, outcome: 'continue', offset: 7, index: 0 },
 ]
 
+const link = { term: 0, boot: 3, link: 2, sentBytes: 900, name: 'nëws' }
+const OF_CHANNELS: readonly Message[] = [
+  { type: 'channelBatch', ...link, wantsReceipt: false, confirmed: 4, first: 6, items: [Uint8Array.from([9, 8])] },
+  { type: 'channelReceipt', ...link, last: 6 },
+]
+
 export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportBench>[] = [
   {
     name: 'delivers every type of message as it was sent',
     async body(bench) {
       const [a, b] = await bench.pair()
-      for (const message of EVERY_TYPE) {
-        const before = b.received.length
-        const arrived = (): Message | undefined =>
-          b.received.slice(before).find((each) => each.message.type === message.type)?.message
-        await bench.until(
-          () => arrived() !== undefined,
-          `${withArticle(message.type)} arrives`,
-          () => a.sendTo(b, message),
-        )
-        expectEqual(arrived(), message, `the ${message.type}`)
-      }
+      for (const message of EVERY_TYPE) await expectArrival(bench, [a, b], message)
+    },
+  },
+  {
+    name: 'delivers the messages of channels as they were sent',
+    async body(bench) {
+      const [a, b] = await bench.pair()
+      for (const message of OF_CHANNELS) await expectArrival(bench, [a, b], message)
     },
   },
   {
@@ -207,6 +210,22 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportBench>[]
     },
   },
 ]
+
+async function expectArrival(
+  bench: TransportBench,
+  [a, b]: Awaited<ReturnType<TransportBench['pair']>>,
+  message: Message,
+): Promise<void> {
+  const before = b.received.length
+  const arrived = (): Message | undefined =>
+    b.received.slice(before).find((each) => each.message.type === message.type)?.message
+  await bench.until(
+    () => arrived() !== undefined,
+    `${withArticle(message.type)} arrives`,
+    () => a.sendTo(b, message),
+  )
+  expectEqual(arrived(), message, `the ${message.type}`)
+}
 
 /** Interval for messages that are too large to be repeated often, ms. */
 function once(act: () => void): () => void {

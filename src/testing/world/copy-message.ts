@@ -7,5 +7,6 @@ export function copyMessage(message: Message): Message {
     return { ...message, entries: message.entries.map((entry) => ({ ...entry, data: entry.data.slice() })) }
   }
   if (message.type === 'proposeRequest') return { ...message, commands: message.commands.map((data) => data.slice()) }
+  if (message.type === 'channelBatch') return { ...message, items: message.items.map((data) => data.slice()) }
   return { ...message }
 }

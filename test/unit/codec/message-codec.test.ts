@@ -42,6 +42,10 @@ const GOLDEN: { readonly [T in Message['type']]: string } = {
   traceContext:
     '01180000000000000000000000000007000000000000000300000000000000110000000000000001000900300030002d0031002d0032002d00300031',
   unansweredForward: '011900000000000000000000000000070000000000001388',
+  channelBatch:
+    '011a0000000000000000000000000000000000000000000300000000000000020000000000000384010004006e00650077007300000000000000040000000000000006000000020000000209080000000107',
+  channelReceipt:
+    '011b00000000000000000000000000000000000000000003000000000000000200000000000003840004006e0065007700730000000000000007',
   stateVersionRequest: '011400000000000000000000000000070000000000000002',
   stateVersionResponse: '01150000000000000000000000000007000000000000000200000000000000030000000000000002',
   readIndexRequest: '010b00000000000000000000000000070000000000000003000000000000001101',
@@ -329,6 +333,7 @@ describe('message codec, limits', () => {
         ...message,
         ...('entries' in message && { entries: [] }),
         ...('commands' in message && { commands: [] }),
+        ...('items' in message && { items: [] }),
         ...('change' in message && { change: null }),
         ...('configuration' in message && { configuration: null }),
       }
@@ -341,9 +346,32 @@ describe('message codec, limits', () => {
   })
 })
 
+describe('a batch of a channel', () => {
+  const batch = samples.channelBatch
+  /** Its bytes with another `first`, which the encoder would refuse. */
+  function withFirst(first: number): Uint8Array {
+    const bytes = encodeMessage(batch)
+    const offset = encodedSize({ ...batch, items: [] }) - 4 - 8
+    new DataView(bytes.buffer).setBigUint64(offset, BigInt(first))
+    return bytes
+  }
+
+  it.each([batch.confirmed + 1, Number.MAX_SAFE_INTEGER - 1])('may begin at %d', (first) => {
+    expect(decodeMessage(withFirst(first))).toEqual({ ...batch, first })
+  })
+
+  it.each([
+    [0, /not after the confirmed one/],
+    [batch.confirmed, /not after the confirmed one/],
+    [Number.MAX_SAFE_INTEGER, /beyond 2\^53/],
+  ])('is refused if it begins at %d (H102)', (first, why) => {
+    expect(() => decodeMessage(withFirst(first))).toThrow(why)
+  })
+})
+
 describe('messageLane', () => {
   it('keeps what carries entries or commands apart from what elections and reads wait for (H94)', () => {
     const bulk = all.filter((message) => messageLane(message) === 'bulk').map(({ type }) => type)
-    expect(bulk).toEqual(['appendEntries', 'proposeRequest', 'installSnapshot'])
+    expect(bulk).toEqual(['appendEntries', 'proposeRequest', 'channelBatch', 'installSnapshot'])
   })
 })

@@ -213,6 +213,16 @@ export const arbMessage: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ type: fc.constant('digestResponse'), term: integer, index: integer, digest: fc.string() }),
   fc.record({ type: fc.constant('traceContext'), ...forwarded, position: integer, parent: fc.string() }),
   fc.record({ type: fc.constant('unansweredForward'), term: integer, sizeBytes: integer }),
+  fc.record({
+    type: fc.constant('channelBatch'),
+    ...{ term: integer, boot: integer, link: integer, sentBytes: integer, wantsReceipt: fc.boolean() },
+    ...{ name: fc.string(), confirmed: fc.nat(9), first: fc.integer({ min: 10 }) },
+    items: fc.array(data, { maxLength: 6 }),
+  }),
+  fc.record({
+    type: fc.constant('channelReceipt'),
+    ...{ term: integer, boot: integer, link: integer, sentBytes: integer, name: fc.string(), last: integer },
+  }),
   fc.record({ type: fc.constant('stateVersionRequest'), term: integer, addedAt: integer }),
   fc.record({
     type: fc.constant('stateVersionResponse'),

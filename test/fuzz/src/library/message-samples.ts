@@ -80,6 +80,12 @@ export const samples: { readonly [M in Message as M['type']]: M } = {
   digestResponse: { type: 'digestResponse', term: 7, index: 9, digest: 'd1' },
   unansweredForward: { type: 'unansweredForward', term: 7, sizeBytes: 5_000 },
   traceContext: { type: 'traceContext', term: 7, boot: 3, number: 17, position: 1, parent: '00-1-2-01' },
+  channelBatch: {
+    type: 'channelBatch',
+    ...{ term: 0, boot: 3, link: 2, sentBytes: 900, wantsReceipt: true },
+    ...{ name: 'news', confirmed: 4, first: 6, items: [Uint8Array.from([9, 8]), Uint8Array.from([7])] },
+  },
+  channelReceipt: { type: 'channelReceipt', term: 0, boot: 3, link: 2, sentBytes: 900, name: 'news', last: 7 },
   readIndexRequest: { type: 'readIndexRequest', term: 7, boot: 3, number: 17, byLease: true },
   readIndexResponse: { type: 'readIndexResponse', term: 7, boot: 3, number: 17, readIndex: -1 },
   timeoutNow: { type: 'timeoutNow', term: 7 },

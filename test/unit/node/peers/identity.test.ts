@@ -9,7 +9,7 @@ import { list, digestOf, wireOf, voters, waiting, founder, founded } from './sto
 
 const hello: Hello = {
   minVersion: 1,
-  maxVersion: 4,
+  maxVersion: 5,
   clusterId: 'blue',
   nonce: '',
   nodeId: 'b',
@@ -59,7 +59,7 @@ describe('accept (H47, H49)', () => {
     ['our own id', { nodeId: 'a' }, 'RAFT_IDENTITY', /id of its own/],
     ['our own store', { storeId: 'store-a' }, 'RAFT_IDENTITY', /copy/],
     ['a receive limit below our commands (H124)', { maxMessageBytes: 1024 }, 'RAFT_IDENTITY', /1024.*1048704/],
-    ['only later versions', { minVersion: 5, maxVersion: 6 }, 'RAFT_VERSION', /5 to 6/],
+    ['only later versions', { minVersion: 6, maxVersion: 7 }, 'RAFT_VERSION', /6 to 7/],
   ] as const)('refuses a peer with %s', (_what, changes, code, message) => {
     const refused = refusal(own, { ...hello, ...changes })
     expect(refused?.code).toBe(code)

@@ -26,6 +26,8 @@ const MESSAGE_FIELDS: { readonly [Type in Message['type']]: readonly (keyof Extr
   digestResponse: ['type', 'term', 'index', 'digest'],
   unansweredForward: ['type', 'term', 'sizeBytes'],
   traceContext: ['type', 'term', 'boot', 'number', 'position', 'parent'],
+  channelBatch: ['type', 'term', 'boot', 'link', 'sentBytes', 'wantsReceipt', 'name', 'confirmed', 'first', 'items'],
+  channelReceipt: ['type', 'term', 'boot', 'link', 'sentBytes', 'name', 'last'],
   stateVersionRequest: ['type', 'term', 'addedAt'],
   stateVersionResponse: ['type', 'term', 'addedAt', 'boot', 'version'],
   readIndexRequest: ['type', 'term', 'boot', 'number', 'byLease'],
@@ -65,7 +67,9 @@ const STATE_FIELDS = [
 
 /** In these runs nobody hands over, changes the membership, counts replicas or raises a version, and no log is compacted. */
 function isExpected(type: string): boolean {
-  return !/^(timeoutNow|membership|replicas|stateVersion|digest|traceContext|unanswered|installSnapshot)/.test(type)
+  return !/^(timeoutNow|membership|replicas|stateVersion|digest|traceContext|unanswered|channel|installSnapshot)/.test(
+    type,
+  )
 }
 
 /** Its run is short and has all kinds of steps and messages. */

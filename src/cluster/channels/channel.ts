@@ -1,0 +1,42 @@
+// A channel as an application holds it: checks what is sent, and makes bytes of it. The node carries them.
+import { encodePlain, MSGPACK_RULES } from '../../codec/msgpack.js'
+import type { PlainValueRules } from '../../codec/plain-value.js'
+import type { Channels } from '../../node/channels/channels.js'
+import { channelsOfNode } from '../../node/channels/of-node.js'
+import type { AnyRaftNode } from '../../node/raft-node.js'
+import { checkGivenKeys, checkMethods, refuse, show } from '../../option-checks.js'
+import { checkName } from '../names.js'
+import { ChannelListener } from './listener.js'
+import type { Channel, Delivery, ListenOptions, SendOptions } from './types.js'
+
+export class ClusterChannel<M> implements Channel<M> {
+  readonly #name: string
+  readonly #rules: PlainValueRules
+  /** @throws RaftError RAFT_STOPPED */
+  readonly #channels: () => Channels
+
+  /** @throws RaftError RAFT_INVALID_OPTION */
+  constructor(node: AnyRaftNode, name: string) {
+    this.#name = checkName('the name of a channel', name)
+    const wayOut = 'send a number, a text or an object literal in its place'
+    this.#rules = { ...MSGPACK_RULES, codec: `channel '${name}'`, wayOut }
+    this.#channels = channelsOfNode.get(node) ?? refuse('the node of this cluster is no RaftNode')
+  }
+
+  send(message: unknown, options: SendOptions = {}): void {
+    checkGivenKeys(options, ['to'], 'option of send')
+    const { to } = options
+    if (to !== undefined && typeof to !== 'string') refuse(`to is ${show(to)}: give the id of a process`)
+    if (message === undefined) refuse(`channel '${this.#name}' can't carry undefined: send null`)
+    // A copy: the encoder returns a view, which would keep its whole buffer while the message waits (H96).
+    const data = new Uint8Array(encodePlain(message, this.#rules))
+    this.#channels().send(this.#name, data, to ?? null)
+  }
+
+  listen(options: ListenOptions = {}): AsyncIterable<Delivery<M>> {
+    checkGivenKeys(options, ['signal'], 'option of listen')
+    const { signal } = options
+    if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
+    return new ChannelListener<M>(this.#channels(), this.#name, signal)
+  }
+}

@@ -1,0 +1,118 @@
+// One reader of a channel. It keeps what has arrived and is not read yet, up to a bound. Beyond that the oldest messages go, and count
+// as missed: a slow reader holds up neither the senders nor the other readers.
+import { msgpackCodec } from '../../codec/msgpack.js'
+import type { Channels, Receiver } from '../../node/channels/channels.js'
+import { CHANNEL_LIMITS, weightOf } from '../../node/channels/limits.js'
+import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
+import { Queue } from '../../node/platform/queue.js'
+import type { Delivery } from './types.js'
+
+/** Stands for the message where only a loss is told. No value is encoded as nothing. */
+const NOTHING = new Uint8Array(0)
+const DONE = { done: true, value: undefined } as const
+
+interface Unread {
+  readonly from: string
+  readonly data: Uint8Array
+  readonly missed: number
+}
+
+export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, undefined>, Receiver {
+  readonly #signal: AbortSignal | undefined
+  readonly #leave: () => void
+  readonly #onAbort = (): void => this.end(undefined)
+  #unread = new Queue<Unread>()
+  #unreadBytes = 0
+  /** What was dropped here since the last read, by sender. */
+  readonly #dropped = new Map<string, number>()
+  /** Losses that are told before the next message. */
+  #losses: Delivery<M>[] = []
+  /** Calls of `next` that wait. */
+  readonly #wakers: (() => void)[] = []
+  #isOver = false
+  #failure: unknown
+
+  constructor(channels: Pick<Channels, 'listen'>, name: string, signal: AbortSignal | undefined) {
+    this.#signal = signal
+    this.#leave = channels.listen(name, this)
+    if (signal?.aborted === true) this.end(undefined)
+    else if (signal !== undefined) watchAbort(signal, this.#onAbort)
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this
+  }
+
+  async next(): Promise<IteratorResult<Delivery<M>, undefined>> {
+    while (!this.#isOver) {
+      const value = this.#losses.pop() ?? this.#read()
+      if (value !== null) return { done: false, value }
+      await new Promise<void>((resolve) => this.#wakers.push(resolve))
+    }
+    const failure = this.#failure
+    this.#failure = undefined
+    if (failure !== undefined) throw failure
+    return DONE
+  }
+
+  async return(): Promise<IteratorResult<Delivery<M>, undefined>> {
+    this.end(undefined)
+    return DONE
+  }
+
+  take(from: string, items: readonly Uint8Array[], missed: number): void {
+    for (const [at, data] of (items.length === 0 ? [NOTHING] : items).entries()) {
+      this.#unread.push({ from, data, missed: at === 0 ? missed : 0 })
+      this.#unreadBytes += weightOf(data)
+    }
+    while (this.#unreadBytes > CHANNEL_LIMITS.waitingBytes) this.#dropOldest()
+    this.#wake()
+  }
+
+  end(failure: unknown): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    this.#failure = failure
+    this.#unread = new Queue()
+    this.#leave()
+    if (this.#signal !== undefined) unwatchAbort(this.#signal, this.#onAbort)
+    this.#wake()
+  }
+
+  #wake(): void {
+    for (const wake of this.#wakers.splice(0)) wake()
+  }
+
+  #shift(): Unread | undefined {
+    const oldest = this.#unread.shift()
+    if (oldest !== undefined) this.#unreadBytes -= weightOf(oldest.data)
+    return oldest
+  }
+
+  #dropOldest(): void {
+    const oldest = this.#shift()
+    if (oldest === undefined) return
+    const { from, data, missed } = oldest
+    this.#dropped.set(from, (this.#dropped.get(from) ?? 0) + missed + (data === NOTHING ? 0 : 1))
+  }
+
+  #read(): Delivery<M> | null {
+    const oldest = this.#shift()
+    if (oldest === undefined) return null
+    const { from, data } = oldest
+    const missed = oldest.missed + (this.#dropped.get(from) ?? 0)
+    if (this.#dropped.size > 0) {
+      // The losses of other senders come after this message. If they came first, a reader that is always behind would get only losses.
+      this.#dropped.delete(from)
+      this.#losses = [...this.#dropped].map(([sender, count]) => ({ from: sender, missed: count }))
+      this.#dropped.clear()
+    }
+    if (data === NOTHING) return { from, missed }
+    try {
+      return { from, message: msgpackCodec.decode(data) as M, missed }
+    } catch {
+      // No release sends such bytes. They must not end the loop of the application.
+      return { from, missed: missed + 1 }
+    }
+  }
+}

@@ -1,0 +1,27 @@
+// Which messages of channels have arrived from whom. Tells a new batch from one that is repeated or was overtaken, and counts the gap
+// before it.
+import type { ChannelBatch } from '../../core/messages.js'
+import type { NodeId } from '../../core/types.js'
+import { BoundedMap } from '../platform/bounded-map.js'
+import { CHANNEL_LIMITS } from './limits.js'
+
+/** Links that are remembered, those heard last. Four times as many as a cluster has members. */
+const MAX_LINKS = 256
+
+export class Arrivals {
+  /** The last number of each channel, for each link of each run of a peer. */
+  readonly #links = new BoundedMap<string, Map<string, number>>(MAX_LINKS)
+
+  /** How many messages were missed right before this batch; null if it brings nothing new. */
+  missedBefore(from: NodeId, { boot, link, name, confirmed, first, items }: ChannelBatch): number | null {
+    const key = `${from} ${boot} ${link}`
+    const lasts = this.#links.get(key) ?? new BoundedMap<string, number>(CHANNEL_LIMITS.names)
+    this.#links.set(key, lasts)
+    // What an earlier run of this node confirmed was not missed.
+    const last = lasts.get(name) ?? confirmed
+    const missed = first - 1 - last
+    if (missed < 0 || missed + items.length === 0) return null
+    lasts.set(name, first - 1 + items.length)
+    return missed
+  }
+}

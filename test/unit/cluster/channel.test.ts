@@ -1,0 +1,311 @@
+// Channels on virtual time: once or not at all, in order, and every loss is counted, whatever the network and the listeners do.
+import fc from 'fast-check'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import type { Delivery } from '../../../src/cluster/index.js'
+import { decodeHello, encodeHello } from '../../../src/codec/hello.js'
+import type { ChannelBatch } from '../../../src/core/messages.js'
+import { CHANNEL_LIMITS, weightOf } from '../../../src/node/channels/limits.js'
+import { type Process, Stage } from './stage.js'
+
+const { windowBytes, waitingBytes, batchBytes, messageBytes, names } = CHANNEL_LIMITS
+
+/** The network of the stage has no connections: this tells two nodes of one. */
+function tell(stage: Stage, [one, other]: readonly [string, string], status: 'up' | 'closed'): void {
+  stage.network.local(one).peerStatus(other, status)
+  stage.network.local(other).peerStatus(one, status)
+}
+
+async function three() {
+  const stage = new Stage()
+  onTestFinished(() => stage.stop())
+  const [a, b, c] = (await stage.startAll()) as [Process, Process, Process]
+  tell(stage, ['a', 'b'], 'up')
+  tell(stage, ['a', 'c'], 'up')
+  tell(stage, ['b', 'c'], 'up')
+  return { stage, a, b, c, news: a.cluster.channel('news') }
+}
+
+/** Fills as the messages come. */
+function collect(deliveries: AsyncIterable<Delivery<unknown>>): Delivery<unknown>[] {
+  const all: Delivery<unknown>[] = []
+  void (async () => {
+    for await (const delivery of deliveries) all.push(delivery)
+  })()
+  return all
+}
+
+const heardAt = ({ cluster }: Process, name = 'news'): Delivery<unknown>[] => collect(cluster.channel(name).listen())
+const fromA = (message: unknown, missed = 0): Delivery<unknown> => ({ from: 'a', message, missed })
+
+function batchesTo(stage: Stage, peer: string): ChannelBatch[] {
+  return stage.network.sent.flatMap(({ to, message }) =>
+    to === peer && message.type === 'channelBatch' ? message : [],
+  )
+}
+
+function loseBatches(stage: Stage): void {
+  stage.network.isLost = ({ message }) => message.type === 'channelBatch'
+}
+
+/** It takes exactly that many bytes as MessagePack, from 65,541 on. */
+const ofSize = (bytes: number, fill = 0): Uint8Array => new Uint8Array(bytes - 5).fill(fill)
+
+describe('a channel', () => {
+  it('brings a message to all processes, or to one, and only to the listeners of its name', async () => {
+    const { stage, a, b, c, news } = await three()
+    const [heard, other] = [[a, b, c].map((each) => heardAt(each)), heardAt(b, 'other')]
+    news.send({ stale: '/prices' })
+    news.send(1, { to: 'a' })
+    news.send(Uint8Array.of(2), { to: 'b' })
+    news.send(3, { to: 'nobody' })
+    await stage.run(10)
+    const all = fromA({ stale: '/prices' })
+    expect(heard).toEqual([[all, fromA(1)], [all, fromA(Uint8Array.of(2))], [all]])
+    expect(other).toEqual([])
+  })
+
+  it('gives each listener its own copy of the message as it was at the call (H96)', async () => {
+    const { stage, a, news } = await three()
+    const [one, other] = [heardAt(a), heardAt(a)]
+    const message = { list: [1] }
+    news.send(message)
+    message.list.push(2)
+    await stage.run(10)
+    expect([one, other]).toEqual([[fromA({ list: [1] })], [fromA({ list: [1] })]])
+    expect(one[0]?.message).not.toBe(other[0]?.message)
+  })
+
+  it('needs no majority', async () => {
+    const { stage, b, news } = await three()
+    const heard = heardAt(b)
+    stage.network.isLost = ({ message }) => !message.type.startsWith('channel')
+    await stage.runUntil(() => [...stage.processes.values()].every(({ node }) => !node.isLeader))
+    news.send(1)
+    await stage.run(10)
+    expect(heard).toEqual([fromA(1)])
+  })
+
+  it('sends nothing unless it is used, one batch for one turn, and nothing more once that is confirmed', async () => {
+    const { stage, news } = await three()
+    await stage.run(1_000)
+    expect(batchesTo(stage, 'b')).toEqual([])
+    for (let at = 0; at < 100; at++) news.send(at)
+    await stage.run(2_000)
+    expect(batchesTo(stage, 'b').map(({ items }) => items.length)).toEqual([100, 0])
+  })
+
+  it('still sends what was sent right before the node stops, ends its loops, and refuses more', async () => {
+    const { stage, a, b, news } = await three()
+    const [heard, own] = [heardAt(b), a.cluster.channel('other').listen()[Symbol.asyncIterator]().next()]
+    news.send('bye')
+    await stage.settled(a.node.stop({ transferMs: 0 }))
+    await stage.run(10)
+    expect(heard).toEqual([fromA('bye')])
+    expect(await own).toEqual({ done: true, value: undefined })
+    expect(() => news.send(1)).toThrow(expect.objectContaining({ code: 'RAFT_STOPPED' }))
+  })
+
+  it.each([
+    [[new Date(0)], /channel 'news' carries plain values only, and the value is a Date/],
+    [[undefined], /can't carry undefined/],
+    [[1, { to: 2 }], /to is 2/],
+    [[1, { too: 'b' }], /too/],
+  ])('refuses %j', async (values, why) => {
+    const { news } = await three()
+    expect(() => news.send(...(values as [number]))).toThrow(why)
+  })
+
+  it('carries a message of the largest size, and refuses a larger one', async () => {
+    const { stage, b, news } = await three()
+    const heard = heardAt(b)
+    news.send(ofSize(messageBytes))
+    expect(() => news.send(ofSize(messageBytes + 1))).toThrow(expect.objectContaining({ code: 'RAFT_TOO_LARGE' }))
+    await stage.run(300)
+    expect(heard.map(({ message }) => (message as Uint8Array).length)).toEqual([messageBytes - 5])
+  })
+
+  it('refuses what a peer need not take where the limits of the node are low (H124)', async () => {
+    const { a, news } = await three()
+    a.node.reconfigure({ limits: { commandBytes: 4_000, snapshotChunkBytes: 4_000 } })
+    expect(() => news.send(new Uint8Array(4_000))).toThrow(/carries up to 3992/)
+  })
+
+  it('refuses one name too many, and goes on with the others', async () => {
+    const { a } = await three()
+    for (let at = 0; at < names; at++) a.cluster.channel(`${at}`).send(1, { to: 'a' })
+    expect(() => a.cluster.channel('more').send(1)).toThrow(expect.objectContaining({ code: 'RAFT_OVERLOADED' }))
+    expect(() => a.cluster.channel('0').send(1)).not.toThrow()
+  })
+})
+
+describe('a loss', () => {
+  it('is told with the next message of its channel, and alone if none follows', async () => {
+    const { stage, a, b, news } = await three()
+    const [heard, other] = [heardAt(b), heardAt(b, 'other')]
+    loseBatches(stage)
+    news.send(1)
+    news.send(2)
+    a.cluster.channel('other').send(1)
+    await stage.run(10)
+    stage.network.heal()
+    news.send(3)
+    await stage.run(100)
+    expect(heard).toEqual([fromA(3, 2)])
+    expect(other).toStrictEqual([{ from: 'a', missed: 1 }])
+  })
+
+  it('is counted exactly where batches are lost, repeated and reordered', async () => {
+    const { stage, a, b } = await three()
+    let round = 0
+    const delays = fc.array(fc.array(fc.nat(300), { maxLength: 2 }), { minLength: 1, maxLength: 30 })
+    const property = fc.asyncProperty(delays, async (copies) => {
+      const name = `round ${(round += 1)}`
+      const heard = heardAt(b, name)
+      const fates = [...copies]
+      stage.network.isLost = ({ from, to, message }) => {
+        const fate = message.type.startsWith('channel') ? fates.shift() : undefined
+        for (const ms of fate ?? [])
+          stage.clock.schedule(stage.clock.now() + ms, () => stage.network.inject(from, to, message))
+        return fate !== undefined
+      }
+      for (let number = 1; number <= 20; number++) {
+        a.cluster.channel(name).send(number, { to: 'b' })
+        await stage.run(10)
+      }
+      await stage.runUntil(() => heard.reduce((sum, each) => sum + each.missed + ('message' in each ? 1 : 0), 0) >= 20)
+      await stage.run(400)
+      let count = 0
+      for (const { message, missed } of heard) {
+        count += missed
+        if (message !== undefined) expect(message).toBe((count += 1))
+      }
+      expect(count).toBe(20)
+    })
+    await fc.assert(property, { numRuns: 25 })
+  })
+
+  it('is not seen in the restart of a sender', async () => {
+    const { stage, a, b, news } = await three()
+    const heard = heardAt(b)
+    news.send(1)
+    await stage.run(10)
+    await stage.kill(a)
+    const again = await stage.start('a')
+    tell(stage, ['a', 'b'], 'up')
+    again.cluster.channel('news').send(2)
+    await stage.run(300)
+    expect(heard).toEqual([fromA(1), fromA(2)])
+  })
+
+  it('is told to a process that has restarted: what was sent while it was away, and no more', async () => {
+    const { stage, b, news } = await three()
+    news.send(1)
+    await stage.run(300)
+    await stage.kill(b)
+    news.send(2)
+    await stage.run(300)
+    const heard = heardAt(await stage.start('b'))
+    await stage.run(300)
+    expect(heard).toEqual([{ from: 'a', missed: 1 }])
+  })
+})
+
+describe('a peer', () => {
+  it('that confirms nothing gets one window and a question now and then, and holds up nobody', async () => {
+    const { stage, a, b, c, news } = await three()
+    const [atB, atC] = [heardAt(b), heardAt(c)]
+    stage.network.isLost = ({ to, message }) => to === 'b' && message.type === 'channelBatch'
+    a.cluster.channel('other').send(1)
+    for (let at = 0; at < 100; at++) news.send(ofSize(100_000, at))
+    await stage.run(1_000)
+    expect(atC).toHaveLength(100)
+    const sent = batchesTo(stage, 'b')
+    expect(sent.at(-1)?.sentBytes).toBeLessThan(windowBytes + 100_100)
+    expect(sent.filter(({ items }) => items.length === 0).length).toBeLessThanOrEqual(11)
+    stage.network.heal()
+    await stage.run(300)
+    expect([atB[0]?.missed, atB.length]).toEqual([11, 89])
+  })
+
+  it.each([
+    [0, 0],
+    [1, 1],
+  ])('loses nothing of a burst up to the bound: %d beyond it cost the %d oldest', async (beyond, missed) => {
+    const { stage, b, news } = await three()
+    const heard = heardAt(b)
+    const size = 2 * batchBytes - weightOf(new Uint8Array(0))
+    const count = waitingBytes / (2 * batchBytes)
+    for (let at = 0; at < count + beyond; at++) news.send(ofSize(size, at), { to: 'b' })
+    await stage.run(90)
+    expect([heard.length, heard[0]?.missed, (heard[0]!.message as Uint8Array)[0]]).toEqual([count, missed, missed])
+  })
+
+  it('that is not connected is dialled, and gets what has waited for less than three seconds', async () => {
+    const { stage, b, news } = await three()
+    const heard = heardAt(b)
+    tell(stage, ['a', 'b'], 'closed')
+    news.send('old')
+    await stage.run(1_000)
+    news.send('new')
+    await stage.run(2_500)
+    expect(batchesTo(stage, 'b')).toEqual([])
+    const knocks = stage.network.sent.filter(({ to, message }) => to === 'b' && message.type === 'readIndexRequest')
+    expect(knocks.length).toBeGreaterThan(30)
+    expect(knocks.length).toBeLessThan(40)
+    tell(stage, ['a', 'b'], 'up')
+    await stage.run(110)
+    expect(heard).toEqual([fromA('new', 1)])
+  })
+
+  it('of an older release gets no message of a channel, until it is upgraded', async () => {
+    const { stage, b, news } = await three()
+    const heard = heardAt(b)
+    news.send(1)
+    await stage.run(10)
+    const { hello } = stage.network.local('b')
+    stage.network.local('a').accept(encodeHello({ ...decodeHello(hello), maxVersion: 4 }))
+    news.send(2)
+    await stage.run(500)
+    expect(batchesTo(stage, 'b')).toHaveLength(1)
+    stage.network.local('a').accept(hello)
+    news.send(3)
+    await stage.run(500)
+    expect(heard).toEqual([fromA(1), fromA(3)])
+  })
+})
+
+describe('a listener', () => {
+  it('that is slow loses the oldest messages, is told whose they were, and holds up no other', async () => {
+    const { stage, a, c, news } = await three()
+    const [slow, quick] = [news.listen(), heardAt(a)]
+    c.cluster.channel('news').send('of c')
+    await stage.run(10)
+    for (let at = 0; at < 20; at++) {
+      news.send(ofSize(messageBytes, at), { to: 'a' })
+      await stage.run(1)
+    }
+    const late = collect(slow)
+    await stage.run(10)
+    const told = late.map(({ from, message, missed }) => [from, (message as Uint8Array | undefined)?.[0], missed])
+    expect(told.slice(0, 3)).toEqual([
+      ['a', 4, 4],
+      ['c', undefined, 1],
+      ['a', 5, 0],
+    ])
+    expect([late.length, quick.length]).toEqual([17, 21])
+  })
+
+  it('ends by its signal and by break', async () => {
+    const { news } = await three()
+    const abort = new AbortController()
+    const [one, other] = [news.listen({ signal: abort.signal }), news.listen()].map((each) =>
+      each[Symbol.asyncIterator](),
+    )
+    const waiting = [one!.next(), other!.next()]
+    abort.abort()
+    await other!.return!()
+    const late = news.listen({ signal: abort.signal })[Symbol.asyncIterator]()
+    news.send(1)
+    expect((await Promise.all([...waiting, late.next()])).map(({ done }) => done)).toEqual([true, true, true])
+  })
+})
