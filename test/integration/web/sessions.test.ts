@@ -209,7 +209,12 @@ describe('sessionStore', () => {
     return members.map((cluster) => {
       const store = sessionStore(cluster, { map, ...options })
       const { get, set, destroy, all, ids, length, clear } = store
-      const calls = { get: promisify(get), set: promisify(set), destroy: promisify(destroy), clear: promisify(clear) }
+      const calls = {
+        get: promisify(get),
+        set: promisify<string, object, void>(set),
+        destroy: promisify(destroy),
+        clear: promisify(clear),
+      }
       return { ...calls, all: promisify(all), ids: promisify(ids), length: promisify(length) }
     })
   }

@@ -160,7 +160,11 @@ describe('a rate limit', () => {
 describe('a session', () => {
   const storeOf = ({ cluster }: Process, options?: OutageOptions) => {
     const { get, set, touch } = sessionStore(cluster, options)
-    return { get: promisify(get), set: promisify(set), touch: promisify(touch) }
+    return {
+      get: promisify(get),
+      set: promisify<string, object, void>(set),
+      touch: promisify<string, object, void>(touch),
+    }
   }
   const withEnd = (basket: string) => ({ basket, cookie: { expires: new Date(Date.now() + HOUR) } })
 
