@@ -150,6 +150,30 @@ describe('a rate limit', () => {
     expect(allowed).toEqual([true, true, false])
   })
 
+  it('says when the state is at its bounds: once a minute for keys, and by an error for limiters', async () => {
+    const [store] = await storesOf([all[0]!])
+    const apply = vi.spyOn(all[0]!.state.parts.rates, 'apply')
+    apply.mockReturnValue({ type: 'drawn', window: 1, first: 1, leftMs: 1, crowded: 'pages' })
+    await passed([store!], 3, 5)
+    expect(warnings).toEqual([expect.stringMatching(/too many keys.*"limiter":"pages"/)])
+    apply.mockReturnValue({ type: 'full' })
+    await expect(passed([store!], 1, 5)).rejects.toThrow('give a limiter a fixed name')
+  })
+
+  it('forgets the oldest keys that it counts alone, when they are too many', async () => {
+    const [store] = await storesOf([all[0]!])
+    stage.cutOff(all[0]!)
+    const allows = async (key: number) => (await store!.take(`${key}`, { limit: 1, windowMs: HOUR })).allowed
+    await stage.settled(allows(1))
+    for (let key = 2; key <= 100_000; key++) await allows(key)
+    expect([await allows(1), await allows(100_001), await allows(10_001), await allows(1)]).toEqual([
+      false,
+      true,
+      false,
+      true,
+    ])
+  })
+
   it('fails once the cluster is closed', async () => {
     const [store] = await storesOf([all[0]!])
     await stage.settled(all[0]!.cluster.close())
