@@ -1,5 +1,6 @@
 // `helios-raft/cluster`: locks, roles, jobs, maps and queues for the processes of an application.
-export type { Channel, Delivery, ListenOptions, SendOptions } from './channels/types.js'
+export { socketIoAdapter } from './channels/socket-io.js'
+export type { Channel, Delivery, ListenOptions, SendOptions, SocketIoAdapterOptions } from './channels/types.js'
 export { type KeyvStore, keyvStore, type KeyvStoreOptions } from './keyv.js'
 export {
   type CronTask,

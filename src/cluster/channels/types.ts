@@ -37,3 +37,13 @@ export interface Delivery<M> {
   /** How many messages of that sender were lost right before this one. */
   readonly missed: number
 }
+
+/** Options of `socketIoAdapter`. */
+export interface SocketIoAdapterOptions {
+  /** Servers with different channels know nothing of each other. @defaultValue 'socket.io' */
+  readonly channel?: string | undefined
+  /** How often a quiet server says that it is there, ms. Named as in Socket.IO. @defaultValue 5_000 */
+  readonly heartbeatInterval?: number | undefined
+  /** After so much silence nobody waits for the answers of a server any more, ms. @defaultValue 10_000 */
+  readonly heartbeatTimeout?: number | undefined
+}
