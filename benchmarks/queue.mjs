@@ -1,115 +1,95 @@
-// `cluster.queue` beside BullMQ on Redis: `node benchmarks/queue.mjs [ROUNDS]` on a built package, on Linux with `redis-server`. BullMQ is
-// installed into a temporary folder. In each round every system is started anew, in another order, and measured by the same program
-// (queue-load.mjs). The table has the medians of the rounds, and the ratio to Redis with `appendfsync always` within each round.
-import { execFileSync, fork, spawn } from 'node:child_process'
+// `cluster.queue` beside BullMQ on this library, on Redis and on PostgreSQL; README.md says how to run it. In each round every system is
+// started again, in another order, and measured by the same program (queue-load.mjs). The table has the medians of the rounds, and the
+// ratio to Redis with `appendfsync always` within each round.
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
-import { cpus, tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import {
+  chosen,
+  inDirectory,
+  installBullmq,
+  median,
+  memberAddresses,
+  printTable,
+  program,
+  SYSTEMS,
+  shown,
+} from './queue-systems.mjs'
 
-const PACKAGES = ['bullmq@6.7.12', 'ioredis@5']
 const LOAD = new URL('./queue-load.mjs', import.meta.url)
-const BASE = 'Redis, always'
-
-const rounds = Number(process.argv[2] ?? 3)
-if (!Number.isInteger(rounds) || rounds < 1) {
-  console.error('usage: node benchmarks/queue.mjs [ROUNDS], 3 by default')
-  process.exit(process.argv[2] === '--help' ? 0 : 2)
+const BASE = 'redis'
+const ROWS = {
+  adds: 'adds a second',
+  jobs: 'jobs a second',
+  start: 'from add to the start',
+  memory: 'of waiting jobs',
+  idle: 'processor time',
 }
-const folder = mkdtempSync(join(tmpdir(), 'helios-queue-bench-'))
-const children = new Set()
-process.on('exit', () => {
-  for (const child of children) child.kill('SIGKILL')
-  rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
-})
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130))
+const USAGE = `usage: node benchmarks/queue.mjs [ROUNDS] [--systems A,B] [--rows A,B] [--packages FOLDER]
+  ROUNDS      3 by default
+  --systems   ${Object.keys(SYSTEMS).join(', ')}
+  --rows      ${Object.entries(ROWS)
+    .map(([name, what]) => `${name} (${what})`)
+    .join(', ')}
+  --packages  keeps BullMQ and its drivers in this folder for the next run`
 
-function followed(child) {
-  children.add(child)
-  child.once('exit', () => children.delete(child))
-  return child
-}
-
-const program = (settings) => followed(fork(LOAD, [JSON.stringify(settings)], { execArgv: ['--expose-gc'] }))
-
-async function freePorts(count) {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
-  await Promise.all(servers.map((server) => once(server, 'listening')))
-  const ports = servers.map((server) => server.address().port)
-  await Promise.all(servers.map((server) => once(server.close(), 'close')))
-  return ports
+function commandLine() {
+  try {
+    const text = { type: 'string' }
+    const options = { systems: text, rows: text, packages: text, help: { type: 'boolean' } }
+    const { values, positionals } = parseArgs({ options, allowPositionals: true })
+    if (values.help) {
+      console.log(USAGE)
+      process.exit(0)
+    }
+    const rounds = Number(positionals[0] ?? 3)
+    if (!Number.isInteger(rounds) || rounds < 1) throw new Error(`ROUNDS is ${positionals[0]}, and must be 1 or more`)
+    return { rounds, names: chosen(values.systems, SYSTEMS), rows: chosen(values.rows, ROWS), kept: values.packages }
+  } catch (error) {
+    console.error(`${error.message}\n${USAGE}`)
+    return process.exit(2)
+  }
 }
 
 /** The program is the first member. Of three it is a follower, as two of them are. */
-async function cluster(count, directory) {
-  const ports = await freePorts(count)
-  const members = Object.fromEntries(ports.map((port, at) => ['abc'[at], `127.0.0.1:${port}`]))
+async function onCluster(count, directory) {
+  const members = await memberAddresses(count)
   const [own, ...ids] = Object.keys(members)
-  const others = ids.map((id) => program({ cluster: { id, members, directory } }).pid)
-  return program({ cluster: { id: own, members, directory }, others })
+  const others = ids.map((id) => program(LOAD, { store: { cluster: { id, members, directory } } }).pid)
+  return { store: { cluster: { id: own, members, directory, leads: 'seldom' } }, others }
 }
 
-async function redis(appendfsync, dir) {
-  const [port] = await freePorts(1)
-  const options = { port, bind: '127.0.0.1', dir, save: '', appendonly: 'yes', appendfsync }
-  const server = followed(
-    spawn(
-      'redis-server',
-      Object.entries(options).flatMap(([name, value]) => [`--${name}`, `${value}`]),
-    ),
-  )
-  await new Promise((resolve, reject) => {
-    server.stdout.on('data', (text) => String(text).includes('Ready to accept') && resolve())
-    server.once('error', () =>
-      reject(new Error('redis-server was not found: install it, as by `apt install redis-server`')),
-    )
-  })
-  return program({ redis: { port, folder }, others: [server.pid] })
-}
-
-const SYSTEMS = {
-  'one process': (directory) => cluster(1, directory),
-  'three processes': (directory) => cluster(3, directory),
-  [BASE]: (directory) => redis('always', directory),
-  'Redis, everysec': (directory) => redis('everysec', directory),
+async function onServer(server, directory) {
+  const { store, start } = await server(directory)
+  return { store, others: [(await start()).pid] }
 }
 
 async function measure(name, directory) {
-  mkdirSync(directory)
-  const child = await SYSTEMS[name](directory)
+  const { members, server, bullmq } = SYSTEMS[name]
+  const settings = await (server === undefined ? onCluster(members, directory) : onServer(server, directory))
+  const child = program(LOAD, { ...settings, rows, packages: bullmq ? packages : undefined })
   const [figures] = await Promise.race([once(child, 'message'), once(child, 'exit')])
   if (typeof figures !== 'object' || figures === null) throw new Error(`the program ended while it measured ${name}`)
-  await Promise.all([...children].map((each) => (each.kill('SIGKILL'), once(each, 'exit'))))
-  rmSync(directory, { recursive: true })
   return figures
 }
 
-console.error(`installing ${PACKAGES.join(' and ')}`)
-writeFileSync(join(folder, 'package.json'), '{}')
-execFileSync('npm', ['install', '--no-audit', '--no-fund', '--silent', ...PACKAGES], { cwd: folder, stdio: 'inherit' })
-const names = Object.keys(SYSTEMS)
+const { rounds, names, rows, kept } = commandLine()
+const packages = names.some((name) => SYSTEMS[name].bullmq) ? installBullmq(kept) : undefined
 const results = []
 for (let round = 0; round < rounds; round++) {
   const result = {}
   for (const name of round % 2 === 0 ? names : names.toReversed()) {
     console.error(`round ${round + 1} of ${rounds}: ${name}`)
-    result[name] = await measure(name, join(folder, 'data'))
+    result[name] = await inDirectory((directory) => measure(name, directory))
   }
   results.push(result)
 }
 
-const median = (of) => results.map(of).sort((one, other) => one - other)[rounds >> 1]
-const shown = (value) => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
-const [redisVersion] = /(?<=v=)\S+/.exec(execFileSync('redis-server', ['--version'], { encoding: 'utf8' }))
-console.log(
-  `${cpus().length} × ${cpus()[0].model}, Node.js ${process.versions.node}, Redis ${redisVersion}, ${PACKAGES[0]}\n`,
-)
-console.log(`| | ${names.join(' | ')} |\n|---|${'---:|'.repeat(names.length)}`)
-for (const row of Object.keys(results[0][BASE])) {
-  const cells = names.map((name) => {
-    const ratio = name === BASE ? '' : ` (${median((each) => each[name][row] / each[BASE][row]).toFixed(2)} ×)`
-    return `${shown(median((each) => each[name][row]))}${ratio}`
-  })
-  console.log(`| ${row} | ${cells.join(' | ')} |`)
+function cell(name, row) {
+  const figure = shown(median(results.map((each) => each[name][row])))
+  if (name === BASE || !names.includes(BASE)) return figure
+  return `${figure} (${median(results.map((each) => each[name][row] / each[BASE][row])).toFixed(2)} ×)`
 }
+printTable(
+  names,
+  Object.keys(results[0][names[0]]).map((row) => [row, ...names.map((name) => cell(name, row))]),
+)
