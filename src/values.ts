@@ -15,6 +15,10 @@ export function isForeign(bytes: Uint8Array): boolean {
   return !(bytes instanceof Uint8Array)
 }
 
+export function isArrayBuffer(value: unknown): value is ArrayBuffer {
+  return value instanceof ArrayBuffer || isTagged(value, 'ArrayBuffer')
+}
+
 export function isError(value: unknown): value is Error {
   return value instanceof Error || isTagged(value, 'Error') || isTagged(value, 'DOMException')
 }

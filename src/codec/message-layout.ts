@@ -1,6 +1,7 @@
 // Which fields each message has on the wire, in their order (figure 2, thesis §6.4 and §9.6). Size, writing and reading
 // all follow from this one table, so that they can't disagree. A type number never gets another meaning.
-import type { ChannelBatch, Message } from '../core/messages.js'
+import type { ChannelBatch } from '../core/channel-messages.js'
+import type { Message } from '../core/messages.js'
 import { checkEntries, entryList } from './entries-field.js'
 import { checkSnapshot, digest, snapshotMeta } from './snapshot-field.js'
 import {

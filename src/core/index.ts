@@ -32,6 +32,7 @@ export { type MembershipChange, wantedMembers } from './membership-change.js'
 export { checkState, checkStep, type StateSummary, summarize } from './invariants.js'
 export { hasEntry, type LogTrail, lastTerm, termAt, type TermRun, termRunsOf } from './log-trail.js'
 export type * from './messages.js'
+export type * from './channel-messages.js'
 export {
   type Append,
   type ChangeOutcome,

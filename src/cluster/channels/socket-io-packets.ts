@@ -1,5 +1,6 @@
 // What an application emits, carried as Socket.IO carries it to clients: as JSON, with the bytes beside it. The rules of maps would
 // refuse a Date, an instance of a class, and half a character that a client has sent.
+import { isArrayBuffer } from '../../values.js'
 
 /** The mark stands for bytes in the text. It is drawn for each packet, so no text of a client can pass for it. */
 export type Packed = readonly [text: string, mark: string, bytes: readonly Uint8Array[]]
@@ -35,5 +36,5 @@ export function unpack([text, mark, bytes]: Packed): unknown {
 }
 
 function isBinary(value: unknown): value is ArrayBuffer | ArrayBufferView {
-  return value instanceof ArrayBuffer || ArrayBuffer.isView(value)
+  return isArrayBuffer(value) || ArrayBuffer.isView(value)
 }

@@ -1,6 +1,6 @@
 // Which messages of channels have arrived from whom. Tells a new batch from one that is repeated or was overtaken, and counts the gap
 // before it.
-import type { ChannelBatch } from '../../core/messages.js'
+import type { ChannelBatch } from '../../core/channel-messages.js'
 import type { NodeId } from '../../core/types.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { CHANNEL_LIMITS } from './limits.js'

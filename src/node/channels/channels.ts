@@ -1,7 +1,8 @@
 // The door of this room: messages of the application, as bytes, between the members that are there now. They go around the core and
 // the log, and need neither a leader nor a majority. Until somebody sends or listens, it sends nothing and has no timer.
 import { CHANNELS_SINCE } from '../../codec/message-layout.js'
-import type { ChannelBatch, ChannelReceipt, Message, ReadIndexRequest } from '../../core/messages.js'
+import type { ChannelBatch, ChannelReceipt } from '../../core/channel-messages.js'
+import type { Message, ReadIndexRequest } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'

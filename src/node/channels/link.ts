@@ -1,6 +1,6 @@
 // What the channels of this node send to one peer: numbers it, lets a window of it be under way, and keeps a bounded rest waiting.
 // Nothing is sent twice. What is dropped here leaves a gap in the numbers, as a loss on the way does.
-import type { ChannelBatch, ChannelReceipt } from '../../core/messages.js'
+import type { ChannelBatch, ChannelReceipt } from '../../core/channel-messages.js'
 import { Queue } from '../platform/queue.js'
 import { CHANNEL_LIMITS, weightOf } from './limits.js'
 

@@ -121,19 +121,8 @@ export function messageText(message: Message, name: NameOf = OWN_NAME): string {
       return `asks which version it can apply, term ${message.term}${session(message)}`
     case 'stateVersionResponse':
       return `can apply version ${message.version}, term ${message.term}${session(message)}${life(message)}`
-    case 'proposeRequest':
-    case 'proposeResponse':
-    case 'membershipRequest':
-    case 'membershipResponse':
-    case 'replicasRequest':
-    case 'replicasResponse':
-    case 'digestRequest':
-    case 'digestResponse':
-    case 'traceContext':
-    case 'channelBatch':
-    case 'channelReceipt':
-    case 'unansweredForward':
-      // Nothing is forwarded in any model.
+    default:
+      // No model sends the others: nothing is forwarded there.
       return JSON.stringify(message)
   }
 }

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Delivery } from '../../../src/cluster/index.js'
 import { decodeHello, encodeHello } from '../../../src/codec/hello.js'
-import type { ChannelBatch } from '../../../src/core/messages.js'
+import type { ChannelBatch } from '../../../src/core/channel-messages.js'
 import { CHANNEL_LIMITS, weightOf } from '../../../src/node/channels/limits.js'
 import { type Process, Stage } from './stage.js'
 
