@@ -3,9 +3,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** Run by tests that need more than a page does: other machines, clients of Redis. */
+/** Run by tests that need more than a page does: other machines, clients of Redis, Next.js. */
 const ELSEWHERE = [
   ['docs/how-to/run-on-kubernetes.md', '// app.mjs', 'test/integration/kubernetes.long.test.ts'],
+  ['docs/how-to/next-js.md', 'shared-cache.mjs', 'scripts/next-js-guide.mjs'],
   ['examples/atlas-kv/README.md', 'new Cluster([', 'examples/atlas-kv/test/integration/clients.long.test.ts'],
 ]
 

@@ -1,0 +1,161 @@
+// Tries docs/how-to/next-js.md with a real Next.js: `node scripts/next-js-guide.mjs VERSION` on a built package. It installs into a
+// temporary folder, builds an application with and without `cacheComponents`, and runs three servers of each build on loopback.
+import assert from 'node:assert/strict'
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+
+const IDS = ['a', 'b', 'c']
+/** A page and a route handler for each kind of cache. */
+const PATHS = ['/', '/used', '/data', '/data?used']
+const PATIENCE_MS = 30_000
+
+const APPLICATION = {
+  'app/layout.js': 'export default ({ children }) => <html><body>{children}</body></html>',
+  'app/price.js': `import { readFile } from 'node:fs/promises'
+    import { cacheLife, cacheTag, unstable_cache } from 'next/cache'
+    const read = async () => '[' + (await readFile(/* turbopackIgnore: true */ process.env.PRICE_FILE, 'utf8')) + ']'
+    export const cached = unstable_cache(read, ['price'], { tags: ['price'] })
+    export async function used() { 'use cache'; cacheTag('price'); cacheLife('days'); return read() }`,
+  'app/page.js': `import { cached } from './price'
+    export default async () => <p>{await cached()}</p>`,
+  'app/used/page.js': `import { used } from '../price'
+    export default async () => <p>{await used()}</p>`,
+  'app/data/route.js': `import { revalidatePath, revalidateTag } from 'next/cache'
+    import { connection } from 'next/server'
+    import { cached, used } from '../price'
+    export async function GET({ nextUrl }) {
+      await connection()
+      return new Response(await (nextUrl.searchParams.has('used') ? used() : cached()))
+    }
+    export async function POST(request) {
+      const { path, profile } = await request.json()
+      if (path) revalidatePath(path, 'layout')
+      else revalidateTag('price', profile)
+      return new Response('ok')
+    }`,
+}
+
+const [version] = process.argv.slice(2)
+if (version === undefined || version.startsWith('-')) {
+  console.error('usage: node scripts/next-js-guide.mjs VERSION, such as 16.5.3 or latest')
+  process.exit(version === '--help' ? 0 : 2)
+}
+const root = fileURLToPath(new URL('..', import.meta.url))
+const folder = mkdtempSync(join(tmpdir(), 'helios-next-'))
+const next = join(folder, 'node_modules/next/dist/bin/next')
+const env = { ...process.env, NEXT_TELEMETRY_DISABLED: '1', PRICE_FILE: join(folder, 'price') }
+const servers = new Map()
+process.on('exit', () => {
+  for (const server of servers.values()) server.kill('SIGKILL')
+  rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+})
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130))
+
+function write(name, text) {
+  mkdirSync(dirname(join(folder, name)), { recursive: true })
+  writeFileSync(join(folder, name), text)
+}
+
+async function freePorts(count) {
+  const held = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
+  await Promise.all(held.map((server) => once(server, 'listening')))
+  const ports = held.map((server) => server.address().port)
+  await Promise.all(held.map((server) => once(server.close(), 'close')))
+  return ports
+}
+
+/** The files of the guide, with addresses of loopback, and with `extra` in the configuration. */
+function writeGuide(extra) {
+  const page = readFileSync(join(root, 'docs/how-to/next-js.md'), 'utf8')
+  for (const [, code, name] of page.matchAll(/```js\n(\/\/ (\S+)\n[^]*?)```/g)) {
+    const local = code.replaceAll(/10\.0\.0\.(\d):7100/g, (_, number) => `127.0.0.1:${ports[2 + Number(number)]}`)
+    write(name, local.replace('export default {', `export default { ${extra},`))
+  }
+}
+
+/** With the pages of the build, and with the data of the cluster that it had. */
+async function start(id) {
+  const cwd = join(folder, id)
+  rmSync(join(cwd, '.next'), { recursive: true, force: true })
+  for (const name of ['.next', 'next.config.mjs', 'shared-cache.mjs']) {
+    cpSync(join(folder, name), join(cwd, name), { recursive: true, preserveTimestamps: true })
+  }
+  const own = { ...env, INSTANCE: id, CLUSTER_SECRET: 'known to the three servers of this trial' }
+  const flags = ['start', '-H', '127.0.0.1', '-p', `${ports[IDS.indexOf(id)]}`]
+  servers.set(id, spawn(process.execPath, [next, ...flags], { cwd, env: own, stdio: ['ignore', 'ignore', 'inherit'] }))
+  await eventually(() => assert(existsSync(join(cwd, 'data')), `'${id}' opens its cluster before any request`))
+}
+
+async function end(id, signal) {
+  servers.get(id).kill(signal)
+  await once(servers.get(id), 'exit')
+  servers.delete(id)
+}
+
+const ask = async (id, path, options) =>
+  (await fetch(`http://127.0.0.1:${ports[IDS.indexOf(id)]}${path}`, options)).text()
+
+async function shows(price) {
+  for (const id of servers.keys()) {
+    for (const path of PATHS) assert.equal(/\[(\d)]/.exec(await ask(id, path))?.[1], `${price}`, `${path} at '${id}'`)
+  }
+}
+
+async function eventually(check) {
+  for (const until = Date.now() + PATIENCE_MS; Date.now() < until; await pause(100)) {
+    try {
+      return await check()
+    } catch {
+      // Not yet. The last attempt says why.
+    }
+  }
+  return check()
+}
+
+async function change(id, price, how) {
+  write('price', `${price}`)
+  assert.equal(await ask(id, '/data', { method: 'POST', body: JSON.stringify(how) }), 'ok')
+  await eventually(() => shows(price))
+}
+
+async function tryBuild(extra) {
+  writeGuide(extra)
+  write('price', '0')
+  for (const name of ['.next', ...IDS]) rmSync(join(folder, name), { recursive: true, force: true })
+  execFileSync(process.execPath, [next, 'build'], { cwd: folder, env, stdio: ['ignore', 'ignore', 'inherit'] })
+  assert(!existsSync(join(folder, 'data')), 'the build opens no cluster')
+  await Promise.all(IDS.map(start))
+  await eventually(() => shows(0))
+  // Otherwise all that follows would pass without any cache.
+  write('price', '9')
+  await shows(0)
+  const atOnce = { profile: { expire: 0 } }
+  await change('a', 1, atOnce)
+  await change('b', 2, { path: '/' })
+  await change('c', 3, { profile: 'max' })
+  await end('c', 'SIGTERM')
+  await change('a', 4, atOnce)
+  await start('c')
+  await eventually(() => shows(4))
+  await Promise.all([end('b', 'SIGKILL'), end('c', 'SIGKILL')])
+  await shows(4)
+  await change('a', 5, atOnce)
+  await end('a', 'SIGKILL')
+}
+
+const npm = (flags, cwd) => execFileSync('npm', flags, { cwd, encoding: 'utf8' })
+const ports = await freePorts(6)
+const [{ filename }] = JSON.parse(npm(['pack', '--json', '--ignore-scripts', '--pack-destination', folder], root))
+for (const [name, text] of Object.entries({ 'package.json': '{}', ...APPLICATION })) write(name, text)
+npm(['install', '--no-audit', '--no-fund', `./${filename}`, `next@${version}`, 'react', 'react-dom'], folder)
+const installed = JSON.parse(readFileSync(join(folder, 'node_modules/next/package.json'), 'utf8')).version
+for (const extra of ['cacheComponents: true', 'experimental: { useCache: true }']) {
+  await tryBuild(extra)
+  console.log(`Next.js ${installed} with ${extra}: all three servers follow each revalidation`)
+}
