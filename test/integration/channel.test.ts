@@ -21,27 +21,16 @@ describe('a channel', () => {
   it('carries a burst of more than a window to each process, also between two without a vote or a disk', async () => {
     const [a = '', b = '', c = ''] = await freeAddresses(3)
     const founders = ['a', 'b', 'c'].map((id) => start({ id, members: { a, b, c }, storage: memoryStorage() }))
-    const all = await Promise.all([...founders, start({ id: 'd', join: a }), start({ id: 'e', join: a })])
-    await Promise.all(all.map(({ node }) => node.waitFor((status) => status.configuration.members.length === 5)))
-    const channels = all.map((cluster) => cluster.channel<[number, string]>('news'))
+    const others = await Promise.all([...founders, start({ id: 'd', join: a })])
+    await Promise.all(others.map((cluster) => cluster.map('here').set(cluster.node.id, true)))
     const numbers = Array.from({ length: 130 }, (_, at) => at)
-    const heard = channels.map((channel) => take(channel.listen(), numbers.length))
-    for (const number of numbers) channels[4]?.send([number, 'x'.repeat(10_000)])
+    const heard = others.map((cluster) => take(cluster.channel<[number, string]>('news').listen(), numbers.length))
+    // It comes after the others have begun to listen, so its first message has to open the way to 'd'.
+    const late = await start({ id: 'e', join: a })
+    await late.node.waitFor(({ configuration }) => configuration.members.length === 5)
+    for (const number of numbers) late.channel('news').send([number, 'x'.repeat(10_000)])
     for (const deliveries of await Promise.all(heard)) {
       expect(deliveries.map(({ from, message }) => [from, message?.[0]])).toEqual(numbers.map((each) => ['e', each]))
     }
-  })
-
-  it('dials a follower for another one that has never spoken to it', async () => {
-    const [a = '', b = '', c = ''] = await freeAddresses(3)
-    const all = await Promise.all(
-      ['a', 'b', 'c'].map((id) => start({ id, members: { a, b, c }, storage: memoryStorage() })),
-    )
-    // Before the cluster is founded it knows no member, so it dials nobody.
-    const heard = all.map((cluster) => cluster.channel('news').listen())
-    await Promise.all(all.map((cluster) => cluster.map('here').set(cluster.node.id, true)))
-    const [one, other] = all.filter(({ node }) => !node.isLeader) as [Cluster, Cluster]
-    one.channel('news').send('hello', { to: other.node.id })
-    expect(await take(heard[all.indexOf(other)]!, 1)).toEqual([{ from: one.node.id, message: 'hello', missed: 0 }])
   })
 })
