@@ -49,6 +49,7 @@ export const testing = [
     'deployments',
     'bugs',
     'plan',
+    'linearizability',
   ]),
   testRoom('hunt', ['base', 'judge', 'bugs', 'sim']),
   testRoom('linearizability', ['base']),

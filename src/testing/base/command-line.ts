@@ -30,7 +30,7 @@ export function parseCount(name: string, text: string, { least = 1, most }: { le
 }
 
 /** @throws UsageError that names the value */
-export function parseSeed(text: string): bigint {
+export function parseSeed(text: string, name = '--seed'): bigint {
   if (/^\d{1,20}$/.test(text) && BigInt(text) <= MAX_SEED) return BigInt(text)
-  throw new UsageError(`--seed is '${text}': use a whole number from 0 to ${MAX_SEED}`)
+  throw new UsageError(`${name} is '${text}': use a whole number from 0 to ${MAX_SEED}`)
 }

@@ -33,6 +33,8 @@ export interface CallRecord extends CallStart {
   term: Term
   output: unknown
   errorCode: string | null
+  /** A read that was answered, and that may be stale. */
+  isLocal: boolean
 }
 
 /** The results of a proposal. */
@@ -90,6 +92,7 @@ export class History {
       term: 0,
       output: undefined,
       errorCode: null,
+      isLocal: false,
     }
     this.#records.push(record)
     return record
@@ -127,6 +130,7 @@ export class History {
     const { index, value, isLinearizable } = answer
     record.output = value
     record.indexes.push(index)
+    record.isLocal = !isLinearizable
     if (!isLinearizable) return
     if (index < record.floor)
       this.#fail('stale-read', record, `it is stale: it read ${index}, but ${record.floor} was known before it began`)

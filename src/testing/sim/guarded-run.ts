@@ -16,12 +16,16 @@ export async function runSeedGuarded(seed: bigint, options: SeedOptions = {}): P
       ? { ...result, violation: unhandled, check: 'unhandled-rejection' }
       : result
   } catch (error) {
-    const measures = { events: 0, simulatedMs: 0, faults: 0, calls: 0, traceHash: '', coverage: {} }
-    const check = 'exception'
-    return { seed, ...measures, check, violation: `an exception reached the simulator: ${describe(error)}` }
+    return brokenRun(seed, `an exception reached the simulator: ${describe(error)}`)
   } finally {
     process.off('unhandledRejection', onUnhandled)
   }
+}
+
+/** The result of a run that never came to its end. */
+export function brokenRun(seed: bigint, violation: string): SeedResult {
+  const measures = { events: 0, simulatedMs: 0, faults: 0, calls: 0, traceHash: '', coverage: {} }
+  return { seed, ...measures, check: 'exception', violation }
 }
 
 function describe(error: unknown): string {

@@ -7,6 +7,7 @@ import { BUGS } from '../bugs/index.js'
 import { bytesCodec } from '../../codec/bytes.js'
 import type { ApplyContext } from '../../interfaces/state-machine.js'
 import { decodeMessage, encodeMessage } from '../../codec/message-codec.js'
+import { type CountOperation, countHistory } from './count-history.js'
 import type { Check } from '../judge/checks.js'
 import { Cluster } from '../cluster/cluster.js'
 import { expectAgreement, settleCalls, stopAll } from '../liveness/conclusion.js'
@@ -47,6 +48,10 @@ import { Workload } from '../swarm/workload.js'
 export interface SeedOptions {
   /** What the run is like. @defaultValue 'default' */
   readonly profile?: Profile | undefined
+  /** The run has the cluster, clients and kinds of faults that this seed draws. Not in the profiles of the layer. */
+  readonly like?: bigint | undefined
+  /** Whether the result has a `history`. Not in the profiles of the layer. */
+  readonly wantsHistory?: boolean | undefined
   /** Name of a seeded bug; see `bugs/`. */
   readonly bug?: string | undefined
   /** Replaces the internals of the bug, for a test that watches them at work. */
@@ -71,6 +76,8 @@ export interface SeedResult {
   /** The check that found it. */
   readonly check: Check | null
   readonly coverage: Readonly<Record<string, number>>
+  /** What the clients saw, if it was asked for and the run threw nothing. */
+  readonly history?: readonly CountOperation[]
 }
 
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
@@ -95,10 +102,10 @@ function slowerThan(electionTimeoutMs: number): DiskSpeed {
 
 /** Runs one seed. A mistake of the library doesn't reject; it is in `violation`. */
 export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<SeedResult> {
-  const { plan, recorder, profile } = options
+  const { plan, recorder, profile, like = seed } = options
   if (isOfLayer(profile)) return runLayerSeed(seed, options)
   const random = new SimulationRandom(seed)
-  const settings = plan === undefined ? drawSwarm(random.fork('swarm'), profile) : swarmSettingsOf(plan)
+  const settings = plan ? swarmSettingsOf(plan) : drawSwarm(new SimulationRandom(like).fork('swarm'), profile)
   const { cluster, judge } = createCluster(settings, random, options, writerOf(seed, settings, options))
   const caller = createCaller(cluster, recorder)
   recorder?.begin({ seed, settings, cluster })
@@ -151,7 +158,8 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   await stopAll(cluster)
   judge.check()
   if (cluster.invariants.violation === null) cluster.history.checkOutcomes()
-  return resultOf(seed, cluster)
+  const result = resultOf(seed, cluster)
+  return options.wantsHistory === true ? { ...result, history: countHistory(cluster.history.records) } : result
 }
 
 function drawHarm(

@@ -11,10 +11,15 @@ import { shrinkPlan, sizeOf } from '../plan/shrink.js'
 /** Most runs of `--shrink` by default. */
 export const DEFAULT_SHRINK_RUNS = 400
 
-interface ShrinkRequest {
-  readonly seed: bigint
+/** What decides a run, beside its seed. */
+export interface RunKind {
   readonly profile: Profile
-  readonly bug: string | undefined
+  readonly like?: bigint | undefined
+  readonly bug?: string | undefined
+}
+
+interface ShrinkRequest extends RunKind {
+  readonly seed: bigint
   readonly maxRuns: number
   /** File for the script. */
   readonly file: string
@@ -31,9 +36,9 @@ interface ShrinkReport {
 
 /** Runs the seed. If it fails, writes the smallest script that was found for it. */
 export async function shrinkSeed(request: ShrinkRequest): Promise<ShrinkReport> {
-  const { seed, profile, bug, maxRuns, file, onProgress } = request
+  const { seed, profile, like, bug, maxRuns, file, onProgress } = request
   const recorder = new PlanRecorder()
-  const result = await runSeedGuarded(seed, { profile, bug, recorder })
+  const result = await runSeedGuarded(seed, { profile, like, bug, recorder })
   const { check, violation } = result
   const { plan } = recorder
   if (check === null || plan === null) return { result, script: null, line: 'shrunk=none violations=0' }
@@ -59,8 +64,9 @@ export async function shrinkSeed(request: ShrinkRequest): Promise<ShrinkReport> 
 }
 
 /** The flags that repeat this run, each after a space. */
-export function flagsOf({ profile, bug }: { readonly profile: Profile; readonly bug: string | undefined }): string {
-  return `${profile === 'default' ? '' : ` --profile ${profile}`}${bug === undefined ? '' : ` --bug ${bug}`}`
+export function flagsOf({ profile, like, bug }: RunKind): string {
+  const flags = Object.entries({ profile: profile === 'default' ? undefined : profile, like, bug })
+  return flags.map(([name, value]) => (value === undefined ? '' : ` --${name} ${value}`)).join('')
 }
 
 /** @throws ScriptError naming the line */

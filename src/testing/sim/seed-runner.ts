@@ -1,11 +1,9 @@
 // Spreads seeds over threads. A result depends only on its seed, so the number of threads only changes the time. Results are
 // passed on in the order of the seeds.
 import { availableParallelism } from 'node:os'
-import { Worker } from 'node:worker_threads'
 import { runSeedGuarded } from './guarded-run.js'
 import type { SeedResult } from './run-seed.js'
-import type { Profile } from '../swarm/swarm.js'
-import type { WorkerSettings } from './sim-worker.js'
+import { type SeedOrder, SeedThread } from './seed-thread.js'
 
 /** Fewer seeds than this are run in this thread, because another one would cost more than it saves. */
 const SEEDS_WORTH_A_THREAD = 16
@@ -13,11 +11,9 @@ const SEEDS_WORTH_A_THREAD = 16
 /** Most threads, whatever the machine has. */
 const MAX_THREADS = 8
 
-interface SeedRange {
+interface SeedRange extends Omit<SeedOrder, 'seed'> {
   readonly firstSeed: bigint
   readonly seedCount: number
-  readonly profile: Profile
-  readonly bug: string | undefined
 }
 
 /** Number of threads for so many seeds. */
@@ -27,16 +23,33 @@ export function threadsFor(seedCount: number): number {
 
 /** Runs all seeds; `onResult` is called once for each, in their order. */
 export async function runSeeds(range: SeedRange, onResult: (result: SeedResult) => void): Promise<void> {
-  const { firstSeed, seedCount, profile, bug } = range
-  const threads = threadsFor(seedCount)
-  if (threads < 2) {
-    for (let at = 0; at < seedCount; at++) onResult(await runSeedGuarded(firstSeed + BigInt(at), { profile, bug }))
+  const { firstSeed, seedCount, profile, like, bug, wantsHistory } = range
+  const kind = { profile, like, bug, wantsHistory }
+  const threadCount = threadsFor(seedCount)
+  if (threadCount < 2) {
+    for (let at = 0; at < seedCount; at++) onResult(await runSeedGuarded(firstSeed + BigInt(at), kind))
     return
   }
+  const threads = Array.from({ length: threadCount }, () => new SeedThread())
+  try {
+    await runOn(threads, { count: seedCount, orderAt: (at) => ({ ...kind, seed: firstSeed + BigInt(at) }) }, onResult)
+  } finally {
+    await Promise.all(threads.map((thread) => thread.close()))
+  }
+}
+
+/** Gives each order to the next thread that is free; `onResult` is called once for each, in their order. */
+export async function runOn(
+  threads: readonly SeedThread[],
+  { count, orderAt }: { readonly count: number; readonly orderAt: (at: number) => SeedOrder },
+  onResult: (result: SeedResult) => void,
+): Promise<void> {
   const ordered = new InOrder(onResult)
   let next = 0
-  const takeSeed = (): number | null => (next < seedCount ? next++ : null)
-  await Promise.all(Array.from({ length: threads }, () => runThread(range, takeSeed, ordered)))
+  const work = async (thread: SeedThread): Promise<void> => {
+    for (let at = next++; at < count; at = next++) ordered.add(at, await thread.run(orderAt(at)))
+  }
+  await Promise.all(threads.map(work))
 }
 
 /** Holds a result back until those of all earlier seeds are there. */
@@ -57,25 +70,4 @@ class InOrder {
       this.#onResult(held)
     }
   }
-}
-
-function runThread(range: SeedRange, takeSeed: () => number | null, ordered: InOrder): Promise<void> {
-  const { firstSeed, profile, bug } = range
-  const workerData: WorkerSettings = { profile, bug }
-  const worker = new Worker(new URL('./sim-worker.js', import.meta.url), { workerData })
-  let running = takeSeed()
-  const give = (): void => worker.postMessage(running === null ? null : firstSeed + BigInt(running))
-  return new Promise((resolve, reject) => {
-    worker.on('message', (result: SeedResult) => {
-      if (running !== null) ordered.add(running, result)
-      running = takeSeed()
-      give()
-    })
-    worker.on('error', reject)
-    worker.on('exit', (code) => {
-      if (code === 0) resolve()
-      else reject(new Error(`a simulator thread ended with exit code ${code} at seed ${String(running)}`))
-    })
-    give()
-  })
 }

@@ -10,7 +10,11 @@ export interface SimArguments {
   readonly firstSeed: bigint
   readonly seedCount: number
   readonly profile: Profile
+  /** The seed whose cluster, clients and kinds of faults all runs have. */
+  readonly like: bigint | undefined
   readonly bug: string | undefined
+  /** Directory for the history of each run. */
+  readonly historiesTo: string | undefined
   /** File for the NDJSON trace of the only seed. */
   readonly traceFile: string | undefined
   /** File for the seeds that were the first to hit some bucket of the coverage. */
@@ -23,15 +27,17 @@ export interface SimArguments {
   readonly wantsHelp: boolean
 }
 
-export const SIM_USAGE: string = `usage: npm run sim -- [--seeds N] [--seed S] [--profile P] [--bug NAME] [--trace FILE] [--corpus FILE]
-       npm run sim -- --seed S --shrink [--shrink-runs N] [--profile P] [--bug NAME]
+export const SIM_USAGE: string = `usage: npm run sim -- [--seeds N] [--seed S] [--profile P] [--like S] [--bug NAME] [--trace FILE] [--corpus FILE] [--histories DIR]
+       npm run sim -- --seed S --shrink [--shrink-runs N] [--profile P] [--like S] [--bug NAME]
        npm run sim -- --script FILE [--bug NAME] [--trace FILE]
   --seeds N      how many seeds to run, S to S+N-1 (default 100, or 1 with --trace)
   --seed S       the first seed, 0 to 2^64-1 (default 1)
   --profile P    what the runs are like: ${PROFILES.join(', ')} (default is a mix of all)
+  --like S       give each run the cluster, clients and kinds of faults of this seed
   --bug NAME     switch a seeded bug on: ${Object.keys(BUGS).join(', ')}
   --trace FILE   write every event of one seed as lines of JSON
   --corpus FILE  write the seeds that were the first to hit some bucket of the coverage
+  --histories DIR  write what the clients of each run saw, for npm run judges
   --shrink       make the run of one failing seed small, and write it as a script to shrunk-S.txt
   --shrink-runs N  most runs of a shrink (default ${DEFAULT_SHRINK_RUNS})
   --script FILE  run a script in place of seeds`
@@ -58,11 +64,14 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
     throw new UsageError(`--corpus is of the default profile: leave --profile ${profile} out`)
   }
   checkOneRun(raw, seedCount)
+  checkSwarmOnly(raw)
   return {
     firstSeed,
     seedCount,
     profile: parseProfile(profile),
+    like: raw.like === undefined ? undefined : parseSeed(raw.like, '--like'),
     bug,
+    historiesTo: raw.histories,
     traceFile,
     corpusFile: raw.corpus,
     scriptFile: raw.script,
@@ -101,11 +110,28 @@ function checkOneRun(raw: RawArguments, seedCount: number): void {
   }
 }
 
+/** Checks the options that need a run drawn by the swarm. */
+function checkSwarmOnly(raw: RawArguments): void {
+  const { like, histories, profile } = raw
+  if (like !== undefined && isOfLayer(profile)) {
+    throw new UsageError(`--like is for the other profiles: leave it out with --profile ${profile}`)
+  }
+  if (like !== undefined && (raw.script !== undefined || raw.corpus !== undefined)) {
+    throw new UsageError('--like changes what a seed draws: leave --script and --corpus out')
+  }
+  if (histories !== undefined && (isOfLayer(profile) || profile === 'sessions')) {
+    throw new UsageError(`--histories needs every write, and the clients of --profile ${profile} record only some`)
+  }
+  if (histories !== undefined && (isShrink(raw) || raw.script !== undefined)) {
+    throw new UsageError('--histories is for the runs of seeds: leave --shrink and --script out')
+  }
+}
+
 function parse(argv: readonly string[]) {
   const text = { type: 'string' } as const
-  const texts = { seed: text, seeds: text, profile: text, bug: text, trace: text, corpus: text }
+  const texts = { seed: text, seeds: text, profile: text, like: text, bug: text, trace: text, corpus: text }
   const ofScripts = { script: text, shrink: { type: 'boolean' }, 'shrink-runs': text } as const
-  return parseOptions(argv, { ...texts, ...ofScripts, help: { type: 'boolean' } })
+  return parseOptions(argv, { ...texts, ...ofScripts, histories: text, help: { type: 'boolean' } })
 }
 
 function parseProfile(text: string): Profile {

@@ -1,8 +1,10 @@
 // `npm run sim`: runs seeds, shows progress and violations on stderr, and ends with one line of key=value on stdout.
 // Exit code 0 if nothing was violated, 1 on a violation or if a long run missed a required bucket, 2 on a wrong command line.
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs'
+import { join } from 'node:path'
 import { textOf } from '../../errors.js'
 import { runSeedGuarded } from './guarded-run.js'
+import { prepareHistories, writeHistory } from './history-file.js'
 import type { SimulationPlan } from '../plan/plan.js'
 import { flagsOf, readScript, runPlan, shrinkSeed } from './script-commands.js'
 import type { SeedResult } from './run-seed.js'
@@ -23,17 +25,21 @@ async function main(argv: readonly string[]): Promise<number> {
   }
   if (options.wantsShrink) return shrink(options)
   const plan = options.scriptFile === undefined ? undefined : withFile('--script', options.scriptFile, readScript)
+  const { historiesTo } = options
+  if (historiesTo !== undefined) prepareHistories(historiesTo)
   const totals = new SimTotals(options.profile)
   const startedMs = performance.now()
   const onResult = (result: SeedResult): void => {
     totals.add(result)
+    if (historiesTo !== undefined && result.history !== undefined)
+      writeHistory(join(historiesTo, historyName(result, options)), result.history)
     if (result.violation !== null) reportViolation(result, options, totals)
     if (totals.seeds % 100 === 0)
       console.error(`${totals.seeds} of ${options.seedCount} seeds, ${totals.violations} violations`)
   }
   if (options.traceFile !== undefined) onResult(await runTraced(options, options.traceFile, plan))
   else if (plan !== undefined) onResult(await runPlan(plan, options.bug))
-  else await runSeeds(options, onResult)
+  else await runSeeds({ ...options, wantsHistory: historiesTo !== undefined }, onResult)
   const { missing } = totals
   console.error(totals.speedLine({ elapsedMs: performance.now() - startedMs, threads: threadsFor(options.seedCount) }))
   console.error(totals.tracesLine)
@@ -44,10 +50,15 @@ async function main(argv: readonly string[]): Promise<number> {
   return totals.violations === 0 && missing.length === 0 ? 0 : 1
 }
 
-async function shrink({ firstSeed: seed, profile, bug, shrinkRuns: maxRuns }: SimArguments): Promise<number> {
+/** Runs that differ get different names. */
+function historyName({ seed }: SeedResult, options: SimArguments): string {
+  return `sim-${seed}${flagsOf(options).replaceAll(/ -*/g, '-')}.ndjson`
+}
+
+async function shrink({ firstSeed: seed, profile, like, bug, shrinkRuns: maxRuns }: SimArguments): Promise<number> {
   const file = `shrunk-${seed}.txt`
   const onProgress = (text: string): void => console.error(text)
-  const { result, script, line } = await shrinkSeed({ seed, profile, bug, maxRuns, file, onProgress })
+  const { result, script, line } = await shrinkSeed({ seed, profile, like, bug, maxRuns, file, onProgress })
   if (script !== null) console.log(script)
   else if (result.check !== null) console.error(`seed ${seed} fails, but its plan alone does not: nothing to shrink`)
   console.log(line)
@@ -75,7 +86,7 @@ function reportViolation({ seed, violation }: SeedResult, options: SimArguments,
 }
 
 async function runTraced(
-  { firstSeed, profile, bug }: SimArguments,
+  { firstSeed, profile, like, bug, historiesTo }: SimArguments,
   file: string,
   plan: SimulationPlan | undefined,
 ): Promise<SeedResult> {
@@ -88,7 +99,8 @@ async function runTraced(
     const onTrace = (line: string): void => {
       if (lines.push(line) >= 1_000) flush()
     }
-    const result = await runSeedGuarded(plan?.seed ?? firstSeed, { profile, bug, onTrace, plan })
+    const wantsHistory = historiesTo !== undefined
+    const result = await runSeedGuarded(plan?.seed ?? firstSeed, { profile, like, bug, wantsHistory, onTrace, plan })
     flush()
     console.error(`traceHash ${result.traceHash}, trace in ${file}`)
     return result

@@ -20,6 +20,11 @@ describe('parseSimArguments', () => {
     [['--profile', 'sunshine'], /unknown --profile 'sunshine'/],
     [['--bug', 'toString'], /unknown --bug 'toString': use .*commit-old-term/],
     [['--trace', 'f', '--seeds', '2'], /--trace writes one run/],
+    [['--like', 'x'], /--like is 'x'/],
+    [['--like', '7', '--profile', 'cluster'], /--like is for the other profiles/],
+    [['--like', '7', '--corpus', 'f'], /--like changes what a seed draws/],
+    [['--histories', 'd', '--profile', 'sessions'], /--histories needs every write/],
+    [['--histories', 'd', '--shrink'], /--histories is for the runs of seeds/],
     [['--speed', '9'], /--speed/],
     [['everything'], /everything/],
   ])('refuses %j and names it', (argv, message) => {

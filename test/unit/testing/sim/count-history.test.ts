@@ -1,0 +1,48 @@
+import { describe, expect, it } from 'vitest'
+import type { CallRecord } from '../../../../src/testing/judge/history.js'
+import { checkLinearizability } from '../../../../src/testing/linearizability/check.js'
+import { countHistory, countModel } from '../../../../src/testing/sim/count-history.js'
+import { runSeed } from '../../../../src/testing/sim/run-seed.js'
+
+function write(commandCount: number, outcome: CallRecord['outcome'], counts: readonly number[] = []): CallRecord {
+  const commands = Array.from({ length: commandCount }, () => new Uint8Array(4))
+  const output = counts.map((count) => ({ count }))
+  return { client: 1, isRead: false, commands, invokedMs: 0, returnedMs: 5, outcome, output } as unknown as CallRecord
+}
+
+function read(count: number, atMs: number, isLocal = false): CallRecord {
+  const times = { invokedMs: atMs, returnedMs: atMs + 1 }
+  return { client: 2, isRead: true, ...times, outcome: 'ok', output: { count }, isLocal } as CallRecord
+}
+
+function verdictOf(...records: readonly CallRecord[]): string {
+  const history = countHistory(records)
+  return checkLinearizability(countModel(history), history).verdict
+}
+
+describe('the history of a simulated run', () => {
+  it('lets a read come before or between the commands of one call, but not miss them afterwards', () => {
+    expect(verdictOf(write(2, 'ok', [1, 2]), read(0, 0), read(1, 2))).toBe('ok')
+    expect(verdictOf(write(2, 'ok', [1, 2]), read(1, 6))).toBe('illegal')
+  })
+
+  it('lets a local read be stale', () => {
+    expect(verdictOf(write(2, 'ok', [1, 2]), read(1, 6, true))).toBe('ok')
+  })
+
+  it.each(['unknown', 'open'] as const)('lets some commands of an %s call take effect late, each once', (outcome) => {
+    expect(verdictOf(write(1, 'ok', [1]), write(3, outcome), read(1, 6), read(3, 9))).toBe('ok')
+    expect(verdictOf(write(1, 'ok', [1]), write(3, outcome), read(5, 9))).toBe('illegal')
+  })
+
+  it('lets no rejected command take effect', () => {
+    expect(verdictOf(write(1, 'rejected'), read(1, 6))).toBe('illegal')
+  })
+
+  it('is linearizable for a real run, and asking for it changes nothing', async () => {
+    const { history = [], traceHash } = await runSeed(12n, { wantsHistory: true })
+    expect(new Set(history.map(({ input }) => input.op))).toEqual(new Set(['get', 'add']))
+    expect(checkLinearizability(countModel(history), history).verdict).toBe('ok')
+    expect(traceHash).toBe((await runSeed(12n)).traceHash)
+  })
+})
