@@ -10,6 +10,8 @@ interface ChaosArguments {
   readonly kinds: readonly FaultKind[]
   readonly breakage: Breakage | null
   readonly keeps: boolean
+  /** Directory for a copy of each history; null for none. */
+  readonly historiesTo: string | null
   /** Even where the run could have networks of its own. */
   readonly wantsProxies: boolean
   readonly wantsHelp: boolean
@@ -17,13 +19,14 @@ interface ChaosArguments {
 
 const MAX_MINUTES = 7 * 24 * 60
 
-export const CHAOS_USAGE: string = `usage: npm run chaos -- [--minutes M] [--seed S] [--fault KIND] [--break NAME] [--keep] [--proxies]
+export const CHAOS_USAGE: string = `usage: npm run chaos -- [--minutes M] [--seed S] [--fault KIND] [--break NAME] [--keep] [--proxies] [--histories DIR]
   --minutes M   how long faults come (default 1); recovering and judging take some time more
   --seed S      of the faults and of what the clients do, 0 to 2^64-1 (default: random); with an odd one the nodes have passwords
   --fault KIND  only this kind; may be given several times (default: all)
   --break NAME  a fault on purpose that the run has to find: ${BREAKAGES.join(', ')}
   --keep        keeps histories, logs and data of a run without a fault, too
   --proxies     cuts links by proxies even where the run could have networks of its own
+  --histories DIR  writes the history of each round there, for npm run judges
 kinds: ${FAULT_KINDS.join(', ')}`
 
 /** @throws UsageError that names the argument and the value */
@@ -36,6 +39,7 @@ export function parseChaosArguments(argv: readonly string[]): ChaosArguments {
     fault: { type: 'string', multiple: true },
     break: text,
     keep: flag,
+    histories: text,
     proxies: flag,
     help: flag,
   })
@@ -45,6 +49,7 @@ export function parseChaosArguments(argv: readonly string[]): ChaosArguments {
     kinds: given.fault === undefined ? FAULT_KINDS : given.fault.map((name) => oneOf(FAULT_KINDS, '--fault', name)),
     breakage: given.break === undefined ? null : oneOf(BREAKAGES, '--break', given.break),
     keeps: given.keep ?? false,
+    historiesTo: given.histories ?? null,
     wantsProxies: given.proxies ?? false,
     wantsHelp: given.help ?? false,
   }

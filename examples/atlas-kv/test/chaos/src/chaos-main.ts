@@ -3,17 +3,19 @@
 import { randomBytes } from 'node:crypto'
 import { constants } from 'node:os'
 import { UsageError } from '../../../../../dist/testing/base/command-line.js'
+import { prepareHistories } from '../../../../../dist/testing/sim/history-file.js'
 import { CHAOS_USAGE, parseChaosArguments } from './chaos-arguments.js'
 import { type ChaosResult, runChaos } from './chaos-run.js'
 import { openStage } from './cluster/stage.js'
 import { isIsolated, runIsolated, whyNotIsolated } from './network/isolation.js'
 
 async function main(argv: readonly string[]): Promise<number> {
-  const { minutes, seed: given, kinds, breakage, keeps, wantsProxies, wantsHelp } = parseChaosArguments(argv)
+  const { minutes, seed: given, keeps, wantsProxies, wantsHelp, ...run } = parseChaosArguments(argv)
   if (wantsHelp) {
     console.log(CHAOS_USAGE)
     return 0
   }
+  if (run.historiesTo !== null) prepareHistories(run.historiesTo)
   if (!isIsolated() && !wantsProxies) {
     const obstacle = whyNotIsolated()
     if (obstacle === null) return await runIsolated()
@@ -27,7 +29,7 @@ async function main(argv: readonly string[]): Promise<number> {
   console.log(`seed=${seed} minutes=${minutes} passwords=${stage.logins.length > 0 ? 'yes' : 'no'}`)
   let holds = false
   try {
-    const result = await runChaos({ seed, forMs: minutes * 60_000, kinds, breakage, stage, onLine: console.log })
+    const result = await runChaos({ ...run, seed, forMs: minutes * 60_000, stage, onLine: console.log })
     holds = isFaultless(result)
     console.log(reportOf(result))
   } finally {

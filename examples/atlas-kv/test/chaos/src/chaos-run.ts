@@ -1,14 +1,16 @@
 // A whole run: the cluster, its clients, rounds of faults, and the verdict on all that the clients were told.
 import { appendFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { SimulationRandom } from '../../../../../dist/testing/base/prng.js'
+import { writeHistory } from '../../../../../dist/testing/sim/history-file.js'
 import { ChaosCluster } from './cluster/chaos-cluster.js'
 import type { Member } from './cluster/member.js'
 import type { Stage } from './cluster/stage.js'
 import { inflict } from './faults/inflict.js'
 import { type FaultKind, type PlannedFault, planRound } from './faults/plan.js'
 import { dataOf, differences, finalDataOf } from './judge/final-data.js'
-import type { Verdict } from './judge/judge.js'
+import { readHistory } from './judge/history.js'
+import { type FinalData, type Verdict, withFinalReads } from './judge/judge.js'
 import { judgeOnThread } from './judge/judge-thread.js'
 import { Load } from './load/load.js'
 import { RespCaller } from './load/resp-caller.js'
@@ -26,6 +28,8 @@ export interface ChaosOptions {
   /** Null: everything is as it should be. */
   readonly breakage: Breakage | null
   readonly stage: Stage
+  /** Directory for a copy of each history; null for none. */
+  readonly historiesTo: string | null
   /** Hears what happens, line by line. */
   readonly onLine: (line: string) => void
 }
@@ -58,6 +62,8 @@ class ChaosRun {
   readonly #faults = new Map<FaultKind, number>()
   readonly #problems: string[] = []
   readonly #rounds: Round[] = []
+  /** What the nodes hold in the end, by the path of a round's history. */
+  readonly #finals = new Map<string, readonly FinalData[]>()
   readonly #verdicts: Promise<void>[] = []
   readonly #totals = { illegal: 0, undecided: 0, lost: 0 }
 
@@ -99,6 +105,7 @@ class ChaosRun {
     if (this.#totals.illegal === 0 && !this.#cluster.hasLostNode) {
       await this.#compareData().catch((error: unknown) => this.#problem(String(error)))
     }
+    await this.#copyHistories()
     for (const text of load.tally.surprises) this.#problem(text)
     return { load: summary, faults: this.#faults, ...this.#totals, problems: this.#problems }
   }
@@ -177,7 +184,18 @@ class ChaosRun {
     const atMs = performance.now()
     for (const { keys, history } of this.#rounds) {
       const finals = all.map(({ member, data }) => finalDataOf(member.id, data, { prefix: keys.prefix, atMs }))
+      this.#finals.set(history.path, finals)
       this.#note(await judgeOnThread(history.path, finals))
+    }
+  }
+
+  /** With the reads at the end, so that another judge sees a lost write, too. */
+  async #copyHistories(): Promise<void> {
+    const { historiesTo, seed } = this.#options
+    if (historiesTo === null) return
+    for (const { path } of this.#rounds.map(({ history }) => history)) {
+      const history = withFinalReads(await readHistory(path), this.#finals.get(path) ?? [])
+      writeHistory(join(historiesTo, `chaos-${seed}-${basename(path)}`), history)
     }
   }
 

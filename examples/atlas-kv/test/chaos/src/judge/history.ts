@@ -31,6 +31,7 @@ export async function readHistory(path: string): Promise<readonly ChaosOperation
   const lines = (await readFile(path, 'utf8')).split('\n').filter((line) => line !== '')
   return lines.map((line) => {
     const operation = JSON.parse(line) as ChaosOperation & { readonly returnedMs: number | null }
+    if (typeof operation.input?.op !== 'string') throw new TypeError(`this is no operation: ${line.slice(0, 80)}`)
     return { ...operation, returnedMs: operation.returnedMs ?? Number.POSITIVE_INFINITY }
   })
 }

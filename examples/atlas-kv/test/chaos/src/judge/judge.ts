@@ -40,7 +40,7 @@ export function judge(history: readonly ChaosOperation[], finals: readonly Final
   for (const operations of byObject(history).values()) {
     const model = modelFor(operations)
     const options = { timeoutMs: MOST_MS }
-    const closed = [...operations, ...finals.map((data) => finalRead(operations, data))]
+    const closed = withFinalReads(operations, finals)
     const { verdict: result, failure } = checkLinearizability(model, closed, options)
     if (result === 'undecided') verdict.undecided += 1
     if (failure === null) continue
@@ -49,6 +49,15 @@ export function judge(history: readonly ChaosOperation[], finals: readonly Final
     verdict[isLost ? 'lost' : 'illegal'] += 1
   }
   return verdict
+}
+
+/** The history, and after it a read of each of its objects from what each node holds in the end. */
+export function withFinalReads(
+  history: readonly ChaosOperation[],
+  finals: readonly FinalData[],
+): readonly ChaosOperation[] {
+  const objects = [...byObject(history).values()]
+  return [...history, ...objects.flatMap((operations) => finals.map((data) => finalRead(operations, data)))]
 }
 
 function byObject(history: readonly ChaosOperation[]): ReadonlyMap<string, readonly ChaosOperation[]> {

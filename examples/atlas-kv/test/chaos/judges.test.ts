@@ -1,0 +1,31 @@
+// What `npm run judges` does without Go: it plants faults, and counts verdicts.
+import { expect, test } from 'vitest'
+import { SimulationRandom } from '../../../../src/testing/base/prng.js'
+import { correctHistory } from '../../../../src/testing/linearizability/bench-history.js'
+import { type Decision, ourDecision } from './src/judges/both-judges.js'
+import { CHANGES, changed } from './src/judges/changes.js'
+import { Comparison } from './src/judges/comparison.js'
+
+test.each(CHANGES.filter(({ isIllegal }) => isIllegal))('one $name makes a good history illegal', (change) => {
+  for (let seed = 1n; seed <= 10n; seed++) {
+    const random = new SimulationRandom(seed)
+    const good = correctHistory(random, { operationCount: 80, keyCount: 2, clientCount: 4, unknownRatio: 0.03 })
+    const bad = changed(good, change, random) ?? []
+    expect(bad.filter((call, at) => call !== good[at])).toHaveLength(1)
+    expect([ourDecision(good).verdict, ourDecision(bad).verdict], `seed ${seed}`).toEqual(['ok', 'illegal'])
+  }
+})
+
+test.each([
+  ['illegal', 'illegal', 'illegal', true, 'agreed=1 disagreed=0 undecided=0 wrong=0'],
+  ['ok', 'illegal', null, false, 'agreed=0 disagreed=1 undecided=0 wrong=0'],
+  ['ok', 'ok', 'illegal', false, 'agreed=1 disagreed=0 undecided=0 wrong=1'],
+  ['undecided', 'undecided', 'ok', false, 'agreed=0 disagreed=0 undecided=1 wrong=0'],
+] as const)('%s and %s, where %s is expected, holds: %s', (ours, porcupine, expected, holds, counts) => {
+  const comparison = new Comparison()
+  const decision = (verdict: Decision['verdict']): Decision => ({ verdict, ms: 1 })
+  const decisions = { ours: decision(ours), porcupine: decision(porcupine) }
+  expect(comparison.add({ origin: '', kind: '', history: [], expected }, decisions)).toBe(holds)
+  expect(comparison.holds).toBe(holds)
+  expect(comparison.report).toContain(counts)
+})

@@ -1,0 +1,78 @@
+// The Go models on small histories whose verdict follows from the meaning of the operations. Skipped without Go.
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { writeHistory } from '../../../../src/testing/sim/history-file.js'
+import type { ChaosInput, ChaosOutput } from './src/judge/operations.js'
+import { buildPorcupine, ourDecision } from './src/judges/both-judges.js'
+import type { Calls } from './src/judges/changes.js'
+
+type Step = readonly [input: ChaosInput, told: ChaosOutput | typeof UNKNOWN | typeof REJECTED]
+const UNKNOWN = Symbol()
+const REJECTED = Symbol()
+
+/** Each call ends a millionth of a millisecond before the next begins, so a judge that rounds times takes them for concurrent. */
+function inTurn(steps: readonly Step[]): Calls {
+  return steps.map(([input, told], at) => {
+    const call = { client: at, input, invokedMs: 2e-6 * at, returnedMs: 2e-6 * at + 1e-6 }
+    if (told === UNKNOWN) return { ...call, outcome: 'unknown', returnedMs: Number.POSITIVE_INFINITY }
+    return told === REJECTED ? { ...call, outcome: 'rejected' } : { ...call, outcome: 'ok', output: told }
+  })
+}
+
+const key = 'k'
+const get = { op: 'get', key } as const
+const set = { op: 'set', key, value: 'a' } as const
+const one = { op: 'add', key, by: 1 } as const
+const claim = { op: 'cas', key, from: null, to: 'b' } as const
+const both = { op: 'transaction', group: 'g', expects: { k: null }, steps: [set, { ...one, key: 'n' }] } as const
+const look = { ...both, expects: {}, steps: [get, { ...get, key: 'n' }] } as const
+
+// biome-ignore format: a history a line
+const CASES: readonly (readonly [verdict: string, name: string, ...Step[]])[] = [
+  ['illegal', 'a stale read', [set, 'OK'], [get, null]],
+  ['ok', 'an unknown write that comes late', [set, UNKNOWN], [get, null], [get, 'a']],
+  ['ok', 'an unknown write that never comes', [set, UNKNOWN], [claim, true], [get, 'b']],
+  ['illegal', 'an unknown write before its invocation', [get, 'a'], [set, UNKNOWN]],
+  ['illegal', 'an unknown write that comes twice', [set, UNKNOWN], [{ op: 'del', key }, 1], [get, 'a']],
+  ['illegal', 'a rejected write that is seen', [set, REJECTED], [get, 'a']],
+  ['illegal', 'an unknown cas that cannot have matched', [set, true], [claim, UNKNOWN], [get, 'b']],
+  ['illegal', 'a del that finds what is not there', [{ op: 'del', key }, 1]],
+  ['ok', 'an add to a text', [set, 'OK'], [one, null], [get, 'a']],
+  ['ok', 'unknown adds that come one by one', [one, UNKNOWN], [one, UNKNOWN], [get, '1'], [one, 3]],
+  ['illegal', 'an unknown add that comes twice', [one, UNKNOWN], [get, 1], [one, 3]],
+  ['illegal', 'an unknown add before its invocation', [get, 1], [one, UNKNOWN]],
+  ['illegal', 'a count that goes back', [one, UNKNOWN], [get, 1], [get, null]],
+  ['ok', 'an unknown transaction', [both, UNKNOWN], [look, [null, null]], [look, ['a', '1']], [both, null]],
+  ['illegal', 'half a transaction', [both, UNKNOWN], [look, ['a', null]]],
+  ['illegal', 'a transaction that ignores its condition', [both, ['OK', 1]], [both, ['OK', 2]]],
+  ['illegal', 'a transaction that is refused for nothing', [both, null]],
+]
+
+describe.skipIf(spawnSync('go', ['version']).error !== undefined)('Porcupine, where Go is installed', () => {
+  let directory: string
+  let porcupine: ReturnType<typeof buildPorcupine>
+  beforeAll(() => {
+    directory = mkdtempSync(join(tmpdir(), 'helios-porcupine-'))
+    porcupine = buildPorcupine(directory)
+  })
+  afterAll(() => rmSync(directory, { recursive: true }))
+
+  function verdictOf(history: Calls): string {
+    const file = join(directory, 'history.ndjson')
+    writeHistory(file, history)
+    return porcupine(file).verdict
+  }
+
+  for (const [verdict, name, ...steps] of CASES) {
+    test(`says ${verdict} to ${name}, as our checker does`, () => {
+      expect([verdictOf(inTurn(steps)), ourDecision(inTurn(steps)).verdict]).toEqual([verdict, verdict])
+    })
+  }
+
+  test('refuses an operation that it has no model for', () => {
+    expect(() => verdictOf(inTurn([[{ op: 'append', key } as never, null]]))).toThrow(/operation 1: op is "append"/)
+  })
+})

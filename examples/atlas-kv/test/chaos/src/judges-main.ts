@@ -1,0 +1,66 @@
+// `npm run judges`: our checker and Porcupine decide the same histories. Ends with a table and a line of key=value on stdout. Exit code 0
+// if they agree on all and no known verdict is missed, 1 if not, 2 for a wrong command line.
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { textOf } from '../../../../../dist/errors.js'
+import { parseCount, parseOptions, parseSeed, UsageError } from '../../../../../dist/testing/base/command-line.js'
+import { writeHistory } from '../../../../../dist/testing/sim/history-file.js'
+import { buildPorcupine, ourDecision } from './judges/both-judges.js'
+import { type Case, drawnCases, recordedCases } from './judges/cases.js'
+import { Comparison } from './judges/comparison.js'
+
+const USAGE = `usage: npm run judges -- [--count N] [--seed S] [--histories DIR]
+  --count N        how many histories (default 1000, or all with --histories)
+  --seed S         the first seed of the simulator, and of the changes (default 1)
+  --histories DIR  judge what npm run sim or npm run chaos wrote there with this flag`
+
+const MAX_COUNT = 1_000_000
+const WORK = fileURLToPath(new URL('../../../../../data/judges', import.meta.url))
+
+async function main(argv: readonly string[]): Promise<number> {
+  const text = { type: 'string' } as const
+  const given = parseOptions(argv, { count: text, seed: text, histories: text, help: { type: 'boolean' } })
+  if (given.help === true) {
+    console.log(USAGE)
+    return 0
+  }
+  const { histories } = given
+  const seed = parseSeed(given.seed ?? '1')
+  const usual = histories === undefined ? 1_000 : MAX_COUNT
+  const count = parseCount('--count', given.count ?? String(usual), { most: MAX_COUNT })
+  const comparison = await compare(histories === undefined ? drawnCases(seed) : recordedCases(histories, seed), count)
+  console.log(comparison.report)
+  return comparison.holds ? 0 : 1
+}
+
+/** One judge works at a time, so that neither slows the other down. */
+async function compare(cases: AsyncIterable<Case>, count: number): Promise<Comparison> {
+  mkdirSync(WORK, { recursive: true })
+  const porcupineDecision = buildPorcupine(WORK)
+  const directory = mkdtempSync(join(WORK, 'run-'))
+  const comparison = new Comparison()
+  for await (const each of cases) {
+    const file = join(directory, `${comparison.historyCount + 1}.ndjson`)
+    writeHistory(file, each.history)
+    const porcupine = porcupineDecision(file)
+    const ours = ourDecision(each.history)
+    const verdicts = `${each.origin} (${each.kind}): ours ${ours.verdict}, Porcupine ${porcupine.verdict}`
+    if (comparison.add(each, { ours, porcupine })) {
+      rmSync(file)
+      if (each.kind === 'recorded' && ours.verdict === 'illegal') console.error(verdicts)
+    } else console.error(`${verdicts}, expected ${each.expected ?? 'the same'}; the history is in ${file}`)
+    if (comparison.historyCount % 100 === 0) console.error(`${comparison.historyCount} histories`)
+    if (comparison.historyCount === count) break
+  }
+  if (comparison.holds) rmSync(directory, { recursive: true })
+  return comparison
+}
+
+try {
+  process.exitCode = await main(process.argv.slice(2))
+} catch (error) {
+  const isUsage = error instanceof UsageError
+  console.error(isUsage ? `${error.message}\n${USAGE}` : `judges: ${textOf(error)}`)
+  process.exitCode = isUsage ? 2 : 1
+}

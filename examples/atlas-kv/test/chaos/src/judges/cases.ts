@@ -1,0 +1,67 @@
+// The histories that both judges get: each source as it is, and then with one operation changed.
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { textOf } from '../../../../../../dist/errors.js'
+import { UsageError } from '../../../../../../dist/testing/base/command-line.js'
+import { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
+import { correctHistory } from '../../../../../../dist/testing/linearizability/bench-history.js'
+import { runSeed } from '../../../../../../dist/testing/sim/run-seed.js'
+import { readHistory } from '../judge/history.js'
+import { type Calls, CHANGES, changed } from './changes.js'
+
+export interface Case {
+  /** Where it is from, in words that let a reader make it again. */
+  readonly origin: string
+  /** Its row in the table. */
+  readonly kind: string
+  readonly history: Calls
+  /** Null if it isn't known beforehand. */
+  readonly expected: 'ok' | 'illegal' | null
+}
+
+const GENERATED = { operationCount: 500, keyCount: 4, clientCount: 5, unknownRatio: 0.03 }
+
+/** Without end: for each seed a run of the simulator and a generated history of a store, each followed by a changed copy. */
+export async function* drawnCases(firstSeed: bigint): AsyncGenerator<Case> {
+  for (let seed = firstSeed; ; seed++) {
+    const random = new SimulationRandom(seed)
+    const { history = [], violation } = await runSeed(seed, { wantsHistory: true })
+    if (violation !== null) throw new Error(`npm run sim -- --seed ${seed} --seeds 1 finds a violation: ${violation}`)
+    const sources = { simulated: history, generated: correctHistory(random.fork('store'), GENERATED) }
+    const at = Number(seed % BigInt(CHANGES.length))
+    for (const [kind, calls] of Object.entries(sources)) {
+      const source = { origin: `seed ${seed}`, kind, history: calls, expected: 'ok' } as const
+      yield source
+      yield* copiesOf(source, CHANGES.slice(at, at + 1), random.fork(kind))
+    }
+  }
+}
+
+/** Each file of the directory, followed by a copy for each change. @throws UsageError if there is none, or one can't be read */
+export async function* recordedCases(directory: string, seed: bigint): AsyncGenerator<Case> {
+  const names = await orUsageError(directory, () => readdirSync(directory).filter((name) => name.endsWith('.ndjson')))
+  if (names.length === 0) throw new UsageError(`--histories ${directory} has no files *.ndjson`)
+  for (const name of names.sort()) {
+    const origin = join(directory, name)
+    const history = await orUsageError(origin, () => readHistory(origin))
+    const source = { origin, kind: 'recorded', history, expected: null }
+    yield source
+    yield* copiesOf(source, CHANGES, new SimulationRandom(seed).fork(name))
+  }
+}
+
+function* copiesOf(source: Case, changes: typeof CHANGES, random: SimulationRandom): Generator<Case> {
+  for (const change of changes) {
+    const history = changed(source.history, change, random)
+    const kind = `${source.kind}, ${change.name}`
+    if (history !== null) yield { ...source, kind, history, expected: change.isIllegal ? 'illegal' : null }
+  }
+}
+
+async function orUsageError<T>(path: string, read: () => T | Promise<T>): Promise<T> {
+  try {
+    return await read()
+  } catch (error) {
+    throw new UsageError(`--histories: ${path} can't be read: ${textOf(error)}`)
+  }
+}

@@ -1,0 +1,68 @@
+// Counts what the two judges decided, by kind of history, and says whether that is an agreement.
+import type { Decision } from './both-judges.js'
+import type { Case } from './cases.js'
+
+interface Decisions {
+  readonly ours: Decision
+  readonly porcupine: Decision
+}
+
+const JUDGES = ['ours', 'porcupine'] as const
+
+export class Comparison {
+  readonly #byKind = new Map<string, Decisions[]>()
+  readonly #counts = { histories: 0, operations: 0, agreed: 0, disagreed: 0, undecided: 0, wrong: 0 }
+
+  /** Returns false for a case that somebody has to look at. */
+  add({ kind, history, expected }: Case, decisions: Decisions): boolean {
+    const verdicts = JUDGES.map((name) => decisions[name].verdict)
+    const isSame = verdicts[0] === verdicts[1]
+    const result = verdicts.includes('undecided') ? 'undecided' : isSame ? 'agreed' : 'disagreed'
+    // Two judges that let everything pass would agree, too.
+    const isWrong = expected !== null && verdicts.includes(expected === 'ok' ? 'illegal' : 'ok')
+    const row = this.#byKind.get(kind) ?? []
+    row.push(decisions)
+    this.#byKind.set(kind, row)
+    this.#counts.histories += 1
+    this.#counts.operations += history.length
+    this.#counts[result] += 1
+    if (isWrong) this.#counts.wrong += 1
+    return result === 'agreed' && !isWrong
+  }
+
+  get historyCount(): number {
+    return this.#counts.histories
+  }
+
+  get holds(): boolean {
+    const { histories, agreed, wrong } = this.#counts
+    return agreed === histories && wrong === 0
+  }
+
+  /** A table in Markdown, and a last line of key=value. */
+  get report(): string {
+    const kinds = [...this.#byKind].sort(([one], [other]) => (one < other ? -1 : 1))
+    const rows = kinds.map(([kind, all]) => {
+      const cells = JUDGES.flatMap((name) => [countOf(all, name, 'ok'), countOf(all, name, 'illegal'), msOf(all, name)])
+      return `| ${[kind, all.length, ...cells].join(' | ')} |`
+    })
+    const all = kinds.flatMap(([, decisions]) => decisions)
+    const sums = { ...this.#counts, oursMs: msOf(all, 'ours'), porcupineMs: msOf(all, 'porcupine') }
+    return [
+      '| histories | count | ours: ok | illegal | ms | Porcupine: ok | illegal | ms |',
+      '|---|---:|---:|---:|---:|---:|---:|---:|',
+      ...rows,
+      Object.entries(sums)
+        .map(([name, value]) => `${name}=${value}`)
+        .join(' '),
+    ].join('\n')
+  }
+}
+
+function countOf(all: readonly Decisions[], name: keyof Decisions, verdict: Decision['verdict']): number {
+  return all.filter((decisions) => decisions[name].verdict === verdict).length
+}
+
+function msOf(all: readonly Decisions[], name: keyof Decisions): number {
+  return Math.round(all.reduce((sum, decisions) => sum + decisions[name].ms, 0))
+}
