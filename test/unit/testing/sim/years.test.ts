@@ -1,0 +1,148 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { PlanRecorder } from '../../../../src/testing/plan/plan-recorder.js'
+import { runSeed, type SeedResult } from '../../../../src/testing/sim/run-seed.js'
+import type { SeedOrder } from '../../../../src/testing/sim/seed-thread.js'
+import { parseSimArguments } from '../../../../src/testing/sim/sim-arguments.js'
+import { checkContinues, withParts } from '../../../../src/testing/sim/years/page.js'
+import { fileOf, loadPart, partsIn, savePart } from '../../../../src/testing/sim/years/part-file.js'
+import {
+  countRun,
+  MAX_FINDINGS,
+  MAX_LEADS,
+  newPart,
+  type Part,
+  replayOf,
+  takeBatch,
+} from '../../../../src/testing/sim/years/part.js'
+import { parseYearsArguments } from '../../../../src/testing/sim/years/years-arguments.js'
+import { PROFILES } from '../../../../src/testing/swarm/swarm.js'
+
+const directory = mkdtempSync(join(tmpdir(), 'helios-years-'))
+afterAll(() => rmSync(directory, { recursive: true }))
+
+const fresh = (number = 3, commit = 'abc'): Part => newPart({ number, commit, bug: null })
+const allNew = ({ seed }: SeedOrder) => ({ coverage: { [`bucket${seed}`]: 1 } })
+
+/** Each run takes an hour, with 20 faults and 300 calls. */
+function runBatch(part: Part, more: (order: SeedOrder) => Partial<SeedResult> = () => ({})): readonly SeedOrder[] {
+  const orders = takeBatch(part)
+  const usual = { events: 1, simulatedMs: 3_600_000, faults: 20, calls: 300, traceHash: '', coverage: {} }
+  for (const order of orders)
+    countRun(part, order, { ...usual, seed: order.seed, violation: null, check: null, ...more(order) })
+  return orders
+}
+
+describe('a part of the long search', () => {
+  it('takes each seed of its range once, and the profiles in turn', () => {
+    const part = fresh()
+    const orders = [...runBatch(part, allNew), ...runBatch(part), ...runBatch(part)]
+    expect(orders.map(({ seed }) => seed)).toEqual(orders.map((_, at) => 3_000_000_000n + BigInt(at)))
+    const unguided = orders.filter((_, at) => at < 64 || at % 2 === 0)
+    expect(unguided.map(({ profile }) => profile)).toEqual(unguided.map((_, at) => PROFILES[at % PROFILES.length]))
+  })
+
+  it('spends 32 runs on a new bucket, 8 on a count of twice the record, and none on less', () => {
+    const part = fresh()
+    const followUpsAfter = (count: number): number => {
+      const first = runBatch(part, ({ profile }) => ({ coverage: profile === 'lease' ? { rare: count } : {} }))
+      const { seed } = first.find(({ profile }) => profile === 'lease') as SeedOrder
+      return [...runBatch(part), ...runBatch(part)].filter(({ like, profile }) => like === seed && profile === 'lease')
+        .length
+    }
+    expect([4, 7, 8].map(followUpsAfter)).toEqual([32, 0, 8])
+  })
+
+  it('prints for each run a command that is the same run', () => {
+    const part = fresh()
+    for (const order of [...runBatch(part, allNew), ...runBatch(part), ...runBatch(part)]) {
+      const { firstSeed, profile, like, bug } = parseSimArguments(replayOf(order).split(' ').slice(4))
+      expect({ seed: firstSeed, profile, like, bug }).toEqual(order)
+    }
+  })
+
+  it('follows a lead with its settings and other faults', async () => {
+    const [lead, followUp] = [new PlanRecorder(), new PlanRecorder()]
+    await runSeed(2n, { recorder: lead })
+    await runSeed(5n, { like: 2n, recorder: followUp })
+    expect(followUp.plan?.settings.shape).toEqual(lead.plan?.settings.shape)
+    expect(followUp.plan?.faults).not.toEqual(lead.plan?.faults)
+  })
+
+  it('counts every violation, and bounds what it keeps', () => {
+    const part = fresh()
+    for (let batch = 0; batch < 2; batch++) runBatch(part, allNew)
+    expect(part.leads).toHaveLength(MAX_LEADS)
+    for (let batch = 0; batch < 2; batch++) runBatch(part, () => ({ violation: 'two leaders' }))
+    expect([part.sums.violations, part.findings.length]).toEqual([128, MAX_FINDINGS])
+  })
+
+  it('goes on from its file as if it had never stopped', () => {
+    const part = fresh()
+    runBatch(part, allNew)
+    const file = fileOf(directory, part)
+    savePart(file, part)
+    const resumed = loadPart(file) as Part
+    expect(runBatch(resumed, allNew)).toEqual(runBatch(part, allNew))
+    expect(resumed).toEqual(part)
+  })
+
+  it('refuses a file that was changed, and keeps a part with a seeded bug off the page', () => {
+    const part = newPart({ number: 9, commit: 'abc', bug: 'any-log-may-lead' })
+    const file = fileOf(directory, part)
+    savePart(file, part)
+    expect(partsIn(directory).map(({ number }) => number)).not.toContain(9)
+    writeFileSync(file, readFileSync(file, 'utf8').replace('"runs":0', '"runs":5'))
+    expect(() => loadPart(file)).toThrow(/damaged or was edited/)
+  })
+})
+
+describe('the page of years', () => {
+  const EMPTY = 'above\n<!-- begin: npm run years -->\n<!-- end: npm run years -->\nbelow\n'
+  const after = (batches: number, part: Part): Part => {
+    for (let batch = 0; batch < batches; batch++) runBatch(part)
+    return part
+  }
+
+  it('keeps the lines of other machines, and counts a part once however often it is written', () => {
+    const first = withParts(EMPTY, [after(1, fresh(2, 'def')), after(1, fresh(1))])
+    const page = withParts(first, [after(2, fresh(1))])
+    expect(page.split('\n').slice(4)).toEqual([
+      '| 1 | `abc` | 128 | 128 | 2,560 | 38,400 | 0 |',
+      '| 2 | `def` | 64 | 64 | 1,280 | 19,200 | 0 |',
+      '| all | | 192 | 192 | 3,840 | 57,600 | 0 |',
+      '',
+      'That is 0.02 simulated years.',
+      '<!-- end: npm run years -->',
+      'below',
+      '',
+    ])
+    expect(withParts(page, [after(1, fresh(1))])).toBe(page)
+  })
+
+  it('refuses runs that it has counted, and a line that it cannot read', () => {
+    const page = withParts(EMPTY, [after(1, fresh(1))])
+    checkContinues(page, after(1, fresh(1)))
+    expect(() => checkContinues(page, fresh(1))).toThrow(/has 64 runs of part 1, and this machine 0/)
+    expect(() => withParts(page, [after(2, fresh(1, 'def'))])).toThrow(/part 1 for commit abc/)
+    expect(() => withParts(page.replace('1,280', 'many'), [])).toThrow(/restore this line/)
+    expect(() => withParts('', [])).toThrow(/no lines/)
+  })
+
+  it('is in the docs as the command writes it', () => {
+    const page = readFileSync(new URL('../../../../docs/internals/years.md', import.meta.url), 'utf8')
+    expect(withParts(page, [])).toBe(page)
+  })
+})
+
+it.each([
+  [[], /--part is missing/],
+  [['--part', '0'], /--part is '0'/],
+  [['--part', '1', '--hours', '8h'], /--hours is '8h'/],
+  [['--part', '1', '--bug', '../x'], /unknown --bug/],
+  [['--sum', '--hours', '1'], /leave --hours out/],
+])('npm run years refuses %j', (argv, message) => {
+  expect(() => parseYearsArguments(argv)).toThrow(message)
+})
