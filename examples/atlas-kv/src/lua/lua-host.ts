@@ -1,5 +1,5 @@
 // The functions that scripts call and that aren't written in Lua. Each is a pure function of its arguments and of the data.
-import type { LuaExports } from './lua-module.js'
+import { type LuaExports, UPVALUE } from './lua-module.js'
 import type { LuaValues, ScriptAnswer } from './lua-values.js'
 import { HOST_FUNCTIONS } from './prelude.js'
 import { sha1 } from './sha1.js'
@@ -14,8 +14,6 @@ export interface ScriptCalls {
 
 /** For each byte. */
 const HASH_STEPS = 0.25
-/** Where Lua keeps the number of the function that it calls. */
-const UPVALUE = -10003
 const NO_ARGUMENT = 'ERR Please specify at least one argument for this redis lib call'
 const WRONG_ARGUMENT = 'ERR Lua redis lib command arguments must be strings or integers'
 

@@ -1,13 +1,16 @@
 // Runs scripts so that each run has the same result on every node: it begins with the same memory, whatever ran before, counts its
 // steps, and sees nothing but its arguments and what its calls answer. Memory is put back, so nothing is left of a script, either.
+import { AnswerReader } from './answer-reader.js'
+import type { Edition } from './edition.js'
 import { librariesOf } from './libraries/libraries.js'
 import { LuaHost, type ScriptCalls } from './lua-host.js'
-import { addFunction, type LuaExports, luaInstance } from './lua-module.js'
+import { addFunction, GLOBALS, type LuaExports, luaInstance, REGISTRY } from './lua-module.js'
 import { BeyondLimit, LuaValues, type ScriptAnswer } from './lua-values.js'
 import { HOST_FUNCTIONS, PRELUDE } from './prelude.js'
 import { sha1 } from './sha1.js'
 import { readShebang } from './shebang.js'
 import { webAssembly } from './web-assembly.js'
+import { WideFunctions } from './wide-functions.js'
 
 /** Rounds of loops and calls that a script may take: 50 to 150 ms, in which the node does nothing else. */
 const RUN_STEPS = 5_000_000
@@ -22,7 +25,6 @@ const STACK = 40_000
 const BREAK_AT = 26_556
 /** Of scripts, and of the code around them, in errors. */
 const [NAME, OWN_NAME] = ['@user_script', '@atlas']
-const [REGISTRY, GLOBALS] = [-10000, -10002]
 /** Places in the registry. */
 const [HANDLER, SCRIPT] = [1, 2]
 const NO_MEMORY = 4
@@ -39,6 +41,7 @@ export interface LuaProgram extends Image {
   readonly sha: string
   /** Whether it says itself that it writes nothing. */
   readonly isReadOnly: boolean
+  readonly edition: Edition
 }
 
 export interface ScriptRun extends ScriptCalls {
@@ -60,6 +63,7 @@ export class LuaMachine {
   readonly #memory = new Uint8Array(this.#lua.memory.buffer)
   readonly #values: LuaValues
   readonly #host: LuaHost
+  readonly #wide: WideFunctions
   /** Where the heap begins, and the stack, which grows down from there. */
   readonly #heapAt: number
   readonly #state: number
@@ -68,6 +72,7 @@ export class LuaMachine {
   /** Without a script. */
   readonly #empty: Image
   #run: ScriptRun | null = null
+  #edition: Edition = 1
   #answer: ScriptAnswer = null
 
   constructor() {
@@ -82,6 +87,7 @@ export class LuaMachine {
     lua.luaL_openlibs(state)
     this.#main = addFunction(lua, (caller) => this.#runMain(caller))
     this.#serve = addFunction(lua, (caller) => this.#host.serve(caller))
+    this.#wide = new WideFunctions(lua, this.#values)
     this.#read(PRELUDE, OWN_NAME)
     for (const at of HOST_FUNCTIONS.keys()) this.#pushHostFunction(at)
     if (lua.lua_pcall(state, HOST_FUNCTIONS.length, 1, 0) !== 0) throw new Error(this.#message())
@@ -92,16 +98,18 @@ export class LuaMachine {
   }
 
   /** Returns Redis's text for what is wrong with a script. */
-  load(text: Uint8Array): LuaProgram | string {
+  load(text: Uint8Array, edition: Edition): LuaProgram | string {
     const lua = this.#lua
     const shebang = readShebang(text)
     if (typeof shebang === 'string') return shebang
     this.#begin(this.#empty, LOAD_STEPS)
     try {
-      for (const library of librariesOf(shebang.code)) this.#open(library)
+      for (const library of librariesOf(shebang.code, edition)) this.#open(library)
+      // After the libraries, which keep the faster originals: their integers fit.
+      if (edition > 1) this.#wide.install(this.#state)
       if (this.#read(shebang.code, NAME) !== 0) return `ERR Error compiling script (new function): ${this.#message()}`
       lua.lua_rawseti(this.#state, REGISTRY, SCRIPT)
-      return { sha: sha1(text), isReadOnly: shebang.isReadOnly, ...this.#capture() }
+      return { sha: sha1(text), isReadOnly: shebang.isReadOnly, edition, ...this.#capture() }
     } catch (error) {
       if (!isLimit(error)) throw error
       return 'ERR Error compiling script (new function): it is too large'
@@ -112,6 +120,7 @@ export class LuaMachine {
     const lua = this.#lua
     this.#begin(program, RUN_STEPS)
     this.#run = run
+    this.#edition = program.edition
     this.#host.calls = run
     let stopped: string | null = null
     try {
@@ -146,7 +155,8 @@ export class LuaMachine {
     lua.lua_rawgeti(state, REGISTRY, SCRIPT)
     const status = lua.lua_pcall(state, 0, 1, 1)
     if (status === NO_MEMORY) return lua.lua_error(state)
-    this.#answer = status === 0 ? this.#values.answer(state, maxAnswerBytes) : this.#values.failure(state)
+    if (status !== 0) this.#answer = this.#values.failure(state)
+    else this.#answer = new AnswerReader(lua, this.#values, { state, maxAnswerBytes, edition: this.#edition }).read()
     return 0
   }
 

@@ -1,8 +1,8 @@
 // Lua 5.1 as a WebAssembly module, the same bytes on every node.
 //
 // WHEN THE INTERPRETER CHANGES, or the way in which its steps are counted, or the Lua code around it, entries of the log that were
-// written before mean something else on nodes that run them after. That needs a new version of the state machine, and the old
-// interpreter beside the new one until every log has a snapshot behind the change: see docs/how-to/deploy-a-new-version.md.
+// written before mean something else on nodes that run them after. That needs a new version of the state machine, and a new
+// edition (edition.ts) beside the old ones: see docs/how-to/deploy-a-new-version.md.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -13,6 +13,10 @@ import { webAssembly, type WasmGlobal, type WasmImports, type WasmTable } from '
 const SHA256 = 'cba969b97e8a319eba8996b5df488aed5cdd22a56f2de53b42598e474014e610'
 /** Of 64 KiB: 32 MiB, of which scripts have about 27. */
 const MEMORY_PAGES = 512
+/** What Lua takes in the place of an index of its stack: the registry, the globals, and the first value that the running function holds. */
+export const REGISTRY = -10000
+export const GLOBALS = -10002
+export const UPVALUE = -10003
 
 /** The functions of Lua's C interface that are used, and of the C library. Addresses are numbers. */
 export interface LuaExports {
@@ -38,12 +42,14 @@ export interface LuaExports {
   lua_error(state: number): number
   lua_gc(state: number, what: number, value: number): number
   lua_gettop(state: number): number
+  lua_next(state: number, table: number): number
   lua_objlen(state: number, at: number): number
   lua_pcall(state: number, given: number, results: number, handler: number): number
   lua_pushboolean(state: number, value: number): void
   lua_pushcclosure(state: number, call: number, values: number): void
   lua_pushlightuserdata(state: number, value: number): void
   lua_pushlstring(state: number, text: number, bytes: number): void
+  lua_pushnil(state: number): void
   lua_pushnumber(state: number, value: number): void
   lua_pushvalue(state: number, at: number): void
   lua_rawget(state: number, table: number): void
@@ -53,6 +59,7 @@ export interface LuaExports {
   lua_replace(state: number, at: number): void
   lua_settop(state: number, count: number): void
   lua_toboolean(state: number, at: number): number
+  lua_tocfunction(state: number, at: number): number
   lua_tolstring(state: number, at: number, length: number): number
   lua_tonumber(state: number, at: number): number
   lua_type(state: number, at: number): number

@@ -1,12 +1,13 @@
 // The one interpreter of the process, and the scripts that it has read lately, ready to run. Which are ready changes the time that a
 // script takes, never its result.
+import type { Edition } from './edition.js'
 import { LuaMachine, type LuaProgram } from './lua-machine.js'
 
 /** Memory of all that are ready, bytes. Those that weren't run for the longest time go first. */
 const READY_BYTES: number = 32 * 1024 * 1024
 
 let machine: LuaMachine | null = null
-/** By their texts. An error is what was wrong with one. */
+/** By their editions and texts. An error is what was wrong with one. */
 const ready = new Map<string, LuaProgram | string>()
 let readyBytes = 0
 
@@ -17,15 +18,15 @@ export function luaMachine(): LuaMachine {
 }
 
 /** Reads a script, unless it is ready. Returns Redis's text for what is wrong with it. */
-export function luaProgram(text: Uint8Array): LuaProgram | string {
-  const name = Buffer.from(text.buffer, text.byteOffset, text.length).toString('latin1')
+export function luaProgram(text: Uint8Array, edition: Edition): LuaProgram | string {
+  const name = edition + Buffer.from(text.buffer, text.byteOffset, text.length).toString('latin1')
   const known = ready.get(name)
   if (known !== undefined) {
     ready.delete(name)
     ready.set(name, known)
     return known
   }
-  const program = luaMachine().load(text)
+  const program = luaMachine().load(text, edition)
   ready.set(name, program)
   readyBytes += bytesOf(name, program)
   for (const [oldest, each] of ready) {

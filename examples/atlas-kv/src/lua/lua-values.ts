@@ -8,7 +8,17 @@ export type ScriptAnswer =
   | Uint8Array
   | { readonly status: string }
   | ScriptError
+  | TypedAnswer<ScriptAnswer>
   | readonly ScriptAnswer[]
+
+/**
+ * An answer of a type that only RESP3 has. The parts are the text of a number; the format and the text of a verbatim string; keys and
+ * values in turn; or the members of a set.
+ */
+export interface TypedAnswer<Part> {
+  readonly form: 'double' | 'bigNumber' | 'verbatim' | 'map' | 'set'
+  readonly parts: readonly Part[]
+}
 
 export interface ScriptError {
   readonly error: string
@@ -19,12 +29,8 @@ export interface ScriptError {
 /** A script did more than it may. */
 export class BeyondLimit extends Error {}
 
-/** Tables within tables that an answer may have. */
-const MAX_DEPTH = 100
-const TYPE = { boolean: 1, number: 3, string: 4, table: 5 }
-/** Of an answer, beside its text. */
-const ITEM_BYTES = 16
-const INT64_MIN = -(2 ** 63)
+/** What `lua_type` answers. */
+export const TYPE = { nil: 0, boolean: 1, number: 3, string: 4, table: 5 } as const
 
 export class LuaValues {
   readonly #lua: LuaExports
@@ -70,6 +76,7 @@ export class LuaValues {
     else if (answer instanceof Uint8Array) this.pushText(state, answer)
     else if ('status' in answer) this.#pushField(state, 'ok', answer.status)
     else if ('error' in answer) this.#pushField(state, 'err', answer.error)
+    else if ('form' in answer) this.push(state, answer.parts)
     else {
       lua.lua_createtable(state, answer.length, 0)
       for (const [i, item] of answer.entries()) {
@@ -103,35 +110,6 @@ export class LuaValues {
     return text === null ? null : text.toString('latin1')
   }
 
-  /** What a script returned, as Redis reads it. Throws BeyondLimit. */
-  answer(state: number, maxBytes: number): ScriptAnswer {
-    let bytes = 0
-    const read = (depth: number): ScriptAnswer => {
-      const lua = this.#lua
-      const type = lua.lua_type(state, -1)
-      bytes += ITEM_BYTES + (type === TYPE.string ? lua.lua_objlen(state, -1) : 0)
-      if (bytes > maxBytes) throw new BeyondLimit(`its answer is larger than ${maxBytes} bytes`)
-      if (type === TYPE.string) return this.text(state, -1)
-      if (type === TYPE.number) return integer(lua.lua_tonumber(state, -1))
-      if (type === TYPE.boolean) return lua.lua_toboolean(state, -1) === 0 ? null : 1
-      if (type !== TYPE.table) return null
-      if (depth > MAX_DEPTH || lua.lua_checkstack(state, 4) === 0) return { error: 'ERR reached lua stack limit' }
-      const error = this.field(state, 'err')
-      if (error !== null) return { error }
-      const status = this.field(state, 'ok')
-      if (status !== null) return { status }
-      const items: ScriptAnswer[] = []
-      for (;;) {
-        lua.lua_rawgeti(state, -1, items.length + 1)
-        const isEnd = lua.lua_type(state, -1) === 0
-        if (!isEnd) items.push(read(depth + 1))
-        lua.lua_settop(state, -2)
-        if (isEnd) return items
-      }
-    }
-    return read(0)
-  }
-
   /** The error that ended a script. */
   failure(state: number): ScriptError {
     const error = this.field(state, 'err') ?? 'ERR unknown error'
@@ -158,11 +136,6 @@ export class LuaValues {
 
 /** Longer text doesn't go through the stack, bytes. */
 const STACK_TEXT = 64 * 1024
-
-/** Towards zero. What is too large is what x86 makes of it. */
-function integer(value: number): number {
-  return Math.abs(value) < 2 ** 63 ? Math.trunc(value) : INT64_MIN
-}
 
 /** Like C's `%.17g`, which keeps every number apart. */
 function printed(value: number): string {

@@ -57,9 +57,26 @@ export class ReplyWriter {
 
   /** Text for people: RESP3's verbatim string. */
   verbatim(text: string): void {
-    if (this.protocol === 2) return this.string(text)
-    const bytes = Buffer.from(text)
-    this.#add(`=${bytes.length + 4}\r\ntxt:${byteString(bytes)}\r\n`)
+    this.formatted({ format: 'txt', text: byteString(Buffer.from(text)) })
+  }
+
+  /** A verbatim string of any format, of which three letters count. */
+  formatted({ format, text }: { readonly format: ByteString; readonly text: ByteString }): void {
+    if (this.protocol === 2) return this.bulk(text)
+    const [letters = ''] = format.slice(0, 3).split('\0')
+    this.#add(`=${text.length + 4}\r\n${letters.padEnd(3)}:${text}\r\n`)
+  }
+
+  double(digits: ByteString): void {
+    if (this.protocol === 2) return this.bulk(digits)
+    this.#add(`,${digits}\r\n`)
+  }
+
+  /** @param digits - as a script gave them, so any text */
+  bigNumber(digits: ByteString): void {
+    const line = digits.replace(/[\r\n]/g, ' ')
+    if (this.protocol === 2) return this.bulk(line)
+    this.#add(`(${line}\r\n`)
   }
 
   null(): void {

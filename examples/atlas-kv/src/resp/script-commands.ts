@@ -1,8 +1,9 @@
 // EVAL and its relatives, and SCRIPT. A script goes into the log with its text, also by EVALSHA: this node knows the text, and others may
 // not any more.
 import { may } from '../access/rights.js'
+import { editionOf } from '../lua/edition.js'
 import { luaProgram } from '../lua/lua-programs.js'
-import { type KvResult, type ScriptCommand, versionOf } from '../state-machine/command.js'
+import { type KvResult, NEWEST_VERSION, type ScriptCommand, versionOf } from '../state-machine/command.js'
 import { askScript } from '../state-machine/execute.js'
 import { argument, type Arguments, CommandError, integerAt, keysFrom, wordAt } from './arguments.js'
 import type { CommandSpec } from './command-spec.js'
@@ -115,7 +116,15 @@ function readingStep(command: ScriptCommand, session: Session): ReadStep {
   return {
     kind: 'read',
     command: placed(command, database),
-    query: (state) => askScript(command, state, database, host.machine.scripts) as ReadValue,
+    query: (state, logTime) => {
+      const { scripts } = host.machine
+      const { inForce } = host.dataVersion
+      // By the rules of the scripts that have written, so that both make the same names of keys. Before version 3 none has.
+      const version = inForce < versionOf(command) ? NEWEST_VERSION : inForce
+      // Log time alone is late by as long as the cluster was down. TIME is never earlier than a script in the log has seen it.
+      const present = { logTime, wallTime: Math.max(logTime, Date.now()) }
+      return askScript(command, { state, number: database, version, present, scripts }) as ReadValue
+    },
     reply: (writer, answer) => {
       writeResult(writer, answer as KvResult, 'eval')
       return undefined
@@ -125,7 +134,7 @@ function readingStep(command: ScriptCommand, session: Session): ReadStep {
 
 function load(args: Arguments, session: Session): Step {
   const text = argument(args, 2)
-  const program = luaProgram(text)
+  const program = luaProgram(text, editionOf(session.host.dataVersion.inForce))
   if (typeof program === 'string') throw new CommandError(program)
   return writeStep({ type: 'learnScript', text }, session, (writer) => writer.string(program.sha))
 }

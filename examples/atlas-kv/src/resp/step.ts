@@ -1,11 +1,14 @@
 // What a command of a connection becomes: a write for the log, a read of the state, or an answer that needs neither.
 // A batch runs neighbours of one kind together (one append, one round of reads) and answers in order. A call
 // that looks after the cluster runs alone.
+import type { TypedAnswer } from '../lua/lua-values.js'
+import { byteString } from '../state-machine/bytes.js'
 import type { ByteString } from '../state-machine/byte-string.js'
 import {
   isFailure,
   isOnceResult,
   isText,
+  isTyped,
   type KvCommand,
   type KvResult,
   type SimpleCommand,
@@ -99,6 +102,7 @@ export function refusalStep(line: string, count: number): AnswerStep {
 /** What the reply of a value takes, bytes, before it is made. */
 export function answerBytes(value: ReadValue | KvResult): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length + HEADER_BYTES
+  if (typeof value === 'object' && value !== null && 'form' in value) return answerBytes(value.parts)
   let bytes = HEADER_BYTES
   if (Array.isArray(value)) for (const item of value as readonly (ReadValue | KvResult)[]) bytes += answerBytes(item)
   return bytes
@@ -131,6 +135,7 @@ export function writeResult(writer: ReplyWriter, result: KvResult, name: string)
   else if (typeof result === 'bigint') writer.integer(result)
   else if (typeof result === 'number' || result === null || result instanceof Uint8Array) writeValue(writer, result)
   else if (isOnceResult(result)) writeResult(writer, result.result, name)
+  else if (isTyped(result)) writeTyped(writer, result, name)
   else if (isText(result)) {
     if ('status' in result) writer.simple(result.status)
     else writer.error(result.error)
@@ -139,4 +144,16 @@ export function writeResult(writer: ReplyWriter, result: KvResult, name: string)
     writer.array(result.length)
     for (const item of result) writeResult(writer, item, name)
   }
+}
+
+function writeTyped(writer: ReplyWriter, { form, parts }: TypedAnswer<KvResult>, name: string): void {
+  if (form === 'map' || form === 'set') {
+    if (form === 'map') writer.map(parts.length / 2)
+    else writer.set(parts.length)
+    for (const part of parts) writeResult(writer, part, name)
+    return
+  }
+  const [first = '', second = ''] = parts.map((part) => (part instanceof Uint8Array ? byteString(part) : ''))
+  if (form === 'verbatim') writer.formatted({ format: first, text: second })
+  else writer[form](first)
 }

@@ -1,5 +1,5 @@
 // How large answers may be. Each node keeps those of a session until they are acknowledged.
-import type { KvCommand, KvResult } from './command.js'
+import { isTyped, type KvCommand, type KvResult } from './command.js'
 
 /**
  * Bytes of values in the answers of one transaction. Past them, a command that would answer with another isn't run. With one more
@@ -32,5 +32,6 @@ export function answersWithValue(command: KvCommand): boolean {
 /** Of the values and keys in a result. */
 export function bytesIn(result: KvResult): number {
   if (result instanceof Uint8Array) return result.length
+  if (isTyped(result)) return bytesIn(result.parts)
   return Array.isArray(result) ? result.reduce((sum: number, item: KvResult) => sum + bytesIn(item), 0) : 0
 }

@@ -1,6 +1,7 @@
 // What goes into the log and what comes out of it: plain data, no behaviour. Keys are byte strings (one character per
 // byte, latin1), so that they may hold any byte and work as keys of a Map (H103). There is no clock reading of a client
 // or follower in it: relative times stay relative until apply adds the entry's timestamp (H74).
+import type { TypedAnswer } from '../lua/lua-values.js'
 import type { ByteString } from './byte-string.js'
 import type { KvQuery } from './queries.js'
 
@@ -153,8 +154,8 @@ export interface TransactionCommand {
 /** Everything that the log may hold. */
 export type KvCommand = OnceCommand | SimpleCommand | WithinCommand | TransactionCommand
 
-/** The version of the state machine that the commands of this file need at most. */
-export const NEWEST_VERSION = 3
+/** Of the state machine. Version 4 has no new commands: it runs scripts by other rules (lua/edition.ts). */
+export const NEWEST_VERSION = 4
 
 const SINCE_VERSION_1: ReadonlySet<KvCommand['type']> = new Set([
   'once',
@@ -214,6 +215,8 @@ export type KvResult =
   | { readonly failure: KvFailure }
   | OnceResult
   | KvText
+  /** Of a script, since version 4. */
+  | TypedAnswer<KvResult>
   /** Of a transaction, and of queries for many keys. */
   | readonly KvResult[]
 
@@ -242,6 +245,11 @@ export function isFailure(result: KvResult): result is KvFailed {
 /** Whether it is a text beside the data. */
 export function isText(result: KvResult): result is KvText {
   return typeof result === 'object' && result !== null && ('status' in result || 'error' in result)
+}
+
+/** Whether it is of a type that only RESP3 has. */
+export function isTyped(result: KvResult): result is TypedAnswer<KvResult> {
+  return typeof result === 'object' && result !== null && 'form' in result
 }
 
 /** Whether it is the result of a `once`. */

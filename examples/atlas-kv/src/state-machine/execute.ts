@@ -10,8 +10,7 @@ import {
   type ScriptCommand,
   type TransactionCommand,
 } from './command.js'
-import type { KnownScripts } from './known-scripts.js'
-import { DATABASES, type KvState } from './kv-state.js'
+import { DATABASES } from './kv-state.js'
 import { countKeys, getMany, listKeys, setMany, setManyAbsent } from './many-keys.js'
 import type { Place } from './place.js'
 import { resultOf, shortAnswer } from './query.js'
@@ -83,8 +82,8 @@ export function execute(command: KvCommand, place: Place): KvResult | Work {
 }
 
 /** Runs a script that writes nothing beside the log, at once. */
-export function askScript(command: ScriptCommand, state: KvState, number: number, scripts: KnownScripts): KvResult {
-  const place = { state, number, database: state.database(number), index: 0, steps: new Steps(), scripts }
+export function askScript(command: ScriptCommand, where: Omit<Place, 'database' | 'index' | 'steps'>): KvResult {
+  const place = { ...where, database: where.state.database(where.number), index: 0, steps: new Steps() }
   const work = runScript({ ...command, mayWrite: false }, place, execute)
   for (;;) {
     const step = work.next()
@@ -92,8 +91,8 @@ export function askScript(command: ScriptCommand, state: KvState, number: number
   }
 }
 
-function ask(query: CommandOf<'get' | 'length' | 'expiry' | 'size'>, { state, database }: Place): KvResult {
-  return resultOf(shortAnswer(query, database, state.logTime))
+function ask(query: CommandOf<'get' | 'length' | 'expiry' | 'size'>, { state, database, present }: Place): KvResult {
+  return resultOf(shortAnswer(query, database, (present ?? state).logTime))
 }
 
 function inDatabase(number: number, place: Place): Place {

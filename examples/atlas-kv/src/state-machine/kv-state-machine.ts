@@ -14,7 +14,7 @@ import { settle, Steps } from './work.js'
 const SWEEP_KEYS = 1_000
 
 export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
-  /** Commands mean the same in all versions; later ones know more of them. */
+  /** Later versions know more commands. Only scripts mean something else in them. */
   readonly version: number = NEWEST_VERSION
   /** What this node has seen. It is no part of the state, and a restart begins with none. */
   readonly scripts = new KnownScripts()
@@ -47,7 +47,8 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
     this.#sweep()
     const { index } = context
     const { scripts } = this
-    const place = { state, number: 0, database: state.database(0), index, steps: new Steps(), scripts }
+    const version = this.#versionInForce
+    const place = { state, number: 0, database: state.database(0), index, version, steps: new Steps(), scripts }
     const result = settle(execute(command, place))
     if (!(result instanceof Promise)) {
       this.#follower?.applied(index)

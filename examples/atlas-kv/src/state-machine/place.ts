@@ -4,6 +4,14 @@ import type { KvState } from './kv-state.js'
 import type { KnownScripts } from './known-scripts.js'
 import type { Steps } from './work.js'
 
+/** Ms since 1970. */
+export interface Present {
+  /** As it would be now, for the time that keys have left. */
+  readonly logTime: number
+  /** For TIME. */
+  readonly wallTime: number
+}
+
 export interface Place {
   readonly state: KvState
   /** Number of the database. */
@@ -11,6 +19,10 @@ export interface Place {
   readonly database: Database
   /** Of the entry. */
   readonly index: number
+  /** Of the state machine, in force at the entry. */
+  readonly version: number
+  /** For a script that runs beside the log, where log time has stood still since the last entry. */
+  readonly present?: Present
   readonly steps: Steps
   /** Of this node. */
   readonly scripts: KnownScripts

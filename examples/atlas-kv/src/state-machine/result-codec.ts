@@ -3,9 +3,14 @@
 // state.
 import type { Codec } from 'helios-raft'
 import { msgpackCodec, RaftError } from 'helios-raft'
-import type { KvResult } from './command.js'
+import type { TypedAnswer } from '../lua/lua-values.js'
+import { isTyped, type KvResult } from './command.js'
 
-type Stored = Exclude<KvResult, bigint | readonly KvResult[]> | { readonly integer: string } | readonly Stored[]
+type Stored =
+  | Exclude<KvResult, bigint | TypedAnswer<KvResult> | readonly KvResult[]>
+  | { readonly integer: string }
+  | TypedAnswer<Stored>
+  | readonly Stored[]
 
 /** 64 bits, signed. */
 const INTEGER = /^-?\d{1,19}$/
@@ -17,14 +22,22 @@ export const kvResultCodec: Codec<KvResult> = Object.freeze({
 
 function stored(result: KvResult): Stored {
   if (typeof result === 'bigint') return { integer: String(result) }
+  if (isTyped(result)) return { form: result.form, parts: result.parts.map(stored) }
   return isList(result) ? result.map(stored) : result
 }
 
 function resultOf(value: Stored): KvResult {
   if (isList(value)) return value.map(resultOf)
-  if (typeof value !== 'object' || value === null || !('integer' in value)) return value
+  if (typeof value !== 'object' || value === null) return value
+  if ('form' in value) return { form: value.form, parts: partsOf(value) }
+  if (!('integer' in value)) return value
   if (typeof value.integer === 'string' && INTEGER.test(value.integer)) return BigInt(value.integer)
   throw new RaftError('RAFT_CORRUPTION', 'a result of Atlas KV is damaged: it has an integer that is none')
+}
+
+function partsOf({ parts }: TypedAnswer<Stored>): readonly KvResult[] {
+  if (isList<Stored>(parts)) return parts.map(resultOf)
+  throw new RaftError('RAFT_CORRUPTION', 'a result of Atlas KV is damaged: it has a map or the like without parts')
 }
 
 function isList<Item>(value: unknown): value is readonly Item[] {

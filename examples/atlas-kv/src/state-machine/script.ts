@@ -1,10 +1,19 @@
 // Runs a script of an entry: its commands do what they do by themselves, at the same place in the log. What it answers, also to the
 // script, is the same on every node: texts of errors, too, because a script can store them.
+import { editionOf } from '../lua/edition.js'
 import type { ScriptOutcome } from '../lua/lua-machine.js'
 import { luaMachine, luaProgram } from '../lua/lua-programs.js'
 import { BeyondLimit, type ScriptAnswer } from '../lua/lua-values.js'
 import { ANSWER_BYTES } from './answers.js'
-import { isFailure, isOnceResult, isText, type KvResult, type PlainCommand, type ScriptCommand } from './command.js'
+import {
+  isFailure,
+  isOnceResult,
+  isText,
+  isTyped,
+  type KvResult,
+  type PlainCommand,
+  type ScriptCommand,
+} from './command.js'
 import type { Place } from './place.js'
 import { type Arguments, argument, CommandError, databaseAt, wordAt } from './redis/arguments.js'
 import type { DataCommand } from './redis/data-command.js'
@@ -42,7 +51,7 @@ type Execute = (command: PlainCommand, place: Place) => KvResult | Work
 export function* runScript(command: ScriptCommand, place: Place, execute: Execute): Work {
   if (place.steps.luaSteps > ENTRY_STEPS)
     return { error: `ERR not run: the scripts before it in this transaction took more than ${ENTRY_STEPS} steps` }
-  const program = luaProgram(command.text)
+  const program = luaProgram(command.text, editionOf(place.version))
   if (typeof program === 'string') return { error: program }
   place.scripts.learn(program.sha, command.text)
   const calls = new ScriptCommands(program.isReadOnly ? { ...command, mayWrite: false } : command, place, execute)
@@ -50,7 +59,7 @@ export function* runScript(command: ScriptCommand, place: Place, execute: Execut
     luaMachine().run(program, {
       keys: command.keys,
       values: command.values,
-      seed: place.index,
+      seed: place.present?.wallTime ?? place.index,
       maxAnswerBytes: ANSWER_BYTES,
       call: (args) => calls.call(args),
     })
@@ -135,12 +144,12 @@ class ScriptCommands {
     const arity = OTHERS.get(name)
     if (arity === undefined) return { error: NOT_FOR_SCRIPTS.has(name) ? NOT_ALLOWED : UNKNOWN }
     if (isWrongCount(args, arity)) return { error: WRONG_COUNT }
-    const { state } = this.#place
+    const { state, present } = this.#place
     if (name === 'echo') return argument(args, 1)
     if (name === 'ping') return args.length > 1 ? argument(args, 1) : { status: 'PONG' }
     if (name === 'time') {
-      const { logTime } = state
-      return [Math.floor(logTime / 1000), (logTime % 1000) * 1000].map((part) => Buffer.from(String(part)))
+      const time = present?.wallTime ?? state.logTime
+      return [Math.floor(time / 1000), (time % 1000) * 1000].map((part) => Buffer.from(String(part)))
     }
     try {
       this.#place = { ...this.#place, number: databaseAt(args, 1) }
@@ -173,10 +182,12 @@ function answerOf(result: KvResult, name: string): ScriptAnswer {
   if (result === null || typeof result === 'number' || result instanceof Uint8Array) return result
   if (isFailure(result)) return { error: failureText(result.failure, name) }
   if (isText(result)) return result
-  return isOnceResult(result) ? null : result.map((item) => answerOf(item, name))
+  return isOnceResult(result) || isTyped(result) ? null : result.map((item) => answerOf(item, name))
 }
 
 function resultOf(answer: ScriptAnswer): KvResult {
   if (typeof answer === 'number') return Number.isSafeInteger(answer) ? answer : BigInt(answer)
-  return Array.isArray(answer) ? answer.map(resultOf) : (answer as Exclude<ScriptAnswer, readonly ScriptAnswer[]>)
+  if (Array.isArray(answer)) return answer.map(resultOf)
+  const other = answer as Exclude<ScriptAnswer, number | readonly ScriptAnswer[]>
+  return other !== null && 'form' in other ? { form: other.form, parts: other.parts.map(resultOf) } : other
 }

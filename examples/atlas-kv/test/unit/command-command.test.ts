@@ -1,6 +1,6 @@
 // COMMAND, field by field as Redis describes the commands that both have.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { hasRedis, type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
+import { hasRedis, isRelease70, type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
 import { CommandRunner } from './resp-commands.js'
 
 /** Names in the reply of COMMAND LIST. */
@@ -20,7 +20,8 @@ describe.skipIf(!hasRedis)('COMMAND against redis-server', () => {
   })
   afterAll(() => server.stop())
 
-  it('describes each command and subcommand with the same ten fields', async () => {
+  // Each release has changed some flags and hints.
+  it.runIf(isRelease70)('describes each command and subcommand with the same ten fields', async () => {
     const [own, theirs] = (await both('COMMAND', 'LIST')).map(namesIn)
     const shared = own?.filter((name) => theirs?.includes(name)) ?? []
     expect(shared.length).toBeGreaterThan(80)

@@ -11,6 +11,7 @@ import type { ClientPresence } from '../../src/resp/step.js'
 import { DataRoom, NO_LIMITS } from '../../src/node/data-room.js'
 import { Transaction } from '../../src/resp/transaction.js'
 import type { Session } from '../../src/resp/session.js'
+import { NEWEST_VERSION } from '../../src/state-machine/command.js'
 import { kvCommandCodec } from '../../src/state-machine/command-codec.js'
 import { KvStateMachine } from '../../src/state-machine/kv-state-machine.js'
 import { OPEN } from './access.js'
@@ -66,7 +67,12 @@ export class CommandRunner {
   readonly writer = new ReplyWriter()
   readonly session: Session
   timestamp = 1_000_000
-  readonly dataVersion = { inForce: 3, mayRise: false, refusal: TOO_OLD, rise: async (): Promise<void> => {} }
+  readonly dataVersion = {
+    inForce: NEWEST_VERSION,
+    mayRise: false,
+    refusal: TOO_OLD,
+    rise: async (): Promise<void> => {},
+  }
   /** How the node answers a call of `replicas`. */
   replicas: (index: number, count: number, options: CallOptions) => Promise<number> = async () => 2
   client: ClientPresence = { ended: new AbortController().signal, closed: new AbortController().signal }
@@ -137,7 +143,7 @@ export class CommandRunner {
       for (const _ of parts ?? []);
     } else {
       const command = kvCommandCodec.decode(kvCommandCodec.encode(step.command))
-      const context = { index: ++this.#index, term: 1, timestamp: this.timestamp, version: 3 }
+      const context = { index: ++this.#index, term: 1, timestamp: this.timestamp, version: this.dataVersion.inForce }
       step.reply(this.writer, applied(this.machine.apply(command, context)))
     }
     return this.writer.take()

@@ -1,7 +1,22 @@
 // What scripts answer, beside a real redis-server, byte for byte. If none is installed, the test is skipped and says so.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { hasRedis, type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
+import {
+  hasRedis,
+  isRelease70,
+  isX86,
+  type RedisConnection,
+  RedisServer,
+} from '../clients/src/differences/redis-server.js'
+import { SCRIPTS, SCRIPTS_OF_X86 } from '../clients/src/differences/scripts.js'
 import { CommandRunner } from './resp-commands.js'
+
+/** Titles of the scripts that the installed Redis answers in another way than 7.0 on x86-64. */
+const LEFT_OUT: readonly string[] = [
+  ...(isRelease70 ? [] : ['versions', 'numbers as arguments']),
+  ...(isX86
+    ? []
+    : ['numbers lose their fractions', 'Lua 5.1 formats numbers', 'struct refuses places that are not in the text']),
+]
 
 describe.skipIf(!hasRedis)('scripts against redis-server', () => {
   let server: RedisServer
@@ -26,7 +41,7 @@ describe.skipIf(!hasRedis)('scripts against redis-server', () => {
     expect(runner.run(args), command.join(' ')).toBe(await redis.send(args))
   }
 
-  it.each([
+  it.for([
     ['answers become replies', "return {1, 2, 3.7, 'foo', {true, false, {}}, nil, 'bar'}"],
     ['numbers lose their fractions', 'return {3.99, -3.99, 1e30, 0/0, 2^53}'],
     ['a status', "return {ok = 'fine'}"],
@@ -142,8 +157,16 @@ describe.skipIf(!hasRedis)('scripts against redis-server', () => {
       'expiry',
       "redis.call('set', 'a', 1, 'EX', 100) return {redis.call('ttl', 'a'), redis.call('persist', 'a'), redis.call('ttl', 'a')}",
     ],
-  ])('%s', async (_what, script) => {
+  ] as const)('%s', async ([what, script], { skip }) => {
+    skip(LEFT_OUT.includes(what))
     await expectSame('EVAL', script, '0')
     await expectSame('DBSIZE')
+  })
+
+  it.each([...SCRIPTS, ...(isX86 ? SCRIPTS_OF_X86 : [])])('%s, over RESP2 and RESP3', async (_what, script) => {
+    await expectSame('EVAL', script, '0')
+    runner.send('HELLO', '3')
+    await redis.send(['HELLO', '3'].map((word) => Buffer.from(word)))
+    await expectSame('EVAL', script, '0')
   })
 })

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { Redis } from 'ioredis'
 import { describe, expect, it, vi } from 'vitest'
+import type { Edition } from '../../src/lua/edition.js'
 import { librariesOf } from '../../src/lua/libraries/libraries.js'
 import { LuaMachine, type ScriptOutcome } from '../../src/lua/lua-machine.js'
 import { metered } from '../../src/lua/metering.js'
@@ -18,11 +19,11 @@ import { SingleNode } from './single-node.js'
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
 
-function outcome(machine: LuaMachine, text: string, ...values: readonly string[]): ScriptOutcome {
-  const program = machine.load(bytes(text))
+function outcome(machine: LuaMachine, text: string, edition: Edition = 2): ScriptOutcome {
+  const program = machine.load(bytes(text), edition)
   if (typeof program === 'string') throw new Error(program)
   const calls = { seed: 7, call: (args: readonly Buffer[]) => args }
-  return machine.run(program, { ...calls, keys: [], values: values.map(bytes), maxAnswerBytes: 2 ** 20 })
+  return machine.run(program, { ...calls, keys: [], values: [], maxAnswerBytes: 2 ** 20 })
 }
 
 /** With the memory of WebAssembly that it runs in. */
@@ -67,12 +68,14 @@ describe('the interpreter', () => {
   })
 
   // Nodes of two releases apply the same log. Whoever changes one of these needs a new version of the state machine: see lua-module.ts.
-  it('is the one that all nodes of this version run', () => {
+  it('is the one that all nodes of version 3 run', () => {
     const path = createRequire(import.meta.resolve('../../package.json')).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')
     const hash = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex').slice(0, 16)
-    const code = [metered(readFileSync(path), 512), PRELUDE, ...librariesOf(bytes('cjson cmsgpack struct'))].map(hash)
+    const code = [metered(readFileSync(path), 512), PRELUDE, ...librariesOf(bytes('cjson cmsgpack struct'), 1)].map(
+      hash,
+    )
     const machine = new LuaMachine()
-    expect([...code, ...SHAPES.map((shape) => outcome(machine, shape).steps)]).toEqual([
+    expect([...code, ...SHAPES.map((shape) => outcome(machine, shape, 1).steps)]).toEqual([
       '50e89628d71bcd98',
       '66afb330e94d5f69',
       'a682b80f02d26868',
@@ -88,6 +91,17 @@ describe('the interpreter', () => {
       4310422,
       5000001,
     ])
+  })
+
+  it('is the one that all nodes of version 4 run', () => {
+    const machine = new LuaMachine()
+    const more = [
+      "return {string.format('%d %#x %s', 2^40, -1, 'a'), tonumber('fffffffff', 16), ('abc'):sub(2, 2^40), ('abc'):find('b')}",
+      "return {{double = 0.1}, {map = {a = {set = {b = 1}}}}, {big_number = '1'}, {verbatim_string = {}}}",
+    ]
+    const outcomes = [...SHAPES, ...more].map((text) => outcome(machine, text, 2))
+    const all = JSON.stringify([librariesOf(bytes('cjson cmsgpack struct'), 2), outcomes])
+    expect(createHash('sha256').update(all).digest('hex').slice(0, 16)).toBe('d376e55e58bceff2')
   })
 
   it('has the commands that all nodes of this version know', () => {
@@ -114,7 +128,7 @@ describe('the interpreter', () => {
 
 describe('a script that does too much', () => {
   const run = (machine: KvStateMachine, text: string, index: number) =>
-    machine.apply({ ...script(text), maxValueBytes: 1_000_000 }, { index, term: 1, timestamp: 5_000, version: 3 })
+    machine.apply({ ...script(text), maxValueBytes: 1_000_000 }, { index, term: 1, timestamp: 5_000, version: 4 })
 
   it.each([
     ['steps', 'while true do end', /more than 5000000 steps/],
@@ -141,7 +155,7 @@ describe('a script that does too much', () => {
     ],
   ])('%s: nothing of it stays', async (_what, text, error) => {
     const machine = new KvStateMachine()
-    const context = { index: 1, term: 1, timestamp: 5_000, version: 3 }
+    const context = { index: 1, term: 1, timestamp: 5_000, version: 4 }
     await machine.apply(set('kept', 'v', { expiry: { inMs: 100 } }), context)
     await machine.apply(set('n', '1'), context)
     const before = machine.digest()
@@ -175,7 +189,7 @@ describe('a script that does too much', () => {
   it('takes no time from the cluster by being sent many times in one transaction', async () => {
     const machine = new KvStateMachine()
     const commands = Array.from({ length: 20 }, () => script('while true do end'))
-    const context = { index: 1, term: 1, timestamp: 5_000, version: 3 }
+    const context = { index: 1, term: 1, timestamp: 5_000, version: 4 }
     const results = await machine.apply({ type: 'transaction', watched: [], commands }, context)
     const errors = (results as { error: string }[]).map(({ error }) => error.slice(0, 12))
     expect(errors).toEqual([...Array(10).fill('ERR script s'), ...Array(10).fill('ERR not run:')])
@@ -187,7 +201,7 @@ describe('a script that does too much', () => {
     const errors: unknown[] = []
     for (const index of [1, 2, 3]) {
       const limits = { maxValueBytes: 10_000, maxDataBytes: 200_000, values: [bytes(`${index}:`)] }
-      const context = { index, term: 1, timestamp: 5_000, version: 3 }
+      const context = { index, term: 1, timestamp: 5_000, version: 4 }
       errors.push(await machine.apply({ ...script(text), ...limits }, context))
     }
     expect(errors).toEqual([null, ...Array(2).fill({ error: expect.stringMatching(/^OOM command not allowed/) })])
@@ -197,7 +211,7 @@ describe('a script that does too much', () => {
   it('can make no value that a client could not send', async () => {
     const machine = new KvStateMachine()
     const text = "return redis.call('set', 'a', string.rep('x', 1001))"
-    const context = { index: 1, term: 1, timestamp: 5_000, version: 3 }
+    const context = { index: 1, term: 1, timestamp: 5_000, version: 4 }
     expect(await machine.apply({ ...script(text), maxValueBytes: 1_000 }, context)).toEqual({
       error: expect.stringContaining('is larger than the limit of 1000'),
     })
@@ -228,7 +242,7 @@ describe('EVAL and SCRIPT', () => {
   it('carry only what the client may do, and what there is memory for', () => {
     const runner = new CommandRunner()
     const command = { ...script("return redis.call('flushall')"), mayFlush: false }
-    const context = { index: 1, term: 1, timestamp: 1, version: 3 }
+    const context = { index: 1, term: 1, timestamp: 1, version: 4 }
     expect(runner.machine.apply(command, context)).toEqual({ error: expect.stringContaining("can't run this command") })
     const full = { ...script("redis.call('del', 'a') return redis.call('set', 'a', 1)"), mayGrow: false }
     expect(runner.machine.apply(full, context)).toEqual({ error: expect.stringMatching(/^OOM command not allowed/) })

@@ -1,10 +1,60 @@
 // The library `cjson` of Redis, in Lua. It gets what stands for null.
+import type { Edition } from '../edition.js'
+import { SETTERS, SETTINGS } from './cjson-settings.js'
 
-export const CJSON = `
+/** Where the editions differ. */
+interface Parts {
+  readonly limits: string
+  /** What becomes of a table with few of the keys up to `last`. */
+  readonly sparse: string
+  /** The text of the number `value`. */
+  readonly number: string
+  /** What refuses tables that are nested too deep. */
+  readonly writeDepth: string
+  readonly readDepth: string
+  readonly setters: string
+}
+
+const PARTS: Readonly<Record<Edition, Parts>> = {
+  1: {
+    limits: 'local MAX_DEPTH = 1000',
+    sparse: "if last > 10 and last > 2 * count then error('Cannot serialise table: excessively sparse array', 0) end",
+    number: `if value ~= value or value == 1 / 0 or value == -1 / 0 then error('Cannot serialise number: must not be NaN or Inf', 0) end
+  return format('%.14g', value)`,
+    writeDepth: "if depth > MAX_DEPTH then error('Cannot serialise, excessive depth (' .. depth .. ')', 0) end",
+    readDepth: "if depth >= MAX_DEPTH then error('Found too many nested data structures (' .. depth + 1 .. ')', 0) end",
+    setters: '',
+  },
+  2: {
+    limits: SETTINGS,
+    // With a key beyond 2^31, such as a time in ms, Redis writes an object.
+    sparse: `if last > 2147483647 then return nil end
+  if settings.ratio > 0 and last > settings.safe and last > settings.ratio * count then
+    if settings.convert then return nil end
+    error('Cannot serialise table: excessively sparse array', 0)
+  end`,
+    number: `if value ~= value or value == 1 / 0 or value == -1 / 0 then
+    if not settings.invalid then error('Cannot serialise number: must not be NaN or Inf', 0) end
+    if settings.invalid == 'null' then return 'null' end
+    if value ~= value then return 'nan' end
+  end
+  return format(settings.precision == 14 and '%.14g' or '%.' .. settings.precision .. 'g', value)`,
+    writeDepth:
+      "if depth > settings.writeDepth then error('Cannot serialise, excessive nesting (' .. depth .. ')', 0) end",
+    readDepth:
+      "if depth >= settings.readDepth then error('Found too many nested data structures (' .. depth + 1 .. ') at character ' .. at, 0) end",
+    setters: SETTERS,
+  },
+}
+
+export const cjson = (edition: Edition): string => codeOf(PARTS[edition])
+
+// eslint-disable-next-line max-lines-per-function -- it is one text, in Lua.
+const codeOf = ({ limits, sparse, number, writeDepth, readDepth, setters }: Parts): string => `
 local null = ...
 local type, error, pcall, next, tonumber, floor = type, error, pcall, next, tonumber, math.floor
 local format, byte, char, sub, find, gsub, concat = string.format, string.byte, string.char, string.sub, string.find, string.gsub, table.concat
-local MAX_DEPTH = 1000
+${limits}
 
 local escapes = { ['"'] = '\\\\"', ['\\\\'] = '\\\\\\\\', ['/'] = '\\\\/', ['\\b'] = '\\\\b', ['\\f'] = '\\\\f', ['\\n'] = '\\\\n', ['\\r'] = '\\\\r', ['\\t'] = '\\\\t' }
 local function escape(letter) return escapes[letter] or format('\\\\u%04x', byte(letter)) end
@@ -18,17 +68,16 @@ local function lengthOf(list)
     if key > last then last = key end
     count = count + 1
   end
-  if last > 10 and last > 2 * count then error('Cannot serialise table: excessively sparse array', 0) end
+  ${sparse}
   if last > 0 then return last end
 end
 
 local write
 local function numbered(value)
-  if value ~= value or value == 1 / 0 or value == -1 / 0 then error('Cannot serialise number: must not be NaN or Inf', 0) end
-  return format('%.14g', value)
+  ${number}
 end
 local function writeTable(out, value, depth)
-  if depth > MAX_DEPTH then error('Cannot serialise, excessive depth (' .. depth .. ')', 0) end
+  ${writeDepth}
   local length = lengthOf(value)
   if length then
     for i = 1, length do
@@ -126,7 +175,7 @@ end
 local function read(text, depth, kind, at, after, value)
   if value ~= nil then return value, after end
   if kind ~= 'T_OBJ_BEGIN' and kind ~= 'T_ARR_BEGIN' then unexpected('value', kind, at) end
-  if depth >= MAX_DEPTH then error('Found too many nested data structures (' .. depth + 1 .. ')', 0) end
+  ${readDepth}
   local isObject = kind == 'T_OBJ_BEGIN'
   local last = isObject and 'T_OBJ_END' or 'T_ARR_END'
   local result, count = {}, 0
@@ -170,4 +219,4 @@ rawset(_G, 'cjson', {
     return result
   end,
 })
-`
+${setters}`

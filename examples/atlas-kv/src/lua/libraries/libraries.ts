@@ -1,12 +1,12 @@
 // The libraries that a script finds only if it names them, because each takes memory that is put back before every run.
-import { CJSON } from './cjson.js'
+import type { Edition } from '../edition.js'
+import { cjson } from './cjson.js'
 import { CMSGPACK } from './cmsgpack.js'
 import { STRUCT } from './struct.js'
 
-const LIBRARIES: Readonly<Record<string, string>> = { cjson: CJSON, cmsgpack: CMSGPACK, struct: STRUCT }
-
 /** The code of those that the text of a script names. */
-export function librariesOf(text: Uint8Array): readonly string[] {
+export function librariesOf(text: Uint8Array, edition: Edition): readonly string[] {
   const script = Buffer.from(text.buffer, text.byteOffset, text.length)
-  return Object.entries(LIBRARIES).flatMap(([name, code]) => (script.includes(name) ? [code] : []))
+  const libraries = { cjson: cjson(edition), cmsgpack: CMSGPACK, struct: STRUCT }
+  return Object.entries(libraries).flatMap(([name, code]) => (script.includes(name) ? [code] : []))
 }

@@ -4,12 +4,14 @@ import { createConnection } from 'node:net'
 import * as fc from 'fast-check'
 import { ARGUMENTS, arbCommand, arbInTransactions, NOT_COMPARED } from './arguments.js'
 import { Comparison } from './compare.js'
-import { RedisConnection, RedisServer } from './redis-server.js'
+import { isX86, RedisConnection, RedisServer } from './redis-server.js'
+import { SCRIPTS, SCRIPTS_OF_X86 } from './scripts.js'
 
 /** The same in each run. */
 const SEED = 1
 const SEQUENCES = 150
 const LONGEST = 40
+const PROTOCOLS = ['2', '3']
 
 interface Differences {
   /** Command, number of answers, number of those that differ, reasons. */
@@ -28,6 +30,7 @@ interface Tally {
 export async function compareServers(port: number): Promise<Differences> {
   const tallies = new Map<string, Tally>()
   const unexplained: string[] = []
+  const scripts: (readonly string[])[] = []
   const server = await RedisServer.start()
   const socket = createConnection(port, '127.0.0.1')
   try {
@@ -52,14 +55,32 @@ export async function compareServers(port: number): Promise<Differences> {
         if (reason === null) unexplained.push(JSON.stringify({ command, ...replies }))
       }
     }
+    for (const [about, text] of [...SCRIPTS, ...(isX86 ? SCRIPTS_OF_X86 : [])]) {
+      const different = await differencesOf(text, comparison)
+      unexplained.push(...different)
+      scripts.push([`eval: ${about}`, String(PROTOCOLS.length), String(different.length), ''])
+    }
   } finally {
     socket.destroy()
     await server.stop()
   }
   const compared = Object.keys(ARGUMENTS).map((name) => rowOf(name, tallies.get(name)))
   const others = Object.entries(NOT_COMPARED).map(([name, reason]) => [name, '-', '-', reason])
-  const count = [...tallies.values()].reduce((sum, { tried }) => sum + tried, 0)
-  return { rows: [...compared, ...others], count, unexplained }
+  const count = [...tallies.values()].reduce((sum, { tried }) => sum + tried, PROTOCOLS.length * scripts.length)
+  return { rows: [...compared, ...scripts, ...others], count, unexplained }
+}
+
+/** A line for each protocol over which the answers to the script differ. */
+async function differencesOf(script: string, comparison: Comparison): Promise<readonly string[]> {
+  const lines: string[] = []
+  for (const protocol of PROTOCOLS) {
+    await comparison.begin()
+    // The greetings hold versions and numbers of their own.
+    await comparison.send(['HELLO', protocol])
+    const { replies } = await comparison.send(['EVAL', script, '0'])
+    if (replies?.atlas !== replies?.redis) lines.push(JSON.stringify({ protocol, script, ...replies }))
+  }
+  return lines
 }
 
 function sequences(): readonly (readonly string[][])[] {

@@ -1,8 +1,9 @@
 // Sends the same commands to Atlas KV and to a real redis-server, and compares the bytes of their replies. Remaining times may differ by
 // the time in between. What is known to differ is told with its reason.
 import { oneLine } from '../../../../dist/log/one-line.js'
+import { isX86 } from './redis-server.js'
 
-/** Resolves with the bytes of the reply over RESP2, as latin-1. */
+/** Resolves with the bytes of the reply, as latin-1. */
 export type Ask = (args: readonly Buffer[]) => string | Promise<string>
 
 export interface Compared {
@@ -19,6 +20,7 @@ const SLACK_MS = 30_000
 const MISSING_WATCHED = 'WATCH of a missing key is left out: a key that comes and goes again before EXEC is not noticed'
 const VISIBLE_CONTROLS = 'an error shows control characters of what it quotes, and never sends them to a terminal'
 const NOT_IN_TRANSACTION = 'what asks the cluster is refused between MULTI and EXEC, and EXEC runs nothing'
+const OTHER_FLOATS = 'left out: on this processor Redis computes with another number of digits than on x86-64'
 const REFUSED_IN_TRANSACTION = '-ERR Command not allowed inside a transaction\r\n'
 
 /** One connection to each server. */
@@ -47,6 +49,7 @@ export class Comparison {
     const name = command[0]?.toLowerCase() ?? ''
     if (name === 'watch' && !this.#isOpen && (await this.#watchesNothing(command)))
       return { replies: null, reason: MISSING_WATCHED }
+    if (name === 'incrbyfloat' && !isX86) return { replies: null, reason: OTHER_FLOATS }
     const args = command.map((word) => Buffer.from(word, 'latin1'))
     const redis = await this.#redis(args)
     const atlas = await this.#atlas(args)

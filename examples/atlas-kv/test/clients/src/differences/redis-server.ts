@@ -5,17 +5,36 @@ import { createConnection, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-export const hasRedis: boolean = spawnSync('redis-server', ['--version']).status === 0
+const { status, stdout } = spawnSync('redis-server', ['--version'], { encoding: 'utf8' })
+export const hasRedis: boolean = status === 0
+/** Atlas KV answers as Redis 7.0 does on x86-64. With another one, what is known to differ there is left out. */
+export const isRelease70: boolean = hasRedis && stdout.includes(' v=7.0.')
+export const isX86: boolean = process.arch === 'x64'
 if (!hasRedis) console.log('skipped: redis-server is not installed (Debian: apt install redis-server)')
+else if (!isRelease70 || !isX86) console.log('skipped in part: redis-server is not release 7.0 on x86-64')
 
-/** The end of the RESP2 reply that begins at `start`, or -1 if it is incomplete. */
+/** Errors that later releases have reworded, and their text in 7.0. */
+const REWORDED: readonly (readonly [later: RegExp, text: string])[] = [
+  [/^(-ERR unknown command '[^']*')\r\n$/, '$1, with args beginning with: \r\n'],
+  [/^-NOPERM User \S+ has no /, '-NOPERM this user has no '],
+  [/^(-NOAUTH .* HELLO )<proto> /, '$1'],
+]
+
+/** A reply of the installed server, as release 7.0 would word it. */
+export function inWordsOf70(reply: string): string {
+  return isRelease70 ? reply : REWORDED.reduce((text, [later, earlier]) => text.replace(later, earlier), reply)
+}
+
+/** The end of the reply that begins at `start`, or -1 if it is incomplete. */
 function replyEnd(text: string, start: number): number {
   const line = text.indexOf('\r\n', start)
   if (line < 0) return -1
   const count = Number(text.slice(start + 1, line))
   let end = line + 2
-  if (text[start] === '$' && count >= 0) end += count + 2
-  if (text[start] === '*') for (let i = 0; i < count && end >= 0; i++) end = replyEnd(text, end)
+  const type = text[start] ?? ''
+  if ('$='.includes(type) && count >= 0) end += count + 2
+  const items = type === '%' ? 2 * count : '*~'.includes(type) ? count : 0
+  for (let i = 0; i < items && end >= 0; i++) end = replyEnd(text, end)
   return end > text.length ? -1 : end
 }
 

@@ -1,0 +1,123 @@
+// Reads what a script has returned, as Redis does. Each call of Lua counts as steps of the script, so their order is part of an edition.
+import type { Edition } from './edition.js'
+import { longOf } from './long-integers.js'
+import type { LuaExports } from './lua-module.js'
+import { BeyondLimit, type LuaValues, type ScriptAnswer, TYPE } from './lua-values.js'
+
+/** Tables within tables that an answer may have. */
+const MAX_DEPTH = 100
+/** The same around a map or the like. A session cuts a result off at 64 levels, which leaves a list a list, but no map a map. */
+const MAX_TYPED_DEPTH = 56
+const TOO_DEEP = { error: 'ERR reached lua stack limit' }
+/** Of an answer, beside its text. */
+const ITEM_BYTES = 16
+
+interface Reading {
+  readonly state: number
+  readonly maxAnswerBytes: number
+  readonly edition: Edition
+}
+
+export class AnswerReader {
+  readonly #lua: LuaExports
+  readonly #values: LuaValues
+  readonly #reading: Reading
+  #bytes = 0
+
+  constructor(lua: LuaExports, values: LuaValues, reading: Reading) {
+    this.#lua = lua
+    this.#values = values
+    this.#reading = reading
+  }
+
+  /** The value at the top, which stays there. Throws BeyondLimit. */
+  read(depth = 0): ScriptAnswer {
+    const lua = this.#lua
+    const { state, maxAnswerBytes, edition } = this.#reading
+    const type = lua.lua_type(state, -1)
+    this.#bytes += ITEM_BYTES + (type === TYPE.string ? lua.lua_objlen(state, -1) : 0)
+    if (this.#bytes > maxAnswerBytes) throw new BeyondLimit(`its answer is larger than ${maxAnswerBytes} bytes`)
+    if (type === TYPE.string) return this.#values.text(state, -1)
+    if (type === TYPE.number) return longOf(lua.lua_tonumber(state, -1))
+    if (type === TYPE.boolean) return lua.lua_toboolean(state, -1) === 0 ? null : 1
+    if (type !== TYPE.table) return null
+    if (depth > MAX_DEPTH || lua.lua_checkstack(state, 4) === 0) return TOO_DEEP
+    const error = this.#values.field(state, 'err')
+    if (error !== null) return { error }
+    const status = this.#values.field(state, 'ok')
+    if (status !== null) return { status }
+    const typed = edition > 1 ? this.#typed(depth + 1) : null
+    if (typed === null) return this.#items(depth + 1)
+    return depth > MAX_TYPED_DEPTH ? TOO_DEEP : typed
+  }
+
+  #items(depth: number): ScriptAnswer {
+    const lua = this.#lua
+    const { state } = this.#reading
+    const items: ScriptAnswer[] = []
+    for (;;) {
+      lua.lua_rawgeti(state, -1, items.length + 1)
+      const isEnd = lua.lua_type(state, -1) === TYPE.nil
+      if (!isEnd) items.push(this.read(depth))
+      lua.lua_settop(state, -2)
+      if (isEnd) return items
+    }
+  }
+
+  /** Null for a plain list. A table with several of these fields is of the first one's type. */
+  #typed(depth: number): ScriptAnswer {
+    if (!this.#hasFields()) return null
+    const { state } = this.#reading
+    const text = (name: string): ScriptAnswer => this.#field(name, TYPE.string, () => this.read())
+    const double = this.#field('double', TYPE.number, () => this.#values.argument(state, -1))
+    if (double !== null) return { form: 'double', parts: [double] }
+    const digits = text('big_number')
+    if (digits !== null) return { form: 'bigNumber', parts: [digits] }
+    const verbatim = this.#field('verbatim_string', TYPE.table, () => [text('format'), text('string')])
+    if (verbatim?.includes(null) === false) return { form: 'verbatim', parts: verbatim }
+    for (const form of ['map', 'set'] as const) {
+      // Both tables count, because both are a level of what a session stores.
+      const parts = this.#field(form, TYPE.table, () => this.#entries(form, depth + 1))
+      if (parts !== null) return { form, parts }
+    }
+    return null
+  }
+
+  /** Whether the table has more than its list. Most have not, and asking for five names takes many steps. */
+  #hasFields(): boolean {
+    const lua = this.#lua
+    const { state } = this.#reading
+    lua.lua_pushnil(state)
+    while (lua.lua_next(state, -2) !== 0) {
+      const isName = lua.lua_type(state, -2) === TYPE.string
+      lua.lua_settop(state, isName ? -3 : -2)
+      if (isName) return true
+    }
+    return false
+  }
+
+  /** Of the table at the top: its keys, and for a map the value after each. */
+  #entries(form: 'map' | 'set', depth: number): readonly ScriptAnswer[] {
+    const lua = this.#lua
+    const { state } = this.#reading
+    const parts: ScriptAnswer[] = []
+    lua.lua_pushnil(state)
+    while (lua.lua_next(state, -2) !== 0) {
+      const value = form === 'map' ? [this.read(depth)] : []
+      lua.lua_settop(state, -2)
+      parts.push(this.read(depth), ...value)
+    }
+    return parts
+  }
+
+  /** Null unless the table at the top has a field of that name and type. @param use - finds the field at the top */
+  #field<Value>(name: string, type: number, use: () => Value): Value | null {
+    const lua = this.#lua
+    const { state } = this.#reading
+    this.#values.pushText(state, name)
+    lua.lua_rawget(state, -2)
+    const value = lua.lua_type(state, -1) === type ? use() : null
+    lua.lua_settop(state, -2)
+    return value
+  }
+}

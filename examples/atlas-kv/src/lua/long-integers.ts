@@ -1,0 +1,60 @@
+// Integers of 64 bits in C, as Redis has them where it is compiled for x86-64: printed, read, and made of Lua's numbers.
+
+const [SIGNED_END, UNSIGNED_END] = [2 ** 63, 2 ** 64]
+const UNSIGNED_MAX = 2n ** 64n - 1n
+const RADIXES: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 }
+
+/** What follows a `%` of C's printf. */
+export interface Conversion {
+  readonly flags: string
+  readonly width: number
+  /** Null if there is none. */
+  readonly precision: number | null
+  readonly letter: string
+}
+
+/** Towards zero. What is too large, or no number, becomes the least. */
+export function longOf(value: number): number {
+  return Math.abs(value) < SIGNED_END ? Math.trunc(value) : -SIGNED_END
+}
+
+/** Whether the conversion is one of integers, and 32 bits print something else. */
+export function needsLong(letter: string, value: number): boolean {
+  if (!Object.hasOwn(RADIXES, letter)) return false
+  return isSigned(letter) ? !(Math.abs(value) < 2 ** 31) : !(value > -1 && value < 2 ** 32)
+}
+
+/** Like printf with `%ld` and its relatives. */
+export function printLong(value: number, { flags, width, precision, letter }: Conversion): string {
+  const long = isSigned(letter) ? BigInt(longOf(value)) : unsignedOf(value)
+  const isAlternate = flags.includes('#')
+  const all = long === 0n && precision === 0 ? '' : (long < 0n ? -long : long).toString(RADIXES[letter])
+  let digits = (letter === 'X' ? all.toUpperCase() : all).padStart(precision ?? 0, '0')
+  if (isAlternate && letter === 'o' && !digits.startsWith('0')) digits = `0${digits}`
+  let prefix = ''
+  if (isSigned(letter)) prefix = long < 0n ? '-' : (['+', ' '].find((sign) => flags.includes(sign)) ?? '')
+  else if (isAlternate && RADIXES[letter] === 16 && long !== 0n) prefix = `0${letter}`
+  if (flags.includes('-')) return (prefix + digits).padEnd(width)
+  if (flags.includes('0') && precision === null) return prefix + digits.padStart(width - prefix.length, '0')
+  return (prefix + digits).padStart(width)
+}
+
+/** Like strtoul, for a text that is known to be a number in that base. */
+export function readLong(text: string, base: number): number {
+  const [, sign, digits = ''] = (base === 16 ? /^\s*([-+]?)(?:0x)?(\w*)/i : /^\s*([-+]?)(\w*)/).exec(text) ?? []
+  let long = 0n
+  for (const digit of digits.replace(/^0+/, '')) {
+    long = long * BigInt(base) + BigInt(Number.parseInt(digit, 36))
+    if (long > UNSIGNED_MAX) return UNSIGNED_END
+  }
+  return Number(sign === '-' ? BigInt.asUintN(64, -long) : long)
+}
+
+function isSigned(letter: string): boolean {
+  return letter === 'd' || letter === 'i'
+}
+
+function unsignedOf(value: number): bigint {
+  if (value >= UNSIGNED_END) return 0n
+  return BigInt.asUintN(64, BigInt(value >= SIGNED_END ? value : longOf(value)))
+}

@@ -1,0 +1,84 @@
+// A script is run by the rules of the version that is in force at its place in the log, and one beside the log sees the present.
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { ReplyWriter } from '../../src/resp/reply-writer.js'
+import { writeResult } from '../../src/resp/step.js'
+import { KvStateMachine } from '../../src/state-machine/kv-state-machine.js'
+import { kvResultCodec } from '../../src/state-machine/result-codec.js'
+import { applied, entriesOf, script } from './commands.js'
+import { CommandRunner } from './resp-commands.js'
+
+const NAME = "string.format('at:%d', 1700000000000)"
+const at = (index: number, version: number) => ({ index, version, term: 1, timestamp: 5_000 })
+
+afterEach(() => vi.useRealTimers())
+
+describe('a script in the log', () => {
+  it('keeps its wrong numbers before version 4, whatever this node has run since', () => {
+    const machine = new KvStateMachine()
+    const command = script(`return redis.call('incr', ${NAME})`)
+    expect([3, 4, 4].map((version, i) => machine.apply(command, at(i + 1, version)))).toEqual([1, 1, 2])
+    const replayed = new KvStateMachine()
+    void replayed.apply(command, at(1, 3))
+    expect(entriesOf(replayed).map(([key]) => key)).toEqual(['at:-2147483648'])
+    expect(machine.state.get('at:1700000000000')).not.toBeNull()
+  })
+
+  it.each([
+    ["return {tonumber('18bcfe56800', 16), #('hello'):sub(2, 2^31)}", [4294967295, 0]],
+    ['return {{double = 1.5}, {map = {a = 1}}}', [[], []]],
+    ['return type(cjson.encode_sparse_array) == "nil"', 1],
+  ])('answers in version 3 as nodes of that release do: %s', (text, answer) => {
+    expect(new KvStateMachine().apply(script(text), at(1, 3))).toEqual(answer)
+  })
+
+  it('finds the settings of cjson as they were, whatever the script before it has set', () => {
+    const machine = new KvStateMachine()
+    const command = script(
+      'local before = cjson.encode_number_precision() cjson.encode_number_precision(3) return before',
+    )
+    expect([1, 2].map((index) => machine.apply(command, at(index, 4)))).toEqual([14, 14])
+  })
+
+  it.each([0, 27, 28, 40])('has an answer that a session keeps as it is, in maps nested %i deep', (depth) => {
+    const text = `local t = {{double = 0.5}, {set = {[2^60] = 1}}} for i = 1, ${depth} do t = {map = {k = t}} end return t`
+    const command = { type: 'transaction' as const, watched: [], commands: [script(text)] }
+    const result = applied(new KvStateMachine().apply(command, at(1, 4)))
+    const [direct, stored] = [result, kvResultCodec.decode(kvResultCodec.encode(result))].map((each) => {
+      const writer = new ReplyWriter()
+      writer.protocol = 3
+      writeResult(writer, each, 'eval')
+      return writer.take()
+    })
+    expect(stored).toBe(direct)
+    expect(stored).toContain(depth < 28 ? ',0.5\r\n~1\r\n:1152921504606846976' : 'reached lua stack limit')
+  })
+
+  it('counts the values in a map toward the answers of its transaction', async () => {
+    const large = script("local s = string.rep(string.rep('x', 1e3), 1e3) return {map = {s, s, s, s}}")
+    const command = { type: 'transaction' as const, watched: [], commands: [large, large, large] }
+    const results = (await new KvStateMachine().apply(command, at(1, 4))) as readonly unknown[]
+    expect(results[2]).toEqual({ failure: 'answersTooLong' })
+  })
+})
+
+describe('EVAL_RO', () => {
+  it.each([3, 4])('makes the same name of a key as EVAL while version %i is in force', (version) => {
+    const runner = new CommandRunner()
+    runner.dataVersion.inForce = version
+    runner.send('EVAL', `redis.call('set', ${NAME}, 'v')`, '0')
+    expect(runner.send('EVAL_RO', `return redis.call('get', ${NAME})`, '0')).toBe('$1\r\nv\r\n')
+  })
+
+  it('sees time pass while nobody writes', () => {
+    const runner = new CommandRunner()
+    runner.send('SET', 'k', 'v', 'PX', '10000')
+    runner.timestamp += 4_000
+    vi.useFakeTimers({ now: 1_700_000_000_250, toFake: ['Date'] })
+    const ask = (text: string): string => runner.send('EVAL_RO', text, '0')
+    expect(ask("return redis.call('pttl', 'k')")).toBe(':6000\r\n')
+    expect(ask("return redis.call('time')")).toBe(runner.send('TIME'))
+    const drawn = ask('return math.random(1e9)')
+    vi.setSystemTime(1_700_000_000_251)
+    expect(ask('return math.random(1e9)')).not.toBe(drawn)
+  })
+})
