@@ -21,7 +21,7 @@ const scripts: FuzzTarget = {
       '|',
     ),
   async feed(text) {
-    if (typeof luaProgram(text) === 'string') return 'refused'
+    if (typeof luaProgram(text, 2) === 'string') return 'refused'
     const may = { mayWrite: true, mayFlush: true, mayGrow: true, maxDataBytes: 0, maxValueBytes: 1_000 }
     const command: ScriptCommand = { type: 'script', text, keys: ['k'], values: [Buffer.from('5')], ...may }
     const context = { index: 7, term: 1, timestamp: 1_000, version: 4 }
