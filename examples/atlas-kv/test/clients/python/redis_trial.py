@@ -1,4 +1,4 @@
-"""What is tried with redis-py: `plain PROTOCOL PORT`, `lock PROTOCOL PORT...` or `cluster PROTOCOL PORT...`."""
+"""What is tried with redis-py: `KIND PROTOCOL PORT...`, where KIND is plain, lock, cluster, count or count-once."""
 
 import os
 import sys
@@ -7,7 +7,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import redis
+from redis.backoff import NoBackoff
 from redis.cluster import ClusterNode, RedisCluster
+from redis.retry import Retry
 
 HOST = "127.0.0.1"
 
@@ -78,6 +80,33 @@ def cluster(protocol, ports):
             time.sleep(0.02)
 
 
+def count(protocol, ports, **settings):
+    """Threads count, each on a key of its own, until standard input ends. Prints `ok KEY VALUE` and `error KEY TEXT`."""
+    client = RedisCluster(startup_nodes=[ClusterNode(HOST, port) for port in ports], protocol=protocol, **settings)
+    ended = threading.Event()
+    printing = threading.Lock()
+
+    def increment(key):
+        while not ended.is_set():
+            try:
+                line = f"ok {key} {client.incr(key)}"
+            except (redis.RedisError, redis.exceptions.RedisClusterException) as error:
+                line = f"error {key} {type(error).__name__}"
+                time.sleep(0.02)
+            with printing:
+                print(line, flush=True)
+
+    for number in range(int(os.environ["ATLAS_TRIAL_COUNTERS"])):
+        threading.Thread(target=increment, args=[f"redis-py-{os.getpid()}-{number}"]).start()
+    sys.stdin.read()
+    ended.set()
+
+
+def count_once(protocol, ports):
+    count(protocol, ports, retry=Retry(NoBackoff(), 0))
+
+
 if __name__ == "__main__":
     kind, version, *given = sys.argv[1:]
-    {"plain": plain, "lock": lock, "cluster": cluster}[kind](int(version), [int(port) for port in given])
+    kinds = {"plain": plain, "lock": lock, "cluster": cluster, "count": count, "count-once": count_once}
+    kinds[kind](int(version), [int(port) for port in given])

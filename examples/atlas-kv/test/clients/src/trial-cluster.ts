@@ -13,6 +13,7 @@ const RECOVERY_MS = 30_000
 const POLL_MS = 10
 /** Writes that must be answered after a node has died. */
 const WRITES = 50
+const LEADER_KILLS = 3
 
 /** A client that writes one key after the other, each with its own name as the value. */
 export interface Writing {
@@ -22,6 +23,8 @@ export interface Writing {
   readonly errors: ReadonlyMap<string, number>
   end(): Promise<void>
 }
+
+type Progress = Pick<Writing, 'acknowledged' | 'errors'>
 
 export class TrialCluster {
   readonly #cluster: DemoCluster
@@ -81,6 +84,14 @@ export class TrialCluster {
     }
   }
 
+  /** Kills the leader a few times while a client writes. Rejects if it doesn't go on. */
+  async killLeaders(writing: Progress): Promise<void> {
+    for (let kills = 0; kills < LEADER_KILLS; kills++) {
+      await moreWrites(writing, 'a leader')
+      await this.withoutLeader(() => moreWrites(writing, 'the leader'))
+    }
+  }
+
   /** Kills each node in turn while a client writes. Rejects if it doesn't go on, or if an answered write is gone. */
   async killEach(writing: Writing): Promise<string> {
     const pauses: number[] = []
@@ -104,7 +115,7 @@ export class TrialCluster {
 }
 
 /** Waits for the next writes. Resolves with how long the first of them took, ms. */
-async function moreWrites({ acknowledged, errors }: Writing, id: string): Promise<number> {
+async function moreWrites({ acknowledged, errors }: Progress, id: string): Promise<number> {
   const [before, start] = [acknowledged.length, performance.now()]
   let first = 0
   while (acknowledged.length < before + WRITES) {

@@ -1,11 +1,41 @@
 // ioredis with one address, and as a client of a Redis Cluster.
-import { Cluster, Redis } from 'ioredis'
+import { randomUUID } from 'node:crypto'
+import { Cluster, type ClusterOptions, Redis } from 'ioredis'
+import { countUnderKills } from '../counting.js'
 import { writeKeys } from '../key-writer.js'
 import { packageVersion } from '../package-version.js'
 import { expectEqual, type Trial } from '../trial.js'
 
 const library = 'ioredis'
 const version = (): string => packageVersion('ioredis')
+
+/** As docs/answers.md has it. */
+const INCR_ONCE = `
+local seen = redis.call('get', KEYS[2])
+if seen then return tonumber(seen) end
+local count = redis.call('incr', KEYS[1])
+redis.call('set', KEYS[2], count, 'EX', 600)
+return count`
+
+interface Way {
+  readonly options: Pick<ClusterOptions, 'retryDelayOnFailover'>
+  readonly repeats: boolean
+  increment(client: Cluster, key: string): Promise<unknown>
+}
+
+const incr: Way['increment'] = (client, key) => client.incr(key)
+
+function counter(how: string, { options, repeats, increment }: Way): Trial {
+  return {
+    ...{ library, version, tried: `Cluster: INCR under kills, ${how}` },
+    async run(cluster) {
+      const nodes = cluster.ports.map((port) => ({ host: '127.0.0.1', port }))
+      const client = new Cluster(nodes, options).on('error', () => {})
+      const way = { prefix: `ioredis ${how}`, repeats, increment: (key: string) => increment(client, key) }
+      return await countUnderKills(cluster, way).finally(() => client.disconnect())
+    },
+  }
+}
 
 export const IOREDIS: readonly Trial[] = [
   {
@@ -58,4 +88,10 @@ export const IOREDIS: readonly Trial[] = [
       }
     },
   },
+  counter('by default', { options: {}, repeats: true, increment: incr }),
+  counter('retryDelayOnFailover: 0', { options: { retryDelayOnFailover: 0 }, repeats: false, increment: incr }),
+  counter('by a script with an id', {
+    ...{ options: {}, repeats: false },
+    increment: (client, key) => client.eval(INCR_ONCE, 2, key, `${key}:${randomUUID()}`),
+  }),
 ]

@@ -1,5 +1,6 @@
 // node-redis with one address, and as a client of a Redis Cluster.
 import { createClient, createCluster, WatchError } from 'redis'
+import { countUnderKills } from '../counting.js'
 import { writeKeys } from '../key-writer.js'
 import { packageVersion } from '../package-version.js'
 import { expectEqual, type Trial } from '../trial.js'
@@ -7,6 +8,16 @@ import { expectEqual, type Trial } from '../trial.js'
 const library = 'node-redis'
 const version = (): string => packageVersion('redis')
 const url = (port: number): string => `redis://127.0.0.1:${port}`
+
+async function clusterClient(ports: readonly number[]) {
+  const client = createCluster({
+    rootNodes: ports.map((port) => ({ url: url(port) })),
+    topologyRefreshOnReconnectionAttemptStrategy: 500,
+  })
+  client.on('error', () => {})
+  await client.connect()
+  return client
+}
 
 export const NODE_REDIS: readonly Trial[] = [
   {
@@ -41,12 +52,7 @@ export const NODE_REDIS: readonly Trial[] = [
     version,
     tried: 'createCluster: each node killed in turn',
     async run(cluster) {
-      const client = createCluster({
-        rootNodes: cluster.ports.map((port) => ({ url: url(port) })),
-        topologyRefreshOnReconnectionAttemptStrategy: 500,
-      })
-      client.on('error', () => {})
-      await client.connect()
+      const client = await clusterClient(cluster.ports)
       const writing = writeKeys('node-redis-cluster', (key, value) => client.set(key, value))
       try {
         return await cluster.killEach(writing)
@@ -54,6 +60,16 @@ export const NODE_REDIS: readonly Trial[] = [
         client.destroy()
         await writing.end()
       }
+    },
+  },
+  {
+    library,
+    version,
+    tried: 'createCluster: INCR under kills, by default',
+    async run(cluster) {
+      const client = await clusterClient(cluster.ports)
+      const way = { prefix: library, repeats: false, increment: (key: string) => client.incr(key) }
+      return await countUnderKills(cluster, way).finally(() => client.destroy())
     },
   },
 ]

@@ -1,5 +1,5 @@
 // redis-py over RESP2 and RESP3, in a Python of its own: a virtual environment in a temporary directory.
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { COUNTERS, Counting } from '../counting.js'
 import type { TrialCluster, Writing } from '../trial-cluster.js'
 import { NotTried, type Trial } from '../trial.js'
 
@@ -53,28 +54,47 @@ export async function writeWithPython(
     ATLAS_TRIAL_CA: join(security.certificates, 'ca.crt'),
     ATLAS_TRIAL_PASSWORD: security.password,
   }
-  const child: ChildProcess = spawn((await python) ?? '', [PROGRAM, 'cluster', ...[protocol, ...ports].map(String)], {
-    stdio: 'pipe',
-    env: { ...process.env, ...login },
-  })
   const acknowledged: string[] = []
   const errors = new Map<string, number>()
   const note = (text: string): void => void errors.set(text, (errors.get(text) ?? 0) + 1)
-  if (child.stdout !== null) {
-    createInterface({ input: child.stdout }).on('line', (line) => {
-      if (line.startsWith('ok ')) acknowledged.push(line.slice(3))
-      else note(line.slice('error '.length))
-    })
-  }
-  // What the library logs while it looks for another node.
-  child.stderr?.resume()
-  const closed = once(child, 'close')
-  const end = async (): Promise<void> => {
-    child.stdin?.end()
-    await closed
-  }
+  const end = await begin(['cluster', protocol, ...ports], { ...login }, (line) => {
+    if (line.startsWith('ok ')) acknowledged.push(line.slice(3))
+    else note(line.slice('error '.length))
+  })
   return { acknowledged, errors, end }
 }
+
+/** Starts the program, and resolves with what ends it. */
+async function begin(
+  args: readonly (string | number)[],
+  variables: NodeJS.ProcessEnv,
+  onLine: (line: string) => void,
+): Promise<Writing['end']> {
+  const child = spawn((await python) ?? '', [PROGRAM, ...args.map(String)], { env: { ...process.env, ...variables } })
+  createInterface({ input: child.stdout }).on('line', onLine)
+  // What the library logs while it looks for another node.
+  child.stderr.resume()
+  const closed = once(child, 'close')
+  return async () => {
+    child.stdin.end()
+    await closed
+  }
+}
+
+const counter = (repeats: boolean): Trial => ({
+  ...{ library: 'redis-py, RESP3', version: redisPyVersion },
+  tried: `RedisCluster: INCR under kills, ${repeats ? 'by default' : 'retry=Retry(NoBackoff(), 0)'}`,
+  async run(cluster) {
+    const counting = new Counting()
+    const args = [repeats ? 'count' : 'count-once', 3, ...cluster.ports]
+    const end = await begin(args, { ATLAS_TRIAL_COUNTERS: String(COUNTERS) }, (line) => {
+      const [outcome, key = '', ...rest] = line.split(' ')
+      if (outcome === 'ok') counting.answered(key, Number(rest[0]))
+      else counting.failed(key, rest.join(' '))
+    })
+    return await counting.underKills(cluster, { end, repeats })
+  },
+})
 
 const trialsOf = (protocol: 2 | 3): readonly Trial[] => {
   const library = `redis-py, RESP${protocol}`
@@ -110,4 +130,4 @@ const trialsOf = (protocol: 2 | 3): readonly Trial[] => {
   ]
 }
 
-export const REDIS_PY: readonly Trial[] = [...trialsOf(2), ...trialsOf(3)]
+export const REDIS_PY: readonly Trial[] = [...trialsOf(2), ...trialsOf(3), counter(true), counter(false)]

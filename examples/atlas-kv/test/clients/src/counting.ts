@@ -1,0 +1,75 @@
+// Counts with INCR while leaders die, and notices a command that ran twice. Each key has one writer, which waits for each answer, so an
+// answer is the last one plus 1, or more by as many commands as failed in between.
+import { setTimeout as wait } from 'node:timers/promises'
+import type { TrialCluster, Writing } from './trial-cluster.js'
+
+/** Commands under way at a time. Some of them are in the log without an answer when the leader dies. */
+export const COUNTERS = 32
+/** After an error. */
+const PAUSE_MS = 20
+
+export class Counting {
+  readonly acknowledged: string[] = []
+  readonly errors = new Map<string, number>()
+  readonly #keys = new Map<string, { readonly value: number; readonly failed: number }>()
+  #twice = 0
+  #lost = 0
+
+  answered(key: string, value: number): void {
+    const { value: last, failed } = this.#keys.get(key) ?? { value: 0, failed: 0 }
+    if (value <= last) this.#lost += last + 1 - value
+    this.#twice += Math.max(0, value - last - 1 - failed)
+    this.#keys.set(key, { value, failed: 0 })
+    this.acknowledged.push(key)
+  }
+
+  failed(key: string, text: string): void {
+    const { value, failed } = this.#keys.get(key) ?? { value: 0, failed: 0 }
+    this.#keys.set(key, { value, failed: failed + 1 })
+    this.errors.set(text, (this.errors.get(text) ?? 0) + 1)
+  }
+
+  /**
+   * Kills leaders until it has seen enough, ends the client, and says what was counted.
+   * @param repeats - whether the client is known to send commands again; if not, one that ran twice is a failure
+   */
+  async underKills(
+    cluster: TrialCluster,
+    { end, repeats }: Pick<Writing, 'end'> & { repeats: boolean },
+  ): Promise<string> {
+    await cluster.killLeaders(this).finally(end)
+    const errors = [...this.errors.values()].reduce((sum, count) => sum + count, 0)
+    const text = `${this.acknowledged.length} answered, ${errors} errors, ${this.#twice} counted twice, ${this.#lost} lost`
+    if (this.#lost > 0 || (this.#twice > 0 && !repeats)) throw new Error(text)
+    return text
+  }
+}
+
+interface Counter {
+  /** Of its keys. */
+  readonly prefix: string
+  readonly repeats: boolean
+  increment(key: string): Promise<unknown>
+}
+
+/** With a client in this process. */
+export function countUnderKills(cluster: TrialCluster, { prefix, repeats, increment }: Counter): Promise<string> {
+  const counting = new Counting()
+  let isEnding = false
+  const count = async (key: string): Promise<void> => {
+    while (!isEnding) {
+      try {
+        counting.answered(key, Number(await increment(key)))
+      } catch (error) {
+        counting.failed(key, String(error))
+        await wait(PAUSE_MS)
+      }
+    }
+  }
+  const done = Promise.all(Array.from({ length: COUNTERS }, (_, at) => count(`{${prefix}-${at}}`)))
+  const end = async (): Promise<void> => {
+    isEnding = true
+    await done
+  }
+  return counting.underKills(cluster, { end, repeats })
+}
