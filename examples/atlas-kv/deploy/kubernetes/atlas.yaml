@@ -2,6 +2,7 @@
 #   kubectl create secret generic atlas-raft --from-literal=raft="$(openssl rand -base64 32)"
 #   kubectl apply -f atlas.yaml
 # Redis clients of the namespace connect to atlas-clients:6379. The image is made by ../Dockerfile.
+# They need no password and have no TLS until you add both: docs/how-to/secure-a-cluster.md, "Secrets as files".
 
 # The nodes find each other by it, also before they are ready: they wait for each other to become it.
 apiVersion: v1
@@ -92,7 +93,9 @@ spec:
                 atlas-[012]) others=--raft-peers=atlas-0:atlas-0.atlas:7000,atlas-1:atlas-1.atlas:7000,atlas-2:atlas-2.atlas:7000 ;;
                 *) others=--raft-join=atlas-0.atlas:8080,atlas-1.atlas:8080,atlas-2.atlas:8080 ;;
               esac
-              exec /app/helios-atlasd --raft-addr="$ATLAS_RAFT_NODE_ID.atlas:7000" "$others"
+              exec /app/helios-atlasd --raft-addr="$ATLAS_RAFT_NODE_ID.atlas:7000" "$others" "$@"
+            # The name of the script. What `args` adds comes after it, and goes to the server.
+            - atlas
           env:
             - name: ATLAS_RAFT_NODE_ID
               valueFrom:

@@ -1,23 +1,33 @@
-// The manifests for Kubernetes: pods as the StatefulSet makes them, by its command line, and the commands of its comments.
-import { writeFileSync } from 'node:fs'
+// The manifests for Kubernetes: pods as the StatefulSet makes them, by its command line, and the commands of its comments. The same
+// with what the guide to securing a cluster adds.
+import { execFile } from 'node:child_process'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { get as getPlain } from 'node:http'
+import { get as getTls } from 'node:https'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, it } from 'vitest'
-import { parseAllDocuments } from 'yaml'
-import { cleanUp, temporaryDirectory } from '../atlas-process.js'
+import { connect } from 'node:tls'
+import { promisify } from 'node:util'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { parse, parseAllDocuments } from 'yaml'
+import { root } from '../../../../../test/integration/docs-samples.js'
+import { RespClient } from '../../../src/resp/resp-client.js'
+import { cleanUp, poll, temporaryDirectory } from '../atlas-process.js'
 import { hasMachines, Machine, Network, programFolder, readText, stopMachines } from './machine.js'
 
 interface Probe {
-  readonly httpGet: { readonly path: string; readonly port: string }
+  readonly httpGet: { readonly path: string; readonly port: string; readonly scheme?: string }
 }
 
 interface Container {
   readonly command: readonly string[]
+  readonly args?: readonly string[]
   readonly env: readonly {
     readonly name: string
     readonly value?: string
     readonly valueFrom?: { readonly fieldRef: { readonly fieldPath: string } }
   }[]
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[]
+  readonly startupProbe: Probe
   readonly livenessProbe: Probe
   readonly readinessProbe: Probe
   readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[]
@@ -52,18 +62,60 @@ function commandOf(beginning: string): readonly string[] {
   return line.slice(line.indexOf(beginning) + beginning.length).split(' ')
 }
 
-function pod(name: string): Machine {
+/** As Kubernetes merges a patch: fields by their names, lists of objects by `name`. Other lists are replaced. */
+function merged(base: unknown, patch: unknown): unknown {
+  if (typeof base !== 'object' || base === null || typeof patch !== 'object' || patch === null) return patch
+  if (!Array.isArray(base) || !Array.isArray(patch)) {
+    const fields = Object.entries(patch).map(([name, value]) => [name, merged(Reflect.get(base, name), value)])
+    return { ...base, ...Object.fromEntries(fields) }
+  }
+  if (typeof patch[0] !== 'object') return patch
+  const byName = (items: readonly { name: string }[]) => Object.fromEntries(items.map((item) => [item.name, item]))
+  return Object.values(merged(byName(base), byName(patch)) as object)
+}
+
+function environmentOf(name: string, { env }: Container): Readonly<Record<string, string>> {
+  const fields: Readonly<Record<string, string>> = { 'metadata.name': name }
+  return Object.fromEntries(
+    env.map((each) => [each.name, each.value ?? fields[each.valueFrom?.fieldRef.fieldPath ?? ''] ?? '']),
+  )
+}
+
+/** The kubelet puts `args` after `command`, and variables in the place of `$(NAME)`. */
+function lineOf(name: string, spec: Container): readonly string[] {
+  const environment = environmentOf(name, spec)
+  const words = [...spec.command, ...(spec.args ?? [])]
+  return words.map((word) => word.replaceAll(/\$\((\w+)\)/g, (whole, variable) => environment[variable] ?? whole))
+}
+
+function pod(name: string, spec: Container = container): Machine {
   const folders: Record<string, string> = { '/app': programFolder }
-  for (const { name: volume, mountPath } of container.volumeMounts) {
+  for (const { name: volume, mountPath } of spec.volumeMounts) {
     const isOwn = set.volumeClaimTemplates.some((claim) => claim.metadata.name === volume)
     folders[mountPath] = join(network.directory, isOwn ? name : 'shared', volume)
   }
-  const fields: Readonly<Record<string, string>> = { 'metadata.name': name }
-  const environment = container.env.map((each) => [
-    each.name,
-    each.value ?? fields[each.valueFrom?.fieldRef.fieldPath ?? ''] ?? '',
-  ])
-  return new Machine({ network, name, folders, environment: Object.fromEntries(environment) })
+  return new Machine({ network, name, folders, environment: environmentOf(name, spec) })
+}
+
+/** By the first command of the comments. */
+function createSecret(): void {
+  const [, literal = ''] = /--from-literal=(\w+)=/.exec(text) ?? []
+  writeFileSync(join(network.directory, 'shared/secret', literal), 'a secret of the nodes, for a test\n', {
+    mode: 0o440,
+  })
+}
+
+/** The status of the answer. The kubelet has no password, and believes every certificate. */
+function probe(
+  { address: host }: Machine,
+  { httpGet: { path, port: name, scheme } }: Probe,
+): Promise<number | undefined> {
+  const port = container.ports.find((each) => each.name === name)?.containerPort
+  return new Promise((resolve, reject) => {
+    const get = scheme === 'HTTPS' ? getTls : getPlain
+    const options = { host, port, path, agent: false, rejectUnauthorized: false }
+    get(options, (response) => resolve(response.resume().statusCode)).on('error', reject)
+  })
 }
 
 /** The headless service names a pod when it runs, if it needn't be ready, and some time after that. */
@@ -76,11 +128,11 @@ async function ready(machine: Machine): Promise<void> {
   await machine.ready(container.ports.find(({ name }) => name === port)?.containerPort, path)
 }
 
-beforeAll(() => {
+beforeEach(() => {
   network = new Network(temporaryDirectory())
 })
 
-afterAll(async () => {
+afterEach(async () => {
   await stopMachines()
   await cleanUp()
 })
@@ -96,10 +148,7 @@ it.runIf(hasMachines)(
   async () => {
     const names = Array.from({ length: set.replicas }, (_, at) => `${metadata.name}-${at}`)
     const pods = new Map(names.map((name) => [name, pod(name)]))
-    const [, literal = ''] = /--from-literal=(\w+)=/.exec(text) ?? []
-    writeFileSync(join(network.directory, 'shared/secret', literal), 'a secret of the nodes, for a test\n', {
-      mode: 0o600,
-    })
+    createSecret()
     for (const machine of pods.values()) machine.start(container.command)
     for (const machine of pods.values()) await machine.says(/Serving clients/)
     for (const [name, machine] of pods) publish(name, machine)
@@ -123,6 +172,50 @@ it.runIf(hasMachines)(
     expect(await more.redis('GET', 'k')).toBe('v')
     const removed = await first.run(commandOf('kubectl exec atlas-0 -- '))
     expect(removed.code, removed.output).toBe(0)
+  },
+  360_000,
+)
+
+it.runIf(hasMachines)(
+  'with TLS and a password as the guide adds them, gets ready and refuses strangers',
+  async () => {
+    const guide = readFileSync(join(root, 'docs/how-to/secure-a-cluster.md'), 'utf8').split('**Kubernetes**')[1] ?? ''
+    const patch: unknown = parse(/```yaml\n(.*?)```/s.exec(guide)?.[1] ?? '')
+    const [spec] = (merged(set.template.spec, patch) as typeof set.template.spec).containers
+    const names = ['atlas-0', 'atlas-1', 'atlas-2', 'atlas-3']
+    const pods = names.map((name) => pod(name, spec))
+    createSecret()
+
+    // With a certificate for one more replica, which joins by the other command line.
+    const flags = /`npx helios-certs (.+?)`/.exec(guide)?.[1]?.replace('atlas-2', 'atlas-2,atlas-3').split(' ') ?? []
+    const [made, secrets] = [temporaryDirectory(), join(network.directory, 'shared/secrets')]
+    const program = join(root, 'examples/certificates/bin/helios-certs.js')
+    await promisify(execFile)(process.execPath, [program, ...flags], { cwd: made })
+    for (const file of readdirSync(join(made, 'certs')).filter((name) => name !== 'ca.key'))
+      writeFileSync(join(secrets, file), readFileSync(join(made, 'certs', file)), { mode: 0o440 })
+    writeFileSync(join(secrets, 'password'), 'a password for tests\n', { mode: 0o440 })
+
+    for (const [at, machine] of pods.entries()) {
+      machine.start(lineOf(names[at]!, spec))
+      publish(names[at]!, machine)
+    }
+    for (const machine of pods) {
+      await machine.says(/Serving clients/)
+      for (const each of [spec.startupProbe, spec.livenessProbe]) expect(await probe(machine, each)).toBe(200)
+      await poll(async () => (await probe(machine, spec.readinessProbe)) === 200)
+      expect(String(await machine.redis('GET', 'k').catch(String))).toContain('takes TLS only')
+      expect(await probe(machine, { httpGet: { ...spec.livenessProbe.httpGet, path: '/kv/k' } })).toBe(401)
+      const tls = { ca: readFileSync(join(secrets, 'ca.crt')), servername: 'atlas-clients' }
+      const client = await RespClient.over(Promise.resolve(connect({ host: machine.address, port: 6379, ...tls })))
+      expect(String(await client.call('GET', 'k'))).toContain('NOAUTH')
+      expect([await client.call('AUTH', 'a password for tests'), await client.call('SET', 'k', 'v')]).toEqual([
+        'OK',
+        'OK',
+      ])
+      client.close()
+    }
+    const status = await pods[0]!.run(/`kubectl exec atlas-0 -- (.+?)`/.exec(guide)?.[1]?.split(' ') ?? [])
+    expect([status.code, status.output]).toEqual([0, expect.stringContaining('all 4 members answer')])
   },
   360_000,
 )
