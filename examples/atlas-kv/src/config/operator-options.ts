@@ -16,6 +16,8 @@ interface Asked {
 
 interface StatusCommand extends Asked {
   readonly command: 'status'
+  /** Asked if nobody listens at `node`. Only where no address was given. */
+  readonly resp?: Address
   readonly output: OutputForm
   /** Repeats it until the process is ended. */
   readonly watch: boolean
@@ -48,7 +50,12 @@ const ADDR = valueFlag('addr', 'HOST:PORT', 'HTTP of any node (default 127.0.0.1
 export const OPERATOR_COMMANDS = {
   status: {
     usage: 'status           a row for each member and a verdict; exit 1 when something is wrong',
-    flags: [ADDR, ...LOGIN_FLAGS, OUTPUT_FLAG, booleanFlag('watch', 'every second, until Ctrl+C (default false)')],
+    flags: [
+      { ...ADDR, help: 'HTTP or RESP of any node (default 127.0.0.1:8080, then 127.0.0.1:6379)' },
+      ...LOGIN_FLAGS,
+      OUTPUT_FLAG,
+      booleanFlag('watch', 'every second, until Ctrl+C (default false)'),
+    ],
   },
   doctor: {
     usage: 'doctor           what is wrong with the cluster, and what to do about it; exit 1 when something is',
@@ -88,7 +95,10 @@ export function resolveOperatorCommand(
   switch (name) {
     case 'status':
       take(given, [], 'atlasctl status [--watch]')
-      return { command: name, node, output: outputFormOf(flags), watch: flags.get('watch') === 'true' }
+      return {
+        ...{ command: name, node, output: outputFormOf(flags), watch: flags.get('watch') === 'true' },
+        ...(flags.has('addr') ? {} : { resp: { host: '127.0.0.1', port: 6379 } }),
+      }
     case 'doctor':
       take(given, [], 'atlasctl doctor')
       return {

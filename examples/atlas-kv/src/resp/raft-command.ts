@@ -13,7 +13,7 @@ import { raftStatusText } from './info.js'
 import { LOADING, raftErrorLine } from './raft-errors.js'
 import type { ReplyWriter } from './reply-writer.js'
 import type { RespHost, Session } from './session.js'
-import { joinQuestion, judgeSigned, STATUS_QUESTION } from './signed-requests.js'
+import { joinQuestion, judgeSigned, NODES_QUESTION, type Question, STATUS_QUESTION } from './signed-requests.js'
 import type { CallStep, Step } from './step.js'
 
 type Reply = (writer: ReplyWriter) => void
@@ -42,11 +42,11 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     'read',
     'RAFT NODES',
     'The members, one a line, as the leader sees them; without a leader their progress is unknown.',
-    (_args, { admin }) => ({
+    (_args, host) => ({
       kind: 'call',
       run: async () => {
-        const { nodes } = await admin.members()
-        return (writer) => writer.verbatim(nodes.map(nodeLine).join(''))
+        const text = await nodesText(host)
+        return (writer) => writer.verbatim(text)
       },
     }),
   ),
@@ -114,7 +114,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     'CHALLENGE',
     'nothing',
     'RAFT CHALLENGE',
-    'For RAFT JOIN and REPORT: a number to sign; nothing where there are no passwords.',
+    'For RAFT JOIN, REPORT and ROSTER: a number to sign; nothing where there are no passwords.',
     (_args, { gatekeeper }) => {
       return answer((writer) => writer.string(gatekeeper.challenge() ?? ''))
     },
@@ -148,22 +148,14 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     'nothing',
     'RAFT REPORT signature',
     'What atlasctl sends: RAFT STATUS, signed by the password. The answer is signed, too.',
-    (args, host, session) => {
-      const request = { text: textAt(args, 2), parts: STATUS_QUESTION.parts, needed: 'read' } as const
-      return {
-        kind: 'call',
-        run: async () => {
-          const verdict = await judgeSigned(host, session, request)
-          if ('error' in verdict) return (writer) => writer.error(verdict.error)
-          const text = raftStatusText(host)
-          return (writer) => {
-            writer.array(2)
-            writer.string(text)
-            writer.string(verdict.sign(200, Buffer.from(text)))
-          }
-        },
-      }
-    },
+    signedText(STATUS_QUESTION, raftStatusText),
+  ),
+  subcommand(
+    'ROSTER',
+    'nothing',
+    'RAFT ROSTER signature',
+    'The same for RAFT NODES.',
+    signedText(NODES_QUESTION, nodesText),
   ),
   subcommand('HELP', 'read', 'RAFT HELP', 'Prints this.', () => answer(writeHelp)),
 ]
@@ -287,6 +279,27 @@ function writeHelp(writer: ReplyWriter): void {
   for (const { usage, help } of SUBCOMMANDS) lines.push(usage.slice('RAFT '.length), `    ${help}`)
   writer.array(lines.length)
   for (const line of lines) writer.simple(line)
+}
+
+/** Answers whoever has signed that question with the text, and its signature. */
+function signedText({ parts }: Question, textOf: (host: RespHost) => string | Promise<string>): Subcommand['step'] {
+  return (args, host, session) => ({
+    kind: 'call',
+    run: async () => {
+      const verdict = await judgeSigned(host, session, { text: textAt(args, 2), parts, needed: 'read' })
+      if ('error' in verdict) return (writer) => writer.error(verdict.error)
+      const text = await textOf(host)
+      return (writer) => {
+        writer.array(2)
+        writer.string(text)
+        writer.string(verdict.sign(200, Buffer.from(text)))
+      }
+    },
+  })
+}
+
+async function nodesText({ admin }: RespHost): Promise<string> {
+  return (await admin.members()).nodes.map(nodeLine).join('')
 }
 
 function nodeLine(node: NodeView): string {

@@ -21,7 +21,7 @@ const REFUSALS = {
 } as const
 
 /** A subcommand of RAFT that can be asked with a signature. */
-interface Question {
+export interface Question {
   /** Its name without a signature, and with one. */
   readonly names: readonly [plain: string, signed: string]
   readonly args: readonly string[]
@@ -40,6 +40,13 @@ export const STATUS_QUESTION: Question = {
   names: ['STATUS', 'REPORT'],
   args: [],
   parts: { method: METHOD, path: 'RAFT STATUS', body: Buffer.alloc(0) },
+  isForOlder: false,
+}
+
+export const NODES_QUESTION: Question = {
+  names: ['NODES', 'ROSTER'],
+  args: [],
+  parts: { method: METHOD, path: 'RAFT NODES', body: Buffer.alloc(0) },
   isForOlder: false,
 }
 

@@ -11,11 +11,11 @@ import { formatAddress } from '../config/values.js'
 import { jsonIn, NodeClient, UnprovenAnswer } from '../doors/node-client.js'
 import { isPlainServer, isTlsOnly, type Target, tlsReason, type Trust } from '../doors/outbound.js'
 import { reasonOf } from '../node/start-error.js'
-import { askOverResp, STATUS_QUESTION } from '../resp/signed-requests.js'
+import { askOverResp, NODES_QUESTION, type Question, STATUS_QUESTION } from '../resp/signed-requests.js'
 import { credentialsOf } from './credentials.js'
 
 /** A node says at once how things are, or when it has asked its leader for a second. */
-const LOOK_MS = 5_000
+export const LOOK_MS = 5_000
 /** For everything else. Long, because a change waits until the new node has caught up. */
 const CHANGE_MS = 150_000
 
@@ -57,6 +57,8 @@ interface Asked {
 /** What a member says, or what it does instead, such as 'does not answer'. */
 type Glance = { readonly answer: unknown } | { readonly problem: string }
 
+type RespGlance = { readonly text: string } | { readonly problem: string }
+
 export interface AdminRequest {
   readonly method: string
   readonly path: string
@@ -69,7 +71,7 @@ export class AdminClient {
   readonly #client: NodeClient
   readonly #trust: Trust | null
   readonly #key: SigningKey | null
-  readonly #node: Address
+  readonly node: Address
   /** `host:port`, for messages. */
   readonly address: string
 
@@ -77,8 +79,8 @@ export class AdminClient {
     this.#client = new NodeClient({ trust: () => trust, key: async () => key })
     this.#trust = trust
     this.#key = key
-    this.#node = node.host === '' ? { ...node, host: '127.0.0.1' } : node
-    this.address = formatAddress(this.#node)
+    this.node = node.host === '' ? { ...node, host: '127.0.0.1' } : node
+    this.address = formatAddress(this.node)
   }
 
   /** Reads the files of the password and the authority. Rejects with StartError. */
@@ -100,7 +102,7 @@ export class AdminClient {
     const timeout = AbortSignal.timeout(limitMs)
     const own = { ...request, signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]) }
     const { status, text } = await this.#client
-      .ask({ address: this.#node, id: null }, own)
+      .ask({ address: this.node, id: null }, own)
       .catch((error: unknown) => (error === timeout.reason ? this.#giveUp(method, limitMs) : this.#fail(error, signal)))
     if (status >= 200 && status < 300) return jsonIn(text)
     throw this.refusal(status, text)
@@ -122,25 +124,39 @@ export class AdminClient {
 
   /** The same over RESP, of a member without HTTP: the lines of RAFT STATUS. */
   async glanceOverResp(member: Target, timeoutMs: number): Promise<ReadonlyMap<string, string> | string> {
+    const told = await this.#overResp(member, STATUS_QUESTION, timeoutMs)
+    if ('problem' in told) return told.problem
+    const lines = told.text.split('\r\n')
+    return new Map(lines.map((line) => [line.slice(0, line.indexOf(':')), line.slice(line.indexOf(':') + 1)]))
+  }
+
+  /** The text of RAFT NODES. */
+  membersOverResp(member: Target, timeoutMs: number): Promise<RespGlance> {
+    return this.#overResp(member, NODES_QUESTION, timeoutMs)
+  }
+
+  async #overResp(member: Target, question: Question, timeoutMs: number): Promise<RespGlance> {
     const key = this.#key
     // RESP may have no TLS where HTTP has it. What is signed can be asked and answered there as well.
     const trust = this.#trust === null || key === null ? this.#trust : { ...this.#trust, takesPlain: true }
     try {
-      const text = await askOverResp(member, STATUS_QUESTION, { trust, key, signal: AbortSignal.timeout(timeoutMs) })
-      const lines = text.split('\r\n')
-      return new Map(lines.map((line) => [line.slice(0, line.indexOf(':')), line.slice(line.indexOf(':') + 1)]))
+      return { text: await askOverResp(member, question, { trust, key, signal: AbortSignal.timeout(timeoutMs) }) }
     } catch (error) {
-      const refusal = error instanceof Error ? error.message : ''
-      if (isTlsOnly(refusal)) return 'takes TLS only'
-      if (/^(NOAUTH|WRONGPASS) /.test(refusal)) return 'refuses the password: give all nodes the same ones'
-      // An older release knows no signed request over RESP.
-      return /^[A-Z]+ /.test(refusal) ? `has no HTTP, and says over RESP: ${refusal}` : silenceOf(error)
+      return { problem: this.#respProblem(error) }
     }
+  }
+
+  #respProblem(error: unknown): string {
+    const refusal = error instanceof Error ? error.message : ''
+    if (isTlsOnly(refusal)) return 'takes TLS only'
+    if (/^(NOAUTH|WRONGPASS) /.test(refusal)) return 'refuses the password: give all nodes the same ones'
+    // An older release knows no signed request over RESP.
+    return /^[A-Z]+ /.test(refusal) ? `has no HTTP, and says over RESP: ${refusal}` : silenceOf(error)
   }
 
   /** An answer that is too large to be held. Rejects like `ask`, and as `use` does. */
   stream<T>(path: string, signal: AbortSignal, use: (response: IncomingMessage) => Promise<T>): Promise<T> {
-    return this.#client.stream({ address: this.#node, id: null }, { method: 'GET', path, signal }, use)
+    return this.#client.stream({ address: this.node, id: null }, { method: 'GET', path, signal }, use)
   }
 
   /** Why an answer is none. */

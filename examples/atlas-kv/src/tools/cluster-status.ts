@@ -4,6 +4,7 @@ import type { RaftStatus } from 'helios-raft'
 import { type Address, addressOf } from '../config/values.js'
 import type { AdminClient, MemberRow, NodesAnswer } from './admin-client.js'
 import { askForNodes } from './node-answer.js'
+import { askForNodesAnyhow } from './nodes-over-resp.js'
 
 /** A member that takes longer counts as one that doesn't answer. */
 export const ANSWER_MS = 2_000
@@ -52,17 +53,21 @@ export interface Inquiry {
 
 /** @param client - of any member. Rejects with StartError when it doesn't answer */
 export async function askMembers(client: AdminClient): Promise<Inquiry> {
-  const cluster = await askForNodes(client)
+  return await inquire(client, await askForNodes(client))
+}
+
+async function inquire(client: AdminClient, cluster: NodesAnswer): Promise<Inquiry> {
   return { cluster, told: await Promise.all(cluster.nodes.map((member) => statusOf(client, member))) }
 }
 
 /**
  * Followers learn with the next heartbeat what is committed, so a sound cluster in which somebody has just written is looked at again.
  * @param client - of any member. Rejects with StartError when it doesn't answer
+ * @param resp - of the same member, in case it has no HTTP
  */
-export async function clusterState(client: AdminClient): Promise<ClusterState> {
+export async function clusterState(client: AdminClient, resp?: Address): Promise<ClusterState> {
   for (let looks = 1; ; looks++) {
-    const state = stateOf(await askMembers(client))
+    const state = stateOf(await inquire(client, await askForNodesAnyhow(client, resp)))
     if (state.isConsistent || state.problems.length > 0 || looks === MOST_LOOKS) return state
     await wait(HEARTBEAT_MS)
   }

@@ -51,7 +51,7 @@ async function answerTo(
   const client = await AdminClient.open(command)
   switch (command.command) {
     case 'status':
-      return clusterState(client).then((state) => ({
+      return clusterState(client, command.resp).then((state) => ({
         text: statusText(state, command.output),
         isHealthy: state.problems.length === 0,
       }))

@@ -26,10 +26,11 @@ describe('the command line of atlasctl', () => {
   it('takes the words that look after a cluster', () => {
     const node = { host: '127.0.0.1', port: 8080 }
     const status = { command: 'status', node, output: 'table', watch: false }
+    const resp = { ...node, port: 6379 }
     const cases: readonly (readonly [string, object])[] = [
-      ['status', status],
+      ['status', { ...status, resp }],
       ['status --watch --addr h:1 -o json', { ...status, node: { host: 'h', port: 1 }, output: 'json', watch: true }],
-      ['-o=simple status', { ...status, output: 'simple' }],
+      ['-o=simple status', { ...status, resp, output: 'simple' }],
       ['doctor -o json', { command: 'doctor', node, output: 'json' }],
       [
         'doctor --addr 127.0.0.1:8080,[::1]:8084',
