@@ -95,7 +95,7 @@ export function acceptsPlain({ tls, secret, insecure }: TcpCredentials): boolean
 
 /** `host:port` or `[IPv6]:port`; null when it is neither. */
 export function parseHostPort(text: string): HostPort | null {
-  const match = /^(?:\[([0-9A-Fa-f:.%\w]+)\]|([^\s:[\]/@]+)):(\d{1,5})$/.exec(text)
+  const match = /^(?:\[([:.%\w-]+)\]|([^\s:[\]/@]+)):(\d{1,5})$/.exec(text)
   if (match === null) return null
   const [, ipv6, name, digits] = match
   const host = ipv6 ?? name ?? ''

@@ -71,7 +71,11 @@ describe('options of TcpTransport', () => {
   })
 
   it('give back every host:port as it was', () => {
-    const host = fc.oneof(fc.ipV4(), fc.domain(), fc.constantFrom('localhost', '::1', 'fe80::1', 'node_1'))
+    const host = fc.oneof(
+      fc.ipV4(),
+      fc.domain(),
+      fc.constantFrom('localhost', '::1', 'fe80::1', 'fe80::1%br-0a.1', 'node_1'),
+    )
     fc.assert(
       fc.property(host, fc.integer({ min: 0, max: 0xffff }), (name, port) => {
         expect(parseHostPort(formatHostPort({ host: name, port }))).toEqual({ host: name, port })

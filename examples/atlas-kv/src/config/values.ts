@@ -96,9 +96,9 @@ export function sizeOf(text: string, where: string): number {
   throw new UsageError(`${where} is ${quote(text)}, but a size like 512kb, 100mb or 2gb is needed`)
 }
 
-/** `host:port`, `:port` (all interfaces) or `[ipv6]:port`. */
+/** `host:port`, `:port` (all interfaces) or `[ipv6]:port`, with `%card` after a link-local address. */
 export function addressOf(text: string, where: string): Address {
-  const match = /^(?:\[([0-9A-Fa-f:.]+(?:%[\w.]+)?)\]|([^\s:[\]/]*)):(\d{1,5})$/.exec(text)
+  const match = /^(?:\[([0-9A-Fa-f:.]+(?:%[\w.-]+)?)\]|([^\s:[\]/]*)):(\d{1,5})$/.exec(text)
   const port = Number(match?.[3])
   if (match === null || port > 65_535) {
     throw new UsageError(`${where} is ${quote(text)}, but HOST:PORT is needed, e.g. 127.0.0.1:6379 or [::1]:6379`)
@@ -109,6 +109,11 @@ export function addressOf(text: string, where: string): Address {
 /** `host:port`, with brackets around IPv6. */
 export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+}
+
+/** Without the name of a card, which means something on this machine only: for what is sent to the host, or compared with its names. */
+export function withoutCard(host: string): string {
+  return host.replace(/%.*/, '')
 }
 
 /** As a configuration has it. That needs a host, and takes 0.0.0.0 for unknown, whichever family the node listens on. */

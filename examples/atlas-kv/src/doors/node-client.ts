@@ -5,6 +5,7 @@ import { Agent as HttpAgent, type IncomingMessage, request as requestPlain } fro
 import { Agent as HttpsAgent, request as requestTls } from 'node:https'
 import { buffer } from 'node:stream/consumers'
 import type { SigningKey } from '../access/access.js'
+import { formatAddress, withoutCard } from '../config/values.js'
 import { isPlainServer, type Target, tlsOptions, type Trust } from './outbound.js'
 import { formatProof, isSame, type Proof, signAnswer, signRequest } from './signature.js'
 
@@ -159,7 +160,9 @@ function send({ target, trust, agent }: Conversation, request: NodeRequest): Pro
   const body = jsonOf(request)
   return new Promise((resolve, reject) => {
     const type = body === '' ? {} : { 'Content-Type': 'application/json' }
-    const options = { host, port, method, path, agent, signal, headers: { ...type, ...headers } }
+    // Node would leave the card in it, and that is no host of a URL.
+    const named = { Host: formatAddress({ host: withoutCard(host), port }) }
+    const options = { host, port, method, path, agent, signal, headers: { ...named, ...type, ...headers } }
     const call = trust === null ? requestPlain(options, resolve) : requestTls(options, resolve)
     call.on('error', reject)
     call.end(body)

@@ -1,0 +1,42 @@
+// Link-local addresses of IPv6 have the name of a card. None is dialled here: the connection is replaced by one over loopback.
+import { once } from 'node:events'
+import { Agent, createServer } from 'node:http'
+import { type AddressInfo, connect } from 'node:net'
+import type { PeerCertificate } from 'node:tls'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { peersOf } from '../../src/config/values.js'
+import { NodeClient } from '../../src/doors/node-client.js'
+import { tlsOptions } from '../../src/doors/outbound.js'
+
+const target = { id: null, address: { host: 'fe80::1%br-0a1b', port: 8080 } }
+
+it.each(['eth0', 'br-0a1b', 'enp3s0.100', '12'])('takes a peer on the card %s', (card) => {
+  const address = `[fe80::1%${card}]:7000`
+  expect(peersOf(`node-2:${address}`, '--raft-peers')).toEqual([{ id: 'node-2', address }])
+})
+
+it('dials with the card, and names the host without it', async () => {
+  const server = createServer(({ headers }, response) => response.end(headers.host)).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const dial = vi
+    .spyOn(Agent.prototype, 'createConnection')
+    .mockImplementation(() => connect((server.address() as AddressInfo).port, '127.0.0.1'))
+  onTestFinished(() => {
+    dial.mockRestore()
+    server.close()
+  })
+  const { text } = await new NodeClient().ask(target, {
+    method: 'GET',
+    path: '/',
+    signal: new AbortController().signal,
+  })
+  expect(text).toBe('[fe80::1]:8080')
+  expect(dial.mock.calls[0]?.[0]).toMatchObject(target.address)
+})
+
+it('finds the address in a certificate, which has no card', () => {
+  const { checkServerIdentity } = tlsOptions({ ca: undefined, namesNodes: false, takesPlain: false }, target)
+  const problem = (subjectaltname: string) => checkServerIdentity?.('', { subjectaltname } as PeerCertificate)
+  expect(problem('IP Address:FE80:0:0:0:0:0:0:1')).toBeUndefined()
+  expect(problem('IP Address:FE80:0:0:0:0:0:0:2')).toBeInstanceOf(Error)
+})
