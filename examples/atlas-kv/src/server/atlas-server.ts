@@ -119,9 +119,9 @@ export class AtlasServer {
     node.on('configuration', unlikeMembers({ logger, followerWrites: options.followerWrites }))
   }
 
-  /** Whether it belongs to a cluster, of one perhaps. */
-  get isMember(): boolean {
-    return this.#atlas.isMember
+  /** How it stands with other nodes. */
+  get standing(): Pick<RaftAtlas, 'isMember' | 'isUnused' | 'hasPeers'> {
+    return this.#atlas
   }
 
   /** Resolves when clients are served, perhaps without a leader yet. Rejects with a StartError, everything closed. */

@@ -1,8 +1,10 @@
-// A server that may have to begin anew while its process goes on: when the leader of another cluster asks for a node that runs alone, and
-// nobody has ever written to that, it leaves its cluster of one and waits to be taken in. If nothing comes of it, it runs alone again.
+// A server that may have to begin anew while its process goes on: when the leader or the founders of another cluster ask for a node that
+// runs alone, and nobody has ever written to that, it leaves its cluster of one and waits to be taken in. If they go away, it runs alone again.
+import type { Logger } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import { serverStorage } from '../node/storage.js'
 import { AtlasServer, type AtlasServerOptions } from './atlas-server.js'
+import { calledAdvice } from './cluster-of-one.js'
 import { leaveCluster, provesLeaders } from './unused-cluster.js'
 
 /** For the other cluster to take the node in, ms. */
@@ -21,6 +23,8 @@ export class AtlasService {
   #server: AtlasServer
   /** Once in the life of a process: whoever is called in vain must not be kept from its work. */
   #mayLeave = true
+  /** The server is being stopped for that. */
+  #isLeaving = false
   #isStopping = false
   #change: Promise<void> = Promise.resolve()
   #waiting: NodeJS.Timeout | undefined
@@ -53,7 +57,26 @@ export class AtlasService {
   #make(storage: AtlasServerOptions['storage'], isWaiting: boolean): AtlasServer {
     const { waitingMs: _, ...given } = this.#given
     const onCalled = (): void => this.#next(() => this.#leave())
-    return new AtlasServer({ ...given, options: this.#options, storage, isWaiting, onCalled })
+    const raftLogger = this.#withoutRefusals(given.raftLogger)
+    return new AtlasServer({ ...given, raftLogger, options: this.#options, storage, isWaiting, onCalled })
+  }
+
+  /** The node refuses its callers first, and advises how they should give way. That is no warning where it gives way itself. */
+  #withoutRefusals(logger: Logger): Logger {
+    const warn: Logger['warn'] = (fields, text) => {
+      const isRefusal = 'code' in fields && fields.code === 'RAFT_IDENTITY'
+      if (isRefusal && this.#isFree && this.#server.standing.isUnused) this.#isLeaving = true
+      logger[this.#isLeaving ? 'debug' : 'warn'](fields, text)
+    }
+    const passed =
+      (level: keyof Logger): Logger['warn'] =>
+      (fields, text) =>
+        logger[level](fields, text)
+    return { debug: passed('debug'), info: passed('info'), warn, error: passed('error') }
+  }
+
+  get #isFree(): boolean {
+    return this.#mayLeave && !this.#isStopping && this.#options.isRaftEnabled && provesLeaders(this.#options)
   }
 
   /** One change after the other. */
@@ -62,17 +85,27 @@ export class AtlasService {
   }
 
   async #leave(): Promise<void> {
-    const { logger, waitingMs = WAITING_MS } = this.#given
-    if (!this.#mayLeave || this.#isStopping || !this.#options.isRaftEnabled || !provesLeaders(this.#options)) return
+    const { logger } = this.#given
+    if (!this.#isFree) return
     this.#mayLeave = false
     // What clients write until then is in the log, and keeps the node where it is.
     await this.#server.stop()
+    this.#isLeaving = false
     const hasLeft = await leaveCluster(this.#options, logger)
     await this.#restart(hasLeft)
     if (!hasLeft || this.#isStopping) return
+    logger.warn({}, calledAdvice(this.#options))
+    this.#wait()
+  }
+
+  #wait(): void {
+    const { logger, waitingMs = WAITING_MS } = this.#given
     this.#waiting = setTimeout(() => {
       this.#next(async () => {
-        if (this.#server.isMember || this.#isStopping) return
+        const { isMember, hasPeers } = this.#server.standing
+        if (isMember || this.#isStopping) return
+        // Founders wait for this node. If it ran alone meanwhile, one write would keep it from them for good.
+        if (hasPeers) return this.#wait()
         logger.warn({}, 'The other cluster has not taken this node in, so it runs alone again')
         await this.#server.stop()
         await this.#restart(false)

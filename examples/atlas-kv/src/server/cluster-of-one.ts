@@ -23,7 +23,7 @@ export function clusterOfOneWarning(options: Wishes, address: string): readonly 
     if (clusterSettings.length === 0) return []
     return [
       `CLUSTER OF ONE: ${ALONE}, though ${clusterSettings.join(', ')} ${clusterSettings.length === 1 ? 'speaks' : 'speak'} of a cluster. ${COST}`,
-      `To make a cluster of several, start each node with a new --data-dir and with the others as its peers, which here may be: ${othersOf(options)}. Or keep this node, and start the others with ${joining}. If one node is meant, say --raft=false.`,
+      `To make a cluster of several, start each node again with the others as its peers, which here may be: ${othersOf(options)}. A node that has been written to needs a new --data-dir for that. Or keep this node, and start the others with ${joining}. If one node is meant, say --raft=false.`,
     ]
   }
   const flag = join.length > 0 ? '--raft-join' : '--raft-peers'
@@ -32,6 +32,11 @@ export function clusterOfOneWarning(options: Wishes, address: string): readonly 
     `CLUSTER OF ONE: ${flag} changes nothing, because ${places} already holds a cluster, and this node is its only member. ${COST}`,
     `To ${join.length > 0 ? 'join the other cluster' : 'found a cluster with the peers'}, stop this node, move ${places} away with all that was written to it, and start it again. Or keep this node, and start the others with a new --data-dir and ${joining}.`,
   ]
+}
+
+/** For a node that has left its cluster of one because others have called. Only its operator knows where all of them are. */
+export function calledAdvice(options: Wishes): string {
+  return `Waits to be taken in. If the others say that they wait for this node, start it again on the same --data-dir with them as its peers, which here may be: ${othersOf(options)}`
 }
 
 /** How the peers of this node would be written, if three nodes are numbered as people number them; else the form of it. */

@@ -5,11 +5,17 @@ import { TcpTransport } from 'helios-raft/tcp'
 
 export class NoticingTransport extends TcpTransport {
   readonly #onStranger: () => void
+  readonly #connected = new Set<string>()
 
   /** @param onStranger - a peer was refused because it is of another cluster */
   constructor(options: ConstructorParameters<typeof TcpTransport>[0], onStranger: () => void) {
     super(options)
     this.#onStranger = onStranger
+  }
+
+  /** Whether a peer is connected. */
+  get hasPeers(): boolean {
+    return this.#connected.size > 0
   }
 
   override start(local: TransportLocal): Promise<void> {
@@ -35,7 +41,11 @@ export class NoticingTransport extends TcpTransport {
         }
       },
       receive: (from, message) => local.receive(from, message),
-      peerStatus: (id, status) => local.peerStatus(id, status),
+      peerStatus: (id, status) => {
+        if (status === 'up') this.#connected.add(id)
+        else this.#connected.delete(id)
+        local.peerStatus(id, status)
+      },
     })
   }
 }

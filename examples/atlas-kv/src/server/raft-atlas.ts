@@ -23,6 +23,7 @@ import { type AtlasConfig, embeddedOptions, type RaftConfig } from './embedded-o
 import { evenVoters } from './even-voters.js'
 import { expiryTicker } from './expiry-ticker.js'
 import { NoticingTransport } from './noticing-transport.js'
+import { leaveUnusedCluster } from './unused-cluster.js'
 
 /** How long the node may take to hand over at the end, and to answer what is left. */
 const TRANSFER_MS = 1_500
@@ -81,6 +82,7 @@ export class RaftAtlas {
     const options = embeddedOptions(config, raft)
     const logger = config.logger ?? SILENT
     for (const warning of options.warnings) logger.warn({}, warning)
+    await leaveUnusedCluster(options, logger)
     const atlas = new RaftAtlas({ options, storage: await serverStorage(options), raftLogger: logger, logger })
     try {
       await atlas.open()
@@ -102,7 +104,7 @@ export class RaftAtlas {
     this.#entry = new ClusterEntry(options, isWaiting)
     const port = { ...raftCredentials(options), onWarning: raftWarnings(raftLogger) }
     this.#transport = new NoticingTransport({ listen: formatAddress(options.raftListen), ...port }, () => {
-      if (this.isMember && this.isAlone && !this.machine.isUsed) onCalled?.()
+      if (this.isUnused) onCalled?.()
     })
     this.node = new RaftNode<KvCommand, KvResult>({
       id: options.nodeId,
@@ -136,6 +138,18 @@ export class RaftAtlas {
   /** Whether nobody else is in the cluster that the log knows, or that this node founds. */
   get isAlone(): boolean {
     return this.#entry.isAlone(this.node)
+  }
+
+  /** Whether it is a cluster of one that nobody has written to. False while it can't tell, as just after a start. */
+  get isUnused(): boolean {
+    if (this.machine.isUsed || !this.node.isLeader || !this.isAlone) return false
+    const { lastApplied, lastIndex } = this.node.status()
+    return lastApplied === lastIndex
+  }
+
+  /** Whether another node is connected. */
+  get hasPeers(): boolean {
+    return this.#transport.hasPeers
   }
 
   /** Starts the node. Rejects with a StartError; `close` is needed then, too. */

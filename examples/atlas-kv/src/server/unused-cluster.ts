@@ -1,6 +1,6 @@
-// A node that ran alone may join another cluster if nobody ever wrote to it. What its log holds decides that, and nothing else: it is read
-// while no node runs on it. The log is never deleted: it is moved aside by one rename, and the node begins with a new store, as one that
-// has never voted. After a crash in between the next start finds the old log whole, or none.
+// A node that ran alone may join another cluster, or found one with peers, if nobody ever wrote to it. What its log holds decides that,
+// and nothing else: it is read while no node runs on it. The log is never deleted: it is moved aside by one rename, and the node begins
+// with a new store, as one that has never voted. After a crash in between the next start finds the old log whole, or none.
 import { readdir, rename, rm } from 'node:fs/promises'
 import { dirname, join as pathOf, resolve } from 'node:path'
 import type { Logger, LogEntry, RaftStorage } from 'helios-raft'
@@ -19,12 +19,13 @@ const OWN_NAMES: readonly string[] = ['log', 'wal', 'snapshots', FOUNDING_FILE]
 
 type Place = Pick<
   AtlasOptions,
-  'join' | 'nodeId' | 'dataDirectory' | 'raftDirectory' | 'raftListen' | 'tls' | 'raftSecret' | 'insecure'
+  'join' | 'peers' | 'nodeId' | 'dataDirectory' | 'raftDirectory' | 'raftListen' | 'tls' | 'raftSecret' | 'insecure'
 >
 
-/** Before a start with --raft-join. Throws StartError when the directory can't be read; changes nothing then. */
+/** Before a start; only one with --raft-join or peers leaves. Throws StartError when the directory can't be read; changes nothing then. */
 export async function leaveUnusedCluster(place: Place, logger: Logger): Promise<void> {
-  if (place.join.length > 0 && provesLeaders(place)) await leaveCluster(place, logger)
+  // With peers it founds nothing until all of them are there with empty stores, so a peer that has data makes no second cluster.
+  if (place.join.length > 0 ? provesLeaders(place) : place.peers.length > 0) await leaveCluster(place, logger)
 }
 
 /** While no node runs there. Returns whether the node has no cluster any more. */
@@ -71,7 +72,7 @@ async function moveAside(directory: string, nodeId: string, logger: Logger): Pro
     return false
   }
   await syncNames(dirname(directory))
-  logger.warn({ kept: aside }, 'Leaves its cluster of one, which nobody has ever written to, to join the other one')
+  logger.warn({ kept: aside }, 'Leaves its cluster of one, which nobody has ever written to, to be in one with others')
   return true
 }
 

@@ -1,8 +1,8 @@
 // Servers that were started without peers, as nodes of a cluster to be: they are taken in as long as nobody has written to them.
 import { readdirSync } from 'node:fs'
-import { afterEach, expect, it } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
-import { AtlasProcess, cleanUp, freePorts, temporaryDirectory } from './atlas-process.js'
+import { AtlasProcess, cleanUp, freePorts, poll, temporaryDirectory } from './atlas-process.js'
 
 afterEach(cleanUp)
 
@@ -44,6 +44,81 @@ it('joins another cluster by --raft-join after a time alone in which nobody wrot
   // It is a member from now on, whatever the flags say.
   await second.start().says(/Leader is node-/)
   expect(await ask(second.resp, 'GET', 'k')).toBe('v')
+})
+
+/** Three nodes by lines that name no peers, unless those are asked for. */
+async function threeNodes() {
+  const ports = await freePorts(6)
+  const nodes = [1, 2, 3].map((n) => ({ id: `node-${n}`, resp: ports[n - 1] ?? 0, raft: ports[n + 2] ?? 0 }))
+  return nodes.map(({ id, resp, raft }) => {
+    const directory = temporaryDirectory()
+    const line = [`-data-dir=${directory}`, `-listen=127.0.0.1:${resp}`, '-raft=true', `-raft-node-id=${id}`]
+    line.push(`-raft-addr=127.0.0.1:${raft}`, `-raft-data-dir=${directory}/raft`)
+    const others = nodes.filter((other) => other.id !== id).map((other) => `${other.id}:127.0.0.1:${other.raft}`)
+    return {
+      resp,
+      setAside: () => readdirSync(directory).filter((name) => name.startsWith('raft.unused-')).length,
+      alone: () => new AtlasProcess('helios-atlasd.js', line),
+      withPeers: () => new AtlasProcess('helios-atlasd.js', [...line, `-raft-peers=${others.join(',')}`]),
+    }
+  }) as [Listed, Listed, Listed]
+}
+
+interface Listed {
+  readonly resp: number
+  setAside(): number
+  alone(): AtlasProcess
+  withPeers(): AtlasProcess
+}
+
+async function expectOneCluster(nodes: readonly Listed[], servers: readonly AtlasProcess[]): Promise<void> {
+  for (const server of servers) await server.says(/voters=node-1,node-2,node-3 /)
+  for (const { resp } of nodes) await poll(async () => /raft_ready:1/.test(String(await ask(resp, 'RAFT', 'STATUS'))))
+  for (const [i, { resp }] of nodes.entries()) expect(await ask(resp, 'INCR', 'n')).toBe(i + 1)
+}
+
+describe('peers that are given after a first start', { timeout: 180_000 }, () => {
+  it('make one cluster of three that nobody has written to', async () => {
+    const nodes = await threeNodes()
+    for (const server of nodes.map((node) => node.alone())) {
+      await server.says(/is the LEADER/)
+      await server.kill('SIGINT')
+    }
+    await expectOneCluster(
+      nodes,
+      nodes.map((node) => node.withPeers()),
+    )
+    expect(nodes.map((node) => node.setAside())).toEqual([1, 1, 1])
+    const status = new AtlasProcess('atlasctl.js', ['status', `--addr=127.0.0.1:${nodes[1].resp}`])
+    expect([(await status.exited).code, status.stdout]).toEqual([0, expect.stringContaining('healthy: all 3 members')])
+  })
+
+  it('leave a node its data, and found nothing without it', async () => {
+    const [first, ...others] = await threeNodes()
+    const before = first.alone()
+    await before.says(/is the LEADER/)
+    expect(await ask(first.resp, 'SET', 'k', 'v')).toBe('OK')
+    await before.kill()
+    const [kept, waiting] = [first.withPeers(), others.map((node) => node.withPeers())]
+    await kept.says('CLUSTER OF ONE: --raft-peers changes nothing')
+    await kept.says('Peer refused node=node-1 code=RAFT_IDENTITY')
+    for (const server of waiting) await server.says('Waiting for node-1 to found the cluster (2 of 3')
+    expect([await ask(first.resp, 'GET', 'k'), first.setAside()]).toEqual(['v', 0])
+  })
+
+  it('to the others only: all logs give the same advice, and it works', async () => {
+    const nodes = await threeNodes()
+    const [first, ...others] = nodes
+    const called = first.alone()
+    await called.says(/Configuration committed.* index=5/)
+    const waiting = others.map((node) => node.withPeers())
+    await called.says(/Waits to be taken in.*start it again on the same --data-dir with them as its peers/)
+    for (const server of waiting)
+      await server.says('it was started without --raft-peers, start it again with that list')
+    expect(called.stdout).not.toContain('start it without --raft-peers')
+    await called.kill('SIGINT')
+    await expectOneCluster(nodes, [first.withPeers(), ...waiting])
+  })
 })
 
 it('is taken in by RAFT ADD while it runs, if nobody has written to it', { timeout: 180_000 }, async () => {

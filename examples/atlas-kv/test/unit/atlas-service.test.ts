@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { memoryStorage, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { type AtlasOptions, resolveAtlasOptions } from '../../src/config/options.js'
 import { serverStorage } from '../../src/node/storage.js'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { AtlasService } from '../../src/server/atlas-service.js'
-import { freePorts } from '../integration/atlas-process.js'
+import { NoticingTransport } from '../../src/server/noticing-transport.js'
+import { freePorts, poll } from '../integration/atlas-process.js'
 import { accessOf } from './access.js'
 
 it('runs alone again when the cluster that asked for it does not take it in', async () => {
@@ -62,6 +63,59 @@ it('runs alone again when the cluster that asked for it does not take it in', as
     expect(lines.filter((line) => line.startsWith('Leaves'))).toHaveLength(1)
   } finally {
     await service.stop()
+    rmSync(directory, { recursive: true, force: true })
+  }
+})
+
+it('waits for as long as founders wait for it, and runs alone again when they are gone', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'atlas-service-'))
+  const [resp = 0, raft = 0, other = 0] = await freePorts(3)
+  const flags = [`--data-dir=${directory}`, `--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`]
+  const options = resolveAtlasOptions([...flags, '--raft-node-id=node-1'], {}) as AtlasOptions
+  const lines: string[] = []
+  const note = (_: object, line: string): void => void lines.push(line)
+  const logger = { debug() {}, info: note, warn: note, error: note }
+  const said = (text: string) => poll(async () => lines.some((line) => line.includes(text)))
+  // Told from all others by its length, so that the test says when the time is up.
+  const waitingMs = 3_600_001
+  const timers = vi.spyOn(globalThis, 'setTimeout')
+  const ports = vi.spyOn(NoticingTransport.prototype, 'start')
+  const waits = () => timers.mock.calls.filter(([, ms]) => ms === waitingMs).map(([end]) => end as () => void)
+  const given = { options, access: await accessOf({}), storage: await serverStorage(options), waitingMs }
+  const service = new AtlasService({
+    ...given,
+    logger,
+    raftLogger: logger,
+    onFatal: (error) => note({}, String(error)),
+  })
+  const caller = new RaftNode({
+    id: 'node-2',
+    bootstrap: [raft, other].map((port, at) => ({ id: `node-${at + 1}`, address: `127.0.0.1:${port}` })),
+    stateMachine: { apply: () => null, async *snapshot() {}, async restore() {} },
+    transport: new TcpTransport({ listen: `127.0.0.1:${other}` }),
+    logger,
+    ...memoryStorage(),
+  })
+  try {
+    await service.start()
+    await caller.start()
+    await said('it was started without the bootstrap list')
+    await said('Waits to be taken in')
+    // The end that was dialled knows last that the connection is up.
+    await poll(async () => (ports.mock.contexts.at(-1) as NoticingTransport).hasPeers)
+    const isAlone = (): boolean => lines.some((line) => line.includes('runs alone again'))
+    const timeIsUp = async (): Promise<void> => {
+      const { length } = waits()
+      waits().at(-1)?.()
+      await poll(async () => isAlone() || waits().length > length)
+    }
+    await timeIsUp()
+    expect(isAlone()).toBe(false)
+    await caller.stop()
+    while (!isAlone()) await timeIsUp()
+  } finally {
+    vi.restoreAllMocks()
+    await Promise.all([caller.stop(), service.stop()])
     rmSync(directory, { recursive: true, force: true })
   }
 })

@@ -49,14 +49,21 @@ describe('RaftAtlas', () => {
     expect(await second.get('größe')).toBeNull()
   })
 
-  it('writes and reads on each of three nodes', async () => {
+  it('writes and reads on each of three nodes, one of which ran alone before', async () => {
     const ports = await freePorts(3)
+    const dataDir = newDirectory()
+    const before = await create({ dataDir }, { nodeId: 'n0', bindAddr: `127.0.0.1:${ports[0]}` })
+    await before.node.ready()
+    await before.close()
     const members = ports.map((port, at) => ({ id: `n${at}`, address: `127.0.0.1:${port}` }))
     const nodes = await Promise.all(
       members.map(({ id, address }) => {
         const peers = members.filter((peer) => peer.id !== id)
         const timings = { electionTimeout: '300ms', heartbeatTimeout: '50ms' }
-        return create({ dataDir: newDirectory() }, { nodeId: id, bindAddr: address, peers, ...timings })
+        return create(
+          { dataDir: id === 'n0' ? dataDir : newDirectory() },
+          { nodeId: id, bindAddr: address, peers, ...timings },
+        )
       }),
     )
     await Promise.all(nodes.map((node) => node.node.ready()))

@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { MemoryNetwork, RaftNode } from 'helios-raft'
+import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { resolveAtlasOptions } from '../../src/config/options.js'
 import { storageFor } from '../../src/node/storage.js'
@@ -86,6 +86,42 @@ describe('a cluster of one that is to join another', () => {
     expect(left()).toEqual([false, 1, undefined])
   })
 
+  it('does the same for peers, also beyond loopback: its operator has named them', async () => {
+    await runAlone()
+    await leave('--raft-peers=node-2:10.0.0.2:7000 --raft-addr=10.0.0.1:7000 --insecure')
+    expect(left()).toEqual([false, 1, undefined])
+  })
+
+  it('is no founder that was stopped before its peers had an entry', async () => {
+    const bootstrap = [self, { id: 'node-2', address: 'node-2' }]
+    const network = new MemoryNetwork()
+    const { logStore, snapshotStore } = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
+    const shared = { bootstrap, codec: kvCommandCodec, stateMachine: new KvStateMachine() }
+    const founder = new RaftNode({
+      ...shared,
+      id: self.id,
+      transport: network.transport(self.id),
+      logStore,
+      snapshotStore,
+    })
+    // The peer's disk takes no entry, so the founder never gets beyond itself.
+    const stalled = memoryStorage()
+    const other = new RaftNode({ ...shared, id: 'node-2', transport: network.transport('node-2'), ...stalled })
+    await other.start()
+    const isAsked = new Promise<void>((resolve) => {
+      stalled.logStore.write = () => {
+        resolve()
+        return Promise.reject(new Error('no space'))
+      }
+    })
+    other.on('fatal', () => {})
+    await founder.start()
+    await isAsked
+    await Promise.all([founder.stop({ transferMs: 0 }), other.stop()])
+    await leave('--raft-peers=node-2:127.0.0.1:7001')
+    expect(left()).toEqual([true, 0, undefined])
+  })
+
   it.each<[string, (node: Node) => Promise<unknown>]>([
     ['a value', (node) => node.propose(set)],
     [
@@ -107,6 +143,7 @@ describe('a cluster of one that is to join another', () => {
   ])('stays what it is when it holds %s', async (_what, use) => {
     await runAlone(use)
     await leave()
+    await leave('--raft-peers=node-2:127.0.0.1:7001')
     expect(left()).toEqual([true, 0, [self]])
   })
 
