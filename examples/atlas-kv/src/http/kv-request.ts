@@ -27,6 +27,11 @@ export function keyOf(path: string): { readonly key: ByteString; readonly text: 
   return { key: Buffer.from(text).toString('latin1'), text }
 }
 
+/** Whether a body of that Content-Type is the value itself. */
+export function isRawType(contentType: string): boolean {
+  return /^application\/octet-stream\b/i.test(contentType)
+}
+
 /**
  * The body of a PUT: raw bytes if the type is application/octet-stream, else JSON, so that plain `curl -d` works.
  * @param ttl - from the address, where raw bytes have it
@@ -37,7 +42,7 @@ export function valueOf(
   ttl: string | null = null,
 ): Pick<SetCommand, 'value' | 'expiry'> {
   const expiry = ttl === null ? null : expiryOf(ttl)
-  if (/^application\/octet-stream\b/i.test(contentType)) return { value: copyBytes(body), expiry }
+  if (isRawType(contentType)) return { value: copyBytes(body), expiry }
   const parsed = parseJson(body)
   const unknown = Object.keys(parsed).find((name) => name !== 'value' && name !== 'ttl')
   if (unknown !== undefined) throw badRequest(`the body has an unknown field ${JSON.stringify(unknown)}`)

@@ -12,7 +12,15 @@ import { honours } from './honours.js'
 import { idempotencyKeyOf, write } from './idempotent-write.js'
 import { LIST_PARAMETERS, listKeys } from './key-list.js'
 import { valueJson } from './kv-answer.js'
-import { conditionOf, keyOf, READ_PARAMETERS, readOptionsOf, valueOf, type WriteCondition } from './kv-request.js'
+import {
+  conditionOf,
+  isRawType,
+  keyOf,
+  READ_PARAMETERS,
+  readOptionsOf,
+  valueOf,
+  type WriteCondition,
+} from './kv-request.js'
 import { bodyOf } from './request-body.js'
 
 /** JSON spells a byte with up to six characters. */
@@ -45,9 +53,11 @@ async function putKey(c: Context, options: HttpAppOptions): Promise<Response> {
   const { key, text } = keyOf(c.req.path)
   const idempotencyKey = idempotencyKeyOf(c.req.header('Idempotency-Key'))
   const wanted = conditionOf(c.req.header('If-Match'), c.req.header('If-None-Match'))
-  const limit = { maxBytes: JSON_GROWTH * commandBytes, refuse: () => refuseSize(commandBytes) }
+  const type = c.req.header('Content-Type') ?? ''
+  const isRaw = isRawType(type)
+  const limit = { maxBytes: (isRaw ? 1 : JSON_GROWTH) * commandBytes, refuse: () => refuseSize(commandBytes) }
   const body = await bodyOf(c, limit)
-  const { value, expiry } = valueOf(c.req.header('Content-Type') ?? '', body, c.req.query('ttl') ?? null)
+  const { value, expiry } = valueOf(type, body, c.req.query('ttl') ?? null)
   const condition = await settled(wanted, { key, idempotencyKey }, options)
   const returnPrevious = condition === 'always'
   const command: SetCommand = { type: 'set', key, value, condition, expiry, returnPrevious }
@@ -57,7 +67,8 @@ async function putKey(c: Context, options: HttpAppOptions): Promise<Response> {
   if (isFailure(result)) throw new HttpError(400, 'BAD_REQUEST', `the write was refused: ${result.failure}`)
   if (!returnPrevious && result === null) throw unmet()
   const created = returnPrevious ? result === null : condition === 'absent'
-  c.header('ETag', etagOf(index, false))
+  // A tag here says that a GET gives back what was sent (RFC 9110, 9.3.4), and JSON comes back with other fields.
+  if (isRaw) c.header('ETag', etagOf(index, true))
   c.header('X-Raft-Index', String(index))
   return c.json({ key: text, index, created }, created ? 201 : 200)
 }

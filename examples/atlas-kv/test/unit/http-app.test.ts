@@ -32,7 +32,7 @@ describe('HTTP', () => {
     const form = { 'Content-Type': 'application/x-www-form-urlencoded' }
     const created = await put('/kv/a%20key', '{"value":"grüße"}', form)
     expect(created).toMatchObject({ status: 201, body: { key: 'a key', index: 1, created: true } })
-    expect(created.headers.get('ETag')).toBe('"1"')
+    expect(created.headers.get('ETag')).toBeNull()
     expect(created.headers.get('X-Raft-Index')).toBe('1')
     expect((await put('/kv/a%20key', '{"value":"2","ttl":"5m"}')).status).toBe(200)
     const read = await send('/kv/a%20key')

@@ -45,7 +45,11 @@ afterAll(() => node.stop({ transferMs: 0 }))
 async function request(method: string, path: string, key: string, init: RequestInit = {}) {
   const headers = { Host: '127.0.0.1:8080', 'Idempotency-Key': key, ...(init.headers as Record<string, string>) }
   const response = await app.request(`http://127.0.0.1:8080${path}`, { ...init, method, headers })
-  return { status: response.status, etag: response.headers.get('ETag'), body: (await response.json()) as any }
+  return {
+    status: response.status,
+    etag: `"${response.headers.get('X-Raft-Index')}"`,
+    body: (await response.json()) as any,
+  }
 }
 const put = (path: string, key: string, body: string, headers: Record<string, string> = {}) =>
   request('PUT', path, key, { body, headers })
@@ -77,7 +81,7 @@ describe('Idempotency-Key', () => {
 
   it('gives a DELETE under a condition its first answer again', async () => {
     const { etag } = await put('/kv/i', 'key-13', '{"value":"1"}')
-    const condition = { headers: { 'If-Match': etag ?? '' } }
+    const condition = { headers: { 'If-Match': etag } }
     expect((await request('DELETE', '/kv/i', 'key-14', condition)).status).toBe(200)
     await put('/kv/i', 'key-15', '{"value":"2"}')
     expect((await request('DELETE', '/kv/i', 'key-14', condition)).status).toBe(200)

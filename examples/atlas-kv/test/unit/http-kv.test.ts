@@ -25,8 +25,8 @@ const put = (path: string, value: string, headers: Record<string, string> = {}) 
 
 describe('DELETE of a key', () => {
   it('leaves what somebody else has written since', async () => {
-    const { headers } = await put('/kv/a', 'mine')
-    const mine = { 'If-Match': headers.get('ETag') ?? '' }
+    const { json } = await put('/kv/a', 'mine')
+    const mine = { 'If-Match': `"${json.index}"` }
     await put('/kv/a', 'theirs')
     const refused = await send('DELETE', '/kv/a', mine)
     expect([refused.status, refused.json.error.code]).toEqual([412, 'PRECONDITION_FAILED'])
@@ -151,6 +151,13 @@ describe('ETags', () => {
     expect(await statusOf('GET', '/kv/a', { 'If-None-Match': etag })).toBe(200)
     expect(await statusOf('GET', '/kv/a', { 'If-None-Match': etag, Accept: RAW })).toBe(304)
     expect((await put('/kv/a', '4', { 'If-Match': etag })).status).toBe(200)
+  })
+
+  it('are in the answer to a PUT only where a GET gives back what was sent', async () => {
+    expect((await put('/kv/b', 'text')).headers.get('ETag')).toBeNull()
+    const written = await send('PUT', '/kv/b', { 'Content-Type': RAW }, 'bytes')
+    const read = await send('GET', '/kv/b', { Accept: RAW })
+    expect([read.text, read.headers.get('ETag')]).toEqual(['bytes', written.headers.get('ETag')])
   })
 
   it('are no reason for a cache to answer by itself', async () => {
