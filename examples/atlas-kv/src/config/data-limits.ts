@@ -19,7 +19,7 @@ export const DATA_LIMIT_SETTINGS: readonly Setting[] = [
     default: 'auto',
     isLive: true,
   }),
-  setting('max-value', 'SIZE', 'largest value, from 64kb to 7mb', { default: '1mb' }),
+  setting('max-value', 'SIZE', 'largest value, from 64kb to 7mb', { default: '7mb' }),
 ]
 
 /** Throws UsageError. */

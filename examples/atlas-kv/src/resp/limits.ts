@@ -2,8 +2,8 @@
 // of the socket, or a protocol error that ends the connection.
 
 /**
- * Largest encoded command of the log, bytes; also the largest argument. Beyond: an error, and the connection goes on. It is the
- * default of --max-value.
+ * Largest encoded command of the log, bytes; also the largest argument. Beyond: an error, and the connection goes on. It is for
+ * parts that are given no limit; a server has that of --max-value.
  */
 export const COMMAND_BYTES: number = 1024 * 1024
 /** Largest inline command, bytes. Beyond: protocol error. */

@@ -11,7 +11,7 @@ export interface AtlasConfig {
   readonly dataDir: string
   /** For all keys and values, such as `100mb`. @defaultValue what there is room for */
   readonly maxMemory?: string | undefined
-  /** Largest value, from `64kb` to `7mb`. @defaultValue `1mb` */
+  /** Largest value, from `64kb` to `7mb`. @defaultValue `7mb` */
   readonly maxValue?: string | undefined
   /** How fresh reads are: `linearizable`, `lease` or `local`. @defaultValue `linearizable` */
   readonly readConsistency?: string | undefined

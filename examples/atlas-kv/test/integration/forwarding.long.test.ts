@@ -1,7 +1,7 @@
 // Writes through a node that does not lead, while the leader is killed and leadership moves again and again. The node
 // sends the writes that this interrupts again, so its clients notice only a delay, and nothing is applied twice.
 import { afterEach, describe, expect, it } from 'vitest'
-import { COMMAND_BYTES } from '../../src/resp/limits.js'
+import { MOST_VALUE_BYTES } from '../../src/config/data-limits.js'
 import { commandSize } from '../../src/state-machine/command-codec.js'
 import { type Reply, RespClient } from '../../src/resp/resp-client.js'
 import { AtlasCluster, cleanUp, poll } from './atlas-process.js'
@@ -75,9 +75,9 @@ describe('writes through a follower', () => {
   it('are as large, and answered as exactly, as on the leader', { timeout: 180_000 }, async () => {
     const cluster = await AtlasCluster.start()
     const command = { type: 'set', key: 'large', condition: 'always', expiry: null, returnPrevious: true } as const
-    const room = COMMAND_BYTES - commandSize({ ...command, value: new Uint8Array(0) })
+    const room = MOST_VALUE_BYTES - commandSize({ ...command, value: new Uint8Array(0) })
     const large = 'x'.repeat(room - 8)
-    expect(commandSize({ ...command, value: Buffer.from(large) })).toBeGreaterThan(COMMAND_BYTES - 16)
+    expect(commandSize({ ...command, value: Buffer.from(large) })).toBeGreaterThan(MOST_VALUE_BYTES - 16)
     for (const { id, resp, http } of cluster.nodes) {
       const client = await RespClient.connect(resp)
       const lines = ['SET n 9223372036854775806', 'INCR n', 'INCR n', 'SET n 1 GET', 'SET n 2 GET', 'INCR n']

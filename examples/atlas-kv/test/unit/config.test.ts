@@ -255,7 +255,7 @@ describe('resolveAtlasOptions', () => {
   })
 
   it('takes sizes with the units of redis.conf', () => {
-    expect(resolve('')).toMatchObject({ maxMemoryBytes: null, maxValueBytes: 2 ** 20 })
+    expect(resolve('')).toMatchObject({ maxMemoryBytes: null, maxValueBytes: 7 * 2 ** 20 })
     expect(resolve('--maxmemory auto --max-value 7mb')).toMatchObject({
       maxMemoryBytes: null,
       maxValueBytes: 7 * 2 ** 20,

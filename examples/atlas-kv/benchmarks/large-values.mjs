@@ -1,0 +1,77 @@
+// What large values cost: `node examples/atlas-kv/benchmarks/large-values.mjs [SECONDS]` on a built package. Three nodes in processes of
+// their own, new ones for each row. One client writes small values to the leader, one after the other; in most rows a second one writes
+// large values in the same way. Each figure has its ratio to the first row of its table.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { RespClient } from '../dist/resp/resp-client.js'
+import { DemoCluster } from '../dist/tools/demo-cluster.js'
+import { freeNodes } from '../dist/tools/local-cluster.js'
+import { formatTable } from '../dist/tools/table.js'
+
+const MB = 1_000_000
+/** Until the code is compiled. */
+const WARM_UP_MS = 1_500
+const seconds = Number(process.argv[2] ?? 5)
+if (!(seconds > 0)) throw new Error('usage: node large-values.mjs [SECONDS]')
+
+/** Resolves with how long each write took that began after the warm-up, ms, in rising order. */
+async function write(port, key, bytes) {
+  const client = await RespClient.connect(port)
+  const [value, times, from] = ['v'.repeat(bytes), [], performance.now() + WARM_UP_MS]
+  for (let began = 0; began < from + 1_000 * seconds; ) {
+    began = performance.now()
+    const reply = await client.call('SET', key, value)
+    if (reply !== 'OK') throw new Error(`a SET of ${bytes} bytes: ${reply}`)
+    if (began >= from) times.push(performance.now() - began)
+  }
+  client.close()
+  return times.sort((one, other) => one - other)
+}
+
+async function measure(limit, largeBytes) {
+  // The nodes inherit it.
+  process.env.ATLAS_MAX_VALUE = limit
+  const directory = mkdtempSync(join(tmpdir(), 'atlas-large-'))
+  const cluster = new DemoCluster({ nodes: await freeNodes(), directory, store: null, security: null })
+  try {
+    for (const { id } of cluster.nodes) cluster.start(id)
+    const leader = await Promise.race([cluster.agreedLeader(), cluster.failure])
+    const { resp } = cluster.nodes.find(({ id }) => id === leader)
+    const info = async (name) => Number(new RegExp(`${name}:(\\d+)`).exec(await cluster.call(leader, 'INFO'))[1])
+    const term = await info('raft_term')
+    const [small, large] = await Promise.all([
+      write(resp, 'small', 32),
+      largeBytes === 0 ? [] : write(resp, 'large', largeBytes),
+    ])
+    const sum = (times) => times.reduce((all, ms) => all + ms, 0) / 1_000
+    return {
+      'small SETs a second': small.length / sum(small),
+      'their p99, ms': small[Math.floor(0.99 * small.length)],
+      ...(largeBytes > 0 && { 'large, MB a second': (large.length * largeBytes) / MB / sum(large) }),
+      "leader's memory, MB": (await info('used_memory_rss')) / MB,
+      elections: (await info('raft_term')) - term,
+    }
+  } finally {
+    await cluster.end()
+    rmSync(directory, { recursive: true, force: true })
+  }
+}
+
+async function show(title, cases) {
+  const results = []
+  for (const [, limit, largeBytes] of cases) results.push(await measure(limit, largeBytes))
+  const cell = ([name, value]) =>
+    name === 'elections' ? String(value) : `${value.toFixed(1)} (${(value / results[0][name]).toFixed(2)})`
+  const rows = results.map((result, i) => [cases[i][0], ...Object.entries(result).map(cell)])
+  console.log(`${formatTable([title, ...Object.keys(results[0])], rows)}\n`)
+}
+
+await show('small values only', [
+  ['--max-value 1mb', '1mb', 0],
+  ['--max-value 7mb', '7mb', 0],
+])
+await show(
+  'beside values of',
+  [1, 2, 7].map((size) => [`${size} MB`, '7mb', size * MB]),
+)
