@@ -22,7 +22,8 @@ import { kvCommandCodec } from './state-machine/command-codec.js'
 import { KvStateMachine } from './state-machine/kv-state-machine.js'
 
 const NAME = 'raft-example'
-const USAGE = 'usage: raft-example node-1 (or node-2, node-3), or raft-example ID --config FILE'
+const USAGE =
+  'usage: raft-example node-1 (or node-2, node-3), or raft-example ID --config FILE; --log-level debug shows more'
 const MEMBERS: ReadonlyMap<string, string> = new Map([
   ['node-1', '127.0.0.1:9001'],
   ['node-2', '127.0.0.1:9002'],
@@ -133,19 +134,26 @@ class Example {
 
 /** What helios-atlasd would be told by flags. Throws UsageError. */
 function settingsOf(argv: readonly string[]): readonly string[] | 'help' {
-  const isId = (word: string, at: number): boolean => !word.startsWith('-') && !/^--?config$/.test(argv[at - 1] ?? '')
+  const isId = (word: string, at: number): boolean =>
+    !word.startsWith('-') && !/^--?(config|log-level)$/.test(argv[at - 1] ?? '')
   const [id, extra] = argv.filter(isId)
   if (extra !== undefined) throw new UsageError(`unexpected argument ${quote(extra)}; ${USAGE}`)
-  const specs = [valueFlag('config', 'FILE', 'addresses and directories'), HELP_FLAG]
+  const specs = [
+    valueFlag('config', 'FILE', 'addresses and directories'),
+    valueFlag('log-level', 'LEVEL', 'debug, info, warn or error'),
+    HELP_FLAG,
+  ]
   const flags = parseFlags(
     argv.filter((word, at) => !isId(word, at)),
     specs,
   )
   if (flags.get('help') === 'true') return 'help'
   const config = flags.get('config')
-  if (config !== undefined) return [`--config=${config}`, ...(id === undefined ? [] : [`--raft-node-id=${id}`])]
+  const level = flags.has('log-level') ? [`--log-level=${flags.get('log-level')}`] : []
+  if (config !== undefined)
+    return [`--config=${config}`, ...level, ...(id === undefined ? [] : [`--raft-node-id=${id}`])]
   if (id === undefined) throw new UsageError(`which node is this? ${USAGE}`)
-  return builtIn(id)
+  return [...builtIn(id), ...level]
 }
 
 function builtIn(id: string): readonly string[] {

@@ -277,6 +277,8 @@ tests:
     input_series:
       - { series: 'atlas_data_bytes{job="atlas",node="node-1"}', values: "95x8 50x8" }
       - { series: 'atlas_data_limit_bytes{job="atlas",node="node-1"}', values: "100x16" }
+      - { series: 'atlas_data_bytes{job="unlimited",node="node-1"}', values: "95x16" }
+      - { series: 'atlas_data_limit_bytes{job="unlimited",node="node-1"}', values: "0x16" }
     alert_rule_test:
       - eval_time: 6m
         alertname: AtlasMemoryFull

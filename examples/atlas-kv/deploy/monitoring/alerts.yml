@@ -128,7 +128,8 @@ groups:
           page: docs/how-to/secure-a-cluster.md#replace-what-gets-old-or-has-leaked
 
       - alert: AtlasMemoryFull
-        expr: atlas_data_bytes / atlas_data_limit_bytes > 0.9
+        # A limit of 0 is none.
+        expr: atlas_data_bytes / (atlas_data_limit_bytes > 0) > 0.9
         for: 5m
         labels: { severity: warning }
         annotations:

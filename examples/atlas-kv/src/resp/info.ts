@@ -73,6 +73,7 @@ const SECTIONS: Readonly<Record<Section, (host: RespHost) => readonly Line[]>> =
   clients: (host) => [
     ['connected_clients', [...host.sessions()].length],
     ['maxclients', host.settings.maxClients],
+    ['blocked_clients', host.counters.clientsBlocked],
   ],
   memory: (host) => {
     const { usedBytes, maxBytes } = host.room

@@ -87,6 +87,8 @@ export interface RespCounters {
   clientsEvicted: number
   /** Closed because they didn't take their replies. */
   clientsStalled: number
+  /** Those in a WAIT now. */
+  clientsBlocked: number
   /** Closed because they sent what is no RESP. */
   protocolErrors: number
   readonly errors: ErrorCounts
@@ -113,6 +115,7 @@ export const newCounters = (): RespCounters => ({
   commandsProcessed: 0,
   clientsEvicted: 0,
   clientsStalled: 0,
+  clientsBlocked: 0,
   protocolErrors: 0,
   errors: { BUSY: 0, OOM: 0, CLUSTERDOWN: 0, TIMEOUT: 0, UNKNOWN: 0 },
 })

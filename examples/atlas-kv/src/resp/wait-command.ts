@@ -44,6 +44,7 @@ async function wait(
   const own = host.status().suffrage === 'voter' ? 1 : 0
   const others = Math.min(Math.max(0, count), MANY)
   const isEndless = timeoutMs === 0 && others > 0
+  host.counters.clientsBlocked += 1
   try {
     // Before the first write it counts the voters that were heard: a voter that holds no entry was not.
     const held = await host.replicas(Math.max(1, lastWriteIndex), others + own, {
@@ -57,6 +58,8 @@ async function wait(
     const line = errorLine(error)
     if (line.startsWith('ERR internal')) host.report(error)
     return (writer) => writer.error(line)
+  } finally {
+    host.counters.clientsBlocked -= 1
   }
 }
 

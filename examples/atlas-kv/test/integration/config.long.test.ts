@@ -75,7 +75,10 @@ it('raft.yaml starts each node of its cluster', async () => {
 it('raft.yaml gives raft-example its addresses, too', async () => {
   const { cwd, portOf } = await configsWithFreePorts()
   const flags = ['--config', 'configs/raft.yaml']
-  const nodes = ['node1', 'node2', 'node3'].map((id) => new AtlasProcess('raft-example.js', [id, ...flags], { cwd }))
+  const nodes = ['node1', 'node2', 'node3'].map(
+    (id) => new AtlasProcess('raft-example.js', ['--log-level', 'debug', id, ...flags], { cwd }),
+  )
+  await Promise.race(nodes.map((node) => node.says('[DEBUG]')))
   await Promise.race(nodes.map((node) => node.says('✓ Set user:2:name = Bob (TTL: 5m)')))
   await nodes[1]?.says(`Node node2 started on localhost:${portOf(8082)}`)
 })

@@ -126,6 +126,7 @@ export class CommandRunner {
           commandsProcessed: 0,
           clientsEvicted: 0,
           clientsStalled: 0,
+          clientsBlocked: 0,
           protocolErrors: 0,
           errors: { BUSY: 0, OOM: 0, CLUSTERDOWN: 0, TIMEOUT: 0, UNKNOWN: 0 },
         },

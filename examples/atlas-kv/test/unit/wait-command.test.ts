@@ -27,6 +27,15 @@ describe('WAIT', () => {
     expect(asked).toEqual([[41, 3, { timeoutMs: 500, signal: runner.client.closed }]])
   })
 
+  it('counts as a blocked client in INFO while it waits, however it ends', async () => {
+    answer(new RaftError('RAFT_STOPPED', 'stopped'))
+    const blocked = () => /blocked_clients:(\d+)/.exec(runner.send('INFO', 'clients'))?.[1]
+    const waiting = runner.ask('WAIT', '2', '0')
+    expect(blocked()).toBe('1')
+    await waiting
+    expect(blocked()).toBe('0')
+  })
+
   it('says how many there are when the time is up', async () => {
     answer(2)
     expect(await runner.ask('WAIT', '9', '500')).toBe(':1\r\n')
