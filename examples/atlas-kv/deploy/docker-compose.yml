@@ -1,6 +1,6 @@
-# Three nodes of Atlas KV on this machine: `docker-compose up -d` here or in the folder above. Nothing else is needed.
+# Three nodes of Atlas KV on this machine: `docker compose up -d` here or in the folder above. Nothing else is needed.
 # Redis clients find them at ports 6379, 6380 and 6381, HTTP at 8080, 8180 and 8280, on this machine only.
-# `COMPOSE_PROFILES=monitoring docker-compose up -d` adds Grafana at port 3000, Prometheus at 9099 and Jaeger at 16686, and has the nodes
+# `COMPOSE_PROFILES=monitoring docker compose up -d` adds Grafana at port 3000, Prometheus at 9099 and Jaeger at 16686, and has the nodes
 # traced. By the flag --profile alone they would not be.
 x-image: &image
   build:
