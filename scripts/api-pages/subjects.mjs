@@ -13,6 +13,7 @@ export const ABOUT = {
   tcp: `Connects nodes by TCP, with TLS or a shared secret. ${page('Secure a cluster', 'how-to/secure-a-cluster.md')}.`,
   prometheus: `Metrics of a node for \`prom-client\`. ${page('All metrics', 'reference/metrics.md')}.`,
   cluster: `Locks, roles, jobs and maps for the processes of an application, without a state machine of your own. ${page('What each of them promises', 'reference/cluster.md')}.`,
+  bullmq: `A backend for BullMQ 6 on the cluster, in place of Redis.`,
   'status-page': `A page that shows the cluster to people. ${page('See the cluster', 'how-to/see-the-cluster.md')}.`,
   opentelemetry: `Traces of writes for OpenTelemetry. ${page('Trace a write', 'how-to/trace-a-write.md')}.`,
   testing: `Tests what you build on the library: state machines, stores, transports, and whole clusters in virtual time. ${page('Which tool is for what', 'reference/testing.md')}.`,

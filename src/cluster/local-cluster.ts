@@ -46,6 +46,7 @@ export class LocalCluster implements Cluster {
   readonly #queues: ClusterQueues
   readonly #members: Members
   readonly #onClosed: (() => void) | undefined
+  readonly #drains: (() => Promise<unknown> | null)[] = [() => this.#queues.drain()]
   #closed: Promise<void> | null = null
   #isLeaving = false
 
@@ -72,6 +73,11 @@ export class LocalCluster implements Cluster {
   static engineOf(cluster: unknown, caller: string): Engine {
     if (cluster instanceof LocalCluster) return cluster.#engine
     return refuse(`the first argument of ${caller} is ${show(cluster)}: use what \`await openCluster(…)\` gives`)
+  }
+
+  /** @param drain - is called at a close, which then waits for its promise. Null if there is nothing to wait for */
+  static beforeClose(cluster: Cluster, drain: () => Promise<unknown> | null): void {
+    if (cluster instanceof LocalCluster) cluster.#drains.push(drain)
   }
 
   async sync(options?: CallOptions): Promise<void> {
@@ -166,9 +172,9 @@ export class LocalCluster implements Cluster {
 
   /** The jobs of queues, then tasks and locks, then the vote, then the leadership and the node. */
   async #close(leaves: boolean, closed: Promise<void>): Promise<void> {
-    const drained = this.#queues.drain()
+    const drained = this.#drains.flatMap((drain) => drain() ?? [])
     // Without jobs, signals abort in the turn of the call.
-    if (drained !== null) await drained
+    if (drained.length > 0) await Promise.all(drained)
     await this.#engine.close(closed)
     this.#queues.leave()
     try {

@@ -104,6 +104,14 @@ export const library = [
     builtins: NODE_ONLY,
   },
   {
+    // Of BullMQ it takes only types: the library runs without it.
+    zone: 'bullmq',
+    values: [...GROUND, 'option-checks.ts', 'cluster', 'node/platform', 'state-machines'],
+    types: ['interfaces'],
+    packages: ['bullmq'],
+    builtins: NODE_ONLY,
+  },
+  {
     // The command line. It runs programs of users, and knows nothing of what they import.
     zone: 'try-out',
     values: [...GROUND, 'cluster/third-vote.ts'],

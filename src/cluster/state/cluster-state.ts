@@ -10,6 +10,7 @@ import { Maps } from './maps.js'
 import { Orders } from './orders.js'
 import type { PartContext, ProcessKey, StatePart } from './part.js'
 import { Processes, type ProcessAnswer, type ProcessCommand } from './processes.js'
+import { BullQueues } from './queues/bullmq/bull-queues.js'
 import { QUEUES_VERSION } from './queues/limits.js'
 import { Queues } from './queues/queues.js'
 import { Rates } from './rates.js'
@@ -24,6 +25,7 @@ interface Parts {
   /** Of `once`. */
   readonly orders: Orders
   readonly queues: Queues
+  readonly bullmq: BullQueues
   readonly writes: Writes
   /** Of `rateLimitStore`. */
   readonly rates: Rates
@@ -38,6 +40,7 @@ function makeParts(tell: StateNews['tell']): Parts {
     maps,
     orders: new Orders(tell),
     queues,
+    bullmq: new BullQueues(tell),
     writes: new Writes(maps, queues),
     rates: new Rates(),
   }

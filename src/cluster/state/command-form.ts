@@ -1,6 +1,8 @@
 // What a command must look like, for whoever proposes one by the node itself: one that a part can't read would stop every node that
 // applies it, again at each start.
 import { isBytes } from '../../values.js'
+import { ON_FAILURE } from './queues/bullmq/commands.js'
+import { BULL_LIMITS } from './queues/bullmq/limits.js'
 import { QUEUES_VERSION } from './queues/limits.js'
 import { RATE_LIMITS } from './rates.js'
 
@@ -25,7 +27,7 @@ const listOf =
 
 /** Three thousand years. */
 export const MAX_SPAN_MS = 1e14
-/** The version of ClusterState that has rate limits. */
+/** The version of ClusterState that has rate limits and the queues of BullMQ. */
 export const THIRD_VERSION = 3
 
 const TICKETS = { ask: { lock: text, ticket: count, waits: flag }, leave: { ticket: count } }
@@ -38,6 +40,80 @@ const TEMPLATE = {
 }
 const OF_RATE = { name: text, key: (key: unknown) => typeof key === 'string' && key.length <= RATE_LIMITS.keyLength }
 const RUN_ENDS: readonly unknown[] = ['done', 'failed', 'returned', 'stalled']
+
+type Form = Readonly<Record<string, Test>>
+
+const oneOf =
+  (...values: readonly unknown[]): Test =>
+  (value) =>
+    values.includes(value)
+const all =
+  (test: Test, most = Number.POSITIVE_INFINITY): Test =>
+  (value) =>
+    Array.isArray(value) && value.length <= most && Array.from(value).every(test)
+const record =
+  (form: Form): Test =>
+  (value) =>
+    typeof value === 'object' &&
+    value !== null &&
+    Object.entries(form).every(([field, test]) => test((value as Readonly<Record<string, unknown>>)[field]))
+const short: Test = (value) => text(value) && (value as string).length <= BULL_LIMITS.nameLength
+const pairs = all((pair) => all(text)(pair) && (pair as readonly unknown[]).length === 2)
+
+const BULL_TEMPLATE = { opts: text, priority: perhaps(Number.isSafeInteger), isLifo: perhaps(flag) }
+const BULL_JOB = {
+  ...{ ...BULL_TEMPLATE, queue: short, id: perhaps(short), name: text, data: text },
+  ...{ timestamp: span, delay: perhaps(span), hasChildren: perhaps(flag) },
+  parent: perhaps(record({ queue: short, id: text, onFailure: oneOf(...ON_FAILURE) })),
+  deduplication: perhaps(
+    record({ id: short, ttlMs: span, extends: flag, replaces: flag, reschedules: flag, keepsLast: flag }),
+  ),
+}
+const BULL_RUN = {
+  ...{ id: text, run: perhaps(count), next: perhaps(count), rests: perhaps(flag) },
+  ...{ failedReason: perhaps(text), stacktrace: perhaps(text) },
+}
+const REVIVED = oneOf('completed', 'failed', 'delayed')
+const BULL_FORMS: Readonly<Record<string, Form>> = {
+  add: { jobs: all(record(BULL_JOB)) },
+  open: { client: count, name: short, workerName: short, maxStalls: count, max: count, durationMs: span },
+  take: { client: count, room: perhaps(count) },
+  rest: { client: count, runs: all(count), closes: flag },
+  finish: {
+    ...{ ...BULL_RUN, stage: oneOf('completed', 'failed'), value: text, attempts: count, points: perhaps(count) },
+    ...{ keepCount: perhaps(count), keepMs: perhaps(span), keepLimit: perhaps(count) },
+  },
+  delay: { ...BULL_RUN, delay: span, isAttempt: flag },
+  retry: { ...BULL_RUN, isLifo: flag },
+  return: BULL_RUN,
+  await: { ...BULL_RUN, child: perhaps(text) },
+  unlock: { id: text, run: count },
+  recover: { maxStalls: count },
+  data: { id: text, value: text },
+  progress: { id: text, value: text },
+  log: { id: text, row: perhaps(text), keep: count },
+  postpone: { id: text, delay: span },
+  prioritize: { id: text, priority: Number.isSafeInteger, isLifo: flag },
+  revive: { id: text, stage: REVIVED, resetsMade: flag, resetsStarted: flag },
+  reviveAll: { stage: REVIVED, count, until: count },
+  remove: { id: text, withChildren: flag },
+  prune: { id: text },
+  detach: { id: text },
+  drop: { ids: all(text, BULL_LIMITS.atOnce), places: all(Number.isSafeInteger) },
+  obliterate: { isForced: flag },
+  free: { key: text, id: perhaps(text) },
+  schedule: {
+    ...{ ...BULL_TEMPLATE, id: short, name: text, data: text, shown: text },
+    ...{ everyMs: span, dueAt: span, offsetMs: span, startAt: span },
+  },
+  repeat: { ...BULL_TEMPLATE, id: text, after: text, dueAt: span },
+  unschedule: { id: text },
+  meta: { set: pairs, unset: all(text) },
+  pause: { isPaused: flag },
+  limit: { forMs: span },
+  publish: { fields: pairs },
+  trim: { keep: count },
+}
 
 /** By part and type: the fields that are read. */
 const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, Test>>>>>> = {
@@ -74,6 +150,9 @@ const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<str
     knows: OF_SCHEDULE,
     date: { ...OF_SCHEDULE, question: count, dueAt: perhaps(span) },
   },
+  bullmq: Object.fromEntries(
+    Object.entries(BULL_FORMS).map(([type, form]) => [type, { ...form, queue: short, now: span }]),
+  ),
   writes: { write: { changes: listOf('maps', ['set', 'delete']), jobs: listOf('queues', ['add']) } },
   rates: {
     draw: { ...OF_RATE, want: (want) => count(want) && (want as number) <= RATE_LIMITS.want, windowMs: span },
@@ -88,7 +167,7 @@ export function isCommand(command: unknown, version: number): boolean {
   const [part, process, asked] = command as readonly unknown[]
   if (part === 'tick') return true
   if (version < QUEUES_VERSION && (part === 'queues' || part === 'writes')) return false
-  if (version < THIRD_VERSION && part === 'rates') return false
+  if (version < THIRD_VERSION && (part === 'rates' || part === 'bullmq')) return false
   const isOfProcesses = part === 'processes'
   return (isOfProcesses || count(process)) && hasForm(String(part), isOfProcesses ? process : asked)
 }

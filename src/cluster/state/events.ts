@@ -2,6 +2,7 @@
 // listener may read the state. Entries from before a start are told again at the next one.
 import { GuardedEmitter } from '../../node/platform/guarded-emitter.js'
 import type { ProcessKey } from './part.js'
+import type { BullJob } from './queues/bullmq/job.js'
 import type { Job } from './queues/job.js'
 import type { Schedule } from './queues/queue-table.js'
 
@@ -22,6 +23,8 @@ export interface StateEvents {
   job: (job: Job) => void
   /** A job of a queue was cancelled. This is how it was before. */
   cancelled: (job: Job) => void
+  /** These queues of BullMQ have changed, and these jobs of them were given to clients. */
+  bullmq: (queues: readonly string[], given: readonly BullJob[]) => void
   /** A schedule waits for the date of its next run. */
   undated: (schedule: Schedule) => void
   /** A schedule is gone, or has an interval now: no process is asked for its dates any more. */

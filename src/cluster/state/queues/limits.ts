@@ -35,3 +35,12 @@ export const LONGEST_RETRY_MS = 3_600_000
 export const REMEMBERED_MS = { done: 86_400_000, failed: 2_592_000_000 } as const
 /** What a job that has ended counts beside its texts and bytes, so that empty ones are bounded, too. */
 export const ENDED_JOB_BYTES = 400
+
+/** Numbers go on from log time in µs, so that ids and tokens also grow over a backup that was restored. */
+export const NUMBERS_PER_MS = 1_000
+/** In the year 2223. After a clock that was set later than that they only count on: beyond 2^53, adding 1 changes nothing. */
+const LAST_TIMED_NUMBER = 8e15
+
+export function numberAfter(last: number, logTime: number): number {
+  return Math.max(last + 1, Math.min(logTime * NUMBERS_PER_MS, LAST_TIMED_NUMBER))
+}

@@ -7,7 +7,7 @@ import type { PartContext, ProcessKey, StatePart } from '../part.js'
 import type { AddCommand, Added, FullQueues, QueueAnswer, QueueCommand, RoomCommand, RunEnd } from './commands.js'
 import { afterRun, idOf, type Job, type Moment, newJob, sizeOf } from './job.js'
 import { Jobs } from './jobs.js'
-import { QUEUE_LIMITS } from './limits.js'
+import { numberAfter, QUEUE_LIMITS } from './limits.js'
 import { jobOf, type QueueRecord, recordsOf } from './queue-records.js'
 import { QueueTable, type Schedule } from './queue-table.js'
 import { Schedules } from './schedules.js'
@@ -17,10 +17,6 @@ type Of<Type extends QueueCommand['type']> = QueueCommand & { readonly type: Typ
 
 const YES = { type: 'yes' } as const
 const NO = { type: 'no' } as const
-/** Numbers go on from log time in µs, so that ids and tokens also grow over a backup that was restored. */
-const NUMBERS_PER_MS = 1_000
-/** In the year 2223. After a clock that was set later than that they only count on: beyond 2^53, adding 1 changes nothing. */
-const LAST_TIMED_NUMBER = 8e15
 /** Counted for an id that is made here. */
 const ID_LENGTH = 11
 
@@ -315,7 +311,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   }
 
   #moment(): Moment {
-    this.#lastNumber = Math.max(this.#lastNumber + 1, Math.min(this.#now * NUMBERS_PER_MS, LAST_TIMED_NUMBER))
+    this.#lastNumber = numberAfter(this.#lastNumber, this.#now)
     return { now: this.#now, number: this.#lastNumber }
   }
 }

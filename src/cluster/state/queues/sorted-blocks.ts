@@ -8,6 +8,7 @@ export class SortedBlocks<Item> {
   readonly #compare: (one: Item, other: Item) => number
   /** None is empty. */
   readonly #blocks: Item[][] = []
+  #size = 0
 
   /** @param compare - 0 only for one and the same item, which doesn't change while it is in here */
   constructor(compare: (one: Item, other: Item) => number) {
@@ -18,7 +19,34 @@ export class SortedBlocks<Item> {
     return this.#blocks[0]?.[0]
   }
 
+  get size(): number {
+    return this.#size
+  }
+
+  /** As `slice` of an array, for indexes from 0. It steps over whole blocks. */
+  slice(start: number, end: number): Item[] {
+    const items: Item[] = []
+    let at = 0
+    for (const block of this.#blocks) {
+      if (at >= end) break
+      if (at + block.length > start) items.push(...block.slice(Math.max(0, start - at), end - at))
+      at += block.length
+    }
+    return items
+  }
+
+  /** @param isBefore - true for the first items, and for none after those */
+  countOf(isBefore: (item: Item) => boolean): number {
+    let count = 0
+    for (const block of this.#blocks) {
+      if (!isBefore(block.at(-1) as Item)) return count + block.findIndex((item) => !isBefore(item))
+      count += block.length
+    }
+    return count
+  }
+
   add(item: Item): void {
+    this.#size += 1
     const at = this.#blockOf(item)
     const block = this.#blocks[at]
     if (block === undefined) this.#blocks.push([item])
@@ -35,6 +63,7 @@ export class SortedBlocks<Item> {
     const place = this.#placeIn(block, item)
     if (block[place] !== item) return
     block.splice(place, 1)
+    this.#size -= 1
     const before = this.#blocks[at - 1]
     const fitsBefore = before !== undefined && before.length + block.length <= BLOCK_ITEMS / 2
     if (fitsBefore) before.push(...block)

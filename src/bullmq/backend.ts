@@ -1,0 +1,333 @@
+// A backend for BullMQ on a cluster: what producers and dashboards change, on top of what workers call and what is read.
+import type {
+  IQueueBackend,
+  JobJson,
+  JobProgress,
+  JobsOptions,
+  MinimalJob,
+  ParentKeyOpts,
+  RepeatableOptions,
+  RetryOptions,
+} from 'bullmq'
+import { LocalCluster } from '../cluster/local-cluster.js'
+import { checkName } from '../cluster/names.js'
+import { type EndStage, isRefused, type NewJob, type Refused } from '../cluster/state/queues/bullmq/commands.js'
+import { type BullJob, hasEnded } from '../cluster/state/queues/bullmq/job.js'
+import { BULL_LIMITS } from '../cluster/state/queues/bullmq/limits.js'
+import type { Cluster } from '../cluster/types.js'
+import { refuse, show } from '../option-checks.js'
+import { type BackendOptions, textsOf } from './connection.js'
+import { accepted, errorOf } from './errors.js'
+import { stageOf } from './getters.js'
+import { newJobOf, priorityOf, templateOf, whole } from './job-json.js'
+import { Link } from './link.js'
+import { Runs } from './runs.js'
+
+/** Characters of the jobs of one entry, unless a single one has more. Each may take three bytes of the 1 MiB of a command. */
+const BATCH_SIZE = 300_000
+/** What a job takes in a command beside its texts. */
+const JOB_SIZE = 100
+
+const links = new WeakMap<object, Link>()
+
+/**
+ * Lets BullMQ 6 keep its queues in the cluster, in place of Redis. Give the result to `setDefaultBackendFactory` before the first Queue,
+ * Worker, QueueEvents or FlowProducer is made. Their option `connection` is then ignored. Closing them leaves the cluster open, and
+ * closing the cluster gives the jobs that run here five seconds.
+ *
+ * The first use puts version 3 of the cluster's state in force, after which no older release of helios-raft can be a member. Beside
+ * BullMQ's own errors, calls reject with a RaftError: RAFT_OVERLOADED when the queues are full, RAFT_TOO_LARGE for a job or a flow that
+ * doesn't fit one command, RAFT_TIMEOUT after ten seconds without a majority, and RAFT_VERSION while a member is too old or if BullMQ is
+ * too new.
+ * @throws RaftError RAFT_INVALID_OPTION: `cluster` isn't what `openCluster` resolves with
+ * @example
+ * import { Queue, QueueEvents, setDefaultBackendFactory, Worker } from 'bullmq'
+ * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+ * import { bullmqBackend } from 'helios-raft/bullmq'
+ * import { openCluster } from 'helios-raft/cluster'
+ *
+ * const transport = new MemoryNetwork().transport('a')
+ * const cluster = await openCluster({ id: 'a', storage: memoryStorage(), transport })
+ * setDefaultBackendFactory(bullmqBackend(cluster))
+ *
+ * const worker = new Worker('sums', async (job) => job.data.a + job.data.b, { connection: {} })
+ * const events = new QueueEvents('sums')
+ * const job = await new Queue('sums').add('sum', { a: 1, b: 2 })
+ * console.log(await job.waitUntilFinished(events)) // 3
+ * await Promise.all([worker.close(), events.close()])
+ */
+export function bullmqBackend(
+  cluster: Cluster,
+): (name: string, options: object, kind?: { readonly withBlockingConnection?: boolean }) => IQueueBackend {
+  const engine = LocalCluster.engineOf(cluster, 'bullmqBackend')
+  const link = links.get(engine) ?? new Link(engine)
+  if (!links.has(engine)) LocalCluster.beforeClose(cluster, () => link.drain())
+  links.set(engine, link)
+  return (name, options, kind) => new Backend(link, name, options as BackendOptions, kind?.withBlockingConnection)
+}
+
+interface Entry {
+  readonly job: JobJson
+  readonly jobId: string
+  readonly parentKeyOpts?: ParentKeyOpts | undefined
+}
+
+interface FlowEntry extends Omit<Entry, 'job'> {
+  readonly jobData: JobJson
+  readonly prefix: string
+  readonly queueName: string
+}
+
+class Backend extends Runs implements IQueueBackend {
+  forQueue(name: string, prefix = this.prefix): IQueueBackend {
+    return new Backend(this.link, name, { ...this.options, prefix })
+  }
+
+  async addJob(job: JobJson, jobId: string, parentKeyOpts?: ParentKeyOpts): Promise<string> {
+    const [id = ''] = await this.addJobs([{ job, jobId, parentKeyOpts }])
+    return id
+  }
+
+  /** Many take several entries, as they take several commands in Redis. */
+  async addJobs(entries: readonly Entry[]): Promise<string[]> {
+    const jobs = entries.map(({ job, jobId, parentKeyOpts }) => newJobOf(this.qualifiedName, job, jobId, parentKeyOpts))
+    const ids: (string | Refused)[] = []
+    const sizeOf = ({ queue, name, data, opts }: NewJob): number =>
+      JOB_SIZE + queue.length + name.length + data.length + 2 * opts.length
+    for (const batch of batchesOf(jobs, sizeOf)) ids.push(...(await this.#add(batch)))
+    return ids.map((id, at) => accepted(id, { call: 'addJob', parentKey: entries[at]?.job.parentKey }))
+  }
+
+  /** One entry: all of it, or nothing. */
+  async addFlow(entries: readonly FlowEntry[]): Promise<[Error | null, string | number][]> {
+    const jobs = entries.map(({ prefix, queueName, jobData, jobId, parentKeyOpts }) => {
+      const queue = checkName('the name of the queue with its prefix', `${prefix}:${queueName}`)
+      return newJobOf(queue, jobData, jobId, parentKeyOpts)
+    })
+    return (await this.#add(jobs)).map((id) => {
+      if (!isRefused(id)) return [null, id]
+      const error = errorOf(id.refused, { call: 'addJob' })
+      return typeof error.code === 'number' ? [null, error.code] : [error, 0]
+    })
+  }
+
+  async addJobScheduler(
+    id: string,
+    dueAt: number,
+    data: string,
+    template: JobsOptions,
+    rule: RepeatableOptions,
+    opts: JobsOptions,
+  ): Promise<[string, number]> {
+    const { tz, limit, pattern, startDate, endDate, every } = rule
+    if (every && whole(every) === 0) refuse(`every is ${show(every)}: use a number of ms from 1`)
+    const kept = JSON.stringify(template)
+    const shown = Object.entries({ tz, limit, pattern, startDate, endDate, every, opts: kept === '{}' ? null : kept })
+    const request = {
+      ...{ type: 'schedule' as const, id: checkName('the id of the job scheduler', String(id)), ...templateOf(opts) },
+      ...{ name: String(rule.name), data, everyMs: whole(every), dueAt: whole(dueAt) },
+      ...{ offsetMs: whole(rule.offset), startAt: whole(startDate) },
+      shown: JSON.stringify(
+        Object.fromEntries(shown.flatMap(([name, value]) => (value == null ? [] : [[name, String(value)]]))),
+      ),
+    }
+    return [...(await this.ask(request, { call: 'addJobScheduler' }))]
+  }
+
+  /** Tried until it is done: without its next job the scheduler would end. */
+  async updateJobSchedulerNextMillis(
+    id: string,
+    dueAt: number,
+    _data: string,
+    opts: JobsOptions,
+    after = '',
+  ): Promise<string | null> {
+    const request = { type: 'repeat', id: String(id), after, dueAt: whole(dueAt), ...templateOf(opts) } as const
+    const life = this.table.jobs.get(after)?.run?.process
+    const outcome = await (life === undefined ? this.ask(request) : this.link.tell(life, this.qualifiedName, request))
+    return typeof outcome === 'string' ? outcome : null
+  }
+
+  async removeJobScheduler(id: string): Promise<number> {
+    return 1 - (await this.ask({ type: 'unschedule', id: String(id) }))
+  }
+
+  async updateData(job: MinimalJob, data: unknown): Promise<void> {
+    await this.ask({ type: 'data', id: String(job.id), value: JSON.stringify(data) ?? '{}' }, { call: 'updateData' })
+  }
+
+  async updateProgress(id: string, progress: JobProgress): Promise<void> {
+    const value = JSON.stringify(progress) ?? '0'
+    await this.ask({ type: 'progress', id: String(id), value }, { call: 'updateProgress' })
+  }
+
+  addLog(id: string, row: string, keep?: number): Promise<number> {
+    const request = { type: 'log', id: String(id), row: String(row).slice(0, BULL_LIMITS.logSize) } as const
+    return this.ask({ ...request, keep: whole(keep) || BULL_LIMITS.logRows }, { call: 'addLog' })
+  }
+
+  async clearLogs(id: string, keep?: number): Promise<void> {
+    await this.link.ask(this.qualifiedName, { type: 'log', id: String(id), keep: whole(keep) })
+  }
+
+  async changeDelay(id: string, delay: number): Promise<void> {
+    await this.ask({ type: 'postpone', id: String(id), delay: whole(delay) }, { call: 'changeDelay', stage: 'delayed' })
+  }
+
+  async changePriority(id: string, priority = 0, isLifo = false): Promise<void> {
+    const request = {
+      type: 'prioritize',
+      id: String(id),
+      priority: priorityOf(priority),
+      isLifo: Boolean(isLifo),
+    } as const
+    await this.ask(request, { call: 'changePriority' })
+  }
+
+  async promote(id: string): Promise<void> {
+    const request = {
+      type: 'revive',
+      id: String(id),
+      stage: 'delayed',
+      resetsMade: false,
+      resetsStarted: false,
+    } as const
+    const outcome = await this.link.ask(this.qualifiedName, request)
+    // BullMQ says the same of a job that is gone.
+    if (isRefused(outcome)) throw errorOf('otherStage', { id, call: 'promote', stage: 'delayed' })
+  }
+
+  async retryFinishedJob(job: MinimalJob, stage: EndStage, options: RetryOptions = {}): Promise<void> {
+    const resets = {
+      resetsMade: Boolean(options.resetAttemptsMade),
+      resetsStarted: Boolean(options.resetAttemptsStarted),
+    }
+    await this.ask(
+      { type: 'revive', id: String(job.id), stage: checked(stage), ...resets },
+      { call: 'reprocessJob', stage },
+    )
+  }
+
+  async retryFinishedJobs(
+    stage: EndStage = 'failed',
+    count = BULL_LIMITS.atOnce as number,
+    until = Date.now(),
+  ): Promise<number> {
+    return this.ask({ type: 'reviveAll', stage: checked(stage), count: whole(count), until: whole(until) })
+  }
+
+  promoteJobs(count = BULL_LIMITS.atOnce as number): Promise<number> {
+    return this.ask({ type: 'reviveAll', stage: 'delayed', count: whole(count), until: Number.MAX_SAFE_INTEGER })
+  }
+
+  remove(id: string, withChildren: boolean): Promise<number> {
+    return this.ask({ type: 'remove', id: String(id), withChildren: Boolean(withChildren) }, { call: 'removeJob' })
+  }
+
+  async removeUnprocessedChildren(id: string): Promise<void> {
+    await this.ask({ type: 'prune', id: String(id) })
+  }
+
+  async removeChildDependency(id: string, parentKey: string): Promise<boolean> {
+    return (await this.ask({ type: 'detach', id: String(id) }, { call: 'removeChildDependency', parentKey })) === 1
+  }
+
+  async drain(withDelayed: boolean): Promise<void> {
+    await this.link.sync()
+    const { wait, prioritized, delayed } = this.table.stages
+    const stages = withDelayed ? [wait, prioritized, delayed] : [wait, prioritized]
+    await this.#drop(stages.flatMap((jobs) => jobs.slice(0, jobs.size)))
+  }
+
+  async cleanJobsByState(state: string, until: number, limit = 0): Promise<string[]> {
+    await this.link.sync()
+    const [{ table }, stage] = [this, stageOf(state)]
+    const jobs = stage === undefined ? [] : table.stages[stage].slice(0, table.stages[stage].size)
+    const old = jobs.filter((job) => dateOf(job) <= until && !job.run?.isLocked && !table.isScheduled(job))
+    const ids = await this.#drop(limit > 0 ? old.slice(0, limit) : old)
+    await this.publishEvent({ event: 'cleaned', count: ids.length })
+    return ids
+  }
+
+  obliterate({ force }: { force: boolean }): Promise<number> {
+    return this.ask({ type: 'obliterate', isForced: Boolean(force) })
+  }
+
+  async pause(isPaused: boolean): Promise<void> {
+    await this.ask({ type: 'pause', isPaused })
+  }
+
+  setQueueMeta(values: Record<string, string | number>): Promise<number> {
+    this.link.version = /^bullmq:(.+)/.exec(String(values['version']))?.[1] ?? this.link.version
+    return this.ask({ type: 'meta', set: textsOf(values), unset: [] })
+  }
+
+  removeQueueMetaFields(fields: string[]): Promise<number> {
+    return this.ask({ type: 'meta', set: [], unset: fields })
+  }
+
+  async setRateLimit(forMs: number): Promise<void> {
+    await this.ask({ type: 'limit', forMs: whole(Math.ceil(forMs)) })
+  }
+
+  removeRateLimitKey(): Promise<number> {
+    return this.ask({ type: 'limit', forMs: 0 })
+  }
+
+  removeDeduplicationKey(key: string, id: string): Promise<number> {
+    return this.ask({ type: 'free', key: String(key), id: String(id) })
+  }
+
+  deleteDeduplicationKey(key: string): Promise<number> {
+    return this.ask({ type: 'free', key: String(key) })
+  }
+
+  /** Every job is in a stage here. */
+  async removeOrphanedJobs(): Promise<number> {
+    return 0
+  }
+
+  /** Only older releases of BullMQ wrote one. */
+  async removeDeprecatedPriorityKey(): Promise<number> {
+    return 0
+  }
+
+  async #add(jobs: readonly NewJob[]): Promise<readonly (string | Refused)[]> {
+    return (await this.ask({ type: 'add', jobs })).map((id, at) => id ?? jobs[at]?.id ?? '')
+  }
+
+  /** They are chosen here, so that no entry has to search. Resolves with the ids of those that hadn't moved meanwhile. */
+  async #drop(jobs: readonly BullJob[]): Promise<string[]> {
+    const dropped: string[] = []
+    for (const batch of batchesOf(jobs, ({ id }) => id.length)) {
+      const ids = batch.map(({ id }) => id)
+      const kept = new Set(await this.ask({ type: 'drop', ids, places: batch.map(({ place }) => place) }))
+      dropped.push(...ids.filter((_, at) => !kept.has(at)))
+    }
+    return dropped
+  }
+}
+
+function* batchesOf<Item>(items: readonly Item[], sizeOf: (item: Item) => number): Generator<readonly Item[]> {
+  let [batch, size] = [[] as Item[], 0]
+  for (const item of items) {
+    size += sizeOf(item)
+    if (batch.length === BULL_LIMITS.atOnce || (batch.length > 0 && size > BATCH_SIZE)) {
+      yield batch
+      ;[batch, size] = [[], sizeOf(item)]
+    }
+    batch.push(item)
+  }
+  if (batch.length > 0) yield batch
+}
+
+/** From which `clean` counts its age. */
+function dateOf(job: BullJob): number {
+  if (hasEnded(job) || job.stage === 'waiting-children') return job.rank
+  return job.stage === 'prioritized' ? job.timestamp : (job.processedOn ?? job.timestamp)
+}
+
+function checked(stage: EndStage): EndStage {
+  if (stage === 'completed' || stage === 'failed') return stage
+  return refuse(`the state of the jobs to retry is ${show(stage)}: use 'failed' or 'completed'`)
+}

@@ -1,0 +1,65 @@
+// Errors as programs for BullMQ know them. BullMQ's classes aren't imported: it goes by names, codes and texts, and so do its users.
+import { isRefused, type Refusal, type Refused } from '../cluster/state/queues/bullmq/commands.js'
+import { BULL_LIMITS } from '../cluster/state/queues/bullmq/limits.js'
+import { RaftError } from '../errors.js'
+
+export interface Call {
+  /** As BullMQ names it. */
+  readonly call: string
+  readonly id?: string | undefined
+  /** In which the job had to be. */
+  readonly stage?: string | undefined
+  readonly parentKey?: string | undefined
+}
+
+/** @throws Error, with BullMQ's code. RaftError RAFT_OVERLOADED for a bound */
+export function accepted<T>(outcome: T | Refused, call: Call): T {
+  if (isRefused(outcome)) throw errorOf(outcome.refused, call)
+  return outcome
+}
+
+export function errorOf(refusal: Refusal, { call, id, stage, parentKey }: Call): Error & { readonly code?: unknown } {
+  const coded = (code: number, text: string): Error => Object.assign(new Error(`${text}. ${call}`), { code })
+  switch (refusal) {
+    case 'noJob':
+      return coded(-1, `Missing key for job ${id}`)
+    case 'noLock':
+    case 'noClient':
+      return coded(-2, `Missing lock for job ${id}`)
+    case 'otherStage':
+      return coded(-3, `Job ${id} is not in the ${stage} state`)
+    case 'openChildren':
+      return coded(-4, `Job ${id} has pending dependencies`)
+    case 'noParent':
+      return coded(-5, `Missing key for parent job ${parentKey}`)
+    case 'otherLock':
+      return Object.assign(new Error(`Lock mismatch for job ${id}. Cmd ${call} from ${stage}`), { code: -6 })
+    case 'otherParent':
+      return coded(-7, `The parent job ${parentKey} cannot be replaced`)
+    case 'ofScheduler':
+      return coded(-8, `Job ${id} belongs to a job scheduler and cannot be removed directly`)
+    case 'failedChildren': {
+      const error = coded(-9, `Cannot complete job ${id} because it has at least one failed child`)
+      return Object.assign(error, { name: 'UnrecoverableError' })
+    }
+    case 'idTaken':
+      return coded(-10, 'Cannot create job scheduler iteration - job ID already exists')
+    case 'slotsTaken':
+      return coded(-11, 'Cannot create job scheduler iteration - current and next time slots already have jobs')
+    case 'notPaused':
+      return new Error('Cannot obliterate non-paused queue')
+    case 'hasActive':
+      return new Error('Cannot obliterate queue with active jobs')
+    default:
+      return new RaftError('RAFT_OVERLOADED', FULL[refusal], { retryable: false })
+  }
+}
+
+const FULL = {
+  queues: `there are ${BULL_LIMITS.queues} queues of BullMQ already: obliterate those that you don't need any more`,
+  clients: `there are ${BULL_LIMITS.clients} instances of Worker and QueueEvents already: close some`,
+  schedulers: `there are ${BULL_LIMITS.schedulers} job schedulers already: remove some`,
+  openJobs: `${BULL_LIMITS.openJobs} jobs haven't finished in all queues of BullMQ together: try later, or start more workers`,
+  openSize: `the unfinished jobs in all queues of BullMQ take ${BULL_LIMITS.openSize} characters: try later, or start more workers`,
+  metaSize: `the settings of a queue may take ${BULL_LIMITS.metaSize} characters: keep such data in a map of the cluster`,
+} as const

@@ -1,0 +1,261 @@
+// All that a backend reads. It comes from the state of this process's own node, so a dashboard costs the cluster nothing.
+import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq'
+import { type EndStage, type Stage, STAGES } from '../cluster/state/queues/bullmq/commands.js'
+import { keyIn } from '../cluster/state/queues/bullmq/deduplication.js'
+import type { SortedBlocks } from '../cluster/state/queues/sorted-blocks.js'
+import { type BullTable, type Child, type Kind, KINDS, type Scheduler } from '../cluster/state/queues/bullmq/table.js'
+import { ignore } from '../node/platform/promises.js'
+import { Connection } from './connection.js'
+import { jsonOf } from './job-json.js'
+
+/** How long a look for a job that isn't here waits for the leader, ms. */
+const MISSING = { timeoutMs: 1_000 }
+const CHILDREN_ON_A_PAGE = 20
+
+type Returned<Name extends 'getDependencies' | 'paginate'> = Awaited<ReturnType<IQueueBackend[Name]>>
+
+export class Getters extends Connection {
+  async getJobData(id: string): Promise<JobJson | undefined> {
+    await this.#catchUpFor(id)
+    return this.#read(({ jobs }) => {
+      const job = jobs.get(String(id))
+      return job && jsonOf(job)
+    })
+  }
+
+  async getState(id: string): Promise<JobState | 'unknown'> {
+    await this.#catchUpFor(id)
+    const stage = await this.#read(({ jobs }) => jobs.get(String(id))?.stage)
+    return stage === 'wait' ? 'waiting' : (stage ?? 'unknown')
+  }
+
+  async isJobInState(state: string, id: string): Promise<boolean> {
+    if (stageOf(state) === undefined && state !== 'paused') throw new Error(`Unknown job state: ${state}`)
+    return this.#read(({ jobs }) => jobs.get(String(id))?.stage === (stageOf(state) ?? null))
+  }
+
+  async isFinished(id: string, withValue = false): Promise<number | [number, string]> {
+    await this.#catchUpFor(id)
+    return this.#read(({ jobs }) => {
+      const job = jobs.get(String(id))
+      let answer: [number, string] = [0, '']
+      if (job === undefined) answer = [-1, `Missing key for job ${this.toKey(id)}. isFinished`]
+      else if (job.stage === 'completed') answer = [1, job.result]
+      else if (job.stage === 'failed') answer = [2, job.failedReason]
+      return withValue ? answer : answer[0]
+    })
+  }
+
+  getJobLogs(id: string, start: number, end: number, asc: boolean): Promise<{ logs: string[]; count: number }> {
+    return this.#read(({ jobs }) => {
+      const logs = jobs.get(String(id))?.logs ?? []
+      return { logs: pageOf(listOf(logs), { start, end, asc }), count: logs.length }
+    })
+  }
+
+  getCounts(types: JobType[], delayedBefore?: number): Promise<number[]> {
+    return this.#read((table) =>
+      types.map((type) => {
+        if (type === 'repeat') return table.schedulers.size
+        const stage = stageOf(type)
+        if (stage !== 'delayed' || delayedBefore === undefined)
+          return stage === undefined ? 0 : table.stages[stage].size
+        return table.stages.delayed.countOf(({ rank }) => rank < delayedBefore)
+      }),
+    )
+  }
+
+  getCountsPerPriority(priorities: number[]): Promise<number[]> {
+    return this.#read(({ stages: { wait, prioritized } }) =>
+      priorities.map((priority) => {
+        if (priority === 0) return wait.size
+        return prioritized.countOf(({ rank }) => rank <= priority) - prioritized.countOf(({ rank }) => rank < priority)
+      }),
+    )
+  }
+
+  getRanges(types: JobType[], start = 0, end = 1, asc = false): Promise<[string][]> {
+    return this.#read((table) =>
+      types.map((type) => {
+        const stage = stageOf(type)
+        const jobs = stage === undefined ? [] : pageOf(table.stages[stage], { start, end, asc })
+        // These two are lists in Redis, which BullMQ turns round.
+        if (asc && (stage === 'wait' || stage === 'active')) jobs.reverse()
+        return jobs.map(({ id }) => id) as [string]
+      }),
+    )
+  }
+
+  isMaxed(): Promise<boolean> {
+    return this.#read((table) => table.isMaxed)
+  }
+
+  getRateLimitTtl(maxJobs?: number): Promise<number> {
+    return this.#read((table) => {
+      const [max, { logTime }] = [maxJobs || table.maxOr(0), this.link]
+      // -2 is what Redis says of a key that isn't there.
+      return max > 0 ? table.limitedMs(max, logTime) : table.limitedMs(1, logTime) || -2
+    })
+  }
+
+  getDeduplicationJobId(key: string): Promise<string | null> {
+    return this.#read((table) => keyIn(table, String(key), this.link.logTime)?.jobId ?? null)
+  }
+
+  getMetrics(type: EndStage, start = 0, end = -1): Promise<[string[], string[], number]> {
+    return this.#read(({ head }) => {
+      const { count = 0, lastAt = 0, lastCount = 0, points = [] } = head[type] ?? {}
+      const page = pageOf(listOf(points), { start, end, asc: true })
+      return [[count, lastAt, lastCount].map(String), page.map(String), points.length]
+    })
+  }
+
+  /** In the form of Redis, with the id of the member as the address. */
+  getClientList(): Promise<string[]> {
+    return this.#read(({ clients }) => {
+      const word = (text = ''): string => text.replace(/\s/g, '_')
+      const lines = [...clients].flatMap(({ process, client, name, isClosed }) => {
+        const member = this.link.engine.state.processes.get(process)?.id
+        return isClosed || name === '' ? [] : `id=${process}.${client} addr=${word(member)} name=${word(name)}`
+      })
+      return [lines.join('\n')]
+    })
+  }
+
+  getQueueMeta(): Promise<Record<string, string>> {
+    return this.#read(({ head }) => Object.fromEntries(head.meta))
+  }
+
+  getQueueMetaField(field: string): Promise<string | null> {
+    return this.#read(({ head }) => head.meta.get(field) ?? null)
+  }
+
+  getQueueMetaFields(fields: string[]): Promise<(string | null)[]> {
+    return this.#read(({ head }) => fields.map((field) => head.meta.get(field) ?? null))
+  }
+
+  hasQueueMetaField(field: string): Promise<boolean> {
+    return this.#read(({ head }) => head.meta.has(field))
+  }
+
+  getJobScheduler(id: string): Promise<[string[] | null, string | null]> {
+    return this.#read(({ schedulers }) => {
+      const scheduler = schedulers.get(String(id))
+      return scheduler ? [Object.entries(fieldsOf(scheduler)).flat(), String(scheduler.dueAt)] : [null, null]
+    })
+  }
+
+  isJobScheduler(id: string): Promise<boolean> {
+    return this.#read(({ schedulers }) => schedulers.has(String(id)))
+  }
+
+  getJobSchedulerData(id: string): Promise<Record<string, string>> {
+    return this.#read(({ schedulers }) => {
+      const scheduler = schedulers.get(String(id))
+      return scheduler ? fieldsOf(scheduler) : {}
+    })
+  }
+
+  getJobSchedulersRange(start: number, end: number, asc: boolean): Promise<string[]> {
+    return this.#read(({ schedulersByDate }) =>
+      pageOf(schedulersByDate, { start, end, asc }).flatMap(({ id, dueAt }) => [id, String(dueAt)]),
+    )
+  }
+
+  getJobSchedulersCount(): Promise<number> {
+    return this.#read(({ schedulers }) => schedulers.size)
+  }
+
+  getDependencyCounts(id: string, kinds: string[]): Promise<number[]> {
+    return this.#read(({ families }) => kinds.map((kind) => families.get(String(id))?.[kind as Kind]?.size ?? 0))
+  }
+
+  /** Without options, all of them. */
+  getDependencies(id: string, options: DependenciesOpts = {}): Promise<Returned<'getDependencies'>> {
+    return this.#read((table) => {
+      const asked = KINDS.filter((kind) => options[kind])
+      const found: Record<string, unknown> = {}
+      for (const kind of asked.length > 0 ? asked : KINDS) {
+        let children = childrenOf(table, id, kind)
+        if (asked.length > 0) {
+          const { cursor = 0, count = CHILDREN_ON_A_PAGE } = options[kind] ?? {}
+          const next = cursor + count
+          found[`next${kind.replace(/^./, (first) => first.toUpperCase())}Cursor`] = next < children.length ? next : 0
+          children = children.slice(cursor, next)
+        }
+        if (kind === 'unprocessed' || kind === 'failed') found[kind] = children.map(([key]) => key)
+        else found[kind] = valuesOf(children, kind === 'processed' ? (text) => JSON.parse(text) as unknown : String)
+      }
+      return found
+    })
+  }
+
+  getProcessedChildrenValues(id: string): Promise<Record<string, string>> {
+    return this.#read((table) => valuesOf(childrenOf(table, id, 'processed'), String))
+  }
+
+  getIgnoredChildrenFailures(id: string): Promise<Record<string, string>> {
+    return this.#read((table) => valuesOf(childrenOf(table, id, 'ignored'), String))
+  }
+
+  /** @param key - of the open or the processed children of a job of this queue */
+  paginate(key: string, range: { start: number; end: number; fetchJobs?: boolean }): Promise<Returned<'paginate'>> {
+    return this.#read((table) => {
+      const id = key.slice(this.toKey('').length, key.lastIndexOf(':'))
+      const isProcessed = key.endsWith(':processed')
+      const children = childrenOf(table, id, isProcessed ? 'processed' : 'unprocessed')
+      const page = pageOf(listOf(children), { ...range, asc: true })
+      const items = page.map(([id, { value }]) => (isProcessed ? { id, v: JSON.parse(value) as unknown } : { id }))
+      const jobs = range.fetchJobs ? page.flatMap(([, child]) => this.link.store.job(child) ?? []).map(jsonOf) : []
+      return { cursor: '0', items, total: children.length, jobs }
+    })
+  }
+
+  async #read<T>(read: (table: BullTable) => T): Promise<T> {
+    if (!this.link.isReady) await this.link.ready()
+    await this.link.turn()
+    return read(this.table)
+  }
+
+  /** Another process may have added the job a moment ago, and told this one its id. */
+  async #catchUpFor(id: string): Promise<void> {
+    const isHere = this.link.store.job({ queue: this.qualifiedName, id: String(id) }) !== undefined
+    if (!isHere && this.link.isReady) await this.link.sync(MISSING).catch(ignore)
+  }
+}
+
+export function stageOf(type: string): Stage | undefined {
+  return type === 'waiting' ? 'wait' : STAGES.find((stage) => stage === type)
+}
+
+type List<Item> = Pick<SortedBlocks<Item>, 'size' | 'slice'>
+
+function listOf<Item>(items: readonly Item[]): List<Item> {
+  return { size: items.length, slice: (start, end) => items.slice(start, end) }
+}
+
+/** A range as Redis has it: with both ends, and counted from the last item where it is negative. */
+function pageOf<Item>(list: List<Item>, range: { start: number; end: number; asc: boolean }): Item[] {
+  const { size } = list
+  const [start, end] = [Number(range.start), Number(range.end)]
+  const first = Math.max(0, start < 0 ? size + start : start)
+  const last = Math.min(size - 1, end < 0 ? size + end : end)
+  if (!(first <= last)) return []
+  return range.asc ? list.slice(first, last + 1) : list.slice(size - 1 - last, size - first).reverse()
+}
+
+function childrenOf({ families }: BullTable, id: string, kind: Kind): readonly (readonly [string, Child])[] {
+  return [...(families.get(String(id))?.[kind] ?? [])]
+}
+
+function valuesOf<T>(children: readonly (readonly [string, Child])[], read: (text: string) => T): Record<string, T> {
+  return Object.fromEntries(children.map(([key, { value }]) => [key, read(value)]))
+}
+
+function fieldsOf({ name, data, shown, offsetMs, count }: Scheduler): Record<string, string> {
+  return {
+    ...{ name, ic: String(count), ...(JSON.parse(shown) as Record<string, string>) },
+    ...(data !== '{}' && { data }),
+    ...(offsetMs !== null && { offset: String(offsetMs) }),
+  }
+}

@@ -1,0 +1,111 @@
+// Jobs as BullMQ gives and takes them, and as the state keeps them. BullMQ checks few of its options, so numbers are brought into range
+// here, much as Redis would read them.
+import type { JobJson, JobsOptions, ParentKeyOpts } from 'bullmq'
+import { checkName } from '../cluster/names.js'
+import { MAX_SPAN_MS } from '../cluster/state/command-form.js'
+import type { Deduplication, NewJob, Parent, Template } from '../cluster/state/queues/bullmq/commands.js'
+import { type BullJob, hasEnded, keyOf } from '../cluster/state/queues/bullmq/job.js'
+import { refuse, show } from '../option-checks.js'
+
+/** Of a reason of failure, and of all stack traces of a job together, in characters. */
+const FAILURE_LENGTH = 65_536
+
+const FLAGS = { fails: 'fpof', continues: 'cpof', ignores: 'idof', forgets: 'rdof' } as const
+
+/** A whole number from 0 to three thousand years; 0 for what is no number. */
+export function whole(value: unknown): number {
+  return Math.max(0, Math.min(Math.trunc(Number(value)) || 0, MAX_SPAN_MS))
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION */
+export function priorityOf(priority: unknown): number {
+  const number = Number(priority) || 0
+  return Number.isSafeInteger(number) ? number : refuse(`priority is ${show(priority)}: use a whole number`)
+}
+
+export function templateOf(opts: JobsOptions): Template {
+  const priority = priorityOf(opts.priority)
+  return { opts: JSON.stringify(opts), ...(priority !== 0 && { priority }), ...(opts.lifo && { isLifo: true }) }
+}
+
+/** What is 0 or false is left out: each job stands in the log. @throws RaftError RAFT_INVALID_OPTION */
+export function newJobOf(queue: string, job: JobJson, id: string | undefined, family: ParentKeyOpts = {}): NewJob {
+  const { opts, parent } = job
+  const delay = whole(opts.delay)
+  return {
+    ...{ queue, name: String(job.name), data: job.data ?? '{}', timestamp: whole(job.timestamp), ...templateOf(opts) },
+    ...(id && { id: checkName('jobId', String(id)) }),
+    ...(delay > 0 && { delay }),
+    ...(parent && { parent: parentOf(parent) }),
+    ...(family.addToWaitingChildren && { hasChildren: true }),
+    ...(opts.deduplication && { deduplication: deduplicationOf(opts.deduplication) }),
+  }
+}
+
+function parentOf(parent: NonNullable<JobJson['parent']>): Parent {
+  const [onFailure = 'waits'] = Object.entries(FLAGS).find(([, flag]) => parent[flag]) ?? []
+  const queue = checkName('the queue of the parent', parent.queueKey)
+  return { queue, id: String(parent.id), onFailure: onFailure as Parent['onFailure'] }
+}
+
+function deduplicationOf(given: NonNullable<JobsOptions['deduplication']>): Deduplication {
+  return {
+    ...{ id: checkName('the id of deduplication', String(given.id)), ttlMs: whole(given.ttl) },
+    ...{ extends: Boolean(given.extend), replaces: Boolean(given.replace), keepsLast: Boolean(given.keepLastIfActive) },
+    reschedules: Boolean(given.reschedule),
+  }
+}
+
+export function jsonOf(job: BullJob): JobJson {
+  const { id, name, data, timestamp, delay, priority, attemptsMade, attemptsStarted, parent, key, scheduler } = job
+  const opts = JSON.parse(job.opts) as JobsOptions
+  const onFailure = parent?.onFailure ?? 'waits'
+  const json = {
+    ...{ id, name, data, timestamp, delay, priority, attemptsMade, attemptsStarted, stalledCounter: job.stalls },
+    opts: scheduler === null ? opts : { ...opts, jobId: id, delay: scheduler[1] },
+    progress: JSON.parse(job.progress || '0') as JobJson['progress'],
+    processedOn: job.processedOn ?? undefined,
+    processedBy: job.processedBy || undefined,
+    finishedOn: hasEnded(job) ? job.rank : undefined,
+    returnvalue: job.result || undefined,
+    failedReason: job.failedReason || undefined,
+    stacktrace: job.stacktrace || undefined,
+    deferredFailure: job.doom || undefined,
+    repeatJobKey: scheduler?.[0],
+    deduplicationId: key ?? undefined,
+    debounceId: key ?? undefined,
+    parentKey: parent === null ? undefined : keyOf(parent),
+    parent: parent === null ? undefined : { id: parent.id, queueKey: parent.queue },
+  }
+  if (onFailure !== 'waits') Object.assign(json.parent ?? {}, { [FLAGS[onFailure]]: true })
+  // Its own backends leave those out, too, which its type demands.
+  return json as JobJson
+}
+
+/** An error that is too long for a command would keep its job from failing. */
+export function reasonOf(reason: unknown): string {
+  return String(reason ?? 'null').slice(0, FAILURE_LENGTH)
+}
+
+export function failureOf(fields: Readonly<Record<string, unknown>> = {}): {
+  failedReason?: string
+  stacktrace?: string
+} {
+  const { failedReason, stacktrace } = fields
+  return {
+    ...(failedReason !== undefined && { failedReason: reasonOf(failedReason) }),
+    ...(typeof stacktrace === 'string' && { stacktrace: latestTraces(stacktrace) }),
+  }
+}
+
+function latestTraces(json: string): string {
+  if (json.length <= FAILURE_LENGTH) return json
+  const kept: string[] = []
+  let left = FAILURE_LENGTH
+  for (const trace of (JSON.parse(json) as readonly unknown[]).map(String).toReversed()) {
+    if (kept.length > 0 && trace.length > left) break
+    kept.unshift(trace.slice(0, left))
+    left -= trace.length + 1
+  }
+  return JSON.stringify(kept)
+}

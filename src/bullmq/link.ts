@@ -1,0 +1,199 @@
+// What all backends of one cluster share in a process: the way to the replicated state, word of its changes, and the locks.
+import type { Engine } from '../cluster/engine.js'
+import { MAX_SPAN_MS, THIRD_VERSION } from '../cluster/state/command-form.js'
+import { THIRD_WANTED } from '../cluster/state/cluster-state.js'
+import type { ProcessKey } from '../cluster/state/part.js'
+import type { BullCommand, BullRequest, Outcome, Outcomes, Refused } from '../cluster/state/queues/bullmq/commands.js'
+import type { BullJob } from '../cluster/state/queues/bullmq/job.js'
+import type { Store } from '../cluster/state/queues/bullmq/store.js'
+import { BullTable } from '../cluster/state/queues/bullmq/table.js'
+import { VersionGate } from '../cluster/version-gate.js'
+import type { CallOptions } from '../node/options/call-options.js'
+import { turnScheduler } from '../node/platform/system-clock.js'
+import { LogClock } from '../state-machines/log-clock.js'
+import { Locks } from './locks.js'
+
+/** Deadline of the calls of producers and dashboards, ms: about as long as ioredis tries. */
+const CALL = { timeoutMs: 10_000 }
+/** How long a close of the cluster waits for jobs that run, ms: as for those of `cluster.queue`. */
+const CLOSE_MS = 5_000
+
+export type OutcomeOf<Request extends BullRequest> = Request['type'] extends keyof Outcomes
+  ? Outcomes[Request['type']]
+  : number
+
+/** What the link asks of a client of this process. */
+export interface Listener {
+  /** Whether it has a job that has begun. */
+  readonly isBusy: boolean
+  given(job: BullJob): void
+  /** The life of the process has ended, or a snapshot took the place of entries. */
+  lookAgain(): void
+  withdraw(): Promise<void>
+}
+
+export class Link {
+  readonly engine: Engine
+  readonly locks: Locks = new Locks(this)
+  /** By their numbers. */
+  readonly clients: Map<number, Listener> = new Map()
+  /** Of BullMQ, once a Queue has told it. */
+  version: string | null = null
+  readonly #gate: VersionGate
+  readonly #logClock: LogClock
+  readonly #inTurn: (run: () => void) => void
+  /** By queue; those under null wait for any. */
+  readonly #waiters = new Map<string | null, Set<() => void>>()
+  #ready: Promise<void> | null = null
+  #isReady = false
+  #isClosing = false
+  #turn: Promise<void> | null = null
+  #lastClient = 0
+
+  constructor(engine: Engine) {
+    const { state, clock, node, life } = engine
+    this.engine = engine
+    this.#gate = new VersionGate(engine, { version: THIRD_VERSION, wanted: THIRD_WANTED, what: 'queues of BullMQ' })
+    this.#logClock = new LogClock({ logTime: () => state.logTime, now: () => clock.now() })
+    this.#inTurn = turnScheduler(clock)
+    node.on('applied', () => this.#logClock.observe())
+    state.news.on('bullmq', (queues, given) => {
+      for (const job of given) if (job.run !== null) this.clients.get(job.run.client)?.given(job)
+      for (const queue of queues) this.wake(queue)
+      this.wake(null)
+    })
+    state.news.on('ended', () => this.#lookAgain())
+    state.news.on('restored', () => this.#lookAgain())
+    life.over.addEventListener('abort', () => {
+      this.locks.clear()
+      this.#wakeAll()
+    })
+  }
+
+  get store(): Store {
+    return this.engine.state.parts.bullmq.store
+  }
+
+  /** Whether this node has had all that the cluster had when the process came. */
+  get isReady(): boolean {
+    return this.#isReady
+  }
+
+  /** No job begins any more. */
+  get isClosing(): boolean {
+    return this.#isClosing || this.engine.life.isOver
+  }
+
+  get logTime(): number {
+    return this.#logClock.now()
+  }
+
+  /** An empty one if there is none. */
+  table(queue: string): BullTable {
+    return this.store.tables.get(queue) ?? new BullTable(queue)
+  }
+
+  nextClient(): number {
+    return ++this.#lastClient
+  }
+
+  /** One promise for all who wait, so that their commands keep their order. @throws RaftError RAFT_VERSION, RAFT_TIMEOUT, RAFT_STOPPED */
+  ready(): Promise<void> {
+    this.#ready ??= this.#becomeReady().catch((error: unknown) => {
+      this.#ready = null
+      throw error
+    })
+    return this.#ready
+  }
+
+  /** Programs for BullMQ count on answers that come in a later turn of the event loop, as those of a server do. */
+  turn(): Promise<void> {
+    this.#turn ??= new Promise((resolve) =>
+      this.#inTurn(() => {
+        this.#turn = null
+        resolve()
+      }),
+    )
+    return this.#turn
+  }
+
+  /** Resolves when this node has all that was committed before. @throws RaftError as `sync` of the cluster */
+  async sync(options: CallOptions = CALL): Promise<void> {
+    await this.ready()
+    await this.engine.node.read(() => undefined, options)
+  }
+
+  /** Applied once. @throws RaftError RAFT_VERSION, and as `propose` of the engine */
+  async ask<Request extends BullRequest>(queue: string, request: Request): Promise<OutcomeOf<Request> | Refused> {
+    const command = commandOf(queue, request)
+    await this.ready()
+    return (await this.engine.propose('bullmq', command, CALL)).outcome as OutcomeOf<Request> | Refused
+  }
+
+  /** For workers: tried until it is done. Null when that life of the process is over. @throws RaftError RAFT_TOO_LARGE */
+  async tell(life: ProcessKey, queue: string, request: BullRequest): Promise<Outcome> {
+    const answer = await this.engine.tell(life, 'bullmq', commandOf(queue, request))
+    return answer?.outcome ?? null
+  }
+
+  /** Resolves in a turn after the queue has changed, the time is over, or somebody calls `wake`. */
+  async changed(queue: string | null, timeoutMs: number): Promise<void> {
+    const { clock, life } = this.engine
+    await new Promise<void>((resolve) => {
+      const isTimed = Number.isFinite(timeoutMs) && !life.isOver
+      const wake = (): void => {
+        timer?.cancel()
+        waiters.delete(wake)
+        if (waiters.size === 0) this.#waiters.delete(queue)
+        resolve()
+      }
+      const timer = isTimed ? clock.schedule(clock.now() + timeoutMs, wake) : null
+      const waiters = this.#waiters.get(queue) ?? new Set()
+      this.#waiters.set(queue, waiters.add(wake))
+    })
+    await this.turn()
+  }
+
+  wake(queue: string | null): void {
+    for (const wake of this.#waiters.get(queue) ?? []) wake()
+  }
+
+  /** The first step of a close of the cluster: no job begins any more, and those that run get their time. Null if none does. */
+  drain(): Promise<void> | null {
+    this.#isClosing = true
+    const isBusy = (): boolean => [...this.clients.values()].some((client) => client.isBusy)
+    if (!isBusy()) return null
+    for (const client of this.clients.values()) void client.withdraw()
+    const { clock, life } = this.engine
+    const until = clock.now() + CLOSE_MS
+    return (async () => {
+      while (isBusy() && clock.now() < until && !life.isOver) await this.changed(null, until - clock.now())
+    })()
+  }
+
+  async #becomeReady(): Promise<void> {
+    const left = this.engine.deadline(CALL)
+    await this.engine.life.linked(left())
+    await this.#gate.opened(left)
+    this.#isReady = true
+  }
+
+  #lookAgain(): void {
+    for (const client of this.clients.values()) client.lookAgain()
+    this.#wakeAll()
+  }
+
+  #wakeAll(): void {
+    for (const queue of [...this.#waiters.keys()]) this.wake(queue)
+  }
+}
+
+/** BullMQ stamps jobs with `Date.now()`, so all that is compared with those stamps has to come from there, too. */
+export function dateNow(): number {
+  return Math.max(0, Math.min(Date.now(), MAX_SPAN_MS))
+}
+
+/** A request may bring its own `now`. */
+function commandOf(queue: string, request: BullRequest): BullCommand {
+  return { now: dateNow(), ...request, queue }
+}

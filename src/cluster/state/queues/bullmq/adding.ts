@@ -1,0 +1,68 @@
+// New jobs: one, many, or a flow over several queues. A job whose id is there already isn't added, but may get a parent.
+import type { AddedId, FullBull, JobName, NewJob, Refused } from './commands.js'
+import { deduplicate } from './deduplication.js'
+import { fits, list, wakeIfFree } from './flows.js'
+import { type BullJob, keyOf, newJob, parentOf, sizeOf } from './job.js'
+import { BULL_LIMITS, RECORD_SIZE } from './limits.js'
+import { enqueue } from './moves.js'
+import type { Store } from './store.js'
+
+/** Counted for an id that is made here. */
+const LONGEST_ID = String(Number.MAX_SAFE_INTEGER)
+
+export function add(store: Store, jobs: readonly NewJob[]): readonly AddedId[] | Refused {
+  const refused = limitOf(store, jobs)
+  if (refused !== null) return { refused }
+  /** They were given a child that has completed, but more children may follow. */
+  const parents: JobName[] = []
+  const ids = jobs.map((job) => addOne(store, job, parents))
+  const lacking = new Set(jobs.flatMap(({ parent }, at) => (parent && isLost(ids[at]) ? keyOf(parent) : [])))
+  for (const parent of parents) if (!lacking.has(keyOf(parent))) wakeIfFree(store, parent)
+  return ids.map((id, at) => (id === jobs[at]?.id ? null : id))
+}
+
+function isLost(id: string | Refused | undefined): boolean {
+  return typeof id !== 'string'
+}
+
+function limitOf(store: Store, jobs: readonly NewJob[]): FullBull | null {
+  const names = new Set<string>()
+  let size = 0
+  for (const given of jobs) {
+    if (!store.tables.has(given.queue)) names.add(given.queue)
+    const job = newJob(given, given.id ?? LONGEST_ID)
+    size += sizeOf(job)
+    if (job.parent !== null) size += RECORD_SIZE + 2 * keyOf(job).length
+    if (job.key !== null) size += RECORD_SIZE + job.key.length + job.id.length
+  }
+  if (names.size > 0 && store.tables.size + names.size > BULL_LIMITS.queues) return 'queues'
+  return store.limitOf({ jobs: jobs.length, size })
+}
+
+function addOne(store: Store, given: NewJob, parents: JobName[]): string | Refused {
+  if (given.parent !== undefined && store.job(given.parent) === undefined) return { refused: 'noParent' }
+  const table = store.touch(given.queue)
+  store.setHead(table, { lastId: table.head.lastId + 1 })
+  const id = given.id ?? String(table.head.lastId)
+  const before = table.jobs.get(id)
+  if (before !== undefined) return addAgain(store, before, given, parents)
+  const job = newJob(given, id)
+  const other = given.deduplication === undefined ? null : deduplicate(store, job, given.deduplication)
+  if (other !== null) return other
+  enqueue(store, job, given.hasChildren)
+  list(store, job, 'unprocessed')
+  return id
+}
+
+function addAgain(store: Store, before: BullJob, { parent }: NewJob, parents: JobName[]): string | Refused {
+  if (parent !== undefined) {
+    const former = store.job(before.parent)
+    if (former !== undefined && keyOf(former) !== keyOf(parent)) return { refused: 'otherParent' }
+    if (!fits(store, before.result)) return { refused: 'openSize' }
+    const child = store.put(before, { parent: parentOf(parent) })
+    list(store, child, child.stage === 'completed' ? 'processed' : 'unprocessed', child.result)
+    if (child.stage === 'completed') parents.push(parent)
+  }
+  store.emitOf(before, 'duplicated')
+  return before.id
+}

@@ -1,0 +1,108 @@
+// What can be changed of a job, or of a queue as a whole, by somebody who has no lock.
+import type { Asked, Fields, Outcome } from './commands.js'
+import { kindOf, list } from './flows.js'
+import { type BullJob, hasEnded, sizeOf } from './job.js'
+import { BULL_LIMITS } from './limits.js'
+import { line, toDelayed, toWaiting } from './moves.js'
+import type { Store } from './store.js'
+import type { BullTable } from './table.js'
+
+/** What a row of a log, or a setting, counts beside its text. */
+const ROW_SIZE = 8
+
+export function changeJob(
+  store: Store,
+  job: BullJob | undefined,
+  command: Asked<'data' | 'progress' | 'log' | 'postpone' | 'prioritize' | 'revive'>,
+): Outcome {
+  if (job === undefined) return { refused: 'noJob' }
+  switch (command.type) {
+    case 'data':
+    case 'progress': {
+      const refused = store.limitOf({ size: command.value.length - job[command.type].length })
+      if (refused !== null) return { refused }
+      store.put(job, { [command.type]: command.value })
+      if (command.type === 'progress') store.emitOf(job, 'progress', 'data', command.value)
+      return 1
+    }
+    case 'log':
+      return log(store, job, command)
+    case 'postpone':
+      if (job.stage !== 'delayed') return { refused: 'otherStage' }
+      toDelayed(store, { ...job, delay: command.delay }, store.now)
+      return 1
+    case 'prioritize': {
+      const { priority, isLifo } = command
+      if (job.stage === 'wait' || job.stage === 'prioritized') line(store, { ...job, priority }, isLifo)
+      else store.put(job, { priority })
+      return 1
+    }
+    case 'revive': {
+      if (job.stage !== command.stage) return { refused: 'otherStage' }
+      const attemptsMade = command.resetsMade ? 0 : job.attemptsMade
+      const attemptsStarted = command.resetsStarted ? 0 : job.attemptsStarted
+      return revive(store, { ...job, attemptsMade, attemptsStarted }, hasEnded(job) && job.isLifo && job.priority === 0)
+    }
+  }
+}
+
+/** Answers 1 while there may be more. */
+export function reviveAll(store: Store, table: BullTable, { stage, count, until }: Asked<'reviveAll'>): Outcome {
+  for (let left = Math.max(1, Math.min(count, BULL_LIMITS.atOnce)); left > 0; left--) {
+    const job = table.stages[stage].first
+    if (job === undefined || job.rank > until) return 0
+    const outcome = revive(store, job, false)
+    if (outcome !== 1) return outcome
+  }
+  return 1
+}
+
+/** Answers how many fields are new or gone. */
+export function setMeta(store: Store, table: BullTable, set: Fields, unset: readonly string[]): Outcome {
+  const meta = new Map([...table.head.meta, ...set])
+  const added = meta.size - table.head.meta.size
+  const removed = unset.filter((name) => meta.delete(name)).length
+  let size = 0
+  for (const [name, value] of meta)
+    size += name === 'paused' && value === '1' ? 0 : ROW_SIZE + name.length + value.length
+  if (size > BULL_LIMITS.metaSize) return { refused: 'metaSize' }
+  store.setHead(table, { meta })
+  return added + removed
+}
+
+export function pause(store: Store, table: BullTable, isPaused: boolean): number {
+  setMeta(store, table, isPaused ? [['paused', '1']] : [], isPaused ? [] : ['paused'])
+  return store.emit(table.name, ['event', isPaused ? 'paused' : 'resumed'])
+}
+
+/** Answers whether there was a window. */
+export function limit(store: Store, table: BullTable, forMs: number): number {
+  const wasOpen = table.head.windowEnd > store.logTime
+  const full = { begun: Number.MAX_SAFE_INTEGER, windowEnd: store.logTime + forMs }
+  store.setHead(table, forMs > 0 ? full : { begun: 0, windowEnd: 0 })
+  return Number(wasOpen)
+}
+
+function log(store: Store, job: BullJob, { row, keep }: Asked<'log'>): Outcome {
+  const all = row === undefined ? job.logs : [...job.logs, row]
+  const least = Math.max(0, all.length - Math.min(keep, BULL_LIMITS.logRows))
+  let [first, logSize] = [all.length, 0]
+  for (; first > least; first--) {
+    const size = ROW_SIZE + (all[first - 1]?.length ?? 0)
+    // The latest row stays whatever its length: a command is bounded.
+    if (logSize > 0 && logSize + size > BULL_LIMITS.logSize) break
+    logSize += size
+  }
+  const refused = store.limitOf({ size: logSize - job.logSize })
+  return refused === null ? store.put(job, { logs: all.slice(first), logSize }).logs.length : { refused }
+}
+
+function revive(store: Store, job: BullJob, isFirst: boolean): Outcome {
+  const from = job.stage
+  const refused = hasEnded(job) ? store.limitOf({ jobs: 1, size: sizeOf(job) }) : null
+  if (refused !== null) return { refused }
+  const cleared = from === 'failed' ? { failedReason: '' } : { result: '' }
+  toWaiting(store, { ...job, ...(hasEnded(job) ? { ...cleared, processedOn: null } : { delay: 0 }) }, { isFirst, from })
+  if (hasEnded(job) && (kindOf(store, job) ?? 'unprocessed') !== 'unprocessed') list(store, job, 'unprocessed')
+  return 1
+}

@@ -1,0 +1,94 @@
+// The latest events of BullMQ's queues. Each node derives them while it applies entries, with the same numbers, and snapshots don't hold
+// them: so nothing that is replicated may depend on what is here.
+import { RECORD_SIZE } from './limits.js'
+
+/** Of all queues. Beyond it the oldest go. */
+const MAX_SIZE = 33_554_432
+
+export interface BullEvent {
+  readonly queue: string
+  readonly number: number
+  /** Names and values in turn. */
+  readonly fields: readonly string[]
+}
+
+export class EventLog {
+  readonly #all = new Fifo()
+  readonly #byQueue = new Map<string, Fifo>()
+  #size = 0
+
+  /** @param keep - of its queue */
+  add(event: BullEvent, keep: number): void {
+    let own = this.#byQueue.get(event.queue)
+    if (own === undefined) this.#byQueue.set(event.queue, (own = new Fifo()))
+    own.push(event)
+    this.#all.push(event)
+    this.#size += sizeOf(event)
+    if (own.size > keep) this.trim(event.queue, keep)
+    while (this.#size > MAX_SIZE) this.#forgetOldest()
+  }
+
+  count(queue: string): number {
+    return this.#byQueue.get(queue)?.size ?? 0
+  }
+
+  trim(queue: string, keep: number): void {
+    const own = this.#byQueue.get(queue)
+    if (keep === 0) this.#byQueue.delete(queue)
+    else while (own !== undefined && own.size > keep) own.shift()
+  }
+
+  /** Up to `count` events of the queue that have a greater number. */
+  after(queue: string, number: number, count: number): readonly BullEvent[] {
+    return this.#byQueue.get(queue)?.after(number, count) ?? []
+  }
+
+  #forgetOldest(): void {
+    const event = this.#all.shift()
+    this.#size -= sizeOf(event)
+    const own = this.#byQueue.get(event.queue)
+    if (own?.first === event) this.trim(event.queue, own.size - 1)
+  }
+}
+
+function sizeOf({ fields }: BullEvent): number {
+  let size = 2 * RECORD_SIZE
+  for (const text of fields) size += text.length
+  return size
+}
+
+/** `shift` of a long array copies all of it. */
+class Fifo {
+  #events: (BullEvent | undefined)[] = []
+  #first = 0
+
+  get size(): number {
+    return this.#events.length - this.#first
+  }
+
+  get first(): BullEvent | undefined {
+    return this.#events[this.#first]
+  }
+
+  push(event: BullEvent): void {
+    this.#events.push(event)
+  }
+
+  /** Only while there is one. */
+  shift(): BullEvent {
+    const event = this.first as BullEvent
+    this.#events[this.#first++] = undefined
+    if (this.#first > this.size) [this.#events, this.#first] = [this.#events.slice(this.#first), 0]
+    return event
+  }
+
+  after(number: number, count: number): readonly BullEvent[] {
+    let [low, high] = [this.#first, this.#events.length]
+    while (low < high) {
+      const middle = (low + high) >> 1
+      if ((this.#events[middle] as BullEvent).number <= number) low = middle + 1
+      else high = middle
+    }
+    return this.#events.slice(low, low + count) as BullEvent[]
+  }
+}

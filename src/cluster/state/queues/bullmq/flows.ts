@@ -1,0 +1,101 @@
+// Parents and children, also over several queues: what a parent knows of each child, and when it stops waiting for them.
+import type { JobName } from './commands.js'
+import { type BullJob, keyOf } from './job.js'
+import { BULL_LIMITS, RECORD_SIZE } from './limits.js'
+import { toDelayed, toWaiting } from './moves.js'
+import type { Store } from './store.js'
+import { type BullTable, type Child, type Family, type Kind, KINDS } from './table.js'
+
+export function familyOf(store: Store, { queue, id }: JobName): Family | undefined {
+  return store.tables.get(queue)?.families.get(id)
+}
+
+export function countOf(store: Store, parent: JobName, kind: Kind): number {
+  return familyOf(store, parent)?.[kind].size ?? 0
+}
+
+/** As what its parent lists it; undefined if none does. */
+export function kindOf(store: Store, child: BullJob): Kind | undefined {
+  const family = child.parent === null ? undefined : familyOf(store, child.parent)
+  if (family === undefined) return undefined
+  const key = keyOf(child)
+  return KINDS.find((kind) => family[kind].has(key))
+}
+
+/** Lists a child with its parent as of that kind, and of no other. Null takes it off. */
+export function list(store: Store, child: BullJob, kind: Kind | null, value = ''): void {
+  const parent = store.job(child.parent)
+  if (parent === undefined) return
+  const [family, key] = [madeFamily(store.touch(parent.queue), parent.id), keyOf(child)]
+  // The key, and its two parts.
+  const size = RECORD_SIZE + 2 * key.length
+  let { familySize } = parent
+  for (const each of KINDS) {
+    const before = family[each].get(key)
+    if (before !== undefined) familySize -= size + before.value.length
+    family[each].delete(key)
+  }
+  if (kind !== null) family[kind].set(key, { queue: child.queue, id: child.id, value })
+  store.put(parent, { familySize: familySize + (kind === null ? 0 : size + value.length) })
+}
+
+export function madeFamily({ families }: BullTable, id: string): Family {
+  let family = families.get(id)
+  if (family === undefined) {
+    family = Object.fromEntries(KINDS.map((kind) => [kind, new Map<string, Child>()])) as Family
+    families.set(id, family)
+  }
+  return family
+}
+
+/** Whether a parent has room for this result or reason. */
+export function fits(store: Store, value: string): boolean {
+  return store.open.size + value.length <= BULL_LIMITS.openSizeWithResults
+}
+
+export function childCompleted(store: Store, child: BullJob, result: string): void {
+  if (kindOf(store, child) !== 'unprocessed') return
+  list(store, child, 'processed', result)
+  wakeIfFree(store, child.parent)
+}
+
+export function childFailed(store: Store, child: BullJob, reason: string): void {
+  const onFailure = child.parent?.onFailure ?? 'waits'
+  if (onFailure === 'waits' || kindOf(store, child) !== 'unprocessed') return
+  if (onFailure === 'fails') list(store, child, 'failed')
+  else list(store, child, onFailure === 'forgets' ? null : 'ignored', fits(store, reason) ? reason : '')
+  const parent = store.job(child.parent)
+  if (parent === undefined) return
+  if (onFailure === 'fails') doom(store, parent, `child ${keyOf(child)} failed`)
+  else if (onFailure !== 'continues') wakeIfFree(store, parent)
+  else if (parent.stage === 'waiting-children') wake(store, parent)
+}
+
+/** The job, if it waits for children although none is open. */
+export function freeParent(store: Store, name: JobName | null): BullJob | undefined {
+  const parent = store.job(name)
+  return parent?.stage === 'waiting-children' && countOf(store, parent, 'unprocessed') === 0 ? parent : undefined
+}
+
+export function wakeIfFree(store: Store, name: JobName | null): void {
+  const parent = freeParent(store, name)
+  if (parent !== undefined) wake(store, parent)
+}
+
+/** Its parent doesn't wait for it any more. Returns whether it did. */
+export function detach(store: Store, child: BullJob): boolean {
+  if (kindOf(store, child) !== 'unprocessed') return false
+  list(store, child, null)
+  return true
+}
+
+function doom(store: Store, parent: BullJob, reason: string): void {
+  if (parent.stage === 'waiting-children') wake(store, { ...parent, doom: reason })
+  else if (parent.stage === 'delayed') wake(store, { ...parent, doom: reason, delay: 0 })
+  else if (parent.stage !== 'failed') store.put(parent, { doom: reason })
+}
+
+function wake(store: Store, parent: BullJob): void {
+  if (parent.delay > 0) toDelayed(store, parent, store.now)
+  else toWaiting(store, parent, { isFirst: parent.priority === 0, from: 'waiting-children' })
+}

@@ -1,0 +1,43 @@
+// The ways into the stages in which a job waits. Each gives the job a new place there.
+import type { BullJob } from './job.js'
+import type { Store } from './store.js'
+
+interface Way {
+  /** Before all others of its priority. */
+  readonly isFirst?: boolean
+  /** The stage that its event names. */
+  readonly from?: string
+}
+
+/** Without an event. */
+export function line(store: Store, job: BullJob, isFirst: boolean): void {
+  const { priority } = job
+  const place = isFirst ? -store.number() : store.number()
+  store.put(job, { stage: priority === 0 ? 'wait' : 'prioritized', rank: priority, place, run: null })
+}
+
+export function toWaiting(store: Store, job: BullJob, { isFirst = false, from }: Way): void {
+  line(store, job, isFirst)
+  if (from === undefined) store.emitOf(job, 'waiting')
+  else store.emitOf(job, 'waiting', 'prev', from)
+}
+
+/** It is due when its delay has passed since then. */
+export function toDelayed(store: Store, job: BullJob, since: number): void {
+  const rank = since + job.delay
+  store.put(job, { stage: 'delayed', rank, place: store.number(), run: null })
+  store.emitOf(job, 'delayed', 'delay', String(rank))
+}
+
+export function toWaitingChildren(store: Store, job: BullJob, ...fields: readonly string[]): void {
+  store.put(job, { stage: 'waiting-children', rank: store.now, place: store.number(), run: null })
+  store.emitOf(job, 'waiting-children', ...fields)
+}
+
+/** Stores a new job. */
+export function enqueue(store: Store, job: BullJob, hasChildren = false): void {
+  store.emitOf(job, 'added', 'name', job.name)
+  if (hasChildren) toWaitingChildren(store, job)
+  else if (job.delay > 0) toDelayed(store, job, job.timestamp)
+  else toWaiting(store, job, { isFirst: job.isLifo && job.priority === 0 })
+}

@@ -1,0 +1,73 @@
+// BullMQ's queues in a snapshot: each begins with what holds for all of it, and its clients come before its jobs.
+import { type ClientRecord, recordOf } from './clients.js'
+import type { Fields } from './commands.js'
+import { madeFamily } from './flows.js'
+import { type BullJob, keyOf, newJob } from './job.js'
+import type { Store } from './store.js'
+import { type BullTable, type Child, type Head, type Key, type Kind, KINDS, type Scheduler } from './table.js'
+
+/** A job is a list of these, because there may be a million. */
+// biome-ignore format: as in `newJob`
+const JOB_FIELDS = [
+  'id', 'name', 'data', 'opts', 'timestamp', 'delay', 'priority', 'isLifo', 'parent', 'key', 'scheduler',
+  'stage', 'rank', 'place', 'revision', 'run', 'attemptsMade', 'attemptsStarted', 'stalls', 'isOrphan',
+  'processedOn', 'processedBy', 'progress', 'result', 'failedReason', 'stacktrace', 'doom', 'logs', 'logSize', 'familySize',
+] as const satisfies readonly (keyof BullJob)[]
+
+export type BullRecord =
+  | { readonly lastNumber: number }
+  | { readonly table: string; readonly head: Omit<Head, 'meta'> & { readonly meta: Fields } }
+  | { readonly client: ClientRecord }
+  | { readonly scheduler: Scheduler }
+  | { readonly key: Key }
+  | { readonly parent: string; readonly kind: Kind; readonly child: Child }
+  | readonly unknown[]
+
+/** As they are at the call. Only references to jobs and children are copied then. */
+export function recordsOf({ lastNumber, tables }: Store): Iterable<BullRecord> {
+  const captured = [...tables.values()].map(({ name, head, clients, schedulers, keys, jobs, families }) => ({
+    first: [
+      { table: name, head: { ...head, meta: [...head.meta] } },
+      ...[...clients].map((client) => ({ client: recordOf(client) })),
+      ...[...schedulers.values()].map((scheduler) => ({ scheduler })),
+    ],
+    keys: [...keys.values()],
+    jobs: [...jobs.values()],
+    lists: [...families].flatMap(([parent, family]) =>
+      KINDS.flatMap((kind) => (family[kind].size === 0 ? [] : { parent, kind, children: [...family[kind].values()] })),
+    ),
+  }))
+  return (function* () {
+    yield { lastNumber }
+    for (const { first, keys, jobs, lists } of captured) {
+      yield* first
+      for (const key of keys) yield { key }
+      for (const job of jobs) yield JOB_FIELDS.map((field) => job[field])
+      for (const { parent, kind, children } of lists) for (const child of children) yield { parent, kind, child }
+    }
+  })()
+}
+
+/** @param table - that the last record went to. @returns the one for the next record */
+export function loadRecord(store: Store, table: BullTable, record: BullRecord): BullTable {
+  if ('table' in record) {
+    const next = store.touch(record.table)
+    store.touched.clear()
+    store.setHead(next, { ...record.head, meta: new Map(record.head.meta) })
+    return next
+  }
+  if ('length' in record) store.load(table, jobOf(table.name, record))
+  else if ('lastNumber' in record) store.lastNumber = record.lastNumber
+  else if ('client' in record) store.clients.add(table, record.client)
+  else if ('scheduler' in record) store.setScheduler(table, record.scheduler.id, record.scheduler)
+  else if ('key' in record) store.setKey(table, record.key.key, record.key)
+  else madeFamily(table, record.parent)[record.kind].set(keyOf(record.child), record.child)
+  return table
+}
+
+function jobOf(queue: string, values: readonly unknown[]): BullJob {
+  // From a literal, so that it takes no more memory than one that was added.
+  const job: Record<keyof BullJob, unknown> = newJob({ queue, name: '', data: '', opts: '', timestamp: 0 }, '')
+  for (const [at, field] of JOB_FIELDS.entries()) job[field] = values[at]
+  return job as BullJob
+}

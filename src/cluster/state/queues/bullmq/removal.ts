@@ -1,0 +1,124 @@
+// Removes jobs: one with its descendants, many, or a whole queue. Flows are walked without recursion, because the depth at which a stack
+// overflows differs between nodes.
+import { type Asked, type Outcome, STAGES } from './commands.js'
+import { freeKey } from './deduplication.js'
+import { detach, familyOf, freeParent } from './flows.js'
+import type { BullJob } from './job.js'
+import { BULL_LIMITS } from './limits.js'
+import { line, toWaiting } from './moves.js'
+import type { Store } from './store.js'
+import { type BullTable, type Kind, KINDS, NEW_HEAD } from './table.js'
+
+export function remove(store: Store, job: BullJob | undefined, withChildren: boolean): Outcome {
+  if (job === undefined) return 1
+  if (store.touch(job.queue).isScheduled(job)) return { refused: 'ofScheduler' }
+  if (treeOf(store, job, withChildren ? ['unprocessed'] : []).some(isLocked)) return 0
+  removeTree(store, treeOf(store, job, withChildren ? KINDS : []))
+  return 1
+}
+
+/** Removes the descendants that are open, but none that runs or has failed, nor any below those. */
+export function prune(store: Store, job: BullJob | undefined): number {
+  if (job === undefined) return 0
+  const tree = treeOf(store, job, ['unprocessed'], (child) => !isLocked(child) && child.stage !== 'failed').slice(1)
+  removeTree(store, tree)
+  return tree.length
+}
+
+export function detachFromParent(store: Store, job: BullJob | undefined): Outcome {
+  if (job === undefined) return { refused: 'noJob' }
+  if (store.job(job.parent) === undefined) return { refused: 'noParent' }
+  if (!leaveParent(store, job)) return 0
+  store.put(store.job(job) ?? job, { parent: null })
+  return 1
+}
+
+export function dropChosen(store: Store, table: BullTable, { ids, places }: Asked<'drop'>): readonly number[] {
+  return ids.flatMap((id, at) => {
+    const job = table.jobs.get(id)
+    if (job === undefined || job.place !== places[at] || isLocked(job) || table.isScheduled(job)) return at
+    drop(store, job)
+    return []
+  })
+}
+
+/** Answers 1 while there is more. */
+export function obliterate(store: Store, table: BullTable, isForced: boolean): Outcome {
+  if (!table.isPaused) return { refused: 'notPaused' }
+  if (table.stages.active.size > 0 && !isForced) return { refused: 'hasActive' }
+  let left: number = BULL_LIMITS.atOnce
+  for (const stage of STAGES) {
+    const jobs = table.stages[stage]
+    for (; left > 0 && jobs.first !== undefined; left--) drop(store, jobs.first)
+  }
+  for (const id of table.schedulers.keys()) {
+    if (left-- <= 0) return 1
+    store.setScheduler(table, id, null)
+  }
+  for (const key of table.keys.keys()) {
+    if (left-- <= 0) return 1
+    store.setKey(table, key, null)
+  }
+  if (table.jobs.size > 0) return 1
+  store.setHead(table, NEW_HEAD)
+  store.events.trim(table.name, 0)
+  return 0
+}
+
+/** Removes it without an event. A parent in the same queue that waited only for it goes, too; one in another queue begins. */
+export function drop(store: Store, first: BullJob, { keepsKey = false }: { readonly keepsKey?: boolean } = {}): void {
+  for (let job: BullJob | undefined = first; job !== undefined; ) {
+    const wasOpen = detach(store, job)
+    if (job !== first || !keepsKey) freeKey(store, job)
+    store.remove(job)
+    const parent: BullJob | undefined = wasOpen ? freeParent(store, job.parent) : undefined
+    if (parent !== undefined && parent.queue !== first.queue) return line(store, parent, true)
+    job = parent
+  }
+}
+
+/** Removes a finished job without an event. Its parent doesn't wait for a retry any more. */
+export function forget(store: Store, job: BullJob): void {
+  leaveParent(store, job)
+  store.remove(job)
+}
+
+function leaveParent(store: Store, job: BullJob): boolean {
+  if (!detach(store, job)) return false
+  const parent = freeParent(store, job.parent)
+  if (parent !== undefined) toWaiting(store, parent, { isFirst: true, from: 'waiting-children' })
+  return true
+}
+
+function isLocked({ run }: BullJob): boolean {
+  return run?.isLocked === true
+}
+
+/** The job and its descendants, each once and after its parent. */
+function treeOf(
+  store: Store,
+  root: BullJob,
+  kinds: readonly Kind[],
+  counts = (_: BullJob) => true,
+): readonly BullJob[] {
+  const tree = new Set([root])
+  for (const job of tree) {
+    const family = familyOf(store, job)
+    for (const name of kinds.flatMap((kind) => [...(family?.[kind].values() ?? [])])) {
+      const child = store.job(name)
+      if (child !== undefined && counts(child)) tree.add(child)
+    }
+  }
+  return [...tree]
+}
+
+/** Children first. */
+function removeTree(store: Store, tree: readonly BullJob[]): void {
+  for (const name of tree.toReversed()) {
+    const job = store.job(name)
+    if (job === undefined) continue
+    freeKey(store, job)
+    forget(store, job)
+    store.emitOf(job, 'removed', 'prev', job.stage)
+  }
+}

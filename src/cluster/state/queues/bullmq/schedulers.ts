@@ -1,0 +1,91 @@
+// Job schedulers. Each has one job that is to come, and the worker that begins it asks for the next one. Dates of a pattern come with the
+// command: time zones differ between versions of Node.js, so nothing replicated may know them.
+import type { Outcome, Repeat, Schedule, Template } from './commands.js'
+import { newJob } from './job.js'
+import { BULL_LIMITS } from './limits.js'
+import { enqueue } from './moves.js'
+import { drop } from './removal.js'
+import type { Store } from './store.js'
+import { type BullTable, jobIdOf, type Scheduler } from './table.js'
+
+/** How many further dates of an interval are tried when a job has the id of the first one. */
+const SPARE_DATES = 32
+
+export function schedule(store: Store, table: BullTable, command: Schedule): Outcome {
+  const { id, name, data, shown, everyMs } = command
+  const before = table.schedulers.get(id)
+  if (before === undefined && store.open.schedulers >= BULL_LIMITS.schedulers) return { refused: 'schedulers' }
+  const refused = store.limitOf({ jobs: 1, size: 2 * (name.length + data.length) + shown.length + command.opts.length })
+  if (refused !== null) return { refused }
+  const last = before && table.jobs.get(jobIdOf(before))
+  const replaced =
+    last?.stage === 'delayed' || last?.stage === 'wait' || last?.stage === 'prioritized' ? last : undefined
+  const first = firstDate(store.now, command, before, replaced !== undefined)
+  const isTaken = (dueAt: number): boolean => (table.jobs.get(jobIdOf({ id, dueAt })) ?? replaced) !== replaced
+  let dueAt = first
+  for (let left = everyMs > 0 ? SPARE_DATES : 0; left > 0 && isTaken(dueAt); left--) dueAt += everyMs
+  if (isTaken(dueAt)) return { refused: everyMs > 0 ? 'slotsTaken' : 'idTaken' }
+  if (replaced !== undefined) drop(store, replaced)
+  const ownOffsetMs = everyMs > 0 ? first % everyMs : 0
+  const offsetMs = command.offsetMs || (replaced === undefined ? ownOffsetMs : (before?.offsetMs ?? null))
+  const scheduler = { queue: table.name, id, name, data, shown, everyMs, offsetMs, dueAt, count: before?.count ?? 1 }
+  return [jobIdOf(scheduler), addJobOf(store, scheduler, command)]
+}
+
+/** Also when the queues are full: the scheduler would end otherwise. Its last job has begun, so jobs never pile up. */
+export function repeat(store: Store, table: BullTable, command: Repeat): string | null {
+  const before = table.schedulers.get(command.id)
+  if (before === undefined || command.after !== jobIdOf(before)) return null
+  const dueAt = before.everyMs > 0 ? dateAfter(store.now, before) : command.dueAt
+  const scheduler = { ...before, dueAt, count: before.count + 1 }
+  const id = jobIdOf(scheduler)
+  if (table.jobs.has(id)) {
+    store.emitOf({ queue: table.name, id }, 'duplicated')
+    return null
+  }
+  addJobOf(store, scheduler, command)
+  return id
+}
+
+export function unschedule(store: Store, table: BullTable, id: string): number {
+  const scheduler = table.schedulers.get(id)
+  if (scheduler === undefined) return 0
+  const job = table.jobs.get(jobIdOf(scheduler))
+  store.setScheduler(table, id, null)
+  if (job?.stage !== 'delayed') return 1
+  drop(store, job)
+  store.emitOf(job, 'removed', 'prev', 'delayed')
+  return 1
+}
+
+/** Each start of a program says its schedulers again: with the same interval that puts no job off. */
+function firstDate(now: number, command: Schedule, before: Scheduler | undefined, isPending: boolean): number {
+  const { everyMs, offsetMs, startAt } = command
+  if (everyMs === 0) return command.dueAt
+  if (before?.everyMs === everyMs) return isPending ? before.dueAt : dateAfter(now, { ...before, offsetMs })
+  if (startAt > 0) return Math.max(startAt, now)
+  return offsetMs > 0 ? slotAfter(now, { everyMs, offsetMs }) : now
+}
+
+/** However many were missed, it isn't in the past. */
+function dateAfter(now: number, scheduler: Scheduler): number {
+  const next = scheduler.dueAt + scheduler.everyMs
+  return next >= now ? next : slotAfter(now, scheduler)
+}
+
+function slotAfter(now: number, { everyMs, offsetMs }: Pick<Scheduler, 'everyMs' | 'offsetMs'>): number {
+  const slot = now - (now % everyMs) + (offsetMs ?? 0)
+  return slot > now ? slot : slot + everyMs
+}
+
+/** Stores both, and returns the delay of the job. */
+function addJobOf(store: Store, scheduler: Scheduler, { opts, priority, isLifo }: Template): number {
+  const { queue, id, name, data, dueAt } = scheduler
+  const table = store.touch(queue)
+  const delay = Math.max(0, dueAt - store.now)
+  store.setScheduler(table, id, scheduler)
+  store.setHead(table, { lastId: table.head.lastId + 1 })
+  const job = newJob({ queue, name, data, opts, priority, isLifo, delay, timestamp: store.now }, jobIdOf(scheduler))
+  enqueue(store, { ...job, scheduler: [id, delay] })
+  return delay
+}
