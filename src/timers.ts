@@ -30,9 +30,13 @@ export function monotonicNow(): number {
   return readMs + offsetMs
 }
 
-/** `setTimeout`. Returns what cancels it. */
-export function after(delayMs: number, fire: () => void): () => void {
-  if (!isFake(setTimeout)) {
+/**
+ * `setTimeout`. Returns what cancels it.
+ * @param isByClock - the caller waits again unless `monotonicNow` has moved. A fake timer beside a real clock is of no use to it, and a
+ *   test that advances its timers by a month would fire it millions of times
+ */
+export function after(delayMs: number, fire: () => void, isByClock = false): () => void {
+  if (!isFake(setTimeout) || (isByClock && !isFake(performance))) {
     const timer = realSetTimeout(fire, delayMs)
     return () => realClearTimeout(timer)
   }

@@ -37,10 +37,11 @@ class SystemTimer {
 
   #wait(): () => void {
     const delayMs = Math.min(Math.max(0, Math.ceil(this.#atMs - now())), MAX_DELAY_MS)
-    return after(delayMs, () => {
+    const look = (): void => {
       if (now() >= this.#atMs) this.#fire()
       else this.#cancel = this.#wait()
-    })
+    }
+    return after(delayMs, look, true)
   }
 }
 
