@@ -40,10 +40,12 @@ export class LocalClient implements Listener {
   #lastRun = 0
   /** A backend isn't told when `concurrency` is changed: this falls when jobs are left over, and grows when the worker asks for more. */
   #room: number
-  #isOffering = false
+  #offering: Promise<void> | null = null
   /** What the next `take` answers without asking: that long no job begins, ms. */
   #held: number | null = null
   #waits = 0
+  #takes = 0
+  #isStopping = false
   #interruptions = 0
   #isClosed = false
 
@@ -107,13 +109,30 @@ export class LocalClient implements Listener {
     if (held === 0) return 0
     if (this.#inbox.size > 0) return 0
     if (held !== null) return held
-    await this.opened()
-    const own = this.#own
-    if (own === undefined || own.runs.size >= own.room) return this.#ask()
-    // It has room, so whatever may begin is given to it anyway.
-    if (this.#dueInMs(own) <= 0) return this.#ask(own.room)
-    await this.#link.turn()
-    return 0
+    this.#takes += 1
+    try {
+      await this.opened()
+      const own = this.#own
+      if (own === undefined) return await this.#ask()
+      const { size } = own.runs
+      // One that asks for a second job is about to ask for all that it has room for.
+      if (size >= own.room) return await this.#ask(size > 0 && this.#room > size ? this.#room : undefined)
+      if (this.#dueInMs(own) <= 0) return await this.#ask(own.room)
+      // It has room, so whatever may begin is given to it anyway.
+      await this.#link.turn()
+      return 0
+    } finally {
+      this.#takes -= 1
+    }
+  }
+
+  /** A run has ended and left room. A worker asks for more in the same turn, unless it was paused, or is driven by hand. */
+  expectQuestion(): void {
+    this.#link.first(() => {
+      const own = this.#own
+      const isAsked = this.#waits + this.#takes + this.#inbox.size > 0
+      if (!isAsked && own !== undefined && own.runs.size < own.room) void this.#rest()
+    })
   }
 
   /** Resolves with true when `take` has news, and with false after that time. */
@@ -144,6 +163,7 @@ export class LocalClient implements Listener {
 
   /** Ends `wait`. BullMQ asks for a job after each wait, which it then must not get. */
   async interrupt(): Promise<void> {
+    if (this.#waits > 0 && !this.#isClosed && (this.#offering !== null || this.#inbox.size > 0)) await this.#lastJob()
     this.#interruptions += 1
     if (this.#waits > 0) this.#held = 0
     this.#link.wake(this.#options.queue)
@@ -159,6 +179,16 @@ export class LocalClient implements Listener {
   async close(): Promise<void> {
     this.#isClosed = true
     await this.interrupt()
+  }
+
+  /** A job that is on its way to a wait still runs, as with Redis. Given back, that of a scheduler would lack the one after it. */
+  async #lastJob(): Promise<void> {
+    this.#isStopping = true
+    await this.#link.engine.life.waits.settled(Promise.resolve(this.#offering), { timeoutMs: TELL_MS })
+    // One turn ends the wait, and by the next one the worker has picked the job.
+    await this.#link.turn()
+    await this.#link.turn()
+    this.#isStopping = false
   }
 
   get #own(): Client | undefined {
@@ -192,16 +222,16 @@ export class LocalClient implements Listener {
   /** Says that it has room, or that a delayed job is due, if need be. Returns when to look again, ms. */
   #offer(): number {
     const own = this.#own
-    if (own === undefined || this.#isOffering || this.#inbox.size > 0 || own.runs.size >= BULL_LIMITS.jobsOfWorker) {
+    const isOccupied = this.#offering !== null || this.#inbox.size > 0 || this.#isStopping
+    if (own === undefined || isOccupied || own.runs.size >= BULL_LIMITS.jobsOfWorker) {
       return Number.POSITIVE_INFINITY
     }
     const inMs = this.#dueInMs(own) + (own.table.free.first === own ? 0 : SECOND_MS)
     if (own.runs.size < own.room && inMs > 0) return Number.isFinite(inMs) ? Math.min(inMs, DATE_LOOK_MS) : inMs
     this.#room = Math.max(this.#room, own.runs.size + 1)
-    this.#isOffering = true
     const interruptions = this.#interruptions
-    void this.#ask(this.#room).then((limitedMs) => {
-      this.#isOffering = false
+    this.#offering = this.#ask(this.#room).then((limitedMs) => {
+      this.#offering = null
       if (limitedMs > 0 && this.#waits > 0 && interruptions === this.#interruptions) this.#held = limitedMs
       this.#link.wake(this.#options.queue)
     })
@@ -230,7 +260,7 @@ export class LocalClient implements Listener {
   async #rest(): Promise<void> {
     const life = this.#life
     const closes = this.#isClosed
-    const isNeeded = closes || this.#isOffering || (this.#own?.room ?? 0) > 0 || this.#inbox.size > 0
+    const isNeeded = closes || this.#offering !== null || (this.#own?.room ?? 0) > 0 || this.#inbox.size > 0
     for (let isFirst = true; life !== null && isNeeded && (isFirst || this.#inbox.size > 0); isFirst = false) {
       const runs = [...this.#inbox.keys()]
       this.#inbox.clear()

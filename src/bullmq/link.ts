@@ -48,6 +48,7 @@ export class Link {
   #isReady = false
   #isClosing = false
   #turn: Promise<void> | null = null
+  #before: Promise<void> = Promise.resolve()
   #lastClient = 0
 
   constructor(engine: Engine) {
@@ -117,6 +118,11 @@ export class Link {
     return this.#turn
   }
 
+  /** Runs it in the next turn, and lets no command of `ask` overtake one that it sends. */
+  first(run: () => void): void {
+    this.#before = this.turn().then(run)
+  }
+
   /** Resolves when this node has all that was committed before. @throws RaftError as `sync` of the cluster */
   async sync(options: CallOptions = CALL): Promise<void> {
     await this.ready()
@@ -127,6 +133,7 @@ export class Link {
   async ask<Request extends BullRequest>(queue: string, request: Request): Promise<OutcomeOf<Request> | Refused> {
     const command = commandOf(queue, request)
     await this.ready()
+    await this.#before
     return (await this.engine.propose('bullmq', command, CALL)).outcome as OutcomeOf<Request> | Refused
   }
 

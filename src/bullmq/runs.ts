@@ -87,6 +87,7 @@ export class Runs extends Getters {
   async retryJob(id: string, isLifo: boolean, token: string = ANY_TOKEN, options: RetryJobOpts = {}): Promise<void> {
     const request = { type: 'retry', id, isLifo: Boolean(isLifo), ...failureOf(options.fieldsToUpdate) } as const
     await this.#end(request, { token, then: 'waits', call: 'retryJob' })
+    this.ownClient?.expectQuestion()
   }
 
   moveJobFromActiveToWait(id: string, token: string = ANY_TOKEN): Promise<number> {
@@ -116,6 +117,7 @@ export class Runs extends Getters {
 
   #nextAfter(then: Ending['then'], token: string, limitedMs: number): NextJob | [] {
     const next = then === 'takes' ? this.#next(token, limitedMs) : null
+    if (next?.[0] === null) this.ownClient?.expectQuestion()
     return next !== null && (next[0] !== null || limitedMs > 0) ? next : []
   }
 

@@ -36,7 +36,9 @@ export function list(store: Store, child: BullJob, kind: Kind | null, value = ''
     family[each].delete(key)
   }
   if (kind !== null) family[kind].set(key, { queue: child.queue, id: child.id, value })
-  store.put(parent, { familySize: familySize + (kind === null ? 0 : size + value.length) })
+  familySize += kind === null ? 0 : size + value.length
+  if (familySize === 0) store.touch(parent.queue).families.delete(parent.id)
+  store.put(parent, { familySize })
 }
 
 export function madeFamily({ families }: BullTable, id: string): Family {

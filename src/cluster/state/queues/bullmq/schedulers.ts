@@ -1,12 +1,12 @@
 // Job schedulers. Each has one job that is to come, and the worker that begins it asks for the next one. Dates of a pattern come with the
 // command: time zones differ between versions of Node.js, so nothing replicated may know them.
 import type { Outcome, Repeat, Schedule, Template } from './commands.js'
-import { newJob } from './job.js'
+import { type BullJob, newJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
 import { enqueue } from './moves.js'
 import { drop } from './removal.js'
 import type { Store } from './store.js'
-import { type BullTable, jobIdOf, type Scheduler } from './table.js'
+import type { BullTable, Scheduler } from './table.js'
 
 /** How many further dates of an interval are tried when a job has the id of the first one. */
 const SPARE_DATES = 32
@@ -17,45 +17,58 @@ export function schedule(store: Store, table: BullTable, command: Schedule): Out
   if (before === undefined && store.open.schedulers >= BULL_LIMITS.schedulers) return { refused: 'schedulers' }
   const refused = store.limitOf({ jobs: 1, size: 2 * (name.length + data.length) + shown.length + command.opts.length })
   if (refused !== null) return { refused }
-  const last = before && table.jobs.get(jobIdOf(before))
-  const replaced =
-    last?.stage === 'delayed' || last?.stage === 'wait' || last?.stage === 'prioritized' ? last : undefined
+  const replaced = before && replaceable(table, before)
   const first = firstDate(store.now, command, before, replaced !== undefined)
-  const isTaken = (dueAt: number): boolean => (table.jobs.get(jobIdOf({ id, dueAt })) ?? replaced) !== replaced
+  const isTaken = (dueAt: number): boolean => (table.jobs.get(jobIdOf(id, dueAt)) ?? replaced) !== replaced
   let dueAt = first
   for (let left = everyMs > 0 ? SPARE_DATES : 0; left > 0 && isTaken(dueAt); left--) dueAt += everyMs
-  if (isTaken(dueAt)) return { refused: everyMs > 0 ? 'slotsTaken' : 'idTaken' }
+  if (isTaken(dueAt) && everyMs > 0) return { refused: 'slotsTaken' }
+  if (isTaken(dueAt) && replaced === undefined) return { refused: 'idTaken' }
+  let jobId = jobIdOf(id, dueAt)
+  // The job of that date was promoted by hand, and may still run. Redis would write over it.
+  while (isTaken(dueAt) && table.jobs.has(jobId)) jobId = `${jobIdOf(id, dueAt)}-${store.number()}`
   if (replaced !== undefined) drop(store, replaced)
   const ownOffsetMs = everyMs > 0 ? first % everyMs : 0
   const offsetMs = command.offsetMs || (replaced === undefined ? ownOffsetMs : (before?.offsetMs ?? null))
-  const scheduler = { queue: table.name, id, name, data, shown, everyMs, offsetMs, dueAt, count: before?.count ?? 1 }
-  return [jobIdOf(scheduler), addJobOf(store, scheduler, command)]
+  const count = before?.count ?? 1
+  const scheduler = { queue: table.name, id, name, data, shown, everyMs, offsetMs, jobId, dueAt, count }
+  return [jobId, addJobOf(store, scheduler, command)]
 }
 
 /** Also when the queues are full: the scheduler would end otherwise. Its last job has begun, so jobs never pile up. */
 export function repeat(store: Store, table: BullTable, command: Repeat): string | null {
   const before = table.schedulers.get(command.id)
-  if (before === undefined || command.after !== jobIdOf(before)) return null
+  if (before === undefined || command.after !== before.jobId) return null
   const dueAt = before.everyMs > 0 ? dateAfter(store.now, before) : command.dueAt
-  const scheduler = { ...before, dueAt, count: before.count + 1 }
-  const id = jobIdOf(scheduler)
+  const id = jobIdOf(before.id, dueAt)
   if (table.jobs.has(id)) {
     store.emitOf({ queue: table.name, id }, 'duplicated')
     return null
   }
-  addJobOf(store, scheduler, command)
+  addJobOf(store, { ...before, jobId: id, dueAt, count: before.count + 1 }, command)
   return id
 }
 
 export function unschedule(store: Store, table: BullTable, id: string): number {
   const scheduler = table.schedulers.get(id)
   if (scheduler === undefined) return 0
-  const job = table.jobs.get(jobIdOf(scheduler))
+  const job = table.jobs.get(scheduler.jobId)
   store.setScheduler(table, id, null)
   if (job?.stage !== 'delayed') return 1
   drop(store, job)
   store.emitOf(job, 'removed', 'prev', 'delayed')
   return 1
+}
+
+function jobIdOf(scheduler: string, dueAt: number): string {
+  return `repeat:${scheduler}:${dueAt}`
+}
+
+/** Its latest job, unless that has begun. As with Redis, one that waits in a paused queue stays, too. */
+function replaceable(table: BullTable, { jobId }: Scheduler): BullJob | undefined {
+  const job = table.jobs.get(jobId)
+  const stage = job?.stage
+  return stage === 'delayed' || stage === 'prioritized' || (stage === 'wait' && !table.isPaused) ? job : undefined
 }
 
 /** Each start of a program says its schedulers again: with the same interval that puts no job off. */
@@ -85,7 +98,7 @@ function addJobOf(store: Store, scheduler: Scheduler, { opts, priority, isLifo }
   const delay = Math.max(0, dueAt - store.now)
   store.setScheduler(table, id, scheduler)
   store.setHead(table, { lastId: table.head.lastId + 1 })
-  const job = newJob({ queue, name, data, opts, priority, isLifo, delay, timestamp: store.now }, jobIdOf(scheduler))
+  const job = newJob({ queue, name, data, opts, priority, isLifo, delay, timestamp: store.now }, scheduler.jobId)
   enqueue(store, { ...job, scheduler: [id, delay] })
   return delay
 }

@@ -24,7 +24,8 @@ export interface Scheduler extends JobName {
   /** 0: the dates come from the workers, which know the pattern and the time zone. */
   readonly everyMs: number
   readonly offsetMs: number | null
-  /** The date of its latest job. */
+  /** Of its latest job. */
+  readonly jobId: string
   readonly dueAt: number
   /** Its jobs so far. */
   readonly count: number
@@ -135,11 +136,6 @@ export class BullTable {
 
   /** Whether it is the latest job of a scheduler, which would end without it. */
   isScheduled({ id, scheduler }: BullJob): boolean {
-    const own = scheduler === null ? undefined : this.schedulers.get(scheduler[0])
-    return own !== undefined && id === jobIdOf(own)
+    return scheduler !== null && this.schedulers.get(scheduler[0])?.jobId === id
   }
-}
-
-export function jobIdOf({ id, dueAt }: Pick<Scheduler, 'id' | 'dueAt'>): string {
-  return `repeat:${id}:${dueAt}`
 }
