@@ -9,6 +9,7 @@ import {
   QUEUES_WANTED,
   THIRD_WANTED,
 } from '../../../src/cluster/state/cluster-state.js'
+import { OF_BULLMQ } from '../bullmq/golden-commands.js'
 
 const STARTED = 1_700_000_000_000.5
 
@@ -112,8 +113,9 @@ describe.each([
   [1, OF_VERSION_1],
   [2, OF_VERSION_2],
   [3, OF_RATES],
+  [3, OF_BULLMQ],
 ])('version %i', (version, commands) => {
-  const name = commands === OF_RATES ? '3-rates' : version
+  const name = version < 3 ? version : `3-${commands === OF_RATES ? 'rates' : 'bullmq'}`
   const golden = new URL(`../../golden/cluster-state-${name}.txt`, import.meta.url)
   const apply = (state: ClusterState, command: ClusterCommand, at: number): string =>
     JSON.stringify(state.apply(command, { index: at + 1, term: 1, timestamp: STARTED + 100 * at, version }))

@@ -1,0 +1,61 @@
+// Each kind of command of BullMQ's queues, and each field that one can have, for test/unit/cluster/golden.test.ts.
+import { type ClusterCommand, THIRD_WANTED } from '../../../src/cluster/state/cluster-state.js'
+import type { BullRequest } from '../../../src/cluster/state/queues/bullmq/commands.js'
+import { jobOf, PLAN, STARTED } from './state.js'
+
+const parent = { queue: 'q', id: 'parent', onFailure: 'ignores' } as const
+const key = { id: 'k', ttlMs: 60_000, extends: true, replaces: false, reschedules: true, keepsLast: false }
+const ends = { type: 'finish', value: '1', attempts: 1, points: 5, next: 1 } as const
+const schedule = { type: 'schedule', name: 'n', data: '1', opts: '{}', shown: '{}', offsetMs: 0, startAt: 0 } as const
+
+const REQUESTS: readonly BullRequest[] = [
+  { type: 'meta', set: [['concurrency', '9']], unset: ['max'] },
+  { ...PLAN, client: 1, workerName: 'sender', max: 100, durationMs: 60_000 },
+  {
+    type: 'add',
+    jobs: [jobOf({ id: 'parent', hasChildren: true }), ...['a', 'b', 'c'].map((id) => jobOf({ id, parent }))],
+  },
+  { type: 'take', client: 1 },
+  { ...ends, id: 'a', stage: 'completed', keepCount: 5, keepMs: 60_000, keepLimit: 5 },
+  { ...ends, id: 'b', stage: 'failed', stacktrace: '["at"]' },
+  { type: 'retry', id: 'c', run: 0, isLifo: true, failedReason: 'no' },
+  { type: 'await', id: 'c', child: 'q:none' },
+  { type: 'retry', id: 'c', isLifo: true, failedReason: 'no' },
+  { type: 'take', client: 1, room: 1 },
+  { type: 'return', id: 'c' },
+  { type: 'delay', id: 'c', delay: 60_000, isAttempt: true, rests: true },
+  { type: 'postpone', id: 'c', delay: 70_000 },
+  { type: 'add', jobs: [jobOf({ deduplication: key, delay: 60_000 }), jobOf({ deduplication: key, delay: 80_000 })] },
+  { type: 'add', jobs: [jobOf({ id: 'runs', priority: 2, isLifo: true }), jobOf({ id: 'gone', priority: 3 })] },
+  { type: 'take', client: 1 },
+  { type: 'data', id: 'runs', value: '2' },
+  { type: 'progress', id: 'runs', value: '3' },
+  { type: 'log', id: 'runs', row: 'row', keep: 2 },
+  { type: 'unlock', id: 'runs', run: (STARTED + 1_700) * 1_000 },
+  { type: 'recover', maxStalls: 0 },
+  { type: 'take', client: 1 },
+  { type: 'rest', client: 1, runs: [1], closes: true },
+  { type: 'prioritize', id: 'gone', priority: 0, isLifo: true },
+  { type: 'drop', ids: ['gone'], places: [1] },
+  { type: 'remove', id: 'gone', withChildren: true },
+  { type: 'revive', id: 'a', stage: 'completed', resetsMade: true, resetsStarted: true },
+  { type: 'detach', id: 'a' },
+  { type: 'prune', id: 'a' },
+  { type: 'reviveAll', stage: 'failed', count: 1, until: STARTED },
+  { type: 'free', key: 'k', id: 'other' },
+  { ...schedule, id: 'often', everyMs: 1_000, dueAt: 0 },
+  { ...schedule, id: 'by rule', everyMs: 0, dueAt: STARTED },
+  { type: 'repeat', id: 'by rule', after: `repeat:by rule:${STARTED}`, dueAt: 1_800_000_000_000, opts: '{}' },
+  { type: 'unschedule', id: 'often' },
+  { type: 'limit', forMs: 500 },
+  { type: 'publish', fields: [['event', 'own']] },
+  { type: 'trim', keep: 1 },
+  { type: 'pause', isPaused: true },
+  { type: 'obliterate', isForced: false },
+]
+
+export const OF_BULLMQ: readonly ClusterCommand[] = [
+  ['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 10_000, foundingId: 'f' }],
+  ['orders', 1, THIRD_WANTED],
+  ...REQUESTS.map((request, at): ClusterCommand => ['bullmq', 1, { ...request, queue: 'q', now: STARTED + 100 * at }]),
+]

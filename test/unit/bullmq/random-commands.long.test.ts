@@ -1,0 +1,2 @@
+// The same tests at their full size: see `sized`.
+import './random-commands.test.js'

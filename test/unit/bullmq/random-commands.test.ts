@@ -1,0 +1,148 @@
+// Random commands for BullMQ's queues, on two replicas of which one often begins again from its snapshot.
+import { describe, expect, it } from 'vitest'
+import type { ClusterCommand } from '../../../src/cluster/state/cluster-state.js'
+import { type BullRequest, type NewJob, ON_FAILURE } from '../../../src/cluster/state/queues/bullmq/commands.js'
+import { RECORD_SIZE } from '../../../src/cluster/state/queues/bullmq/limits.js'
+import { sized } from '../../support/sized.js'
+import { jobOf, PLAN, Replica } from './state.js'
+
+const SEEDS = sized({ quick: 12, long: 500 })
+const STEPS = 400
+
+class Dice {
+  #state: number
+
+  constructor(seed: number) {
+    this.#state = Math.imul(seed, 0x9e3779b1)
+  }
+
+  below(count: number): number {
+    this.#state = (Math.imul(this.#state, 1_664_525) + 1_013_904_223) >>> 0
+    return Math.floor((this.#state / 2 ** 32) * count)
+  }
+
+  of<const T>(...values: readonly T[]): T {
+    return values[this.below(values.length)]!
+  }
+
+  get flag(): boolean {
+    return this.below(2) === 0
+  }
+}
+
+function newJob(dice: Dice, { now }: Replica): NewJob {
+  const name = () => ({ queue: dice.of('p', 'q'), id: dice.of('a', 'b', 'c', 'd', 'e', 'f') })
+  const rule = { extends: dice.flag, replaces: dice.flag, reschedules: dice.flag, keepsLast: dice.flag }
+  return jobOf({
+    ...dice.of(name(), name(), { queue: name().queue }),
+    ...{ timestamp: now, delay: dice.of(0, 0, 40), priority: dice.of(0, 0, 1, 2), isLifo: dice.flag },
+    ...dice.of(
+      { hasChildren: true },
+      { parent: { ...name(), onFailure: dice.of(...ON_FAILURE) } },
+      { parent: { ...name(), onFailure: dice.of(...ON_FAILURE) }, hasChildren: dice.flag },
+      { deduplication: { id: dice.of('k', 'l'), ttlMs: dice.of(0, 90), ...rule } },
+    ),
+  })
+}
+
+function requestOf(dice: Dice, replica: Replica, queue: string): BullRequest {
+  const table = replica.store.tables.get(queue)
+  const job = dice.of(...(table?.jobs.values() ?? []))
+  const active = dice.of(...(table?.stages.active.slice(0, 9) ?? []))
+  const [id, client] = [job?.id ?? 'none', (queue === 'p' ? 0 : 10) + dice.below(4)]
+  const number = active?.run?.number ?? 0
+  const run = { id: active?.id ?? id, run: dice.of(number, number, undefined), next: dice.of(client, undefined) }
+  const finish = { ...run, type: 'finish', stage: dice.of('completed', 'failed'), value: '1', attempts: 1 } as const
+  const add = { type: 'add', jobs: [newJob(dice, replica), newJob(dice, replica)] } as const
+  const scheduler = table?.schedulers.get('s')
+  const schedule = { id: 's', name: 'n', data: '1', opts: '{}', shown: '{}', dueAt: replica.now + 30, startAt: 0 }
+  return dice.of<BullRequest>(
+    ...[add, add, add, add, finish, finish],
+    { ...finish, keepCount: dice.of(0, 2), keepMs: dice.of(50, undefined), points: 3 },
+    { ...PLAN, client, max: dice.of(0, 0, 2), durationMs: 60 },
+    { ...PLAN, client },
+    { type: 'take', client },
+    { type: 'take', client, room: 2 },
+    { type: 'rest', client, runs: [number], closes: dice.below(4) === 0 },
+    { ...run, type: 'delay', delay: 20, isAttempt: dice.flag, failedReason: 'why' },
+    { ...run, type: 'retry', isLifo: dice.flag, stacktrace: '[]' },
+    { ...run, type: dice.of('return', 'await'), rests: true },
+    { type: 'unlock', id: run.id, run: number },
+    { type: 'recover', maxStalls: 1 },
+    dice.of<BullRequest>(
+      { type: dice.of('data', 'progress'), id, value: '22' },
+      { type: 'log', id, row: 'r', keep: 2 },
+    ),
+    dice.of<BullRequest>(
+      { type: 'postpone', id, delay: 9 },
+      { type: 'prioritize', id, priority: 1, isLifo: dice.flag },
+    ),
+    { type: 'revive', id, stage: dice.of('failed', 'completed', 'delayed'), resetsMade: true, resetsStarted: false },
+    { type: 'reviveAll', stage: dice.of('failed', 'delayed'), count: 2, until: replica.now },
+    dice.of<BullRequest>({ type: 'remove', id, withChildren: dice.flag }, { type: dice.of('prune', 'detach'), id }),
+    dice.of<BullRequest>({ type: 'drop', ids: [id], places: [job?.place ?? 0] }, { type: 'free', key: 'k' }),
+    { ...schedule, type: 'schedule', everyMs: dice.of(0, 25), offsetMs: dice.of(0, 5) },
+    { type: 'repeat', id: 's', after: scheduler?.jobId ?? '', dueAt: replica.now + 9, opts: '{}' },
+    dice.of<BullRequest>({ type: 'unschedule', id: 's' }, { type: 'obliterate', isForced: true }),
+    dice.of<BullRequest>({ type: 'pause', isPaused: dice.below(4) === 0 }, { type: 'limit', forMs: dice.of(0, 30) }),
+    { type: 'meta', set: [['concurrency', '3']], unset: dice.of([], ['concurrency']) },
+  )
+}
+
+function commandOf(dice: Dice, replica: Replica): ClusterCommand {
+  const { processes } = replica.state
+  const { id, process } = processes.of(dice.of('a', 'a', 'b')) ?? { id: processes.of('a') ? 'b' : 'a', process: 0 }
+  if (process === 0 || dice.below(150) === 0)
+    return ['processes', { type: 'hello', id, after: process, aliveMs: 9, foundingId: 'f' }]
+  if (dice.below(150) === 0) return ['processes', { type: 'bye', process }]
+  const queue = dice.of('p', 'q')
+  return ['bullmq', process, { ...requestOf(dice, replica, queue), queue, now: replica.now }]
+}
+
+/** What must hold after each entry. */
+function faultsOf({ store, state }: Replica): string[] {
+  const faults: string[] = []
+  const check = (isSo: unknown, text: string): void => void (isSo || faults.push(text))
+  for (const table of store.tables.values()) {
+    const staged = Object.values(table.stages).reduce((sum, { size }) => sum + size, 0)
+    check(staged === table.jobs.size, 'each job is in one stage')
+    check(!table.free.first || !table.next, 'no job waits beside a worker with room')
+    for (const { process } of table.clients) check(state.processes.get(process), 'a client has a living process')
+    for (const key of table.keys.values()) check(key.until > 0 || table.jobs.has(key.jobId), 'no key stays for ever')
+    for (const id of table.families.keys()) check(table.jobs.has(id), 'children are listed by a job')
+    for (const { id, stage, run, familySize } of table.jobs.values()) {
+      check((stage === 'active') === (run !== null), 'only an active job has a run')
+      check(!run || store.clients.get(run.process, run.client)?.runs.get(run.number) === id, 'a run has its client')
+      const children = Object.values(table.families.get(id) ?? {}).flatMap((kind) => [...kind])
+      const size = children.reduce((sum, [key, { value }]) => sum + RECORD_SIZE + 2 * key.length + value.length, 0)
+      check(size === familySize, 'what a parent keeps is counted')
+    }
+  }
+  return faults
+}
+
+function contentOf({ state }: Replica): string {
+  return JSON.stringify([...state.parts.bullmq.save()])
+}
+
+describe("the state of BullMQ's queues", () => {
+  it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
+    'goes on alike from any snapshot, seed %i',
+    async (seed) => {
+      const [dice, steady, restarted] = [new Dice(seed), new Replica(), new Replica()]
+      for (let step = 0; step < STEPS; step++) {
+        restarted.now = steady.now += dice.below(100) === 0 ? 60_000 : dice.below(8)
+        const command = commandOf(dice, steady)
+        if (step % 20 === 0) {
+          await restarted.restart(() => restarted.apply(command))
+          expect(contentOf(restarted)).toBe(contentOf(steady))
+        }
+        const [one, other] = [steady, restarted].map((each) =>
+          JSON.stringify([each.apply(command, true), each.state.digest()]),
+        )
+        const faults = faultsOf(steady)
+        if (one !== other || faults.length > 0) expect([step, command, other, faults]).toEqual([step, command, one, []])
+      }
+    },
+  )
+})

@@ -1,0 +1,50 @@
+// The state of BullMQ's queues without a node: processes 1 and 2 are alive, and each command is an entry.
+import { msgpackCodec } from 'helios-raft'
+import { type ClusterCommand, ClusterState } from '../../../src/cluster/state/cluster-state.js'
+import type { BullAnswer, BullRequest, NewJob } from '../../../src/cluster/state/queues/bullmq/commands.js'
+
+export const STARTED = 1_700_000_000_000
+export const PLAN = { type: 'open', name: 'w', workerName: '', maxStalls: 1, max: 0, durationMs: 0 } as const
+
+export function jobOf(more: Partial<NewJob> = {}): NewJob {
+  return { queue: 'q', name: 'n', data: '{}', opts: '{}', timestamp: STARTED, ...more }
+}
+
+export class Replica {
+  state = new ClusterState()
+  now = STARTED
+
+  constructor() {
+    for (const id of ['a', 'b']) this.apply(['processes', { type: 'hello', id, after: 0, aliveMs: 9, foundingId: 'f' }])
+  }
+
+  get store() {
+    return this.state.parts.bullmq.store
+  }
+
+  /** @param asWritten - through the check of its form and the codec, as in a node. That copies all texts */
+  apply(command: ClusterCommand, asWritten = false): unknown {
+    const read = asWritten ? msgpackCodec.decode(msgpackCodec.encode(this.state.beforePropose(command))) : command
+    return this.state.apply(read as ClusterCommand, { index: 1, term: 1, timestamp: this.now, version: 3 })
+  }
+
+  ask(request: BullRequest, queue = 'q'): any {
+    return (this.apply(['bullmq', 1, { ...request, queue, now: this.now }]) as BullAnswer).outcome
+  }
+
+  add(more: Partial<NewJob> = {}): any {
+    return this.ask({ type: 'add', jobs: [jobOf(more)] })
+  }
+
+  job(id: string, queue = 'q') {
+    return this.store.job({ queue, id })
+  }
+
+  /** Goes on from its own snapshot. @param meanwhile - runs after the snapshot has begun, and before it is encoded */
+  async restart(meanwhile = (): void => {}): Promise<void> {
+    const chunks = this.state.snapshot()
+    meanwhile()
+    this.state = new ClusterState()
+    await this.state.restore(chunks, { lastIncludedTimestamp: this.now, configuration: { stateVersion: 3 } } as never)
+  }
+}
