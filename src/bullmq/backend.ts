@@ -19,7 +19,7 @@ import { refuse, show } from '../option-checks.js'
 import { type BackendOptions, textsOf } from './connection.js'
 import { accepted, errorOf } from './errors.js'
 import { stageOf } from './getters.js'
-import { newJobOf, priorityOf, templateOf, whole } from './job-json.js'
+import { newJobOf, priorityOf, templateOf, textOf, whole } from './job-json.js'
 import { Link } from './link.js'
 import { Runs } from './runs.js'
 
@@ -125,10 +125,12 @@ class Backend extends Runs implements IQueueBackend {
     const shown = Object.entries({ tz, limit, pattern, startDate, endDate, every, opts: kept === '{}' ? null : kept })
     const request = {
       ...{ type: 'schedule' as const, id: checkName('the id of the job scheduler', String(id)), ...templateOf(opts) },
-      ...{ name: String(rule.name), data, everyMs: whole(every), dueAt: whole(dueAt) },
+      ...{ name: textOf(rule.name), data, everyMs: whole(every), dueAt: whole(dueAt) },
       ...{ offsetMs: whole(rule.offset), startAt: whole(startDate) },
       shown: JSON.stringify(
-        Object.fromEntries(shown.flatMap(([name, value]) => (value == null ? [] : [[name, String(value)]]))),
+        Object.fromEntries(
+          shown.flatMap(([name, value]) => (value === null || value === undefined ? [] : [[name, String(value)]])),
+        ),
       ),
     }
     return [...(await this.ask(request, { call: 'addJobScheduler' }))]
@@ -162,7 +164,7 @@ class Backend extends Runs implements IQueueBackend {
   }
 
   addLog(id: string, row: string, keep?: number): Promise<number> {
-    const request = { type: 'log', id: String(id), row: String(row).slice(0, BULL_LIMITS.logSize) } as const
+    const request = { type: 'log', id: String(id), row: textOf(row, BULL_LIMITS.logSize) } as const
     return this.ask({ ...request, keep: whole(keep) || BULL_LIMITS.logRows }, { call: 'addLog' })
   }
 

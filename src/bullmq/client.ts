@@ -44,7 +44,8 @@ export class LocalClient implements Listener {
   /** What the next `take` answers without asking: that long no job begins, ms. */
   #held: number | null = null
   #waits = 0
-  #takes = 0
+  /** Each ends a call of `take`. */
+  readonly #takes = new Set<(limitedMs: number) => void>()
   #isStopping = false
   #interruptions = 0
   #isClosed = false
@@ -91,9 +92,9 @@ export class LocalClient implements Listener {
     }
   }
 
-  /** A job that was given to it, as it is now. Nothing begins while nobody answers this process: the others may take it for dead. */
+  /** A job that was given to it, as it is now. */
   pick(): BullJob | undefined {
-    if (this.#link.isClosing || !this.#link.engine.life.lease.isValid) return undefined
+    if (!this.#mayBegin) return undefined
     for (const [number, { job }] of this.#inbox) {
       this.#inbox.delete(number)
       const current = this.#link.store.job(job)
@@ -107,44 +108,35 @@ export class LocalClient implements Listener {
     const held = this.#held
     this.#held = null
     if (held === 0) return 0
-    if (this.#inbox.size > 0) return 0
+    if (this.#inbox.size > 0 && this.#mayBegin) return 0
     if (held !== null) return held
-    this.#takes += 1
-    try {
-      await this.opened()
-      const own = this.#own
-      if (own === undefined) return await this.#ask()
-      const { size } = own.runs
-      // One that asks for a second job is about to ask for all that it has room for.
-      if (size >= own.room) return await this.#ask(size > 0 && this.#room > size ? this.#room : undefined)
-      if (this.#dueInMs(own) <= 0) return await this.#ask(own.room)
-      // It has room, so whatever may begin is given to it anyway.
-      await this.#link.turn()
-      return 0
-    } finally {
-      this.#takes -= 1
-    }
+    return new Promise((resolve, reject) => {
+      this.#takes.add(resolve)
+      this.#take()
+        .finally(() => this.#takes.delete(resolve))
+        .then(resolve, reject)
+    })
   }
 
   /** A run has ended and left room. A worker asks for more in the same turn, unless it was paused, or is driven by hand. */
   expectQuestion(): void {
     this.#link.first(() => {
       const own = this.#own
-      const isAsked = this.#waits + this.#takes + this.#inbox.size > 0
+      const isAsked = this.#waits + this.#takes.size + this.#inbox.size > 0
       if (!isAsked && own !== undefined && own.runs.size < own.room) void this.#rest()
     })
   }
 
   /** Resolves with true when `take` has news, and with false after that time. */
   async wait(timeoutMs: number): Promise<boolean> {
-    const { clock, life } = this.#link.engine
+    const { clock } = this.#link.engine
     const [until, interruptions] = [clock.now() + timeoutMs, this.#interruptions]
     this.#waits += 1
     try {
       await this.#link.turn()
       while (interruptions === this.#interruptions && !this.#isClosed) {
         if (!this.#link.isClosing) {
-          if ((this.#inbox.size > 0 && life.lease.isValid) || this.#held !== null) return true
+          if ((this.#inbox.size > 0 && this.#mayBegin) || this.#held !== null) return true
           if (clock.now() >= until) return false
         }
         const lookInMs = this.#link.isClosing ? Number.POSITIVE_INFINITY : Math.min(this.#offer(), until - clock.now())
@@ -167,6 +159,8 @@ export class LocalClient implements Listener {
     this.#interruptions += 1
     if (this.#waits > 0) this.#held = 0
     this.#link.wake(this.#options.queue)
+    // BullMQ waits for them before it closes a worker, and without a majority they would never end.
+    for (const end of this.#takes) void this.#link.engine.life.waits.pause(TELL_MS).then(() => end(0))
     await this.withdraw()
   }
 
@@ -193,6 +187,24 @@ export class LocalClient implements Listener {
 
   get #own(): Client | undefined {
     return this.#life === null ? undefined : this.#link.store.clients.get(this.#life, this.number)
+  }
+
+  /** Not while nobody answers this process: the others may take it for dead. */
+  get #mayBegin(): boolean {
+    return !this.#link.isClosing && this.#link.engine.life.lease.isValid
+  }
+
+  async #take(): Promise<number> {
+    await this.opened()
+    const own = this.#own
+    if (own === undefined) return this.#ask()
+    const { size } = own.runs
+    // One that asks for a second job is about to ask for all that it has room for.
+    if (size >= own.room) return this.#ask(size > 0 && this.#room > size ? this.#room : undefined)
+    if (this.#dueInMs(own) <= 0) return this.#ask(own.room)
+    // It has room, so whatever may begin is given to it anyway.
+    await this.#link.turn()
+    return 0
   }
 
   async #open(): Promise<void> {
@@ -246,14 +258,16 @@ export class LocalClient implements Listener {
     const { clock, life } = this.#link.engine
     const [oldest] = this.#inbox.values()
     if (this.#timer !== null || oldest === undefined || life.isOver) return
-    this.#timer = clock.schedule(oldest.since + UNASKED_MS, async () => {
-      // After an event loop that stood still, the worker gets its turn first.
-      await this.#link.turn()
-      this.#timer = null
-      if (!this.#inbox.has(oldest.job.run?.number ?? 0)) return this.#watchInbox()
-      this.hasLessRoom()
-      await this.#rest()
-    })
+    this.#timer = clock.schedule(oldest.since + UNASKED_MS, () => void this.#giveBackIfUnasked(oldest.job))
+  }
+
+  async #giveBackIfUnasked({ run }: BullJob): Promise<void> {
+    // After an event loop that stood still, the worker gets its turn first.
+    await this.#link.turn()
+    this.#timer = null
+    if (!this.#inbox.has(run?.number ?? 0)) return this.#watchInbox()
+    this.hasLessRoom()
+    await this.#rest()
   }
 
   /** More jobs may be given to it until the cluster has heard that, so it may take two entries. */

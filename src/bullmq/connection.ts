@@ -8,7 +8,7 @@ import type { BullTable } from '../cluster/state/queues/bullmq/table.js'
 import { NUMBERS_PER_MS } from '../cluster/state/queues/limits.js'
 import { LocalClient } from './client.js'
 import { accepted, type Call } from './errors.js'
-import { whole } from './job-json.js'
+import { textOf, whole } from './job-json.js'
 import type { Link, OutcomeOf } from './link.js'
 import { guarded } from './newer-bullmq.js'
 
@@ -41,6 +41,7 @@ export class Connection extends EventEmitter {
   /** The number of the event after which `$` reads. */
   #readsAfter: number | null = null
   #disconnections = 0
+  #hasSaidReady = false
 
   /** @throws RaftError RAFT_INVALID_OPTION */
   constructor(link: Link, name: string, options: BackendOptions, isWorker = false) {
@@ -79,6 +80,9 @@ export class Connection extends EventEmitter {
     if (this.#client === null) await this.link.ready()
     else if (!this.link.isReady || !this.#client.wasOpen) await this.#client.opened()
     await this.link.turn()
+    if (this.#hasSaidReady) return
+    this.#hasSaidReady = true
+    this.emit('ready')
   }
 
   /** QueueEvents calls it before it reads. It gets all events from here on, also those that come before its first read. */
@@ -147,7 +151,7 @@ export class Connection extends EventEmitter {
   /** Made at the first call: a Queue needs one only if somebody takes a job through it. */
   protected openClient(name = ''): LocalClient {
     const { name: workerName = '', limiter, maxStalledCount = 1, concurrency } = this.options
-    const cut = (text: string): string => String(text).slice(0, BULL_LIMITS.nameLength)
+    const cut = (text: string): string => textOf(text, BULL_LIMITS.nameLength)
     this.#client ??= new LocalClient(this.link, {
       ...{ queue: this.qualifiedName, name: cut(name), workerName: cut(workerName ?? '') },
       ...{ max: whole(Math.ceil(limiter?.max ?? 0)), durationMs: whole(Math.abs(limiter?.duration ?? 0)) },
@@ -169,7 +173,7 @@ export class Connection extends EventEmitter {
 }
 
 export function textsOf(fields: Record<string, string | number>): readonly (readonly [string, string])[] {
-  return Object.entries(fields).map(([name, value]) => [name, String(value ?? '')])
+  return Object.entries(fields).map(([name, value]) => [textOf(name), textOf(value ?? '')])
 }
 
 /** In the form of Redis: ms, and a count within that ms. */

@@ -17,6 +17,13 @@ export function whole(value: unknown): number {
   return Math.max(0, Math.min(Math.trunc(Number(value)) || 0, MAX_SPAN_MS))
 }
 
+/** Without half characters, which decoders read differently: the states of the nodes would differ. */
+export function textOf(value: unknown, maxLength?: number): string {
+  return String(value)
+    .slice(0, maxLength)
+    .replace(/\p{Surrogate}/gu, '\ufffd')
+}
+
 /** @throws RaftError RAFT_INVALID_OPTION */
 export function priorityOf(priority: unknown): number {
   const number = Number(priority) || 0
@@ -33,7 +40,7 @@ export function newJobOf(queue: string, job: JobJson, id: string | undefined, fa
   const { opts, parent } = job
   const delay = whole(opts.delay)
   return {
-    ...{ queue, name: String(job.name), data: job.data ?? '{}', timestamp: whole(job.timestamp), ...templateOf(opts) },
+    ...{ queue, name: textOf(job.name), data: job.data ?? '{}', timestamp: whole(job.timestamp), ...templateOf(opts) },
     ...(id && { id: checkName('jobId', String(id)) }),
     ...(delay > 0 && { delay }),
     ...(parent && { parent: parentOf(parent) }),
@@ -45,7 +52,7 @@ export function newJobOf(queue: string, job: JobJson, id: string | undefined, fa
 function parentOf(parent: NonNullable<JobJson['parent']>): Parent {
   const [onFailure = 'waits'] = Object.entries(FLAGS).find(([, flag]) => parent[flag]) ?? []
   const queue = checkName('the queue of the parent', parent.queueKey)
-  return { queue, id: String(parent.id), onFailure: onFailure as Parent['onFailure'] }
+  return { queue, id: textOf(parent.id), onFailure: onFailure as Parent['onFailure'] }
 }
 
 function deduplicationOf(given: NonNullable<JobsOptions['deduplication']>): Deduplication {
@@ -84,7 +91,7 @@ export function jsonOf(job: BullJob): JobJson {
 
 /** An error that is too long for a command would keep its job from failing. */
 export function reasonOf(reason: unknown): string {
-  return String(reason ?? 'null').slice(0, FAILURE_LENGTH)
+  return textOf(reason ?? 'null', FAILURE_LENGTH)
 }
 
 export function failureOf(fields: Readonly<Record<string, unknown>> = {}): {

@@ -145,7 +145,7 @@ export class Runs extends Getters {
 
   #next(token: string, limitedMs: number): NextJob {
     const job = this.ownClient?.pick()
-    if (job?.run == null) return [null, 0, limitedMs, 0]
+    if (!job?.run) return [null, 0, limitedMs, 0]
     this.link.locks.set(job, { token, run: job.run }, whole(this.options.lockDuration ?? LOCK_MS))
     if (job.isOrphan && !this.options.skipStalledCheck && this.#orphans.length < MAX_ORPHANS) this.#orphans.push(job.id)
     return [jsonOf(job), job.id, 0, 0]

@@ -107,7 +107,7 @@ export const library = [
     // Of BullMQ it takes only types: the library runs without it.
     zone: 'bullmq',
     values: [...GROUND, 'option-checks.ts', 'cluster', 'node/platform', 'state-machines'],
-    types: ['interfaces'],
+    types: ['interfaces', 'node'],
     packages: ['bullmq'],
     builtins: NODE_ONLY,
   },

@@ -123,6 +123,16 @@ describe('the oldest go', () => {
     expect([...replica.store.tables.get('q')!.jobs.keys()].slice(0, 2)).toEqual(['1', '9'])
   })
 
+  it('also of failed children, whose parents go on waiting', () => {
+    replica.add({ id: 'p', hasChildren: true })
+    for (let at = 0; at < 70; at++) {
+      replica.add({ id: `c${at}`, ...(at === 0 && { parent: { queue: 'q', id: 'p', onFailure: 'waits' } }) })
+      take()
+      replica.ask({ ...done, id: `c${at}`, value: MIB, stage: 'failed' })
+    }
+    expect([replica.job('c0'), replica.job('p')?.stage]).toEqual([undefined, 'waiting-children'])
+  })
+
   it('of the rows of a log, by their number and their size', () => {
     replica.add()
     const log = (row: string): number => replica.ask({ type: 'log', id: '1', row, keep: 1e6 })

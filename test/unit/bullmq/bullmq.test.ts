@@ -289,6 +289,13 @@ describe('the job of a worker', () => {
   })
 })
 
+it('closes a worker that has never reached a majority', async () => {
+  stage.cutOff(b)
+  const worker = work(b, never)
+  await stage.run(100)
+  await expect(stage.settled(worker.close(), 3_000)).resolves.toBeUndefined()
+})
+
 describe('versions', () => {
   it('stay as they are until BullMQ is used, and a worker waits until every member knows version 3', async () => {
     factoryOf(a)

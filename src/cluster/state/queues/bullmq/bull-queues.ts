@@ -8,7 +8,7 @@ import { keyIn } from './deduplication.js'
 import { clientOf, open, processEnded, recover, rest, settle, take, unlock } from './hand-out.js'
 import { BULL_LIMITS } from './limits.js'
 import { type BullRecord, loadRecord, recordsOf } from './records.js'
-import { detachFromParent, drop, dropChosen, obliterate, prune, remove } from './removal.js'
+import { detachFromParent, dropChosen, obliterate, prune, remove } from './removal.js'
 import { endRun } from './run-ends.js'
 import { repeat, schedule, unschedule } from './schedulers.js'
 import { Store } from './store.js'
@@ -66,7 +66,8 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
       const job = store.firstToForget
       if (job === undefined) break
-      drop(store, job, { keepsKey: true })
+      // Nobody asked for this, so a parent that waits for a failed child must not begin without it.
+      store.remove(job)
     }
     this.#settle()
   }
