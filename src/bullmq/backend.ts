@@ -210,16 +210,13 @@ class Backend extends Runs implements IQueueBackend {
     )
   }
 
-  async retryFinishedJobs(
-    stage: EndStage = 'failed',
-    count = BULL_LIMITS.atOnce as number,
-    until = Date.now(),
-  ): Promise<number> {
-    return this.ask({ type: 'reviveAll', stage: checked(stage), count: whole(count), until: whole(until) })
+  /** BullMQ's `count` is only the size of a batch, and each batch would be an entry. */
+  async retryFinishedJobs(stage: EndStage = 'failed', _count?: number, until = Date.now()): Promise<number> {
+    return this.ask({ type: 'reviveAll', stage: checked(stage), until: whole(until) })
   }
 
-  promoteJobs(count = BULL_LIMITS.atOnce as number): Promise<number> {
-    return this.ask({ type: 'reviveAll', stage: 'delayed', count: whole(count), until: Number.MAX_SAFE_INTEGER })
+  promoteJobs(): Promise<number> {
+    return this.ask({ type: 'reviveAll', stage: 'delayed', until: Number.MAX_SAFE_INTEGER })
   }
 
   remove(id: string, withChildren: boolean): Promise<number> {

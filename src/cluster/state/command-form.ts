@@ -95,7 +95,7 @@ const BULL_FORMS: Readonly<Record<string, Form>> = {
   postpone: { id: text, delay: span },
   prioritize: { id: text, priority: Number.isSafeInteger, isLifo: flag },
   revive: { id: text, stage: REVIVED, resetsMade: flag, resetsStarted: flag },
-  reviveAll: { stage: REVIVED, count, until: count },
+  reviveAll: { stage: REVIVED, until: count },
   remove: { id: text, withChildren: flag },
   prune: { id: text },
   detach: { id: text },

@@ -60,7 +60,7 @@ describe('full queues', () => {
     take()
     replica.ask({ ...done, id: 'c', value: MIB })
     expect(replica.job('p')?.stage).toBe('wait')
-    expect(replica.ask({ type: 'reviveAll', stage: 'completed', count: 1, until: replica.now })).toEqual({
+    expect(replica.ask({ type: 'reviveAll', stage: 'completed', until: replica.now })).toEqual({
       refused: 'openSize',
     })
   })
@@ -181,7 +181,7 @@ describe('a command', () => {
     { type: 'add', jobs: [{ ...jobOf(), parent: { queue: 'q', id: 'a' } }] },
     { type: 'add', jobs: [{ ...jobOf(), deduplication: { id: 'a' } }] },
     { ...done, id: 'a', value: '', stage: 'active' },
-    { type: 'reviveAll', stage: 'constructor', count: 1, until: 1 },
+    { type: 'reviveAll', stage: 'constructor', until: 1 },
     { type: 'meta', set: [['a']], unset: [] },
     { type: 'drop', ids: Array.from({ length: 1_001 }, String), places: [] },
     { type: 'pause', isPaused: true, now: -1 },

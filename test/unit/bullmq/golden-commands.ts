@@ -41,7 +41,7 @@ const REQUESTS: readonly BullRequest[] = [
   { type: 'revive', id: 'a', stage: 'completed', resetsMade: true, resetsStarted: true },
   { type: 'detach', id: 'a' },
   { type: 'prune', id: 'a' },
-  { type: 'reviveAll', stage: 'failed', count: 1, until: STARTED },
+  { type: 'reviveAll', stage: 'failed', until: STARTED },
   { type: 'free', key: 'k', id: 'other' },
   { ...schedule, id: 'often', everyMs: 1_000, dueAt: 0 },
   { ...schedule, id: 'by rule', everyMs: 0, dueAt: STARTED },

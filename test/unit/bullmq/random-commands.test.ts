@@ -34,7 +34,7 @@ function newJob(dice: Dice, { now }: Replica): NewJob {
   const name = () => ({ queue: dice.of('p', 'q'), id: dice.of('a', 'b', 'c', 'd', 'e', 'f') })
   const rule = { extends: dice.flag, replaces: dice.flag, reschedules: dice.flag, keepsLast: dice.flag }
   return jobOf({
-    ...dice.of(name(), name(), { queue: name().queue }),
+    ...dice.of<Partial<NewJob>>(name(), name(), { queue: name().queue }),
     ...{ timestamp: now, delay: dice.of(0, 0, 40), priority: dice.of(0, 0, 1, 2), isLifo: dice.flag },
     ...dice.of(
       { hasChildren: true },
@@ -78,7 +78,7 @@ function requestOf(dice: Dice, replica: Replica, queue: string): BullRequest {
       { type: 'prioritize', id, priority: 1, isLifo: dice.flag },
     ),
     { type: 'revive', id, stage: dice.of('failed', 'completed', 'delayed'), resetsMade: true, resetsStarted: false },
-    { type: 'reviveAll', stage: dice.of('failed', 'delayed'), count: 2, until: replica.now },
+    { type: 'reviveAll', stage: dice.of('failed', 'delayed'), until: replica.now },
     dice.of<BullRequest>({ type: 'remove', id, withChildren: dice.flag }, { type: dice.of('prune', 'detach'), id }),
     dice.of<BullRequest>({ type: 'drop', ids: [id], places: [job?.place ?? 0] }, { type: 'free', key: 'k' }),
     { ...schedule, type: 'schedule', everyMs: dice.of(0, 25), offsetMs: dice.of(0, 5) },

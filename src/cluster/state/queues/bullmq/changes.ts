@@ -47,8 +47,8 @@ export function changeJob(
 }
 
 /** Answers 1 while there may be more. */
-export function reviveAll(store: Store, table: BullTable, { stage, count, until }: Asked<'reviveAll'>): Outcome {
-  for (let left = Math.max(1, Math.min(count, BULL_LIMITS.atOnce)); left > 0; left--) {
+export function reviveAll(store: Store, table: BullTable, { stage, until }: Asked<'reviveAll'>): Outcome {
+  for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
     const job = table.stages[stage].first
     if (job === undefined || job.rank > until) return 0
     const outcome = revive(store, job, false)

@@ -140,7 +140,7 @@ export type BullRequest =
       readonly resetsMade: boolean
       readonly resetsStarted: boolean
     }
-  | { readonly type: 'reviveAll'; readonly stage: EndStage | 'delayed'; readonly count: number; readonly until: number }
+  | { readonly type: 'reviveAll'; readonly stage: EndStage | 'delayed'; readonly until: number }
   | { readonly type: 'remove'; readonly id: string; readonly withChildren: boolean }
   /** `prune` removes the children that are open, `detach` takes the job from its parent. */
   | { readonly type: 'prune' | 'detach'; readonly id: string }
