@@ -5,7 +5,7 @@ import type { KnownScripts } from './known-scripts.js'
 import type { Steps } from './work.js'
 
 /** Ms since 1970. */
-export interface Present {
+interface Present {
   /** As it would be now, for the time that keys have left. */
   readonly logTime: number
   /** For TIME. */
