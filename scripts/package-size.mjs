@@ -5,20 +5,21 @@ import { join } from 'node:path'
 import { filesOf } from './join-library.mjs'
 
 /** Bytes of the packed file. A little above what it has today, as are the others. */
-const PACKED_MAX = 3_350_000
+const PACKED_MAX = 3_600_000
 /** Bytes of JavaScript, without the dependencies. */
 const LOADED_MAX = {
-  '.': 685_000,
+  '.': 695_000,
   './core': 145_000,
   './level': 130_000,
   './wal': 140_000,
   './files': 43_000,
   './tcp': 143_000,
   './prometheus': 30_000,
-  './cluster': 1_100_000,
+  './cluster': 1_200_000,
+  './bullmq': 345_000,
   './status-page': 85_000,
   './opentelemetry': 12_000,
-  './testing': 2_090_000,
+  './testing': 2_120_000,
 }
 
 /** The sum of the files that importing `entry` loads from the package; what it loads later, by `import()`, doesn't count. */
