@@ -6,21 +6,12 @@ import { MAX_SPAN_MS } from '../state/command-form.js'
 import type { Cluster, ReplicatedMap } from '../types.js'
 import { Outage } from './outage.js'
 import type { SessionStore, SessionStoreOptions } from './session-types.js'
-
-interface Stored {
-  /** Both as JSON. */
-  readonly data: string
-  readonly cookie: string
-  /** Wall clock, ms since 1970. */
-  readonly until: number
-}
+import { isCurrent, isOvertaken, isRenewal, type Stored, sessionOf } from './stored-session.js'
 
 const DEFAULTS = { map: 'sessions', ttlMs: 86_400_000, maxSessions: 250_000 }
 const OPTIONS = ['Store', 'map', 'ttlMs', 'maxSessions', 'waitMs', 'alone']
 /** A later end is written once it has moved by this part of the session's time. */
 const RENEWED_AFTER = 0.1
-/** The fields of a cookie that change with each request. */
-const TIMES = ['expires', 'originalExpires', 'originalMaxAge']
 const CLEARED_AT_ONCE = 256
 
 /**
@@ -121,7 +112,9 @@ class Sessions {
   async touch(id: string, session: object): Promise<void> {
     const stored = this.#map.get(id)
     if (stored === undefined) return
-    const next = { ...this.#storedOf({ cookie: (session as { cookie?: unknown }).cookie }), data: stored.data }
+    const next = this.#storedOf(session)
+    // A slow request has the cookie of its beginning, which would undo a later login, or end a session that is in use.
+    if (next.data !== stored.data || isOvertaken(stored, next)) return
     if (!isCurrent(next)) return this.destroy(id)
     if (isRenewal(stored, next)) return this.#renew(id, stored, next)
     await this.#write(id, next, this.#map.entryOf(id)?.version)
@@ -160,24 +153,6 @@ class Sessions {
     const texts = { data: JSON.stringify(data), cookie: JSON.stringify(cookie) }
     return { ...texts, until: Number.isNaN(until) ? Date.now() + this.#ttlMs : until }
   }
-}
-
-/** The key ends by log time, which stands still without a majority. */
-function isCurrent({ until }: Stored): boolean {
-  return until > Date.now()
-}
-
-/** Whether the cookie is the same, but for an end that is no earlier. */
-function isRenewal(stored: Stored, next: Stored): boolean {
-  const rest = ({ cookie }: Stored): string => {
-    const fields = Object.entries(JSON.parse(cookie) as object).filter(([name]) => !TIMES.includes(name))
-    return JSON.stringify(fields)
-  }
-  return next.until >= stored.until && rest(stored) === rest(next)
-}
-
-function sessionOf({ data, cookie }: Stored): object {
-  return { ...(JSON.parse(data) as object), cookie: JSON.parse(cookie) as unknown }
 }
 
 /** Outside of the promise, so that what the callback throws is an exception, as it is with other stores. */

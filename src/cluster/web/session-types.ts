@@ -19,7 +19,7 @@ export interface SessionStore {
   get<Session>(id: string, done: (error: Error | null, session?: Session | null) => void): void
   /** The session ends at its `cookie.expires`. Its values are kept as JSON. */
   set(id: string, session: object, done?: (error: Error | null) => void): void
-  /** Takes over the cookie and its end. It does nothing if the session is gone, or was saved meanwhile. */
+  /** Takes over the cookie and its end. It does nothing if the session is gone, has other values by now, or was renewed by a later request. */
   touch(id: string, session: object, done?: (error: Error | null) => void): void
   destroy(id: string, done?: (error: Error | null) => void): void
   /** Each session with its `id`. */

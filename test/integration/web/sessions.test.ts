@@ -55,6 +55,16 @@ async function expressSite(options: Partial<session.SessionOptions> = {}) {
       response.send('set')
     })
     app.get('/slow', async (_, response) => void response.send(await slow.pass()))
+    app.get('/remember', (request, response) => {
+      request.session.basket = ['login']
+      request.session.cookie.maxAge = 100 * HOUR
+      response.send('remembered')
+    })
+    app.get('/stream', async (_, response) => {
+      response.flushHeaders()
+      await slow.pass()
+      response.end()
+    })
     app.get('/reload', async (request, response) => {
       await slow.pass()
       request.session.reload((error?: Error) => response.send(error?.message ?? request.session.basket?.join()))
@@ -105,6 +115,9 @@ async function versionsIn(name: string): Promise<unknown[]> {
   const map = members[0]!.map(name)
   return [...map].map(([id]) => map.entryOf(id)?.version)
 }
+
+/** A process that is behind would be stopped by the version of its write. */
+const allHaveHeard = (): Promise<unknown> => Promise.all(members.map((cluster) => cluster.sync()))
 
 /** Moves the clock that cookies go by. Log time ignores such a jump. */
 function later(ms: number): void {
@@ -178,6 +191,14 @@ describe.each([
     expect(await visitor.read('/basket')).toEqual([''])
   })
 
+  it('takes over a first maxAge at once, also one that hardly moves the end', async () => {
+    const { visitor, map } = await siteWith()
+    await visitor.read('/add/bolt')
+    const [first] = await versionsIn(map)
+    await visitor.read(`/max-age/${25 * HOUR}`)
+    expect(await versionsIn(map)).toEqual([Number(first) + 1])
+  })
+
   it('takes over a shorter maxAge at once', async () => {
     const { visitor } = await siteWith(forAnHour)
     await visitor.read('/add/bolt', '/max-age/60000')
@@ -200,6 +221,38 @@ describe('a request of express-session that changes nothing', () => {
     slow.open()
     await page
     expect(await visitor.read('/basket')).toEqual([basket])
+  })
+
+  it('writes no old cookie over that of a login that was saved meanwhile', async () => {
+    const { visitor, slow } = await expressSite({ cookie: { maxAge: HOUR } })
+    await visitor.read('/add/bolt')
+    const page = visitor.open('/slow')
+    await slow.reached
+    await visitor.read('/remember')
+    await allHaveHeard()
+    slow.open()
+    await page
+    later(2 * HOUR)
+    expect(await visitor.read('/basket')).toEqual(['login'])
+  })
+
+  it.each([
+    ['shortens', 0.8],
+    ['ends', 1.2],
+  ])('%s no session that was renewed while its long answer was sent', async (_, hours) => {
+    const { visitor, slow } = await expressSite({ cookie: { maxAge: HOUR }, rolling: true })
+    await visitor.read('/add/bolt')
+    const stream = visitor.open('/stream')
+    await slow.reached
+    for (let half = 0; half < 2; half++) {
+      later((hours / 2) * HOUR)
+      await visitor.read('/basket')
+    }
+    await allHaveHeard()
+    slow.open()
+    await stream
+    later(HOUR / 2)
+    expect(await visitor.read('/basket')).toEqual(['bolt'])
   })
 })
 
