@@ -1,6 +1,8 @@
 // One limiter in one process. It draws blocks of numbers from the cluster's counter of a key, and gives each request the next one. A
 // request may pass if its number is within the limit, so the numbers of a process that dies are lost, but never used twice.
 import { RaftError } from '../../errors.js'
+import { BoundedMap } from '../../node/platform/bounded-map.js'
+import { show } from '../../option-checks.js'
 import type { Engine } from '../engine.js'
 import { failedCall } from '../failed-call.js'
 import { THIRD_WANTED } from '../state/cluster-state.js'
@@ -40,6 +42,9 @@ const BLOCKS_IN_LIMIT = 100
 const WARNING_MS = 60_000
 const FOREVER = { timeoutMs: Number.POSITIVE_INFINITY }
 
+/** What the limiters of one process share. A gate listens to the state for as long as the process runs. */
+const OF_PROCESS = new WeakMap<Engine, { readonly gate: VersionGate; readonly counters: Map<string, RateCounter> }>()
+
 export class RateCounter {
   readonly #engine: Engine
   readonly #name: string
@@ -50,11 +55,28 @@ export class RateCounter {
   readonly #blocks = new WeakMap<Readonly<Counter>, Block>()
   /** By key, while a draw is under way: those who came after it was sent. */
   readonly #lines = new Map<string, Waiter[]>()
-  #warnedAt = Number.NEGATIVE_INFINITY
+  /** By the text of the warning. */
+  readonly #warnedAt = new Map<string, number>()
 
-  /** @throws RaftError RAFT_INVALID_OPTION */
-  constructor(engine: Engine, name: string, options: OutageOptions) {
+  /**
+   * The same one for the same arguments. Otherwise a store that is made for each request would begin at zero whenever it counts alone.
+   * @throws RaftError RAFT_INVALID_OPTION
+   */
+  static of(engine: Engine, name: string, options: OutageOptions): RateCounter {
+    const shared = OF_PROCESS.get(engine) ?? {
+      gate: new VersionGate(engine, { version: THIRD_VERSION, wanted: THIRD_WANTED, what: 'rate limits' }),
+      counters: new BoundedMap<string, RateCounter>(RATE_LIMITS.names),
+    }
+    OF_PROCESS.set(engine, shared)
+    const key = `${show(options.waitMs)} ${show(options.alone)} ${name}`
+    const counter = shared.counters.get(key) ?? new RateCounter(engine, shared.gate, name, options)
+    shared.counters.set(key, counter)
+    return counter
+  }
+
+  private constructor(engine: Engine, gate: VersionGate, name: string, options: OutageOptions) {
     this.#engine = engine
+    this.#gate = gate
     this.#name = name
     this.#lone = new LoneCounts(engine)
     const probe = async (): Promise<void> => {
@@ -62,10 +84,9 @@ export class RateCounter {
       await engine.propose('rates', { type: 'refund', name, key: '', window: 0 })
     }
     this.#outage = new Outage(options, probe, ({ message }) => {
-      const fields = { node: engine.node.id, limiter: name, reason: message }
-      engine.logger.warn(fields, 'A rate limit is counted in this process alone until the cluster answers')
+      const fields = { limiter: name, reason: message }
+      this.#warn(fields, 'A rate limit is counted in this process alone until the cluster answers')
     })
-    this.#gate = new VersionGate(engine, { version: THIRD_VERSION, wanted: THIRD_WANTED, what: 'rate limits' })
     // Now, so that the first request needn't wait for it. If this fails, that request asks again.
     this.#gate.opened(() => FOREVER).catch(() => {})
   }
@@ -204,11 +225,17 @@ export class RateCounter {
   }
 
   #answered({ crowded }: Drawn): void {
-    const { clock, logger, node } = this.#engine
     this.#lone.forgetIfOver()
-    if (crowded === undefined || clock.now() < this.#warnedAt + WARNING_MS) return
-    this.#warnedAt = clock.now()
-    const fields = { node: node.id, limiter: crowded, counters: RATE_LIMITS.counters }
-    logger.warn(fields, 'Rate limits have too many keys: windows are ended early. Use shorter windows, or fewer keys')
+    if (crowded === undefined) return
+    const fields = { limiter: crowded, counters: RATE_LIMITS.counters }
+    this.#warn(fields, 'Rate limits have too many keys: windows are ended early. Use shorter windows, or fewer keys')
+  }
+
+  /** Once a minute at most, because under a flood each request has a reason. */
+  #warn(fields: object, text: string): void {
+    const { clock, logger, node } = this.#engine
+    if (clock.now() < (this.#warnedAt.get(text) ?? Number.NEGATIVE_INFINITY) + WARNING_MS) return
+    this.#warnedAt.set(text, clock.now())
+    logger.warn({ node: node.id, ...fields }, text)
   }
 }

@@ -76,7 +76,7 @@ export function rateLimitStore(cluster: Cluster, name: string, options: OutageOp
   const engine = LocalCluster.engineOf(cluster, 'rateLimitStore')
   checkName('the name of the rate limit', name)
   checkGivenKeys(checkObject('the third argument', options, 'options'), ['waitMs', 'alone'], 'option of rateLimitStore')
-  const counter = new RateCounter(engine, name, options)
+  const counter = RateCounter.of(engine, name, options)
   let given: Rule | null = null
   const hitsOf = ({ count, leftMs }: Count) => ({ totalHits: count, resetTime: new Date(Date.now() + leftMs) })
   const ofExpress: Pick<RateLimitStore, keyof RateLimitStore> = {

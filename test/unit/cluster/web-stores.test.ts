@@ -1,5 +1,6 @@
 // The stores for rate limits, sessions and Keyv on virtual time: what they write, and what they do while the cluster has trouble.
 import { promisify } from 'node:util'
+import { RaftError } from 'helios-raft'
 import { keyvStore, type OutageOptions, type RateLimitStore, rateLimitStore, sessionStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type Process, Stage } from './stage.js'
@@ -172,6 +173,30 @@ describe('a rate limit', () => {
       false,
       true,
     ])
+  })
+
+  it('holds without the cluster, and leaves no listeners, if a store is made for each request', async () => {
+    const [lost] = stage.followers
+    await storesOf([lost!])
+    const listeners = lost!.state.news.listenerCount('raised')
+    stage.cutOff(lost!)
+    let count = 0
+    for (let at = 0; at < 6; at++) count += await passed([rateLimitStore(lost!.cluster, 'api')], 1, 6)
+    expect(count).toBe(2)
+    await expect(passed([rateLimitStore(lost!.cluster, 'api', { alone: false })], 1, 6)).rejects.toThrow('failed')
+    expect(() => rateLimitStore(lost!.cluster, 'api', { waitMs: '3000' as never })).toThrow('waitMs is')
+    rateLimitStore(lost!.cluster, 'another')
+    expect(lost!.state.news.listenerCount('raised')).toBe(listeners)
+  })
+
+  it('warns once a minute, not for each request, while the cluster refuses at once', async () => {
+    const [store] = await storesOf([all[0]!])
+    vi.spyOn(all[0]!.engine, 'propose').mockRejectedValue(new RaftError('RAFT_OVERLOADED', 'too many calls wait'))
+    expect(await passed([store!], 20, 6)).toBe(2)
+    expect(warnings).toHaveLength(1)
+    await stage.run(60_000)
+    await passed([store!], 20, 6)
+    expect(warnings).toHaveLength(2)
   })
 
   it('fails once the cluster is closed', async () => {
