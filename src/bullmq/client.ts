@@ -199,8 +199,8 @@ export class LocalClient implements Listener {
     const own = this.#own
     if (own === undefined) return this.#ask()
     const { size } = own.runs
-    // One that asks for a second job is about to ask for all that it has room for.
-    if (size >= own.room) return this.#ask(size > 0 && this.#room > size ? this.#room : undefined)
+    // A worker that runs several jobs at a time is about to ask for each of them.
+    if (size >= own.room) return this.#ask(this.#room > Math.max(1, size) ? this.#room : undefined)
     if (this.#dueInMs(own) <= 0) return this.#ask(own.room)
     // It has room, so whatever may begin is given to it anyway.
     await this.#link.turn()
