@@ -67,8 +67,9 @@ export function jsonOf(job: BullJob): JobJson {
   const { id, name, data, timestamp, delay, priority, attemptsMade, attemptsStarted, parent, key, scheduler } = job
   const opts = JSON.parse(job.opts) as JobsOptions
   const onFailure = parent?.onFailure ?? 'waits'
+  // biome-ignore format: one line for what is kept as it is
   const json = {
-    ...{ id, name, data, timestamp, delay, priority, attemptsMade, attemptsStarted, stalledCounter: job.stalls },
+    id, name, data, timestamp, delay, priority, attemptsMade, attemptsStarted, stalledCounter: job.stalls,
     opts: scheduler === null ? opts : { ...opts, jobId: id, delay: scheduler[1] },
     progress: JSON.parse(job.progress || '0') as JobJson['progress'],
     processedOn: job.processedOn ?? undefined,

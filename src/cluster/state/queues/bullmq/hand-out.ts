@@ -103,8 +103,12 @@ function give(store: Store, job: BullJob, client: Client): void {
   if (table.maxOr(client.max) > 0 && job.doom === '') countInWindow(store, client)
   const number = store.number()
   const active = store.put(job, {
-    ...{ stage: 'active', rank: 0, place: number, attemptsStarted: job.attemptsStarted + 1 },
-    ...{ processedOn: store.now, processedBy: workerName || job.processedBy },
+    stage: 'active',
+    rank: 0,
+    place: number,
+    attemptsStarted: job.attemptsStarted + 1,
+    processedOn: store.now,
+    processedBy: workerName || job.processedBy,
     run: { number, process, client: client.client, isLocked: true },
   })
   store.given.push(active)

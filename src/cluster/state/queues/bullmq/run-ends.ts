@@ -85,8 +85,11 @@ function move(store: Store, job: BullJob, command: RunEnd): void {
 function finish(store: Store, before: BullJob, command: Finish): void {
   const { stage, value, attempts } = command
   const table = store.touch(before.queue)
-  const outcome = stage === 'completed' ? { result: value } : { failedReason: value, doom: '' }
-  const job = store.put(before, { ...outcome, stage, rank: store.now, place: store.number(), run: null })
+  const [rank, place] = [store.now, store.number()]
+  const job =
+    stage === 'completed'
+      ? store.put(before, { stage, rank, place, run: null, result: value })
+      : store.put(before, { stage, rank, place, run: null, failedReason: value, doom: '' })
   passKeyOn(store, job)
   if (stage === 'completed') childCompleted(store, job, value)
   else childFailed(store, job, value)
