@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 
-/** Returns the cluster, if the system has one, and `queueOf(name)`. `packages` is the folder with BullMQ; without it, `cluster.queue`. */
+/** Returns the cluster, if the system has one, and `queueOf(name, onError)`. `packages` is the folder with BullMQ; without it, `cluster.queue`. */
 export async function openQueues({ packages, store }) {
   const cluster = store.cluster === undefined ? undefined : await member(store.cluster)
   return {
@@ -25,6 +25,7 @@ const ownQueues = (cluster) => (name) => {
     add: (data) => queue.add(data),
     addMany: (all) => cluster.write((writes) => all.map((data) => writes.queue(name).add(data))),
     work: (run, atOnce) => queue.work(run, { atOnce }).stop,
+    unfinished: async () => queue.counts.waiting + queue.counts.delayed + queue.counts.running,
   }
 }
 
@@ -35,15 +36,17 @@ async function bullmqQueues(packages, store, cluster) {
   if (store.postgres !== undefined) setDefaultBackendFactory(createPostgresBackend)
   if (cluster !== undefined) setDefaultBackendFactory((await import('helios-raft/bullmq')).bullmqBackend(cluster))
   const connection = store.redis ?? store.postgres ?? {}
-  return (name) => {
-    const queue = new Queue(name, { connection })
+  return (name, onError = console.error) => {
+    const queue = new Queue(name, { connection }).on('error', onError)
     return {
       add: (data) => queue.add('job', data),
       addMany: (all) => queue.addBulk(all.map((data) => ({ name: 'job', data }))),
       work(run, concurrency) {
-        const worker = new Worker(name, run, { connection, concurrency })
+        // By default a job that is cut short twice fails, and would count as lost.
+        const worker = new Worker(name, run, { connection, concurrency, maxStalledCount: 100 }).on('error', onError)
         return () => worker.close()
       },
+      unfinished: () => queue.getJobCountByTypes('waiting', 'delayed', 'active'),
     }
   }
 }

@@ -30,14 +30,6 @@ process.on('exit', () => {
 })
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130))
 
-/** The keys of `all` that a flag lists; all of them without the flag. */
-export function chosen(list, all) {
-  const names = list?.split(',') ?? Object.keys(all)
-  const unknown = names.find((name) => !Object.hasOwn(all, name))
-  if (unknown !== undefined) throw new Error(`there is no "${unknown}": choose from ${Object.keys(all).join(', ')}`)
-  return [...new Set(names)]
-}
-
 /** Returns the folder that has BullMQ and its drivers. One that is `kept` is filled only once. */
 export function installBullmq(kept) {
   const packages = kept === undefined ? folder : resolve(kept)
@@ -97,13 +89,15 @@ async function redis(appendfsync, dir) {
 }
 
 /** With its defaults, which flush each commit. */
-async function postgres(directory) {
+async function postgres(parent) {
+  const directory = join(parent, 'postgres')
+  mkdirSync(directory)
   const [port] = await freePorts(1)
   versions.add(`PostgreSQL ${/\d\S+/.exec(output('postgres', ['--version']))}`)
   // PostgreSQL refuses to run as root.
   const user = process.getuid() === 0 ? { uid: NOBODY, gid: NOBODY, cwd: directory } : {}
   if (user.uid !== undefined) {
-    chmodSync(folder, 0o711)
+    for (const above of [folder, parent]) chmodSync(above, 0o711)
     chownSync(directory, NOBODY, NOBODY)
   }
   output('initdb', ['-D', directory, '-U', 'bench', '--auth=trust', '--no-sync'], user)

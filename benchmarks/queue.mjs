@@ -2,9 +2,8 @@
 // started again, in another order, and measured by the same program (queue-load.mjs). The table has the medians of the rounds, and the
 // ratio to Redis with `appendfsync always` within each round.
 import { once } from 'node:events'
-import { parseArgs } from 'node:util'
+import { commandLine } from './queue-command-line.mjs'
 import {
-  chosen,
   inDirectory,
   installBullmq,
   median,
@@ -17,38 +16,8 @@ import {
 
 const LOAD = new URL('./queue-load.mjs', import.meta.url)
 const BASE = 'redis'
-const ROWS = {
-  adds: 'adds a second',
-  jobs: 'jobs a second',
-  start: 'from add to the start',
-  memory: 'of waiting jobs',
-  idle: 'processor time',
-}
-const USAGE = `usage: node benchmarks/queue.mjs [ROUNDS] [--systems A,B] [--rows A,B] [--packages FOLDER]
-  ROUNDS      3 by default
-  --systems   ${Object.keys(SYSTEMS).join(', ')}
-  --rows      ${Object.entries(ROWS)
-    .map(([name, what]) => `${name} (${what})`)
-    .join(', ')}
-  --packages  keeps BullMQ and its drivers in this folder for the next run`
-
-function commandLine() {
-  try {
-    const text = { type: 'string' }
-    const options = { systems: text, rows: text, packages: text, help: { type: 'boolean' } }
-    const { values, positionals } = parseArgs({ options, allowPositionals: true })
-    if (values.help) {
-      console.log(USAGE)
-      process.exit(0)
-    }
-    const rounds = Number(positionals[0] ?? 3)
-    if (!Number.isInteger(rounds) || rounds < 1) throw new Error(`ROUNDS is ${positionals[0]}, and must be 1 or more`)
-    return { rounds, names: chosen(values.systems, SYSTEMS), rows: chosen(values.rows, ROWS), kept: values.packages }
-  } catch (error) {
-    console.error(`${error.message}\n${USAGE}`)
-    return process.exit(2)
-  }
-}
+const ROWS = ['adds', 'jobs', 'start', 'memory', 'idle']
+const USAGE = 'node benchmarks/queue.mjs [ROUNDS]'
 
 /** The program is the first member. Of three it is a follower, as two of them are. */
 async function onCluster(count, directory) {
@@ -72,7 +41,12 @@ async function measure(name, directory) {
   return figures
 }
 
-const { rounds, names, rows, kept } = commandLine()
+const {
+  count: rounds,
+  names,
+  rows,
+  kept,
+} = commandLine({ usage: USAGE, count: 3, systems: Object.keys(SYSTEMS), rows: ROWS })
 const packages = names.some((name) => SYSTEMS[name].bullmq) ? installBullmq(kept) : undefined
 const results = []
 for (let round = 0; round < rounds; round++) {
