@@ -22,6 +22,10 @@ const isForTutorial = process.argv.some((word) => /^(?:-t=?|--testNamePattern=)?
 /** These tests stay on this machine. With the variable, each process that they start reads all certificates first, for 60 ms. */
 const env = { NODE_EXTRA_CA_CERTS: '' }
 
+/** `npm run bullmq` names another release of BullMQ than the one in node_modules. */
+const bullmq = process.env['BULLMQ_FOLDER']
+const otherBullmq = bullmq === undefined ? [] : [{ find: /^bullmq$/, replacement: `${bullmq}/dist/cjs/index.js` }]
+
 const maxWorkers = Math.max(2, Math.floor(availableParallelism() / 2))
 /** What a project says of workers and order would win over the command line. */
 const isScheduledByHand = process.argv.some((word) => /^--(max-?workers|sequence)/i.test(word))
@@ -69,6 +73,7 @@ export default defineConfig({
   plugins: [sourcesForCompiled],
   resolve: {
     alias: [
+      ...otherBullmq,
       { find: /^helios-raft$/, replacement: source('index.ts') },
       { find: /^helios-raft\/core$/, replacement: source('core/index.ts') },
       { find: /^helios-raft\/level$/, replacement: source('stores/level/index.ts') },

@@ -14,6 +14,7 @@ const TESTS = [
   'test/integration/learn-raft-chapters.long.test.ts',
   'test/integration/api-examples.long.test.ts',
   'test/integration/cluster-guides.long.test.ts',
+  'test/integration/bullmq-guide.long.test.ts',
   'test/integration/new-version.test.ts',
   'test/integration/shortest-program.test.ts',
   'examples/atlas-kv/test/unit/raft-atlas.test.ts',

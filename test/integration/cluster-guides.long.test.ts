@@ -70,6 +70,17 @@ describe('the guides to the cluster', () => {
     await trial.end()
   }, 270_000)
 
+  it("run the jobs of BullMQ's scheduler, and go on when their process is killed", async () => {
+    const trial = tryOut('docs/how-to/bullmq-without-redis.md', 'mails.mjs')
+    const said = /^digest goes to team@example\.com$/
+    await trial.next(said)
+    const [first = ''] = await trial.next(said)
+    trial.type(`kill ${first}`)
+    const later = [await trial.next(said), await trial.next(said)]
+    expect(later.flat()).not.toContain(first)
+    await trial.end()
+  }, 270_000)
+
   it('let one process send the mail, as the README begins', async () => {
     const trial = tryOut('README.md', 'app.mjs')
     const [first] = await trial.next(/this one sends the mail$/)
