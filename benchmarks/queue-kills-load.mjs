@@ -21,6 +21,7 @@ const queue = queueOf('kills', () => {})
 let callers = []
 let isAdding = false
 let added = 0
+let onBegin = () => {}
 
 async function keepAdding() {
   while (isAdding) {
@@ -35,6 +36,7 @@ async function keepAdding() {
 
 async function run({ data }) {
   note('began', data.job)
+  onBegin()
   await pause(JOB_MS)
   note('ended', data.job)
 }
@@ -48,6 +50,7 @@ const ANSWERS = {
     isAdding = false
     await Promise.all(callers)
   },
+  nextJob: () => new Promise((resolve) => (onBegin = resolve)),
   unfinished: () => queue.unfinished(),
   /** Says whether that member leads. If this one does, it hands over; a failure is made up for by the next question. */
   async letLead(id) {

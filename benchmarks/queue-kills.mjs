@@ -78,13 +78,15 @@ async function measure(system, { victim, restarts }, directory) {
   await pause(UP_MS)
   while (outages.length < (restarts ? kills : 1)) {
     if (system.server === undefined) await until('c to lead', cLeads)
-    // At no fixed point of a heartbeat or of a job.
+    // At no fixed point of a heartbeat, but while b has a job.
     await pause(200 + Math.random() * 200)
+    await ask(running.b, 'nextJob')
     const from = nowMs()
     await kill(running[victim])
     if (restarts) running[victim] = await start(victim)
+    const downMs = restarts ? [nowMs() - from] : []
     await pause(UP_MS)
-    outages.push({ from, to: nowMs() })
+    outages.push({ from, to: nowMs(), downMs })
   }
   await ask(running.a, 'stopAdding')
   await until('the queue to run empty', async () => (await ask(running.a, 'unfinished')) === 0)
@@ -109,6 +111,7 @@ function figuresOf(ledger, outages) {
   const range = (ms) => (ms.length === 0 ? '' : `${shown(median(ms) / 1_000)} (${shown(Math.max(...ms) / 1_000)})`)
   return {
     'kills; jobs added': `${outages.length}; ${times.added.size.toLocaleString('en-US')}`,
+    'until the process is back, s: median (most)': range(outages.flatMap(({ downMs }) => downMs)),
     'adds that rejected': times.rejected.size,
     'jobs lost': [...times.added.keys()].filter((job) => !times.ended.has(job)).length,
     'jobs run twice': repeated.length,
