@@ -98,7 +98,9 @@ describe.skipIf(!hasRedis)('moving the jobs of BullMQ out of Redis', () => {
 
   it('keeps the rules, templates and next dates of schedulers', async () => {
     const template = { name: 'digest', data: { to: 'team' }, opts: { attempts: 2 } }
-    await from.upsertJobScheduler('hourly', { every: HOUR_MS, limit: 5 }, template)
+    const startDate = (Math.floor(Date.now() / HOUR_MS) + 2) * HOUR_MS
+    await from.upsertJobScheduler('hourly', { every: HOUR_MS, limit: 5, startDate }, template)
+    await from.promoteJobs()
     await (await taken()).moveToCompleted(null, 'token', false)
     await from.upsertJobScheduler('yearly', { pattern: '0 9 1 1 *', tz: 'Europe/Oslo' })
     const [hourly, yearly] = await from.getJobSchedulers(0, -1, true)
