@@ -135,6 +135,32 @@ describe('a node that joins', () => {
     expect(sent).not.toContain('membershipRequest')
   })
 
+  it('stops asking for a place without a vote when the founder has given it one', async () => {
+    const network = new MemoryNetwork()
+    const bootstrap = ['a', 'b'].map((id) => ({ id, address: id }))
+    const sent = new Set<Message['type']>()
+    // Entries are lost until b asks: it restarts when it has heard the founder, and has none yet.
+    const transportOf = (id: string): Transport => {
+      const transport = network.transport(id)
+      const send = transport.send.bind(transport)
+      transport.send = (to, message) => {
+        sent.add(message.type)
+        if (message.type !== 'appendEntries' || sent.has('membershipRequest')) send(to, message)
+      }
+      return transport
+    }
+    const lines: string[] = []
+    const note = (_: object, line: string): void => void lines.push(line)
+    const logger = { debug() {}, info: note, warn: note, error: note }
+    const listed = { bootstrap, join: 'a', joinAs: { suffrage: 'learner' }, logger, ...memoryStorage() } as const
+    await start('a', { transport: transportOf('a'), bootstrap })
+    const before = await start('b', { ...listed, transport: transportOf('b') })
+    await expect.poll(() => sent.has('heartbeatResponse'), { timeout: 10_000 }).toBe(true)
+    await before.stop()
+    await votes(await start('b', { ...listed, transport: transportOf('b') }))
+    await expect.poll(() => lines, { timeout: 10_000 }).toContain('Joined the cluster')
+  })
+
   it('is refused without the secret of the cluster, and let in with it', async () => {
     const secret = 'what the members of this cluster know'
     const { node: a, address } = await found('a', { secret })

@@ -117,6 +117,12 @@ export class Joining {
     return this.#numberAsMember !== null && findMember(this.#wire.configuration, this.#wire.options.id) !== null
   }
 
+  /** It got a vote while it asked for less, from a founder or after a lost answer. The leader refuses that request for ever. */
+  get #hasGotVote(): boolean {
+    const own = findMember(this.#wire.configuration, this.#wire.options.id)
+    return this.#numberAsMember === null && own?.suffrage === 'voter' && own.storeId === this.#identity.storeId
+  }
+
   get #goesOn(): boolean {
     // A node whose answer was lost may have got its vote, and been elected.
     return this.#isUnderWay && this.#wire.state.role !== 'leader' && !(this.#isInDoubt && this.#leader !== null)
@@ -128,7 +134,7 @@ export class Joining {
     while (this.#goesOn) {
       const setback = await this.#askAround()
       if (!this.#isUnderWay) break
-      if (setback === null) {
+      if (setback === null || (setback.toldBy === 'leader' && this.#hasGotVote)) {
         logger.info({ node }, 'Joined the cluster')
         break
       }
