@@ -1,8 +1,8 @@
 // A node that ran alone may join another cluster, or found one with peers, if nobody ever wrote to it. What its log holds decides that,
 // and nothing else: it is read while no node runs on it. The log is never deleted: it is moved aside by one rename, and the node begins
 // with a new store, as one that has never voted. After a crash in between the next start finds the old log whole, or none.
-import { readdir, rename, rm } from 'node:fs/promises'
-import { dirname, join as pathOf, resolve } from 'node:path'
+import { lstat, readdir, rename, rm } from 'node:fs/promises'
+import { basename, dirname, join as pathOf, resolve } from 'node:path'
 import type { Logger, LogEntry, RaftStorage } from 'helios-raft'
 import { decodeConfiguration } from 'helios-raft/core'
 import { logKindIn } from 'helios-raft/files'
@@ -50,8 +50,17 @@ export function provesLeaders({ raftListen, tls, raftSecret, insecure }: Place):
 }
 
 /** Whether the log is out of the way. */
-async function moveAside(directory: string, nodeId: string, logger: Logger): Promise<boolean> {
+async function moveAside(given: string, nodeId: string, logger: Logger): Promise<boolean> {
+  // With a slash at its end, the new name would lie inside it.
+  const directory = pathOf(dirname(given), basename(given))
   if (!(await isUnused(directory, nodeId))) return false
+  if ((await lstat(directory)).isSymbolicLink()) {
+    // Only the link would move, and the new log would begin on another disk than the one that was chosen for it.
+    const text =
+      "The unused log can't be moved aside, so the node stays alone: --raft-data-dir is a link, give its target"
+    logger.warn({ directory }, text)
+    return false
+  }
   const other = (await readdir(directory)).find((name) => !OWN_NAMES.includes(name))
   if (other !== undefined) {
     // It would go with the log, and certificates or passwords would be missing from then on.

@@ -1,7 +1,7 @@
 // A node that ran alone gives up its log for another cluster only if nobody ever wrote to it, and loses nothing by it.
-import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { resolveAtlasOptions } from '../../src/config/options.js'
@@ -181,6 +181,21 @@ describe('a cluster of one that is to join another', () => {
     await leave()
     expect(left()).toEqual([true, 0, [self]])
     expect(lines).toEqual([expect.stringContaining('something else lies in --raft-data-dir')])
+  })
+
+  it('leaves a directory whose name ends with a slash', async () => {
+    await runAlone()
+    await leave(`--raft-peers=node-2:127.0.0.1:7001 --raft-data-dir=${join(directory, 'raft')}${sep}`)
+    expect(left()).toEqual([false, 1, undefined])
+  })
+
+  it.each(['', sep])('stays where "raft%s" is a link, because the new log would be on another disk', async (end) => {
+    await runAlone()
+    renameSync(join(directory, 'raft'), join(directory, 'disk'))
+    symlinkSync(join(directory, 'disk'), join(directory, 'raft'), 'junction')
+    await leave(`--raft-peers=node-2:127.0.0.1:7001 --raft-data-dir=${join(directory, 'raft')}${end}`)
+    expect(left()).toEqual([true, 0, [self]])
+    expect(lines).toEqual([expect.stringContaining('--raft-data-dir is a link')])
   })
 
   it('goes on where a crash has left it between the two steps', async () => {
