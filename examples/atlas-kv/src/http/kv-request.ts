@@ -11,6 +11,10 @@ import { indexesOf, tagsOf } from './etag.js'
 
 export const READ_PARAMETERS: readonly string[] = ['consistency', 'min_index', 'max_staleness']
 
+/** Lists, objects and commas in the JSON of a PUT, which needs two. Parsing millions would stop the node for seconds. */
+const MAX_JSON_PARTS = 1_000
+const [QUOTE, BACKSLASH, COMMA, BRACKET, BRACE] = Buffer.from('"\\,[{')
+
 /** When a write takes effect; the key must have one of the modification indexes. */
 export type WriteCondition = 'always' | 'absent' | 'present' | { readonly indexes: readonly LogIndex[] }
 
@@ -101,6 +105,11 @@ function safeInteger(text: string, where: string): number {
 }
 
 function parseJson(body: Uint8Array): Record<string, unknown> {
+  if (hasTooManyParts(body)) {
+    throw badRequest(
+      `the body has more than ${MAX_JSON_PARTS} parts: send {"value":"…"}, or a document of your own as application/octet-stream`,
+    )
+  }
   let parsed: unknown
   try {
     parsed = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(body))
@@ -109,4 +118,15 @@ function parseJson(body: Uint8Array): Record<string, unknown> {
   }
   if (typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)) return parsed as Record<string, unknown>
   throw badRequest('the body is not a JSON object: send {"value":"…","ttl":"5m"}')
+}
+
+function hasTooManyParts(json: Uint8Array): boolean {
+  let [parts, isText] = [0, false]
+  for (let at = 0; at < json.length && parts <= MAX_JSON_PARTS; at++) {
+    const byte = json[at]
+    if (byte === QUOTE) isText = !isText
+    else if (byte === BACKSLASH) at += 1
+    else if (!isText && (byte === COMMA || byte === BRACKET || byte === BRACE)) parts += 1
+  }
+  return parts > MAX_JSON_PARTS
 }

@@ -23,6 +23,23 @@ const statusOf = async (...request: Parameters<typeof send>): Promise<number> =>
 const put = (path: string, value: string, headers: Record<string, string> = {}) =>
   send('PUT', path, headers, JSON.stringify({ value }))
 
+describe('PUT of JSON', () => {
+  it.each([
+    [999, 'not a JSON object'],
+    [1_000, 'not a JSON object'],
+    [1_001, 'more than 1000 parts'],
+  ])('refuses a list of %i items, and a long one without parsing it', async (count, reason) => {
+    const { status, text } = await send('PUT', '/kv/a', {}, JSON.stringify(Array(count).fill('\\')))
+    expect([status, text]).toEqual([400, expect.stringContaining(reason)])
+  })
+
+  it('counts nothing within a string, also after a quotation mark in it', async () => {
+    const value = `"${','.repeat(1_001)}`
+    expect((await put('/kv/a', value)).status).toBe(201)
+    expect((await send('GET', '/kv/a')).json.value).toBe(value)
+  })
+})
+
 describe('DELETE of a key', () => {
   it('leaves what somebody else has written since', async () => {
     const { json } = await put('/kv/a', 'mine')
