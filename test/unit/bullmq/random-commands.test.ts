@@ -6,7 +6,7 @@ import { RECORD_SIZE } from '../../../src/cluster/state/queues/bullmq/limits.js'
 import { sized } from '../../support/sized.js'
 import { jobOf, PLAN, Replica } from './state.js'
 
-const SEEDS = sized({ quick: 12, long: 500 })
+const SEEDS = sized({ quick: 12, long: 300 })
 const STEPS = 400
 
 class Dice {

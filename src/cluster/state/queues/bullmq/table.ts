@@ -54,7 +54,7 @@ export interface Child extends JobName {
 /** The children of one job, by their keys, in the order in which they became of that kind. */
 export type Family = Readonly<Record<Kind, Map<string, Child>>>
 
-export interface Metrics {
+interface Metrics {
   readonly count: number
   /** The date and the count at the last point. */
   readonly lastAt: number
