@@ -176,6 +176,7 @@ export class QueueWorker {
       const now = state.parts.queues.table(job.queue)?.jobs.get(job.id)?.run
       return now?.token === run.token && now.recall === null && !this.#stopping.signal.aborted && !life.isOver
     }
+    if (run.isPending && isWanted()) await this.#sayBegun(job, run)
     // Nothing begins while nobody answers this process: the others may take it for dead.
     while (isWanted() && !life.lease.isValid) {
       const options = { what: 'an answer', signal: this.#stopping.signal }
@@ -185,6 +186,17 @@ export class QueueWorker {
     const jobRun = new JobRun(this.#engine, job, run)
     this.#runs.set(run.token, jobRun)
     return this.#engine.track(jobRun.perform(this.#plan.work))
+  }
+
+  async #sayBegun({ queue, id }: Job, { process, token }: Run): Promise<void> {
+    const told = this.#engine.tell(process, 'queues', {
+      type: 'progress',
+      queue,
+      id,
+      token,
+      progress: new Uint8Array(0),
+    })
+    await this.#engine.life.waits.settled(told, { signal: this.#stopping.signal })
   }
 
   async #finish({ queue, id }: Job, { process, token }: Run, end: RunEnd): Promise<void> {

@@ -20,6 +20,8 @@ export class QueueJudge {
   readonly #workers = new Map<string, { readonly process: ProcessKey; readonly room: number }>()
   /** Tokens of the runs whose function has returned in time. */
   readonly #returned = new Set<number>()
+  /** Tokens of the runs of which their process has told. */
+  readonly #begun = new Set<number>()
   #limits: Pick<RoomCommand, 'atOnceInAll' | 'atOncePerGroup'> = {}
   #isPaused = false
   #index = 0
@@ -62,6 +64,7 @@ export class QueueJudge {
     const { process, before } = entry
     const answer = entry.answer as QueueAnswer
     if (asked.type === 'pause') this.#isPaused = asked.isPaused
+    if (asked.type === 'progress') this.#begun.add(asked.token)
     if (asked.type === 'room') {
       this.#workers.set(keyOf({ process, worker: asked.worker }), { process, room: asked.room })
       if (asked.room > 0) this.#limits = asked
@@ -94,7 +97,8 @@ export class QueueJudge {
     const finish =
       command[0] === 'queues' && command[2].type === 'finish' && command[2].token === token ? command[2] : null
     const isClosed = command[0] === 'processes' && command[1].type === 'bye'
-    const how = state.processes.get(process) !== undefined ? finish?.how : isClosed ? 'returned' : 'stalled'
+    const isBlameless = isClosed || (job.stalls > 0 && !this.#begun.has(token))
+    const how = state.processes.get(process) !== undefined ? finish?.how : isBlameless ? 'returned' : 'stalled'
     if (how === undefined)
       return this.#fail('job-kept', job, `is taken from process ${process}, which lives and hasn't said so`)
     this.#coverage.count(`layer.queue.${how}`)

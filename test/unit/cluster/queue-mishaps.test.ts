@@ -4,7 +4,7 @@ import { RaftError } from '../../../src/errors.js'
 import { type Process, Stage } from './stage.js'
 
 let stage: Stage
-let a: Process, b: Process
+let a: Process, b: Process, c: Process
 let warnings: string[]
 
 const queueOf = ({ cluster }: Process) => cluster.queue<any, any>('mails')
@@ -20,7 +20,7 @@ beforeEach(async () => {
   warnings = []
   const note = (_: object, text: string): void => void warnings.push(text)
   stage = new Stage(undefined, { logger: { debug() {}, info() {}, warn: note, error: note } })
-  ;[a, b] = (await stage.startAll()) as [Process, Process]
+  ;[a, b, c] = (await stage.startAll()) as [Process, Process, Process]
   await stage.settled(queueOf(a).resume())
   await stage.run(500)
 })
@@ -34,6 +34,20 @@ it.each<[string, unknown, string]>([
   queueOf(b).work(() => Promise.reject(thrown))
   const job = await stage.settled(queueOf(a).add(1, { attempts: 1 }))
   await expect(stage.settled(job.result(), 3_000)).rejects.toThrow(`has failed: ${text}`)
+})
+
+it('processes that are killed together count one stall, though a job passes through their dead workers', async () => {
+  let runs = 0
+  for (const process of [a, b, c]) queueOf(process).work(() => new Promise(() => (runs += 1)))
+  await stage.run(500)
+  const added = await stage.settled(Promise.all([1, 2, 3].map((data) => queueOf(a).add(data))))
+  await stage.runUntil(() => runs === 3)
+  for (const process of [a, b, c]) await stage.kill(process)
+  const queue = queueOf((await stage.startAll())[0]!)
+  await stage.run(3_000)
+  queue.work(() => 'sent')
+  await stage.runUntil(() => queue.counts.done + queue.counts.failed === 3)
+  expect(added.map(({ id }) => queue.get(id))).toMatchObject(added.map(() => ({ state: 'done', stalls: 1 })))
 })
 
 describe('a worker', () => {

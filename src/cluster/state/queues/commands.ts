@@ -60,6 +60,7 @@ export type QueueCommand =
   | AddCommand
   | RoomCommand
   | FinishCommand
+  /** Also says that a pending run begins. */
   | ({ readonly type: 'progress'; readonly progress: Uint8Array } & OfRun)
   | { readonly type: 'cancel' | 'retry'; readonly queue: string; readonly id: string }
   | { readonly type: 'pause'; readonly queue: string; readonly isPaused: boolean }

@@ -15,6 +15,11 @@ export interface Run {
   readonly progress: KeptBytes
   /** The run is to stop. `replaced`: the job was added again after that, and the record is that of the new one. */
   readonly recall: 'cancelled' | 'replaced' | null
+  /**
+   * The job has stalled before, and this process hasn't said yet that it begins. Until then its end is not counted: where several
+   * processes die together, the job goes from one dead worker to the next.
+   */
+  readonly isPending?: true
 }
 
 export interface Job {

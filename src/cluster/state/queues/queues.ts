@@ -92,7 +92,8 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     this.#now = Math.floor(timestamp)
     const workers = this.#workers.of(process)
     for (const worker of workers) this.#workers.setRoom(this.#touch(worker.table.name), { ...worker, room: 0 })
-    for (const job of this.jobsOf(process)) this.#finish(job, { how: isClosed ? 'returned' : 'stalled' })
+    for (const job of this.jobsOf(process))
+      this.#finish(job, { how: isClosed || job.run?.isPending ? 'returned' : 'stalled' })
     for (const { worker } of workers) this.#workers.forgetIfOver(process, worker)
     for (const table of this.#tables.values()) this.#schedules.processEnded(table, process)
     this.#settle()
@@ -226,7 +227,10 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   #ofRun(job: Job | undefined, command: Of<'finish' | 'progress'>): QueueAnswer {
     if (job?.run?.token !== command.token) return NO
     if (command.type === 'finish') this.#finish(job, command)
-    else if (job.run.recall === null) this.#put({ ...job, run: { ...job.run, progress: keptBytes(command.progress) } })
+    else if (job.run.recall === null) {
+      const { process, worker, token } = job.run
+      this.#put({ ...job, run: { process, worker, token, progress: keptBytes(command.progress), recall: null } })
+    }
     return YES
   }
 
@@ -292,7 +296,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
           progress: '',
           recall: null,
         }
-        this.#jobs.put(table, { ...job, state: 'running', run })
+        this.#jobs.put(table, { ...job, state: 'running', run: job.stalls > 0 ? { ...run, isPending: true } : run })
       }
       if (table.isEmpty) this.#tables.delete(table.name)
     }
