@@ -5,8 +5,8 @@ import { type BullRun, keyOf } from '../cluster/state/queues/bullmq/job.js'
 import type { Timer } from '../interfaces/clock.js'
 import type { Link } from './link.js'
 
-/** A renewal may be that late, ms: in a busy process timers are, and a stall runs the job twice. */
-const GRACE_MS = 100
+/** A renewal may be late by this part of the time of its lock: in a busy process timers are, and a stall runs the job twice. */
+const GRACE = 0.1
 
 interface Lock {
   /** BullMQ's. The state can't have it: a worker that waits doesn't know its next token yet. */
@@ -33,7 +33,7 @@ export class Locks {
     const { clock } = this.#link.engine
     const key = keyOf({ queue, id })
     this.#all.get(key)?.timer.cancel()
-    const timer = clock.schedule(clock.now() + durationMs + GRACE_MS, () => {
+    const timer = clock.schedule(clock.now() + durationMs * (1 + GRACE), () => {
       this.#all.delete(key)
       if (this.#isCurrent({ queue, id }, run))
         void this.#link.tell(run.process, queue, { type: 'unlock', id, run: run.number })
