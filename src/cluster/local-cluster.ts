@@ -7,6 +7,7 @@ import { checkFunction, checkKeys, isOptions, oneOf, refuse, show } from '../opt
 import { ClusterChannel } from './channels/channel.js'
 import type { Channel } from './channels/types.js'
 import type { Engine } from './engine.js'
+import { refuseCluster } from './given-cluster.js'
 import { Jobs } from './jobs.js'
 import { ClusterLocks } from './lock.js'
 import { ClusterMaps } from './map.js'
@@ -72,7 +73,7 @@ export class LocalCluster implements Cluster {
   /** For stores that have commands of their own. @param caller - for the error. @throws RaftError RAFT_INVALID_OPTION */
   static engineOf(cluster: unknown, caller: string): Engine {
     if (cluster instanceof LocalCluster) return cluster.#engine
-    return refuse(`the first argument of ${caller} is ${show(cluster)}: use what \`await openCluster(…)\` gives`)
+    return refuseCluster(caller, cluster)
   }
 
   /** @param drain - is called at a close, which then waits for its promise. Null if there is nothing to wait for */

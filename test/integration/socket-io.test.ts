@@ -8,7 +8,7 @@ import { type ClusterOptions, openCluster, type SocketIoAdapterOptions, socketIo
 import { Server } from 'socket.io'
 import { Adapter, ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 import { io as dial, type Socket } from 'socket.io-client'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { freeAddresses } from '../support/free-addresses.js'
 import { poll } from '../support/poll.js'
 
@@ -110,6 +110,21 @@ describe('socketIoAdapter', () => {
     expect(() => socketIoAdapter(cluster, Adapter)).toThrow(/give ClusterAdapterWithHeartbeat/)
     const late = { heartbeatInterval: 10_000 }
     expect(() => socketIoAdapter(cluster, ClusterAdapterWithHeartbeat, late)).toThrow(/more than heartbeatInterval/)
+  })
+
+  it('names a forgotten await', () => {
+    expect(() => socketIoAdapter(Promise.resolve() as never, ClusterAdapterWithHeartbeat)).toThrow(/await openCluster/)
+  })
+
+  it('warns once of connectionStateRecovery, however many namespaces there are', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    onTestFinished(() => warn.mockRestore())
+    const { cluster } = await serve({ id: 'a', transport: new MemoryNetwork().transport('a') })
+    const adapter = socketIoAdapter(cluster, ClusterAdapterWithHeartbeat)
+    const io = new Server(createServer(), { adapter, connectionStateRecovery: {} })
+    io.of('/other')
+    await io.close()
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('connectionStateRecovery'), 'HeliosRaftWarning']])
   })
 
   it('answers fetchSockets with the sockets of the others when a process dies during the call', async () => {

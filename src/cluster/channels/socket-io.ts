@@ -1,7 +1,8 @@
 // An adapter for Socket.IO over a channel. Socket.IO is no dependency: the caller gives its class, which does rooms, acknowledgements and
 // `fetchSockets`, and leaves it to a subclass to carry what the servers tell each other.
 import { isRaftError, textOf } from '../../errors.js'
-import { checkGivenKeys, checkMethods, checkMs, refuse, show } from '../../option-checks.js'
+import { checkGivenKeys, checkMs, refuse, show } from '../../option-checks.js'
+import { checkCluster } from '../given-cluster.js'
 import type { Cluster } from '../types.js'
 import { type Packed, pack, unpack } from './socket-io-packets.js'
 import type { Channel, SocketIoAdapterOptions } from './types.js'
@@ -40,7 +41,7 @@ export function socketIoAdapter<Adapter>(
   Base: { readonly prototype: Adapter },
   options: SocketIoAdapterOptions = {},
 ): (namespace: { readonly server: object }) => Adapter {
-  checkMethods('the first argument of socketIoAdapter', cluster, ['channel'])
+  checkCluster('socketIoAdapter', cluster, ['channel'])
   if (typeof Base !== 'function' || !('scheduleHeartbeat' in Object((Base as BaseClass).prototype))) {
     refuse(`the second argument is ${show(Base)}: give ClusterAdapterWithHeartbeat of socket.io-adapter`)
   }
@@ -59,6 +60,7 @@ export function socketIoAdapter<Adapter>(
 
     constructor(namespace: { readonly server: object }) {
       super(namespace, { heartbeatInterval, heartbeatTimeout })
+      if (!exchanges.has(namespace.server)) warnOfRecovery(namespace.server)
       this.#exchange = exchanges.get(namespace.server) ?? new Exchange(cluster, channel)
       exchanges.set(namespace.server, this.#exchange)
       this.#exchange.add(this)
@@ -84,6 +86,13 @@ export function socketIoAdapter<Adapter>(
   return function adapterOf(namespace) {
     return new ChannelAdapter(namespace) as Adapter
   }
+}
+
+function warnOfRecovery({ _opts }: { readonly _opts?: { readonly connectionStateRecovery?: unknown } }): void {
+  if (!_opts?.connectionStateRecovery) return
+  const text =
+    'socketIoAdapter does not support connectionStateRecovery: leave it out, and let a client that reconnects ask for what it missed'
+  process.emitWarning(text, 'HeliosRaftWarning')
 }
 
 /** One listener for all namespaces of a server: clients can make any number of dynamic ones. */

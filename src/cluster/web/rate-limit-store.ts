@@ -108,7 +108,9 @@ export function rateLimitStore(cluster: Cluster, name: string, options: OutageOp
       return count === null ? undefined : hitsOf(count)
     },
   }
-  return Object.assign(routeStoreOf(counter), ofExpress)
+  // Express takes any function for a middleware, and the error of a class that is called names no way out.
+  const apply = (): never => refuse(`the store '${name}' is no middleware: write app.use(rateLimit({ store }))`)
+  return new Proxy(Object.assign(routeStoreOf(counter), ofExpress), { apply })
 }
 
 function routeStoreOf(counter: RateCounter): new (options: object) => RouteLimitStore {

@@ -1,7 +1,9 @@
 // Login sessions in a replicated map, as a store for express-session and @fastify/session. Neither is a dependency. A session is kept as
 // JSON, because both change what they get, and the values of a map are frozen.
 import { RaftError } from '../../errors.js'
-import { checkCount, checkFunction, checkGivenKeys, checkMethods, checkObject } from '../../option-checks.js'
+import { checkCount, checkFunction, checkGivenKeys, checkObject, refuse } from '../../option-checks.js'
+import { withoutKey } from '../failed-call.js'
+import { checkCluster } from '../given-cluster.js'
 import { MAX_SPAN_MS } from '../state/command-form.js'
 import type { Cluster, ReplicatedMap } from '../types.js'
 import { Outage } from './outage.js'
@@ -32,10 +34,14 @@ export function sessionStore<Base extends object = object>(
   cluster: Pick<Cluster, 'map' | 'sync'>,
   options: SessionStoreOptions<Base> = {},
 ): SessionStore & Base {
-  checkMethods('the first argument of sessionStore', cluster, ['map', 'sync'])
-  checkGivenKeys(checkObject('the second argument', options, 'options'), OPTIONS, 'option of sessionStore')
+  checkCluster('sessionStore', cluster, ['map', 'sync'])
+  checkObject('the second argument', options, 'options, such as { Store: session.Store }')
+  checkGivenKeys(options, OPTIONS, 'option of sessionStore')
   const { Store = Bare } = options
   checkFunction('Store', Store, 'session.Store of express-session')
+  // The middleware itself is a function too, and has the class as a property.
+  if (Store.prototype === undefined || Object.hasOwn(Store, 'Store'))
+    refuse('Store is a function, but no class of stores: write { Store: session.Store }')
   const sessions = new Sessions(cluster, options)
   const store: SessionStore = {
     get: (id, done) => answer(sessions.get(id) as Promise<never>, done),
@@ -159,6 +165,7 @@ class Sessions {
 function answer<T>(call: Promise<T>, done?: (error: Error | null, result?: T) => void): void {
   call.then(
     (result) => queueMicrotask(() => done?.(null, result)),
-    (error: Error) => queueMicrotask(() => done?.(error)),
+    // Frameworks log these errors, and whoever reads an id can take over its session.
+    (error: unknown) => queueMicrotask(() => done?.(withoutKey(error) as Error)),
   )
 }

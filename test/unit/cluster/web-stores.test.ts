@@ -1,5 +1,5 @@
 // The stores for rate limits, sessions and Keyv on virtual time: what they write, and what they do while the cluster has trouble.
-import { promisify } from 'node:util'
+import { inspect, promisify } from 'node:util'
 import { RaftError } from 'helios-raft'
 import { keyvStore, type OutageOptions, type RateLimitStore, rateLimitStore, sessionStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -199,6 +199,18 @@ describe('a rate limit', () => {
     expect(warnings).toHaveLength(2)
   })
 
+  it('names no key in its errors and warnings', async () => {
+    const stores = [...(await storesOf([all[0]!], { alone: false })), ...(await storesOf([all[0]!]))]
+    stage.cutOff(all[0]!)
+    const calls = stores.flatMap((store) => [
+      store.take('lovelace', { limit: 5, windowMs: HOUR }),
+      store.resetKey('lovelace'),
+    ])
+    const told = inspect([await stage.settled(Promise.allSettled(calls)), warnings], { depth: null })
+    expect(told).toMatch(/the rate limit 'api' failed.*in this process alone/s)
+    expect(told).not.toContain('lovelace')
+  })
+
   it('fails once the cluster is closed', async () => {
     const [store] = await storesOf([all[0]!])
     await stage.settled(all[0]!.cluster.close())
@@ -216,6 +228,24 @@ describe('a session', () => {
     }
   }
   const withEnd = (basket: string) => ({ basket, cookie: { expires: new Date(Date.now() + HOUR) } })
+
+  it.each(['Pwqc', "a' failed: \nPwqc"])('has its id %j in no error', async (id) => {
+    const { set, touch, destroy } = sessionStore(all[0]!.cluster)
+    await stage.settled(promisify(set)(id, withEnd('bolt')))
+    stage.cutOff(all[0]!)
+    const calls = [
+      promisify(set)(id, withEnd('nut')),
+      promisify(set)(id, withEnd('x'.repeat(2_000_000))),
+      promisify(touch)(id, { basket: 'bolt', cookie: { path: '/other' } }),
+      promisify(destroy)(id),
+    ]
+    const errors = await stage.settled(Promise.all(calls.map((call) => call.catch((error: unknown) => error))))
+    for (const error of errors) {
+      expect(error).toMatchObject({ message: expect.stringMatching(/^map 'sessions': (set|delete) failed: /) })
+      expect(inspect(error, { depth: null, showHidden: true })).not.toContain('Pwqc')
+    }
+    expect(errors[1]).toMatchObject({ code: 'RAFT_TOO_LARGE', outcome: 'rejected' })
+  })
 
   it('is read as it was last saved, also by a process that hears late', async () => {
     const [late] = stage.followers
