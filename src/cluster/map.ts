@@ -22,6 +22,7 @@ export class ClusterMaps implements WatchContext {
   readonly updates: MapUpdates = new MapUpdates()
   readonly resets: MapResets
   readonly #waiting = new Map<string, Set<Waiting>>()
+  #hasWarned = false
 
   constructor(engine: Engine) {
     this.engine = engine
@@ -49,6 +50,17 @@ export class ClusterMaps implements WatchContext {
   map<V>(name: string): ReplicatedMap<V> {
     checkName('the name of a map', name)
     return new ClusterMap<V>(this, name)
+  }
+
+  /** No error, because programs that make this mistake have always run. */
+  warnOfBareSignal(map: string): void {
+    if (this.#hasWarned) return
+    this.#hasWarned = true
+    const { logger, node } = this.engine
+    logger.warn(
+      { node: node.id, map },
+      'A signal was given in place of options, and is ignored: write watch({ signal })',
+    )
   }
 
   onNext(map: string, waiting: Waiting): () => void {
@@ -153,6 +165,7 @@ export class ClusterMap<V> implements ReplicatedMap<V> {
   }
 
   watch(options: WatchOptions = {}): AsyncIterable<Change<V>> {
+    if (options instanceof AbortSignal) this.#maps.warnOfBareSignal(this.#name)
     checkGivenKeys(options, ['prefix', 'from', 'signal'], 'option of watch')
     const { prefix, from, signal } = options
     if (prefix !== undefined && prefix !== '') checkName('prefix', prefix)

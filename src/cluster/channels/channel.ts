@@ -34,6 +34,7 @@ export class ClusterChannel<M> implements Channel<M> {
   }
 
   listen(options: ListenOptions = {}): AsyncIterable<Delivery<M>> {
+    if (options instanceof AbortSignal) refuse('the argument of listen is a signal: write listen({ signal })')
     checkGivenKeys(options, ['signal'], 'option of listen')
     const { signal } = options
     if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])

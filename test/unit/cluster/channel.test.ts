@@ -115,6 +115,11 @@ describe('a channel', () => {
     expect(() => news.send(...(values as [number]))).toThrow(why)
   })
 
+  it('refuses a signal in place of the options of listen', async () => {
+    const { news } = await three()
+    expect(() => news.listen(AbortSignal.abort() as never)).toThrow('write listen({ signal })')
+  })
+
   it('carries a message of the largest size, and refuses a larger one', async () => {
     const { stage, b, news } = await three()
     const heard = heardAt(b)

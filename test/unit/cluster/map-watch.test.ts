@@ -1,5 +1,5 @@
 // Watching a replicated map: every change once and in order, whatever happens to the node that is watched on.
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { RaftError, restoreBackup } from '../../../src/index.js'
 import type { Change, ReplicatedMap } from '../../../src/cluster/index.js'
 import { MapProcesses } from '../../support/map-processes.js'
@@ -36,6 +36,17 @@ async function one(options: object = {}) {
 }
 
 describe('watch', () => {
+  it('warns once of a signal in place of its options, and works without it', async () => {
+    const { map, maps } = await one()
+    const warn = vi.spyOn(maps.engine.logger, 'warn')
+    onTestFinished(() => warn.mockRestore())
+    map.watch(AbortSignal.abort() as never)
+    const changes = map.watch(AbortSignal.abort() as never)
+    expect(warn.mock.calls).toEqual([[{ node: 'a', map: 'settings' }, expect.stringContaining('watch({ signal })')]])
+    await map.set('a', 1)
+    expect(await next(changes, 1)).toEqual([['set', 'a', undefined, 1]])
+  })
+
   it('tells each change from the call on, also before anybody reads', async () => {
     const { map } = await one()
     await map.set('early', 1)
