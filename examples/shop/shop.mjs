@@ -41,7 +41,9 @@ app.get('/admin/queues', (_, response) => response.json(cluster.queues()))
 const settings = cluster.map('settings')
 if (!settings.has('secret')) await settings.set('secret', randomUUID(), { ifVersion: 0 })
 app.put('/admin/closed', express.json({ strict: false }), async (request, response) => {
-  await settings.set('closed', request.body === true)
+  if (typeof request.body !== 'boolean')
+    return response.status(400).send('Send true or false with Content-Type: application/json\n')
+  await settings.set('closed', request.body)
   response.sendStatus(204)
 })
 

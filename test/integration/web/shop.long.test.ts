@@ -146,6 +146,8 @@ it('tells a browser of a sale at another process, closes everywhere, and ends wi
   await sale.buy('buyer0')
   for (const stream of streams)
     expect(Buffer.from((await stream.read()).value!).toString()).toBe('data: {"left":19}\n\n')
+  const untyped = await fetch(`${urls.get('a')}/admin/closed`, { method: 'PUT', body: 'true' })
+  expect([untyped.status, await untyped.text()]).toEqual([400, expect.stringContaining('application/json')])
   await fetch(`${urls.get('a')}/admin/closed`, {
     method: 'PUT',
     headers: { 'Content-Type': 'application/json' },
