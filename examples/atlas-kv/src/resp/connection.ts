@@ -160,8 +160,10 @@ export class RespConnection implements MemoryHolder {
     session.isClosing = true
     if (error instanceof ProtocolError) {
       const { fault, message } = error
-      session.host.counters.protocolErrors += 1
-      this.#shared.faults?.add(fault, endpointIn(session.address).host, fault === 'badResp' ? message : undefined)
+      if (fault !== null) {
+        session.host.counters.protocolErrors += 1
+        this.#shared.faults?.add(fault, endpointIn(session.address).host, fault === 'badResp' ? message : undefined)
+      }
       outbox.writer.error(`ERR Protocol error: ${message}`)
     } else session.host.report(error)
     outbox.close()

@@ -18,8 +18,8 @@ import {
 
 /** The rest of the stream can't be understood. The connection ends after the message has been sent. */
 export class ProtocolError extends Error {
-  /** What the client seems to be. */
-  readonly fault: Extract<ClientFault, 'badResp' | 'httpToResp' | 'tlsToResp'>
+  /** What the client seems to be. Null if it did nothing wrong. */
+  readonly fault: Extract<ClientFault, 'badResp' | 'httpToResp' | 'tlsToResp'> | null
 
   constructor(message: string, fault: ProtocolError['fault'] = 'badResp') {
     super(message)
@@ -323,7 +323,7 @@ export class RespParser {
     if (args === null) throw new ProtocolError('unbalanced quotes in request')
     if (args.length === 0) return 'again'
     if (args.length > this.#limits.argumentCount) throw new ProtocolError('too many arguments in inline request')
-    if (isHttp(args)) throw new ProtocolError('this port speaks RESP, not HTTP', 'httpToResp')
+    if (isHttp(args)) throw new ProtocolError('this port speaks RESP, not HTTP', isOwnProbe(line) ? null : 'httpToResp')
     return args
   }
 }
@@ -347,6 +347,11 @@ function lengthOf(text: Buffer, from: number, to: number): number {
 function isHttp(args: readonly Buffer[]): boolean {
   const first = args[0]?.toString('latin1') ?? ''
   return HTTP_WORDS.has(first.toUpperCase()) || args[args.length - 1]?.toString('latin1').startsWith('HTTP/1.') === true
+}
+
+/** `atlasctl status` and `--raft-join` take the address of either port. They begin with one of these, and go on in RESP if it is refused. */
+function isOwnProbe(line: Buffer): boolean {
+  return /^(GET \/version|(GET|POST) \/admin\/nodes) HTTP\/1\.1$/.test(line.toString('latin1'))
 }
 
 function printable(byte: number): string {

@@ -7,6 +7,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { ClientFaults } from '../../src/doors/client-faults.js'
 import { HttpServer } from '../../src/http/http-server.js'
 import type { RespServer } from '../../src/resp/resp-server.js'
+import { AdminClient } from '../../src/tools/admin-client.js'
+import { askForNodes } from '../../src/tools/node-answer.js'
 import { OPEN } from './access.js'
 import { respServerOf } from './resp-socket.js'
 import { SingleNode } from './single-node.js'
@@ -70,6 +72,14 @@ it('HTTP, TLS and nonsense on the port for Redis clients', async () => {
     { fields: { address: '127.0.0.1' }, message: expect.stringMatching(/speaks TLS .* --tls-cert$/) },
     { fields: { address: '127.0.0.1', reason: "expected '$', got ':'" }, message: expect.stringContaining('no RESP') },
   ])
+})
+
+it('atlasctl and a joining node, which try HTTP first on either port, are no fault', async () => {
+  const client = await AdminClient.open({ node: { host: '127.0.0.1', port: resp.port } })
+  await expect(askForNodes(client)).rejects.toMatchObject({ cause: { code: expect.stringMatching(/^HPE_/) } })
+  for (const request of ['GET /version', 'POST /admin/nodes'])
+    expect(await say(resp.port, `${request} HTTP/1.1\r\nHost: x\r\n\r\nSET a b\r\n`)).toMatch(/^-ERR .* not HTTP\r\n$/)
+  expect([lines, resp.host.counters.protocolErrors]).toEqual([[], 0])
 })
 
 it('RESP, TLS and nonsense on the port for HTTP', async () => {
