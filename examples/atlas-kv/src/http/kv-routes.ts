@@ -21,7 +21,7 @@ import {
   valueOf,
   type WriteCondition,
 } from './kv-request.js'
-import { bodyOf } from './request-body.js'
+import { BodyRoom, bodyOf } from './request-body.js'
 
 /** JSON spells a byte with up to six characters. */
 const JSON_GROWTH = 6
@@ -35,9 +35,10 @@ export function addKvRoutes(app: Hono, options: HttpAppOptions): void {
   const ofGet = honours({ parameters: READ_PARAMETERS, conditions: ['If-Match'] })
   const ofPut = honours({ parameters: ['ttl'], conditions: ['If-Match', 'If-None-Match', 'Idempotency-Key'] })
   const ofDelete = honours({ conditions: ['If-Match', 'Idempotency-Key'] })
+  const bodies = new BodyRoom()
   app.get('/kv', ofList, (c) => listKeys(c, options))
   app.get('/kv/:key', ofGet, (c) => getKey(c, options))
-  app.put('/kv/:key', ofPut, (c) => putKey(c, options))
+  app.put('/kv/:key', ofPut, (c) => bodies.during((take) => putKey(c, options, take)))
   app.delete('/kv/:key', ofDelete, (c) => deleteKey(c, options))
 }
 
@@ -47,7 +48,7 @@ export const KV_METHODS: readonly (readonly [path: string, methods: string])[] =
   ['/kv/:key', 'GET, HEAD, PUT, DELETE'],
 ]
 
-async function putKey(c: Context, options: HttpAppOptions): Promise<Response> {
+async function putKey(c: Context, options: HttpAppOptions, take: (bytes: number) => void): Promise<Response> {
   const { commandBytes } = options
   checkLeads(options)
   const { key, text } = keyOf(c.req.path)
@@ -55,7 +56,7 @@ async function putKey(c: Context, options: HttpAppOptions): Promise<Response> {
   const wanted = conditionOf(c.req.header('If-Match'), c.req.header('If-None-Match'))
   const type = c.req.header('Content-Type') ?? ''
   const isRaw = isRawType(type)
-  const limit = { maxBytes: (isRaw ? 1 : JSON_GROWTH) * commandBytes, refuse: () => refuseSize(commandBytes) }
+  const limit = { maxBytes: (isRaw ? 1 : JSON_GROWTH) * commandBytes, refuse: () => refuseSize(commandBytes), take }
   const body = await bodyOf(c, limit)
   const { value, expiry } = valueOf(type, body, c.req.query('ttl') ?? null)
   const condition = await settled(wanted, { key, idempotencyKey }, options)

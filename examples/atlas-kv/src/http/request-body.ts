@@ -7,6 +7,37 @@ interface BodyLimit {
   readonly maxBytes: number
   /** Throws the answer to a larger body. */
   readonly refuse: () => never
+  /** Is told of bytes before they are kept, and may throw the answer. */
+  readonly take?: (bytes: number) => void
+}
+
+/** Of all bodies that are read or worked on. The same as RESP has for its clients. */
+const BODIES_BYTES = 512 * 1024 * 1024
+/** Never refused, so that large writes don't keep out the usual ones. The limit of connections bounds them. */
+const SMALL_BYTES = 64 * 1024
+
+/** The memory that the bodies of all requests share. */
+export class BodyRoom {
+  #heldBytes = 0
+
+  /** The bytes that `work` takes are held until it ends. `take` throws HttpError 429 if they don't fit. */
+  async during<T>(work: (take: (bytes: number) => void) => Promise<T>): Promise<T> {
+    let ownBytes = 0
+    try {
+      return await work((bytes) => {
+        if (ownBytes + bytes > SMALL_BYTES && this.#heldBytes + bytes > BODIES_BYTES)
+          throw new HttpError(
+            429,
+            'RAFT_OVERLOADED',
+            'too many large requests are under way: send this one again later',
+          )
+        ownBytes += bytes
+        this.#heldBytes += bytes
+      })
+    } finally {
+      this.#heldBytes -= ownBytes
+    }
+  }
 }
 
 /** A client that goes away in the middle is no error of this server. */
@@ -18,17 +49,20 @@ export async function bodyOf(c: Context, limit: BodyLimit): Promise<Uint8Array> 
   }
 }
 
-async function read(c: Context, { maxBytes, refuse }: BodyLimit): Promise<Uint8Array> {
+async function read(c: Context, { maxBytes, refuse, take }: BodyLimit): Promise<Uint8Array> {
   const length = c.req.header('transfer-encoding') === undefined ? c.req.header('content-length') : undefined
   if (length !== undefined) {
     // The HTTP parser reads no more than the header says.
-    return Number(length) > maxBytes ? refuse() : new Uint8Array(await c.req.arrayBuffer())
+    if (Number(length) > maxBytes) refuse()
+    take?.(Number(length))
+    return new Uint8Array(await c.req.arrayBuffer())
   }
   const chunks: Uint8Array[] = []
   let sizeBytes = 0
   for await (const chunk of (c.req.raw.body ?? []) as AsyncIterable<Uint8Array>) {
     sizeBytes += chunk.byteLength
     if (sizeBytes > maxBytes) refuse()
+    take?.(chunk.byteLength)
     chunks.push(chunk)
   }
   return Buffer.concat(chunks)

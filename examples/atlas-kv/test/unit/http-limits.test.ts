@@ -9,6 +9,7 @@ import { SingleNode } from './single-node.js'
 
 const MAX_BACKUPS = 2
 const PLACES = 20
+const MIB = 1024 * 1024
 
 describe('the HTTP server', () => {
   let node: SingleNode
@@ -39,7 +40,7 @@ describe('the HTTP server', () => {
       version: '0.1.0',
       readConsistency: 'linearizable',
       address: { host: '127.0.0.1', port: 0 },
-      commandBytes: 1024,
+      commandBytes: 7 * MIB,
       report: (error: unknown) => reported.push(error),
     }
     server = new HttpServer(options as never, null, PLACES)
@@ -61,6 +62,30 @@ describe('the HTTP server', () => {
     socket.write(text)
     return socket
   }
+
+  it('refuses a large body while others hold 512 MiB, and takes it when one of them has gone', async () => {
+    const announce = async (bytes: number): Promise<Socket> => {
+      const headers = `Host: localhost\r\nContent-Type: application/json\r\nContent-Length: ${bytes}\r\nExpect: 100-continue`
+      const socket = await connect(`PUT /kv/a HTTP/1.1\r\n${headers}\r\n\r\n`)
+      await once(socket, 'data')
+      return socket
+    }
+    const put = async (bytes: number, isChunked = false): Promise<number> => {
+      const value = new Blob([new Uint8Array(bytes)])
+      const headers = { 'Content-Type': 'application/octet-stream', connection: 'close' }
+      const request = { method: 'PUT', headers, body: isChunked ? value.stream() : value, duplex: 'half' as const }
+      const response = await fetch(`http://127.0.0.1:${server.port}/kv/b`, request)
+      await response.text()
+      return response.status
+    }
+    const holders = await Promise.all(Array.from({ length: 16 }, () => announce(32 * MIB - 8 * 1024)))
+    expect(await put(128 * 1024)).toBe(201)
+    expect([await put(128 * 1024 + 1), await put(128 * 1024 + 1, true)]).toEqual([429, 429])
+    await announce(128 * 1024)
+    expect([await put(64 * 1024), await put(64 * 1024 + 1)]).toEqual([200, 429])
+    holders[0]!.destroy()
+    await vi.waitFor(async () => expect(await put(MIB)).toBe(200))
+  })
 
   const ask = async (path: string): Promise<number> => {
     const response = await fetch(`http://127.0.0.1:${server.port}${path}`, { headers: { connection: 'close' } })
