@@ -230,14 +230,14 @@ describe('a session', () => {
   const withEnd = (basket: string) => ({ basket, cookie: { expires: new Date(Date.now() + HOUR) } })
 
   it.each(['Pwqc', "a' failed: \nPwqc"])('has its id %j in no error', async (id) => {
-    const { set, touch, destroy } = sessionStore(all[0]!.cluster)
-    await stage.settled(promisify(set)(id, withEnd('bolt')))
+    const { set, touch } = storeOf(all[0]!)
+    await stage.settled(set(id, withEnd('bolt')))
     stage.cutOff(all[0]!)
     const calls = [
-      promisify(set)(id, withEnd('nut')),
-      promisify(set)(id, withEnd('x'.repeat(2_000_000))),
-      promisify(touch)(id, { basket: 'bolt', cookie: { path: '/other' } }),
-      promisify(destroy)(id),
+      set(id, withEnd('nut')),
+      set(id, withEnd('x'.repeat(2_000_000))),
+      touch(id, { basket: 'bolt', cookie: { path: '/other' } }),
+      promisify<string, void>(sessionStore(all[0]!.cluster).destroy)(id),
     ]
     const errors = await stage.settled(Promise.all(calls.map((call) => call.catch((error: unknown) => error))))
     for (const error of errors) {
