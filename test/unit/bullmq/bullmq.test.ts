@@ -212,6 +212,33 @@ describe('the job of a worker', () => {
     expect((await jobOf(job)).failedReason).toBe('job stalled more than allowable limit')
   })
 
+  it('stalls once when all processes are killed together', async () => {
+    for (const process of [a, b, c]) work(process, never, { concurrency: 3 })
+    await stage.run(1_000)
+    const jobs = [await add(1), await add(2), await add(3)]
+    await stage.run(300)
+    for (const process of [a, b, c]) await stage.kill(process)
+    const again = await stage.startAll()
+    for (const process of again) work(process, async () => 'ran')
+    queue = queueIn(again[0]!)
+    await stage.run(2_000)
+    for (const job of jobs)
+      expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: 1, attemptsStarted: 2 })
+  })
+
+  it.each([0, 1])('that was dead before it came runs all the same, with maxStalledCount %i', async (allowed) => {
+    const [dead, other] = stage.followers as [Process, Process]
+    queue = queueIn(stage.leader)
+    work(dead, never, { maxStalledCount: allowed })
+    await stage.run(500)
+    work(other, async () => 'ran', { maxStalledCount: allowed })
+    await stage.run(500)
+    await stage.kill(dead)
+    const job = await add(1)
+    await stage.run(4_000)
+    expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: allowed })
+  })
+
   it('that is cut off runs elsewhere, its late result counts for nothing, and it works on', async () => {
     const [cut, other] = stage.followers as [Process, Process]
     queue = queueIn(stage.leader)

@@ -39,7 +39,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     const isOneTooMany = store.tables.size >= BULL_LIMITS.queues && !store.tables.has(command.queue)
     if (isOneTooMany && MAKERS.includes(command.type)) return { type: 'bullmq', outcome: { refused: 'queues' } }
     const outcome = command.type === 'add' ? add(store, command.jobs) : this.#outcomeOf(command, process)
-    this.#settle()
+    this.#settle(process)
     return { type: 'bullmq', outcome }
   }
 
@@ -155,11 +155,11 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     }
   }
 
-  #settle(): void {
+  #settle(author: ProcessKey | null = null): void {
     const { store } = this
     if (store.touched.size === 0) return
     for (const table of store.touched) {
-      settle(store, table)
+      settle(store, table, author)
       if (table.isEmpty) store.tables.delete(table.name)
     }
     const names = [...store.touched].map(({ name }) => name)

@@ -78,13 +78,19 @@ export function processEnded(store: Store, process: ProcessKey, isClosed: boolea
   }
 }
 
-/** Hands out jobs until no client with room and no job that may begin are left side by side. */
-export function settle(store: Store, table: BullTable): void {
+/**
+ * Hands out jobs until no client with room and no job that may begin are left side by side.
+ * @param author - the process whose entry this is. Any other one may be dead by now
+ */
+export function settle(store: Store, table: BullTable, author: ProcessKey | null): void {
   for (let client = table.free.first; client !== undefined; client = table.free.first) {
     const job = table.next
     if (job === undefined) return
-    // Its process sees a job that waits, and asks when it may begin.
-    if (table.limitedMs(table.maxOr(client.max), store.logTime) > 0) store.clients.change(client, { room: 0 })
+    const isLimited = table.limitedMs(table.maxOr(client.max), store.logTime) > 0
+    // The end of a dead process counts a stall for a job that it never saw. That must neither add up nor fail the job.
+    const mustAsk = client.process !== author && (job.stalls > 0 || client.maxStalls === 0)
+    // A process that lives sees that its client has no room any more, and asks.
+    if (isLimited || mustAsk) store.clients.change(client, { room: 0 })
     else give(store, job, client)
   }
 }
