@@ -146,7 +146,8 @@ class Backend extends Runs implements IQueueBackend {
   ): Promise<string | null> {
     const request = { type: 'repeat', id: String(id), after, dueAt: whole(dueAt), ...templateOf(opts) } as const
     const life = this.table.jobs.get(after)?.run?.process
-    const outcome = await (life === undefined ? this.ask(request) : this.link.tell(life, this.qualifiedName, request))
+    const told = life === undefined ? this.ask(request) : this.link.tell(life, this.qualifiedName, request)
+    const outcome = await this.unlessCutOff(told)
     return typeof outcome === 'string' ? outcome : null
   }
 

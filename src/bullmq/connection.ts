@@ -6,6 +6,7 @@ import type { BullRequest } from '../cluster/state/queues/bullmq/commands.js'
 import { BULL_LIMITS } from '../cluster/state/queues/bullmq/limits.js'
 import type { BullTable } from '../cluster/state/queues/bullmq/table.js'
 import { NUMBERS_PER_MS } from '../cluster/state/queues/limits.js'
+import { RaftError } from '../errors.js'
 import { LocalClient } from './client.js'
 import { accepted, type Call } from './errors.js'
 import { textOf, whole } from './job-json.js'
@@ -14,6 +15,8 @@ import { guarded } from './newer-bullmq.js'
 
 /** Events that a reader gets at once. */
 const EVENTS_AT_ONCE = 1_000
+/** A worker that is to stop looks that often whether an answer may still come, ms. */
+const LOOK_MS = 1_000
 
 // biome-ignore format: a list of names
 const KEYS = [
@@ -42,6 +45,10 @@ export class Connection extends EventEmitter {
   #readsAfter: number | null = null
   #disconnections = 0
   #hasSaidReady = false
+  /** BullMQ waits for the jobs of this worker, to close or to pause it. */
+  #isStopping = false
+  /** The calls of `unlessCutOff` that wait, and how each is ended. */
+  readonly #unanswered = new Map<Promise<unknown>, (error: RaftError) => void>()
 
   /** @throws RaftError RAFT_INVALID_OPTION */
   constructor(link: Link, name: string, options: BackendOptions, isWorker = false) {
@@ -128,11 +135,15 @@ export class Connection extends EventEmitter {
   }
 
   async disconnectBlocking(): Promise<void> {
+    if (!this.#isStopping) for (const told of this.#unanswered.keys()) void this.#giveUpWhenCutOff(told)
+    this.#isStopping = true
     await this.#client?.interrupt()
   }
 
   /** There is nothing to connect: the next wait is enough. */
-  async reconnectBlocking(): Promise<void> {}
+  async reconnectBlocking(): Promise<void> {
+    this.#isStopping = false
+  }
 
   /** The cluster stays open. */
   close(): Promise<void> {
@@ -169,6 +180,28 @@ export class Connection extends EventEmitter {
   protected async ask<Request extends BullRequest>(request: Request, call?: Call): Promise<OutcomeOf<Request>> {
     const id = 'id' in request ? request.id : undefined
     return accepted(await this.link.ask(this.qualifiedName, request), { id, call: request.type, ...call })
+  }
+
+  /**
+   * For what is tried until it is done. Without a majority that would keep a worker from closing, so one that is to stop waits only while
+   * its process has its lease. The command is still tried after that.
+   * @throws RaftError RAFT_TIMEOUT
+   */
+  protected unlessCutOff<T>(told: Promise<T>): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+      this.#unanswered.set(told, reject)
+      told.then(resolve, reject).then(() => this.#unanswered.delete(told), reject)
+      if (this.#isStopping) void this.#giveUpWhenCutOff(told)
+    })
+  }
+
+  async #giveUpWhenCutOff(told: Promise<unknown>): Promise<void> {
+    const { waits, lease } = this.link.engine.life
+    // At least once: after a job that blocked the event loop the lease may be over although the cluster answers.
+    do await waits.settled(told, { timeoutMs: LOOK_MS })
+    while (this.#unanswered.has(told) && lease.isValid)
+    const text = 'the worker stops without an answer from the cluster: its job may run again'
+    this.#unanswered.get(told)?.(new RaftError('RAFT_TIMEOUT', text, { outcome: 'unknown' }))
   }
 }
 

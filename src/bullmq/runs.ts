@@ -1,6 +1,7 @@
 // The part of a backend that workers call: to get a job, to keep its lock, and to say how its run ended.
 import type { JobJson, KeepJobs, MinimalJob, MoveToDelayedOpts, MoveToWaitingChildrenOpts, RetryJobOpts } from 'bullmq'
 import type { BullRequest, EndStage, Finish, OfRun } from '../cluster/state/queues/bullmq/commands.js'
+import { isRaftError } from '../errors.js'
 import { accepted } from './errors.js'
 import { Getters } from './getters.js'
 import { failureOf, jsonOf, reasonOf, whole } from './job-json.js'
@@ -138,7 +139,12 @@ export class Runs extends Getters {
       ...(then === 'rests' && { rests: true }),
     }
     const told = run === undefined ? this.link.ask(job.queue, command) : this.link.tell(run.process, job.queue, command)
-    const outcome = accepted((await told) ?? { refused: 'noLock' }, { id: job.id, call, stage: 'active' }) as number
+    const answer = await this.unlessCutOff(told).catch((error: unknown) => {
+      // BullMQ now fails the job with this error. Without the lock that can't take the place of the result, which is still on its way.
+      if (run !== undefined && isRaftError(error, 'RAFT_TIMEOUT')) this.link.locks.release(job, run)
+      throw error
+    })
+    const outcome = accepted(answer ?? { refused: 'noLock' }, { id: job.id, call, stage: 'active' }) as number
     if (run !== undefined && (request.type !== 'await' || outcome === 1)) this.link.locks.release(job, run)
     return outcome
   }

@@ -323,6 +323,32 @@ it('closes a worker that has never reached a majority', async () => {
   await expect(stage.settled(worker.close(), 3_000)).resolves.toBeUndefined()
 })
 
+describe('a worker that is closed with a job, but without a majority,', () => {
+  async function closeAlone() {
+    queue = queueIn(stage.leader)
+    const [cut] = stage.followers as [Process]
+    const worker = work(cut, async () => (await sleep(500), 'ran'))
+    const job = await add(1)
+    await stage.run(300)
+    stage.cutOff(cut)
+    return { cut, job, closed: worker.close() }
+  }
+
+  it('ends once the others may take it for dead', async () => {
+    const { closed } = await closeAlone()
+    await expect(stage.settled(closed, 6_000)).resolves.toBeUndefined()
+    expect(errors).toEqual([])
+  })
+
+  it('waits for one that comes back in time', async () => {
+    const { cut, job, closed } = await closeAlone()
+    const completed = closed.then(() => cut.state.parts.bullmq.store.job({ queue: 'bull:mails', id: job.id! })?.stage)
+    await stage.run(600)
+    stage.heal(cut)
+    expect(await stage.settled(completed)).toBe('completed')
+  })
+})
+
 describe('versions', () => {
   it('stay as they are until BullMQ is used, and a worker waits until every member knows version 3', async () => {
     factoryOf(a)
