@@ -64,7 +64,13 @@ export class Link {
       this.wake(null)
     })
     state.news.on('ended', () => this.#lookAgain())
-    state.news.on('restored', () => this.#lookAgain())
+    let before = this.store
+    state.news.on('restored', () => {
+      // `waitUntilFinished` would wait for ever for an event that the snapshot has skipped.
+      this.store.recallEnds(before.lastNumber)
+      before = this.store
+      this.#lookAgain()
+    })
     life.over.addEventListener('abort', () => {
       this.locks.clear()
       this.#wakeAll()

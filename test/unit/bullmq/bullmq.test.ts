@@ -106,6 +106,34 @@ describe('a job', () => {
     expect(await stage.settled(there.getJob(id!))).toMatchObject({ data: 1 })
   })
 
+  it('is heard of once by a process that gets a snapshot in place of its end', async () => {
+    const [slow] = stage.followers as [Process]
+    queue = queueIn(stage.leader)
+    const events = new QueueEvents('mails', OPTIONS, factoryOf(slow))
+    const heard: string[] = []
+    events.on('completed', ({ jobId, returnvalue }) => void heard.push(`${jobId} gave ${returnvalue}`))
+    events.on('failed', ({ jobId, failedReason }) => void heard.push(`${jobId} threw ${failedReason}`))
+    work(stage.leader, async ({ data }) => (data === 'bad' ? Promise.reject(new Error('no')) : data))
+    await stage.settled(events.waitUntilReady())
+    await add('before')
+    await stage.run(300)
+    stage.cutOff(slow)
+    for (const data of ['bad', 'good']) await add(data)
+    await stage.run(3_000)
+    for (const { node } of [a, b, c].filter((each) => each !== slow)) {
+      node.reconfigure({ snapshot: { trailingEntries: 0 } })
+      await stage.settled(node.takeSnapshot())
+    }
+    const restored = vi.fn()
+    slow.state.news.on('restored', restored)
+    stage.heal(slow)
+    await stage.run(3_000)
+    await add('after')
+    await stage.run(300)
+    expect(restored).toHaveBeenCalled()
+    expect(heard).toEqual(['1 gave before', '2 threw no', '3 gave good', '4 gave after'])
+  })
+
   it('runs by priority, and is tried again after its pause', async () => {
     await stage.settled(queue.addBulk([2, 1, 0].map((priority) => ({ name: 'n', data: priority, opts: { priority } }))))
     await add('bad', { lifo: true, attempts: 2, backoff: 500 })

@@ -81,6 +81,11 @@ export function hasEnded({ stage }: BullJob): boolean {
   return stage === 'completed' || stage === 'failed'
 }
 
+/** Of the event that tells how it has finished. */
+export function endFieldsOf({ stage, result, failedReason }: BullJob): readonly string[] {
+  return [...(stage === 'completed' ? ['returnvalue', result] : ['failedReason', failedReason]), 'prev', 'active']
+}
+
 /** What it counts towards a bound. */
 export function sizeOf(job: BullJob): number {
   const { id, name, data, opts, parent, key, scheduler, progress, result, failedReason, stacktrace } = job

@@ -4,7 +4,7 @@ import type { Asked, Finish, OfRun, Outcome, Refusal } from './commands.js'
 import { passKeyOn } from './deduplication.js'
 import { childCompleted, childFailed, countOf, familyOf, fits, kindOf } from './flows.js'
 import { clientOf, promoteDue, take } from './hand-out.js'
-import type { BullJob } from './job.js'
+import { type BullJob, endFieldsOf } from './job.js'
 import { BULL_LIMITS, POINT_SIZE } from './limits.js'
 import { toDelayed, toWaiting, toWaitingChildren } from './moves.js'
 import { drop, forget } from './removal.js'
@@ -95,7 +95,7 @@ function finish(store: Store, before: BullJob, command: Finish): void {
   else childFailed(store, job, value)
   if (command.keepCount === 0) forget(store, job)
   else trim(store, table, command)
-  store.emitOf(job, stage, stage === 'completed' ? 'returnvalue' : 'failedReason', value, 'prev', 'active')
+  store.emitOf(job, stage, ...endFieldsOf(job))
   if (stage === 'failed' && job.attemptsMade >= attempts) {
     store.emitOf(job, 'retries-exhausted', 'attemptsMade', String(job.attemptsMade))
   }

@@ -6,7 +6,7 @@ import { SortedBlocks } from '../sorted-blocks.js'
 import { Clients } from './clients.js'
 import type { FullBull, JobName } from './commands.js'
 import { EventLog } from './event-log.js'
-import { type BullJob, hasEnded, sizeOf } from './job.js'
+import { type BullJob, endFieldsOf, hasEnded, sizeOf } from './job.js'
 import { BULL_LIMITS, POINT_SIZE, RECORD_SIZE } from './limits.js'
 import { BullTable, type Head, type Key, type Scheduler } from './table.js'
 
@@ -126,14 +126,25 @@ export class Store {
 
   /** @param fields - names and values in turn. @returns the number of the event */
   emit(queue: string, fields: readonly string[]): number {
-    const keep = Number(this.touch(queue).head.meta.get('opts.maxLenEvents')) || KEPT_EVENTS
     const number = this.number()
-    this.events.add({ queue, number, fields }, Math.max(keep, LEAST_EVENTS))
+    this.events.add({ queue, number, fields }, keptEventsOf(this.touch(queue)))
     return number
   }
 
   emitOf({ queue, id }: JobName, event: string, ...fields: readonly string[]): void {
     this.emit(queue, ['event', event, 'jobId', id, ...fields])
+  }
+
+  /** Right after a snapshot was loaded: makes the events of the jobs that finished after that number. Changes nothing replicated. */
+  recallEnds(after: number): void {
+    const ended = [this.#completed, this.#failed].flatMap(({ jobs }) => {
+      const known = jobs.countOf(({ place }) => place <= after)
+      return jobs.slice(known, jobs.size)
+    })
+    for (const job of ended.sort(byPlace)) {
+      const fields = ['event', job.stage, 'jobId', job.id, ...endFieldsOf(job)]
+      this.events.add({ queue: job.queue, number: job.place, fields }, keptEventsOf(this.tables.get(job.queue)))
+    }
   }
 
   #count(table: BullTable, job: BullJob, by: 1 | -1): void {
@@ -175,4 +186,8 @@ export class Store {
     if (key.until > 0) this.timedKeys[by === 1 ? 'add' : 'delete'](key)
     this.#fingerprint[by === 1 ? 'add' : 'remove'](key.key, key.jobId, key.until, key.number)
   }
+}
+
+function keptEventsOf(table: BullTable | undefined): number {
+  return Math.max(Number(table?.head.meta.get('opts.maxLenEvents')) || KEPT_EVENTS, LEAST_EVENTS)
 }
