@@ -88,13 +88,18 @@ class Backend extends Runs implements IQueueBackend {
     return id
   }
 
-  /** Many take several entries, as they take several commands in Redis. */
-  async addJobs(entries: readonly Entry[]): Promise<string[]> {
+  /** Many take several entries, as they take several commands in Redis. `onJobAdded` hears of each stored one, even if this rejects. */
+  async addJobs(entries: readonly Entry[], onJobAdded?: (index: number, id: string) => void): Promise<string[]> {
     const jobs = entries.map(({ job, jobId, parentKeyOpts }) => newJobOf(this.qualifiedName, job, jobId, parentKeyOpts))
     const ids: (string | Refused)[] = []
     const sizeOf = ({ queue, name, data, opts }: NewJob): number =>
       JOB_SIZE + queue.length + name.length + data.length + 2 * opts.length
-    for (const batch of batchesOf(jobs, sizeOf)) ids.push(...(await this.#add(batch)))
+    for (const batch of batchesOf(jobs, sizeOf)) {
+      for (const id of await this.#add(batch)) {
+        if (!isRefused(id)) onJobAdded?.(ids.length, id)
+        ids.push(id)
+      }
+    }
     return ids.map((id, at) => accepted(id, { call: 'addJob', parentKey: entries[at]?.job.parentKey }))
   }
 

@@ -164,6 +164,15 @@ describe('a job', () => {
     expect(await stage.settled(queue.count())).toBe(0)
   })
 
+  it('of many is reported when it is stored, even if another one is refused', async () => {
+    const entryOf = (data: string, parent?: object) => ({ job: { name: 'n', data, opts: {}, parent }, jobId: '' })
+    const entries = [entryOf('1'), entryOf('2', { id: 'none', queueKey: 'bull:mails' }), entryOf('3')]
+    const onJobAdded = vi.fn()
+    const added = queue.getBackend().addJobs([...entries, entryOf('4'.repeat(2 ** 21))], onJobAdded)
+    await expect(stage.settled(added)).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })
+    expect(onJobAdded.mock.calls.map(String)).toEqual(['0,1', '2,2'])
+  })
+
   it('with a key of deduplication is added once in its time', async () => {
     const options = { deduplication: { id: 'k', ttl: 1_000 } }
     const ids = [await add(1, options), await stage.settled(queueIn(b).add('mail', 2, options))].map(({ id }) => id)
