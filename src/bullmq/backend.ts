@@ -39,7 +39,7 @@ const links = new WeakMap<object, Link>()
  * BullMQ's own errors, calls reject with a RaftError: RAFT_OVERLOADED when the queues are full, RAFT_TOO_LARGE for a job or a flow that
  * doesn't fit one command, RAFT_TIMEOUT after ten seconds without a majority, and RAFT_VERSION while a member is too old or if BullMQ is
  * too new.
- * @throws RaftError RAFT_INVALID_OPTION: `cluster` isn't what `openCluster` resolves with
+ * @throws RaftError RAFT_INVALID_OPTION: `cluster` isn't what `openCluster` resolves with, or options are given
  * @example
  * import { Queue, QueueEvents, setDefaultBackendFactory, Worker } from 'bullmq'
  * import { MemoryNetwork, memoryStorage } from 'helios-raft'
@@ -58,7 +58,12 @@ const links = new WeakMap<object, Link>()
  */
 export function bullmqBackend(
   cluster: Cluster,
-): (name: string, options: object, kind?: { readonly withBlockingConnection?: boolean }) => IQueueBackend {
+): (name: string, options: object, kind?: { readonly withBlockingConnection?: boolean }) => IQueueBackend
+export function bullmqBackend(cluster: Cluster, extra?: unknown): ReturnType<typeof bullmqBackend> {
+  // A number is the index of `clusters.map(bullmqBackend)`.
+  if (extra !== undefined && typeof extra !== 'number') {
+    refuse(`bullmqBackend takes no options, but got ${show(extra)}: give prefix and the like to each Queue and Worker`)
+  }
   const engine = LocalCluster.engineOf(cluster, 'bullmqBackend')
   const link = links.get(engine) ?? new Link(engine)
   if (!links.has(engine)) LocalCluster.beforeClose(cluster, () => link.drain())
@@ -149,7 +154,7 @@ class Backend extends Runs implements IQueueBackend {
     opts: JobsOptions,
     after = '',
   ): Promise<string | null> {
-    const request = { type: 'repeat', id: String(id), after, dueAt: whole(dueAt), ...templateOf(opts) } as const
+    const request = { type: 'repeat', id: textOf(id), after, dueAt: whole(dueAt), ...templateOf(opts) } as const
     const life = this.table.jobs.get(after)?.run?.process
     const told = life === undefined ? this.ask(request) : this.link.tell(life, this.qualifiedName, request)
     const outcome = await this.unlessCutOff(told)

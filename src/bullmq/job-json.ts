@@ -102,7 +102,7 @@ export function failureOf(fields: Readonly<Record<string, unknown>> = {}): {
   const { failedReason, stacktrace } = fields
   return {
     ...(failedReason !== undefined && { failedReason: reasonOf(failedReason) }),
-    ...(typeof stacktrace === 'string' && { stacktrace: latestTraces(stacktrace) }),
+    ...(typeof stacktrace === 'string' && { stacktrace: textOf(latestTraces(stacktrace)) }),
   }
 }
 

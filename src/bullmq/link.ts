@@ -1,6 +1,6 @@
 // What all backends of one cluster share in a process: the way to the replicated state, word of its changes, and the locks.
 import type { Engine } from '../cluster/engine.js'
-import { MAX_SPAN_MS, THIRD_VERSION } from '../cluster/state/command-form.js'
+import { THIRD_VERSION } from '../cluster/state/command-form.js'
 import { THIRD_WANTED } from '../cluster/state/cluster-state.js'
 import type { ProcessKey } from '../cluster/state/part.js'
 import type { BullCommand, BullRequest, Outcome, Outcomes, Refused } from '../cluster/state/queues/bullmq/commands.js'
@@ -11,6 +11,7 @@ import { VersionGate } from '../cluster/version-gate.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import { turnScheduler } from '../node/platform/system-clock.js'
 import { LogClock } from '../state-machines/log-clock.js'
+import { whole } from './job-json.js'
 import { Locks } from './locks.js'
 
 /** Deadline of the calls of producers and dashboards, ms: about as long as ioredis tries. */
@@ -143,7 +144,11 @@ export class Link {
     return (await this.engine.propose('bullmq', command, CALL)).outcome as OutcomeOf<Request> | Refused
   }
 
-  /** For workers: tried until it is done. Null when that life of the process is over. @throws RaftError RAFT_TOO_LARGE */
+  /**
+   * For workers: tried until it is done, and a malformed one for ever. So what comes from a user goes through `textOf` or `whole` first.
+   * Null when that life of the process is over.
+   * @throws RaftError RAFT_TOO_LARGE
+   */
   async tell(life: ProcessKey, queue: string, request: BullRequest): Promise<Outcome> {
     const answer = await this.engine.tell(life, 'bullmq', commandOf(queue, request))
     return answer?.outcome ?? null
@@ -203,7 +208,7 @@ export class Link {
 
 /** BullMQ stamps jobs with `Date.now()`, so all that is compared with those stamps has to come from there, too. */
 export function dateNow(): number {
-  return Math.max(0, Math.min(Date.now(), MAX_SPAN_MS))
+  return whole(Date.now())
 }
 
 /** A request may bring its own `now`. */

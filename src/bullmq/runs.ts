@@ -4,7 +4,7 @@ import type { BullRequest, EndStage, Finish, OfRun } from '../cluster/state/queu
 import { isRaftError } from '../errors.js'
 import { accepted } from './errors.js'
 import { Getters } from './getters.js'
-import { failureOf, jsonOf, reasonOf, whole } from './job-json.js'
+import { failureOf, jsonOf, reasonOf, textOf, whole } from './job-json.js'
 import { dateNow } from './link.js'
 
 /** BullMQ's token for a caller that ends a run whoever has its lock. */
@@ -58,7 +58,7 @@ export class Runs extends Getters {
   }
 
   moveToCompleted(job: MinimalJob, result: unknown, keep: Keep, token: string, takes: boolean): Finished {
-    const value = JSON.stringify(result) ?? 'null'
+    const value = textOf(JSON.stringify(result) ?? 'null')
     return this.#finish(job, { stage: 'completed', value, ...this.#keep('completed', keep) }, { token, takes })
   }
 
@@ -96,7 +96,7 @@ export class Runs extends Getters {
   }
 
   async moveToWaitingChildren(id: string, token: string, { child }: MoveToWaitingChildrenOpts = {}): Promise<boolean> {
-    const request = { type: 'await', id, child: child && `${child.queue}:${child.id}` } as const
+    const request = { type: 'await', id, child: child ? textOf(`${child.queue}:${child.id}`) : undefined } as const
     return (await this.#end(request, { token, then: 'rests', call: 'moveToWaitingChildren' })) === 1
   }
 

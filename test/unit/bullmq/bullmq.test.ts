@@ -344,6 +344,18 @@ describe('the job of a worker', () => {
     expect(await stage.settled(job.getState())).toBe('waiting')
   })
 
+  it('ends although it was given values that no command can hold', async () => {
+    await add(1)
+    const worker = work(b, null)
+    const job = await stage.settled(worker.getNextJob('mine'))
+    for (const child of [{ id: '\ud83d', queue: 'bull:mails' }, null as never])
+      expect(await stage.settled(job.moveToWaitingChildren('mine', { child }))).toBe(false)
+    vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 0.5)
+    const fieldsToUpdate = { stacktrace: '["\ud83d"]' }
+    await stage.settled(worker.getBackend().retryJob(job.id!, false, 'mine', { fieldsToUpdate }))
+    expect(await stage.settled(job.getState())).toBe('waiting')
+  })
+
   it('that takes it by hand ends only with its token', async () => {
     await add(1)
     const job = await stage.settled(work(b, null).getNextJob('mine'))
@@ -416,6 +428,11 @@ describe('versions', () => {
     expect([backend.then, backend.client, backend.maximumBlockTimeout]).toEqual([undefined, undefined, undefined])
     const { devDependencies } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'))
     expect(WRITTEN_FOR).toBe(devDependencies.bullmq)
+  })
+
+  it('refuse options, which belong to a Queue or a Worker', () => {
+    expect(() => Reflect.apply(bullmqBackend, null, [a.cluster, { prefix: 'app' }])).toThrow('takes no options')
+    expect([a.cluster].map(bullmqBackend)).toHaveLength(1)
   })
 
   it('refuse what is no cluster', () => {
