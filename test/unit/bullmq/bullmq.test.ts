@@ -180,6 +180,17 @@ describe('a job', () => {
     expect([...ids, (await add(3, options)).id]).toEqual(['1', '1', '3'])
   })
 
+  it('that deduplication replaces leaves its parent waiting, as on Redis', async () => {
+    const options = { delay: 300, deduplication: { id: 'k', replace: true } }
+    await add(1, { ...options, jobId: 'child' })
+    const children = [{ name: 'n', queueName: 'mails', opts: { jobId: 'child' } }]
+    const flow = new FlowProducer(OPTIONS, factoryOf(a)).add({ name: 'all', queueName: 'mails', children })
+    const { job } = await stage.settled(flow)
+    await add(2, options)
+    const states = Promise.all([queue.getJobState('child'), job.getState()])
+    expect(await stage.settled(states)).toEqual(['unknown', 'waiting-children'])
+  })
+
   it('keeps to a rate limit over all processes', async () => {
     const began: number[] = []
     for (const process of [b, c])

@@ -26,6 +26,7 @@ export function deduplicate(store: Store, job: BullJob, rule: Deduplication): st
   const { jobId } = key
   const holder = table.jobs.get(jobId)
   if (rule.replaces && holder?.stage === 'delayed') {
+    // As on Redis, a parent that it has got meanwhile goes on waiting: it must not begin without that work.
     store.remove(holder)
     store.emitOf(holder, 'removed', 'prev', 'delayed')
     tell(job, holder)
