@@ -1,45 +1,29 @@
-// The real BullMQ on whole clusters, in virtual time: its dates and timers are those of the stage.
+// What BullMQ's jobs do on a cluster, and the versions that they need.
 import { readFileSync } from 'node:fs'
-import { FlowProducer, type Job, type Processor, Queue, QueueEvents, Worker, type WorkerOptions } from 'bullmq'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { FlowProducer, type Job, QueueEvents } from 'bullmq'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { bullmqBackend } from '../../../src/bullmq/index.js'
 import { WRITTEN_FOR } from '../../../src/bullmq/newer-bullmq.js'
-import { type Process, Stage } from '../cluster/stage.js'
+import type { Process } from '../cluster/stage.js'
+import {
+  a,
+  add,
+  b,
+  c,
+  errors,
+  factoryOf,
+  jobOf,
+  OPTIONS,
+  produceIn,
+  queue,
+  queueIn,
+  sleep,
+  stage,
+  useStage,
+  work,
+} from './on-stage.js'
 
-const OPTIONS = { connection: {} }
-
-let stage: Stage
-let a: Process, b: Process, c: Process
-let queue: Queue<any, any, string, any, any, string, any>
-let errors: string[]
-
-beforeEach(async () => {
-  errors = []
-  stage = new Stage()
-  const { clock } = stage
-  vi.spyOn(Date, 'now').mockImplementation(() => Math.floor(clock.wallTime()))
-  vi.stubGlobal('setTimeout', (fire: () => void, ms = 0) => clock.schedule(clock.now() + ms, fire))
-  vi.stubGlobal('clearTimeout', (timer?: { cancel(): void }) => timer?.cancel())
-  ;[a, b, c] = (await stage.startAll()) as [Process, Process, Process]
-})
-
-afterEach(async () => {
-  await stage.stop()
-  vi.unstubAllGlobals()
-  vi.restoreAllMocks()
-})
-
-const factoryOf = ({ cluster }: Process) => bullmqBackend(cluster)
-const queueIn = (process: Process, name = 'mails'): typeof queue => new Queue(name, OPTIONS, factoryOf(process))
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
-const never = (): Promise<never> => new Promise(() => {})
-const add = (data: unknown, options = {}) => stage.settled(queue.add('mail', data, options))
-const jobOf = async ({ id }: { id?: string | undefined }) => (await stage.settled(queue.getJob(id!)))!
-
-function work(process: Process, run: Processor | null, options: Partial<WorkerOptions> = {}, name = 'mails') {
-  const worker = new Worker(name, run, { ...OPTIONS, ...options }, factoryOf(process))
-  return worker.on('error', ({ message }) => void errors.push(message))
-}
+useStage()
 
 /** The types of the commands for BullMQ from now on. */
 function commands(): string[] {
@@ -51,7 +35,7 @@ function commands(): string[] {
 }
 
 describe('a job', () => {
-  beforeEach(() => void (queue = queueIn(a)))
+  beforeEach(() => produceIn(a))
 
   it('runs in another process, and a third one hears of it', async () => {
     const events = new QueueEvents('mails', OPTIONS, factoryOf(c))
@@ -108,7 +92,7 @@ describe('a job', () => {
 
   it('is heard of once by a process that gets a snapshot in place of its end', async () => {
     const [slow] = stage.followers as [Process]
-    queue = queueIn(stage.leader)
+    produceIn(stage.leader)
     const events = new QueueEvents('mails', OPTIONS, factoryOf(slow))
     const heard: string[] = []
     events.on('completed', ({ jobId, returnvalue }) => void heard.push(`${jobId} gave ${returnvalue}`))
@@ -241,174 +225,6 @@ describe('a job', () => {
   })
 })
 
-describe('the job of a worker', () => {
-  beforeEach(() => void (queue = queueIn(a)))
-
-  it('that is killed goes to another one as a stall, and fails at the second', async () => {
-    work(b, never)
-    const job = await add(1)
-    await stage.run(500)
-    const stalled: string[] = []
-    work(c, never, { stalledInterval: 100 }).on('stalled', (id) => void stalled.push(id))
-    await stage.kill(b)
-    await stage.run(4_000)
-    expect([stalled, await jobOf(job)]).toMatchObject([[job.id], { stalledCounter: 1, attemptsStarted: 2 }])
-    work(await stage.start('b'), async () => 'ran')
-    await stage.run(1_000)
-    await stage.kill(c)
-    await stage.run(4_000)
-    expect((await jobOf(job)).failedReason).toBe('job stalled more than allowable limit')
-  })
-
-  it('stalls once when all processes are killed together', async () => {
-    for (const process of [a, b, c]) work(process, never, { concurrency: 3 })
-    await stage.run(1_000)
-    const jobs = [await add(1), await add(2), await add(3)]
-    await stage.run(300)
-    for (const process of [a, b, c]) await stage.kill(process)
-    const again = await stage.startAll()
-    for (const process of again) work(process, async () => 'ran')
-    queue = queueIn(again[0]!)
-    await stage.run(2_000)
-    for (const job of jobs)
-      expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: 1, attemptsStarted: 2 })
-  })
-
-  it.each([0, 1])('that was dead before it came runs all the same, with maxStalledCount %i', async (allowed) => {
-    const [dead, other] = stage.followers as [Process, Process]
-    queue = queueIn(stage.leader)
-    work(dead, never, { maxStalledCount: allowed })
-    await stage.run(500)
-    work(other, async () => 'ran', { maxStalledCount: allowed })
-    await stage.run(500)
-    await stage.kill(dead)
-    const job = await add(1)
-    await stage.run(4_000)
-    expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: allowed })
-  })
-
-  it('that is cut off runs elsewhere, its late result counts for nothing, and it works on', async () => {
-    const [cut, other] = stage.followers as [Process, Process]
-    queue = queueIn(stage.leader)
-    work(cut, async ({ data }) => (await sleep(data), 'cut off'), { lockDuration: 1_000 })
-    const job = await add(4_000)
-    await stage.run(300)
-    const second = work(other, async () => 'other')
-    stage.cutOff(cut)
-    await stage.run(5_000)
-    await stage.settled(second.close())
-    stage.heal(cut)
-    const later = await add(0)
-    await stage.run(3_000)
-    expect([await jobOf(job), await jobOf(later)]).toMatchObject([{ returnvalue: 'other' }, { returnvalue: 'cut off' }])
-    expect(errors).toContain('could not renew lock for job 1')
-    expect(errors).toContain('Missing lock for job 1. moveToFinished')
-  })
-
-  it('that renews no lock is stalled, although its process lives', async () => {
-    work(b, never, { skipLockRenewal: true, lockDuration: 1_000 })
-    const job = await add(1)
-    await stage.run(300)
-    work(c, async () => 'ran', { stalledInterval: 100 })
-    await stage.run(500)
-    expect(await stage.settled(job.getState())).toBe('active')
-    await stage.run(800)
-    expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: 1 })
-  })
-
-  it('whose cluster closes may end, or else goes on elsewhere without a stall', async () => {
-    const closing = work(b, async ({ data }) => (await sleep(data), 'b'), { concurrency: 3 })
-    const jobs = [await add(2_000), await add(60_000)]
-    await stage.run(300)
-    const closed = b.cluster.close()
-    jobs.push(await add(0))
-    await stage.settled(closed)
-    work(c, async () => 'c')
-    await stage.run(3_000)
-    const ended = await Promise.all(jobs.map((job) => queue.getJob(job.id!)).map((job) => stage.settled(job)))
-    expect(ended.map((job) => [job?.returnvalue, job?.stalledCounter])).toEqual([
-      ['b', 0],
-      ['c', 0],
-      ['c', 0],
-    ])
-    await stage.settled(closing.close(true))
-    expect(errors).toEqual([])
-  })
-
-  it('that has less room than it said goes back as if it had never left', async () => {
-    const worker = work(b, never, { concurrency: 3 })
-    await stage.run(1_000)
-    worker.concurrency = 1
-    await stage.settled(queue.addBulk([1, 2, 3].map((data) => ({ name: 'n', data }))))
-    await stage.run(1_000)
-    expect(await stage.settled(queue.getWaiting())).toMatchObject([2, 3].map((data) => ({ data, attemptsStarted: 0 })))
-  })
-
-  it('that pauses after a run stays in the queue', async () => {
-    const worker = work(a, async () => {})
-    await stage.run(1_000)
-    const added = new Promise((resolve) =>
-      worker.once('completed', () => resolve(worker.pause(true).then(() => queue.add('n', 2)))),
-    )
-    await add(1)
-    const job = (await stage.settled(added)) as Job
-    expect(await stage.settled(job.getState())).toBe('waiting')
-  })
-
-  it('ends although it was given values that no command can hold', async () => {
-    await add(1)
-    const worker = work(b, null)
-    const job = await stage.settled(worker.getNextJob('mine'))
-    for (const child of [{ id: '\ud83d', queue: 'bull:mails' }, null as never])
-      expect(await stage.settled(job.moveToWaitingChildren('mine', { child }))).toBe(false)
-    vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 0.5)
-    const fieldsToUpdate = { stacktrace: '["\ud83d"]' }
-    await stage.settled(worker.getBackend().retryJob(job.id!, false, 'mine', { fieldsToUpdate }))
-    expect(await stage.settled(job.getState())).toBe('waiting')
-  })
-
-  it('that takes it by hand ends only with its token', async () => {
-    await add(1)
-    const job = await stage.settled(work(b, null).getNextJob('mine'))
-    await expect(stage.settled(job.moveToCompleted(1, 'yours'))).rejects.toMatchObject({ code: -6 })
-    await stage.settled(job.moveToCompleted(1, 'mine'))
-    expect(await stage.settled(job.getState())).toBe('completed')
-  })
-})
-
-it('closes a worker that has never reached a majority', async () => {
-  stage.cutOff(b)
-  const worker = work(b, never)
-  await stage.run(100)
-  await expect(stage.settled(worker.close(), 3_000)).resolves.toBeUndefined()
-})
-
-describe('a worker that is closed with a job, but without a majority,', () => {
-  async function closeAlone() {
-    queue = queueIn(stage.leader)
-    const [cut] = stage.followers as [Process]
-    const worker = work(cut, async () => (await sleep(500), 'ran'))
-    const job = await add(1)
-    await stage.run(300)
-    stage.cutOff(cut)
-    return { cut, job, closed: worker.close() }
-  }
-
-  it('ends once the others may take it for dead', async () => {
-    const { closed } = await closeAlone()
-    await expect(stage.settled(closed, 6_000)).resolves.toBeUndefined()
-    expect(errors).toEqual([])
-  })
-
-  it('waits for one that comes back in time', async () => {
-    const { cut, job, closed } = await closeAlone()
-    const completed = closed.then(() => cut.state.parts.bullmq.store.job({ queue: 'bull:mails', id: job.id! })?.stage)
-    await stage.run(600)
-    stage.heal(cut)
-    expect(await stage.settled(completed)).toBe('completed')
-  })
-})
-
 describe('versions', () => {
   it('stay as they are until BullMQ is used, and a worker waits until every member knows version 3', async () => {
     factoryOf(a)
@@ -416,7 +232,7 @@ describe('versions', () => {
     expect([a.state.wantedVersion, a.state.parts.bullmq.digest]).toEqual([1, ''])
     c.node.reconfigure({ maxVersion: 2 })
     work(b, async () => 'ran')
-    queue = queueIn(a)
+    produceIn(a)
     await expect(add(1)).rejects.toMatchObject({ code: 'RAFT_VERSION' })
     await stage.run(100)
     expect(errors[0]).toContain('queues of BullMQ can be used once every member')
@@ -427,7 +243,7 @@ describe('versions', () => {
   })
 
   it('of BullMQ are named when it calls a method that is missing', async () => {
-    queue = queueIn(a)
+    produceIn(a)
     await stage.settled(queue.getVersion())
     const backend = queue.getBackend()
     expect(() => backend.moveToArchive()).toThrow(

@@ -1,0 +1,45 @@
+// The real BullMQ on whole clusters, in virtual time: its dates and timers are those of the stage.
+import { type Processor, Queue, Worker, type WorkerOptions } from 'bullmq'
+import { afterEach, beforeEach, vi } from 'vitest'
+import { bullmqBackend } from '../../../src/bullmq/index.js'
+import { type Process, Stage } from '../cluster/stage.js'
+
+export const OPTIONS = { connection: {} }
+
+export let stage: Stage
+export let a: Process, b: Process, c: Process
+export let queue: Queue<any, any, string, any, any, string, any>
+export let errors: string[]
+
+/** Each test of the file gets a cluster of three. */
+export function useStage(): void {
+  beforeEach(async () => {
+    errors = []
+    stage = new Stage()
+    const { clock } = stage
+    vi.spyOn(Date, 'now').mockImplementation(() => Math.floor(clock.wallTime()))
+    vi.stubGlobal('setTimeout', (fire: () => void, ms = 0) => clock.schedule(clock.now() + ms, fire))
+    vi.stubGlobal('clearTimeout', (timer?: { cancel(): void }) => timer?.cancel())
+    ;[a, b, c] = (await stage.startAll()) as [Process, Process, Process]
+  })
+
+  afterEach(async () => {
+    await stage.stop()
+    vi.unstubAllGlobals()
+    vi.restoreAllMocks()
+  })
+}
+
+export const factoryOf = ({ cluster }: Process) => bullmqBackend(cluster)
+export const queueIn = (process: Process, name = 'mails'): typeof queue => new Queue(name, OPTIONS, factoryOf(process))
+/** `queue`, `add` and `jobOf` are of that process from now on. */
+export const produceIn = (process: Process): void => void (queue = queueIn(process))
+export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
+export const never = (): Promise<never> => new Promise(() => {})
+export const add = (data: unknown, options = {}) => stage.settled(queue.add('mail', data, options))
+export const jobOf = async ({ id }: { id?: string | undefined }) => (await stage.settled(queue.getJob(id!)))!
+
+export function work(process: Process, run: Processor | null, options: Partial<WorkerOptions> = {}, name = 'mails') {
+  const worker = new Worker(name, run, { ...OPTIONS, ...options }, factoryOf(process))
+  return worker.on('error', ({ message }) => void errors.push(message))
+}
