@@ -30,3 +30,9 @@ export const CALM_LINKS: LinkFaults = Object.freeze({
   straggleMs: 0,
   keepsOrder: true,
 })
+
+/**
+ * What became of the address of a node, for those who dial it: nobody answers there (`silent`), its name doesn't resolve (`unknown`),
+ * or another node answers there (`taken`).
+ */
+export type AddressTrouble = 'silent' | 'unknown' | 'taken'

@@ -5,18 +5,12 @@ import type { NodeId } from '../../core/types.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 import type { TcpPlatform } from '../../transports/tcp/platform.js'
 import { copyMessage } from './copy-message.js'
-import { CALM_LINKS, type LinkFaults } from './link-faults.js'
+import { type AddressTrouble, CALM_LINKS, type LinkFaults } from './link-faults.js'
 import { NarrowPorts } from './narrow-ports.js'
 import type { ProcessGate } from './process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { SlowLines } from './slow-lines.js'
 import type { Timeline } from './timeline.js'
-
-/**
- * What became of the address of a node, for those who dial it: nobody answers there (`silent`), its name doesn't resolve (`unknown`),
- * or another node answers there (`taken`).
- */
-export type AddressTrouble = 'silent' | 'unknown' | 'taken'
 
 /** Answers. A node must not take a late one for the answer to something else. */
 const ANSWERS: readonly Message['type'][] = ['requestVoteResponse', 'appendEntriesResponse', 'proposeResponse']
