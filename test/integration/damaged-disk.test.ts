@@ -130,8 +130,8 @@ describe('a process whose log is damaged', () => {
 
     const all = await Promise.all(IDS.map((id) => start(id)))
 
-    for (const id of ['b', 'c'])
-      await vi.waitFor(() => expect(warnings.join()).toContain(`'${id}' has set the damaged data of a cluster`), 20_000)
+    // Warnings of one kind are throttled, so they name whichever of the two came first.
+    await vi.waitFor(() => expect(warnings.join()).toMatch(/'[bc]' has set the damaged data of a cluster/), 20_000)
     expect(all[0]?.node.status().explanation).toContain('1 of 3 members present')
     expect(all.map(({ node }) => node.status().lastIndex)).toEqual([0, 0, 0])
   })
