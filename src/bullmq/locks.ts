@@ -1,9 +1,11 @@
 // BullMQ's locks on the jobs that this process has. They are counted here, by this process's clock, so renewing one costs no entry. Only
 // when nobody has renewed a lock in time does the cluster hear of it.
-import type { JobName } from '../cluster/state/queues/bullmq/commands.js'
+import type { Engine } from '../cluster/engine.js'
+import type { ProcessKey } from '../cluster/state/part.js'
+import type { BullRequest, JobName } from '../cluster/state/queues/bullmq/commands.js'
 import { type BullRun, keyOf } from '../cluster/state/queues/bullmq/job.js'
+import type { Store } from '../cluster/state/queues/bullmq/store.js'
 import type { Timer } from '../interfaces/clock.js'
-import type { Link } from './link.js'
 
 /** A renewal may be late by this part of the time of its lock: in a busy process timers are, and a stall runs the job twice. */
 const GRACE = 0.1
@@ -13,6 +15,13 @@ interface Lock {
   readonly token: string
   readonly run: BullRun
   readonly timer: Timer
+}
+
+/** What locks need of the link that owns them. */
+interface Link {
+  readonly engine: Engine
+  readonly store: Store
+  tell(life: ProcessKey, queue: string, request: BullRequest): Promise<unknown>
 }
 
 export class Locks {

@@ -62,7 +62,7 @@ export class Joining {
   /** What this node is told by those whom it asks, in words; null when it asks nobody, or has become a member. */
   get explanation(): string | null {
     const { state } = this.#wire
-    if (!this.#isUnderWay || state.log.configurations.length > 0 || this.#awaitsFounding()) return null
+    if (!this.#isUnderWay || state.log.configurations.length > 0 || this.#isAmongFounders) return null
     const places = this.#wire.options.join.join(', ')
     const problem = this.#problem === null ? '' : `: ${this.#problem}`
     return `This node asks to be added to the cluster of ${places}, again and again${problem}`
@@ -150,10 +150,14 @@ export class Joining {
     this.#isUnderWay = false
   }
 
+  /** It has a list of founders, and no peer has said that it belongs to a cluster. */
+  get #isAmongFounders(): boolean {
+    return this.#wire.options.bootstrap !== null && this.#identity.foundedPeers.length === 0
+  }
+
   /** Whether the cluster may still be founded with this node. */
   #awaitsFounding(): boolean {
-    const { isFounded, foundedPeers } = this.#identity
-    return this.#wire.options.bootstrap !== null && !isFounded && foundedPeers.length === 0
+    return this.#isAmongFounders && !this.#identity.isFounded
   }
 
   /** A node that founds its cluster with others is brought in by the founder, and asks only if that doesn't happen. */
