@@ -11,7 +11,7 @@ describe('the profile of the cluster layer', () => {
     expect(await runSeed(1n, { profile: 'cluster' })).toMatchObject({ traceHash })
   })
 
-  it.each([77n, 226n, 1301n])(
+  it.each([77n, 226n, 1301n, 3428n])(
     'begins jobs as promised in seed %s, where a node starts and leads with a clock that is ahead',
     async (seed) => {
       expect(await runSeed(seed, { profile: 'cluster' })).toMatchObject({ violation: null })

@@ -26,12 +26,16 @@ export async function expectService(options: RecoveryOptions, ids: readonly Node
   const { cluster, memberOf, followerOf, map, aliveMs, electionTimeoutMs } = options
   const withinMs = OWN_TIMES_MS + 10 * aliveMs + 20 * electionTimeoutMs
   const waiting = new Set(ids)
+  const asked = new Map<NodeId, Member>()
   let isOver = false
   const attempt = async (id: NodeId): Promise<void> => {
     while (!isOver && waiting.has(id)) {
       const member = memberOf(id)
       const isReady = cluster.process(id)?.isUp === true && member !== undefined
-      if (isReady && (await hasTakenEach(member))) waiting.delete(id)
+      if (isReady) asked.set(id, member)
+      const hasTaken = isReady && (await hasTakenEach(member))
+      asked.delete(id)
+      if (hasTaken) waiting.delete(id)
       else await new Promise<void>((resolve) => void cluster.timeline.after(electionTimeoutMs / 4, resolve))
     }
   }
@@ -47,7 +51,11 @@ export async function expectService(options: RecoveryOptions, ids: readonly Node
       ? `follows the map up to ${followerOf(id).version} of ${map.version}`
       : null
   }
-  await cluster.run(cluster.nowMs + withinMs, () => ids.every((id) => problemOf(id) === null))
+  await cluster.run(cluster.nowMs + withinMs, () => {
+    // A job may have killed its process in the last moment of the harm. That life never answers, so the next one is asked.
+    for (const [id, member] of asked) if (memberOf(id) !== member && asked.delete(id)) void attempt(id)
+    return ids.every((id) => problemOf(id) === null)
+  })
   isOver = true
   if (cluster.invariants.violation !== null) return
   const problems = ids.flatMap((id) => (problemOf(id) === null ? [] : [`${id} ${problemOf(id)}`]))
