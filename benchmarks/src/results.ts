@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url'
 import { progress, runProgram, UsageError } from './base/command-line.js'
 
 const USAGE = `usage: npm run bench:results [-- --long]
-measures the stores, the targets and other systems, and writes docs/reference/benchmark-results.md
-and the figures of the README, in about 25 minutes
+measures the stores, the targets and other systems, and writes docs/internals/measurements.md
+and its summaries in docs/reference/benchmark-results.md and the README, in about 25 minutes
   --long   also what takes many minutes more
 exit: 0, 1 when something failed, 2 for a wrong command line`
 

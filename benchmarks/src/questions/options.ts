@@ -127,7 +127,7 @@ export const BENCHMARKS = {
   },
   render: {
     question: 'writes the results into the documentation, with charts',
-    defaults: { directory: 'data/bench', page: 'docs/reference/benchmark-results.md' },
+    defaults: { directory: 'data/bench', page: 'docs/internals/measurements.md' },
   },
 }
 

@@ -10,7 +10,7 @@ const FIGURE = /(?<![\w.,])\d[\d.,]* ?(?:µs|[KMG]i?B\/s|[a-z]+\/s|(?:[a-z]+ )?a
 const COMMAND = /\b(?:npm run [\w:]+|node benchmarks\/|redis-benchmark)/
 
 const { withFigures } = (await import(new URL('../../../scripts/readme-figures.mjs', import.meta.url).href)) as {
-  withFigures(root: string): string
+  withFigures(root: string, page: string): string
 }
 
 const figuresOf = (section: string) => section.match(FIGURE) ?? []
@@ -35,7 +35,7 @@ it('each section with a figure of speed names the command that measures it', () 
   expectFaultless('figures name their command', found.length, faults)
 })
 
-it('the README has the figures of the page of results', () => {
+it.each(['README.md', 'docs/reference/benchmark-results.md'])('%s has the figures that were last measured', (page) => {
   const root = fileURLToPath(new URL('../../..', import.meta.url))
-  expect(read('README.md'), 'node scripts/readme-figures.mjs writes them anew').toBe(withFigures(root))
+  expect(read(page), 'node scripts/readme-figures.mjs rewrites them').toBe(withFigures(root, page))
 })

@@ -1,0 +1,15 @@
+// The README's programs around a state machine run as they are printed. Its first program has `npm run takeover`.
+import { afterEach, expect, it } from 'vitest'
+import { cleanUp, run, samplesOf } from './docs-samples.js'
+
+afterEach(cleanUp)
+
+it('three nodes share one counter', async () => {
+  expect(await run(samplesOf('README.md'), ['three-nodes.mjs'])).toEqual({ code: 0, printed: '2 5\n' })
+})
+
+it('the counter passes the tests of a state machine', async () => {
+  const { code, printed } = await run(samplesOf('README.md'), ['--test', 'counter.test.mjs'])
+  expect(code, printed).toBe(0)
+  expect(Number(/^# pass (\d+)$/m.exec(printed)?.[1])).toBeGreaterThan(5)
+})
