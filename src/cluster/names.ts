@@ -1,14 +1,13 @@
 // What locks, roles, jobs and maps may be called. A name stands in the log each time that it is used.
+import { isWellFormed } from '../codec/plain-value.js'
 import { refuse, show } from '../option-checks.js'
 
 const MAX_NAME_LENGTH = 1_024
-/** Half a character: bytes can't hold it, so it would come back as another name. */
-const LONE_SURROGATE = /\p{Surrogate}/u
 
 /** @param what - of what it is the name. @throws RaftError RAFT_INVALID_OPTION */
 export function checkName(what: string, name: unknown): string {
   if (typeof name !== 'string') return refuse(`${what} is ${show(name)}: use a text`)
-  if (name.length === 0 || name.length > MAX_NAME_LENGTH || LONE_SURROGATE.test(name)) {
+  if (name.length === 0 || name.length > MAX_NAME_LENGTH || !isWellFormed(name)) {
     refuse(`${what} has ${name.length} characters: use 1 to ${MAX_NAME_LENGTH}, and whole ones`)
   }
   return name

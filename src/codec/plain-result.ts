@@ -1,7 +1,7 @@
 // What a session keeps of a result. The command has run, so that nothing is refused any more: what has no plain form becomes what
 // `JSON.stringify` would make of it, or more. The same on every node, because the answers travel in snapshots.
 import { isBytes, isError, isMap, isSet } from '../values.js'
-import { isWellFormed, MAX_DEPTH, type PlainValueRules } from './plain-value.js'
+import { MAX_DEPTH, type PlainValueRules, toWellFormed } from './plain-value.js'
 
 /** Returns a plain value, whatever it is given. Dates become text; maps, sets and typed arrays become arrays; errors, objects. */
 export function plainResult(value: unknown, rules: PlainValueRules): unknown {
@@ -12,7 +12,7 @@ export function plainResult(value: unknown, rules: PlainValueRules): unknown {
 function converted(value: unknown, rules: PlainValueRules, parents: readonly unknown[]): unknown {
   switch (typeof value) {
     case 'string':
-      return isWellFormed(value) ? value : value.replace(/\p{Surrogate}/gu, '\ufffd')
+      return toWellFormed(value)
     case 'number':
       return rules.nonFinite || Number.isFinite(value) ? value : null
     case 'bigint':

@@ -31,6 +31,11 @@ export function isWellFormed(text: string): boolean {
   return (text as { isWellFormed?: () => boolean }).isWellFormed?.() ?? !/\p{Surrogate}/u.test(text)
 }
 
+/** Replaces each half of a surrogate pair with U+FFFD. */
+export function toWellFormed(text: string): string {
+  return isWellFormed(text) ? text : text.replace(/\p{Surrogate}/gu, '\ufffd')
+}
+
 /** Returns whether the value can be carried without a copy. */
 function check(value: unknown, rules: PlainValueRules, path: string, depth: number): boolean {
   switch (typeof value) {

@@ -1,4 +1,5 @@
 // What a job throws, and what of it is kept.
+import { toWellFormed } from '../../codec/plain-value.js'
 import type { RunEnd } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 
@@ -42,5 +43,5 @@ export function failureOf(thrown: unknown): RunEnd & { readonly how: 'failed' } 
 
 /** Half a character can't be stored, and cutting may leave one. */
 function cut(text: string, characters: number): string {
-  return text.slice(0, characters).replace(/\p{Surrogate}/gu, '\uFFFD')
+  return toWellFormed(text.slice(0, characters))
 }

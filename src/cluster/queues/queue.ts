@@ -94,6 +94,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
 
   watch(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterable<Public.JobInfo<Data, Result>> {
     if (typeof options === 'function') refuse('watch takes no function: write for await (const job of queue.watch()) …')
+    if (options instanceof AbortSignal) refuse('watch takes options, not a signal: write watch({ signal })')
     checkGivenKeys(options, ['signal'], 'option of watch')
     const { signal } = options
     if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])

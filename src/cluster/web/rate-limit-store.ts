@@ -1,6 +1,7 @@
 // A rate limit of the cluster as a store for express-rate-limit and @fastify/rate-limit. Neither is a dependency. One wants an object and
 // the other a class, so the store is a class with static methods.
 import { createHash } from 'node:crypto'
+import { isWellFormed } from '../../codec/plain-value.js'
 import { checkCount, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
 import { LocalCluster } from '../local-cluster.js'
 import { checkName } from '../names.js'
@@ -53,8 +54,6 @@ interface RouteSettings {
   readonly timeWindow?: unknown
   readonly routeInfo?: { readonly method?: string | readonly string[]; readonly url?: string }
 }
-
-const LONE_SURROGATE = /\p{Surrogate}/u
 
 /**
  * A rate limit for all processes together, with fixed windows. At most `limit` requests of a key pass in a window, whichever process
@@ -157,7 +156,7 @@ function answer(done: RouteLimitCallback, call: () => Promise<Count | null>): vo
 /** Keys come from strangers. What is long, or wouldn't come back from the log as it was, is replaced by its hash. */
 function keyOf(given: unknown): string {
   const key = String(given)
-  if (key.length < RATE_LIMITS.keyLength && !LONE_SURROGATE.test(key)) return key
+  if (key.length < RATE_LIMITS.keyLength && isWellFormed(key)) return key
   return createHash('sha256').update(key, 'utf16le').digest('hex')
 }
 

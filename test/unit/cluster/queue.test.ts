@@ -371,6 +371,7 @@ it.each<[string, () => unknown]>([
   ['a job has no name', () => a.add('welcome', { to: 'ada' } as never)],
   ['add takes (data, options)', () => (a.add as any)('tick', {}, { attempts: 1 })],
   ['queue takes only a name', () => (all[0]!.cluster as any).queue('mails', { attempts: 1 })],
+  ['write watch({ signal })', () => a.watch(AbortSignal.abort() as never)],
   ['watch takes no function', () => a.watch((() => {}) as never)],
   ['on which no process works', async () => stage.settled((await stage.settled(a.add(1))).result({ timeoutMs: 100 }))],
   ["unknown option of add 'delay': use inMs", () => a.add(1, { delay: 5 } as never)],
