@@ -7,6 +7,7 @@ import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
 import { walStorage } from 'helios-raft/wal'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { freeAddresses } from '../support/free-addresses.js'
 import { Counter } from '../support/counter.js'
 
 type Node = RaftNode<number, number>
@@ -66,7 +67,7 @@ class Machines {
   }
 
   async #listen(id: string): Promise<TcpTransport> {
-    const transport = new TcpTransport({ listen: this.#addresses.get(id) ?? '127.0.0.1:0' })
+    const transport = new TcpTransport({ listen: this.#addresses.get(id) ?? (await freeAddresses(1))[0]! })
     this.#addresses.set(id, await transport.listen())
     return transport
   }

@@ -1,9 +1,9 @@
 // Three nodes over TCP whose timings, limits and snapshot policy are changed while they are written to: no acknowledged
 // write is lost, and the leader stays.
-import { createServer } from 'node:net'
 import { memoryStorage, presets, RaftNode, type StateMachine } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
+import { freePorts } from '../support/free-addresses.js'
 
 const IDS = ['a', 'b', 'c'] as const
 
@@ -21,20 +21,11 @@ interface Member {
   readonly machine: Sums
 }
 
-/** Ports that were free a moment ago. */
-async function freePorts(): Promise<number[]> {
-  const servers = IDS.map(() => createServer())
-  await Promise.all(servers.map((server) => new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))))
-  const ports = servers.map((server) => (server.address() as { port: number }).port)
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
-  return ports
-}
-
 let members: readonly Member[] = []
 afterEach(() => Promise.all(members.map(({ node }) => node.stop({ transferMs: 0 }))))
 
 async function startAll(): Promise<readonly Member[]> {
-  const ports = await freePorts()
+  const ports = await freePorts(IDS.length)
   const bootstrap = IDS.map((id, at) => ({ id, address: `127.0.0.1:${ports[at]}` }))
   members = bootstrap.map(({ id, address }): Member => {
     const machine = new Sums()

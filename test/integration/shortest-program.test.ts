@@ -2,10 +2,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
+import { freePorts } from '../support/free-addresses.js'
 import { noteRun } from '../unit/docs/checked.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -98,15 +98,6 @@ function example(): string {
 }
 
 async function exampleWithFreePorts(): Promise<string> {
-  const servers = [createServer(), createServer(), createServer()]
-  let text = example()
-  for (const [at, server] of servers.entries()) {
-    server.listen(0, '127.0.0.1')
-    await once(server, 'listening')
-    const address = server.address()
-    if (address === null || typeof address === 'string') throw new Error('a TCP server has a port')
-    text = text.replace(String(7101 + at), String(address.port))
-  }
-  for (const server of servers) server.close()
-  return text
+  const ports = await freePorts(3)
+  return example().replace(/:710([123])\b/g, (_, number: string) => `:${ports[Number(number) - 1]}`)
 }

@@ -15,6 +15,7 @@ import {
 import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { freeAddresses } from '../support/free-addresses.js'
 
 const IDS = ['a', 'b', 'c'] as const
 const encoder = new TextEncoder()
@@ -101,9 +102,7 @@ describe('snapshots that travel', () => {
     afterEach(() => rm(directory, { recursive: true, force: true }))
 
     it('go on where they were when the receiver was restarted', { timeout: 360_000 }, async () => {
-      const probes = IDS.map(() => new TcpTransport({ listen: '127.0.0.1:0' }))
-      const addresses = await Promise.all(probes.map((probe) => probe.listen()))
-      await Promise.all(probes.map((probe) => probe.stop()))
+      const addresses = await freeAddresses(IDS.length)
       const bootstrap = IDS.map((id, at) => ({ id, address: addresses[at] ?? '' }))
       const start = (at: number, transport?: Transport): Promise<Member> => {
         const id = IDS[at] ?? 'a'

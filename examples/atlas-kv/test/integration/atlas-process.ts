@@ -2,7 +2,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -11,6 +10,7 @@ import { NodeClient } from '../../src/doors/node-client.js'
 import { dial, type Trust } from '../../src/doors/outbound.js'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { fillDirectory } from '../../../certificates/src/directory.js'
+import { freePorts } from '../../../../test/support/free-addresses.js'
 import { poll } from '../../../../test/support/poll.js'
 
 export { poll }
@@ -99,14 +99,7 @@ export async function cleanUp(): Promise<void> {
   for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true })
 }
 
-/** Ports that were free a moment ago and differ. */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer())
-  await Promise.all(servers.map((server) => new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))))
-  const ports = servers.map((server) => (server.address() as AddressInfo).port)
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
-  return ports
-}
+export { freePorts }
 
 /** TLS on every port, and a password, for up to nine nodes. */
 export interface Protection {
