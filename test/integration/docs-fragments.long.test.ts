@@ -74,7 +74,7 @@ const configure = (map) => {
     printed: /^red\n$/,
   },
   {
-    page: 'docs/how-to/recover-a-lost-quorum.md',
+    page: 'docs/how-to/back-up-and-restore.md',
     part: 'dryRun: true',
     before: `${NODES}
 import { levelStorage as storageOf } from 'helios-raft/level'

@@ -37,16 +37,23 @@ describe('samples of the documentation', () => {
     expect(runs).toEqual(expected.map((printed) => ({ code: 0, printed })))
   })
 
-  it('the metrics page prints what it says', async () => {
-    const page = 'docs/reference/metrics.md'
-    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
-    expect(await run(samplesOf(page), ['metrics.mjs'])).toEqual({ code: 0, printed: expected })
+  it('the monitoring guide prints the metrics of its node', async () => {
+    const { code, printed } = await run(samplesOf('docs/how-to/watch-a-cluster.md'), ['metrics.mjs'])
+    expect(code).toBe(0)
+    expect(printed).toContain('raft_state{node="a",cluster="orders"} 2\n')
+    expect(printed).toContain('raft_leader_elections_total{node="a",cluster="orders"} 1\n')
+    expect(printed).toContain('raft_commits_total{node="a",cluster="orders"} 3\n')
   })
 
-  it('the page about traces prints what it says', async () => {
-    const page = 'docs/how-to/trace-a-write.md'
-    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
-    expect(await run(samplesOf(page), ['traced.mjs'])).toEqual({ code: 0, printed: expected })
+  it('the tracing guide prints the stages of a write in the trace of its caller', async () => {
+    const { code, printed } = await run(samplesOf('docs/how-to/trace-a-write.md'), ['traced.mjs'])
+    const spans = [...printed.matchAll(/^ {2}traceId: '(\w+)',$[^]*?^ {2}name: '(.+)',$/gm)]
+    const [, order] = spans.find(([, , name]) => name === 'order') ?? []
+    const names = spans.filter(([, trace]) => trace === order).map(([, , name]) => name)
+    expect([code, names.sort().join(' ')]).toEqual([
+      0,
+      'order raft.append raft.apply raft.commit raft.propose raft.queue raft.write',
+    ])
   })
 
   it('the page of a node shows the whole cluster', async () => {
@@ -75,13 +82,8 @@ describe('samples of the documentation', () => {
     expect(greeted.size).toBe(3)
   })
 
-  it('the suites of their page pass on the memory stores and network', async () => {
-    const { code, printed } = await run(samplesOf('docs/reference/test-suites.md'), ['suites.mjs'])
-    expect([code, printed]).toEqual([0, 'all three keep their contracts\n'])
-  })
-
   it('the page of SimulatedCluster looks at all nodes before and after an election', async () => {
-    const { code, printed } = await run(samplesOf('docs/reference/simulated-cluster.md'), ['moments.mjs'])
+    const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['moments.mjs'])
     expect([code, printed]).toEqual([
       0,
       expect.stringMatching(/^Set\(2\) \{ 'n\d in term 2', 'n\d in term 3' \} null\n$/),
@@ -124,17 +126,18 @@ describe('samples of the documentation', () => {
   }, 90_000)
 
   it('the guide to backups: what was acknowledged is restored, and another member joins', async () => {
-    const page = 'docs/how-to/back-up-and-restore.md'
-    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
-    expect(await run(samplesOf(page), ['drill.mjs'])).toEqual({ code: 0, printed: expected })
+    const directory = samplesOf('docs/how-to/back-up-and-restore.md')
+    writeFileSync(join(directory, 'drill.mjs'), DRILL)
+    const printed = 'restored index 4, acknowledged 4\nsum 7\nsum 7 on the second member\n'
+    expect(await run(directory, ['drill.mjs'])).toEqual({ code: 0, printed })
   })
 
   it('the guide to checking a log: it reads the log that a storage left', async () => {
-    const directory = samplesOf('docs/how-to/check-a-log.md')
+    const directory = samplesOf('docs/how-to/back-up-and-restore.md')
     expect(await run(directory, ['check-log.mjs', 'none'])).toMatchObject({ code: 1 })
     writeFileSync(join(directory, 'write.mjs'), WRITTEN)
     expect(await run(directory, ['write.mjs'])).toEqual({ code: 0, printed: '' })
-    const printed = 'entries 1..2, term 3\n2 5 bytes\n'
+    const printed = '1 noop 0\n2 command 5\n'
     expect(await run(directory, ['check-log.mjs', 'data'])).toEqual({ code: 0, printed })
   })
 
@@ -146,7 +149,7 @@ describe('samples of the documentation', () => {
 
   it('the guide to recording an incident: what a node did is replayed', async () => {
     const page = 'docs/how-to/record-an-incident.md'
-    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
+    const expected = /^console\.log\(.* \/\/ (.+\n)/m.exec(readFileSync(join(root, page), 'utf8'))?.[1]
     const directory = samplesOf(page)
     expect(await run(directory, ['recorded.mjs'])).toEqual({ code: 0, printed: expected })
     expect(await run(directory, ['recorded.mjs', 'a.flight'])).toEqual({ code: 0, printed: expected })
@@ -172,6 +175,43 @@ describe('samples of the documentation', () => {
     }
   })
 })
+
+/** Backs a node up with the functions of the guide, restores it, and adds a second member. */
+const DRILL = `
+import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
+import { levelStorage } from 'helios-raft/level'
+import { backUp, restore } from './backup.mjs'
+
+const start = async (id, network, options) => {
+  let sum = 0
+  const stateMachine = {
+    apply: (n) => (sum += n),
+    async *snapshot() { yield Uint8Array.of(sum) },
+    async restore(chunks) { for await (const chunk of chunks) sum = chunk[0] },
+  }
+  const node = new RaftNode({ id, stateMachine, transport: network.transport(id), ...options })
+  await node.start()
+  return [node, async () => (await node.read(() => sum)).value]
+}
+const member = { id: 'a', address: 'a' }
+const [old] = await start('a', new MemoryNetwork(), { bootstrap: [member], ...memoryStorage() })
+await old.propose(3)
+const { index } = await old.propose(4)
+await backUp(old, 'state.backup')
+await old.stop()
+
+const { lastIncludedIndex } = await restore('state.backup', './restored', member)
+console.log('restored index ' + lastIncludedIndex + ', acknowledged ' + index)
+const network = new MemoryNetwork()
+const [a, sumOfA] = await start('a', network, levelStorage({ directory: './restored' }))
+const [b, sumOfB] = await start('b', network, memoryStorage())
+await a.ready()
+console.log('sum', await sumOfA())
+await a.addMember({ id: 'b', address: 'b' })
+console.log('sum', await sumOfB(), 'on the second member')
+await a.stop()
+await b.stop()
+`
 
 /** A log of two entries, one of them a command. */
 const WRITTEN = `

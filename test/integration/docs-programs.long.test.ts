@@ -2,35 +2,27 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cleanUp, root, run, samplesOf } from './docs-samples.js'
+import { cleanUp, run, samplesOf } from './docs-samples.js'
 
 afterEach(cleanUp)
 
 describe('samples of the documentation', () => {
   it('the linearizability checker finds the stale read of its page', async () => {
-    const { code, printed } = await run(samplesOf('docs/reference/linearizability.md'), ['stale.mjs'])
+    const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['stale.mjs'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^illegal\n[^]*get/)])
   })
 
   it('the model checker shows how to lose a promise that left before it was durable', async () => {
-    const { code, printed } = await run(samplesOf('docs/reference/model-check.md'), ['model-check.mjs'])
+    const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['model-check.mjs'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^true null\nelection safety\n/)])
   }, 180_000)
 
-  it('the trace of a simulation is replayed without a difference', async () => {
-    const directory = samplesOf('docs/reference/replay.md')
-    const trace = join(directory, 'trace.ndjson')
-    const simulator = join(root, 'dist/testing/sim/sim-main.js')
-    expect(await run(directory, [simulator, '--seed', '1', '--trace', trace])).toMatchObject({ code: 0 })
-    const { code, printed } = await run(directory, ['replay-a-trace.mjs', trace])
-    expect([code, printed]).toEqual([
-      0,
-      expect.stringMatching(/steps: \d{3,},\s+divergedAt: null,\s+leaders: Map\(\d+\)/),
-    ])
+  it('the scheduled store of the test tools commits in every order of writes', async () => {
+    expect(await run(samplesOf('docs/reference/testing.md'), ['scheduled.mjs'])).toEqual({ code: 0, printed: '' })
   }, 180_000)
 
   it('the guide to changing a running node limits its commands, and takes it to other timings and back', async () => {
-    const directory = samplesOf('docs/how-to/change-a-running-node.md')
+    const directory = samplesOf('docs/how-to/tune.md')
     writeFileSync(join(directory, 'main.mjs'), CHANGED)
     const { code, printed } = await run(directory, ['main.mjs'])
     expect([code, printed.match(/Options changed/g)?.length, printed.split('\n').at(-2)]).toEqual([

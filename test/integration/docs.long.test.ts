@@ -30,7 +30,6 @@ describe('samples of the documentation', () => {
     expect((await run(directory, ['faults.mjs'])).printed).toBe('the stock survives\n')
     expect((await run(directory, ['model.mjs'])).printed).toBe('the stock is what the model says\n')
     expect((await run(directory, ['by-hand.mjs'])).printed).toBe('true { ok: false, count: 5 }\n')
-    expect((await run(directory, ['scheduled.mjs'])).printed).toBe('every order of writes will do\n')
     const sample = readFileSync(join(directory, 'stock.mjs'), 'utf8')
     const lazy = 'for (const pair of this.items) yield new TextEncoder().encode(`${JSON.stringify(pair)} `)'
     const restore = "JSON.parse(`[${Buffer.concat(bytes).toString().trim().replaceAll('] [', '],[')}]`)"

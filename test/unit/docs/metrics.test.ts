@@ -7,7 +7,7 @@ it('the page about metrics has a row for each, and no other', () => {
   const register = new Registry()
   prometheusInstrumentation({ register })
   const names = register.getMetricsAsArray().map(({ name }) => name)
-  const page = readFileSync(new URL('../../../docs/reference/metrics.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../docs/how-to/watch-a-cluster.md', import.meta.url), 'utf8')
   const cells = [...page.matchAll(/^\| (`raft_[^|]+) \|/gm)].map(([, cell = '']) => cell)
   const rows = cells.flatMap((cell) => [...cell.matchAll(/`(\w+)`/g)].map(([, name = '']) => name))
   expect(rows.sort()).toEqual(names.sort())

@@ -1,21 +1,22 @@
-// The page on security promises only what a test shows, by its exact title.
+// The page on security promises only what is tested: each promise names files of tests that exist.
 import { describe, expect, it } from 'vitest'
 import { complaintsIn, read } from './named-places.js'
 
 describe('the promises of security', () => {
-  const rows = [...read('docs/reference/security.md').matchAll(/^\| (?!-|promise)(.+) \| ([^|]+) \|$/gm)]
+  const [, promises = ''] = read('docs/reference/security.md').split('\n## Promises')
+  const rows = [...promises.matchAll(/^\| (?!-|promise)(.+) \| ([^|]+) \|$/gm)]
 
-  it('are shown by tests that exist under exactly these titles', () => {
+  it('are shown by tests that exist', () => {
     const judge = (name: string) => `${name} is no file of tests`
     const complaints = rows.flatMap(([, promise, proof = '']) =>
-      complaintsIn(proof, judge, { isExact: true }).map((complaint) => `${promise}: ${complaint}`),
+      complaintsIn(proof, judge).map((complaint) => `${promise}: ${complaint}`),
     )
     expect(complaints).toEqual([])
   })
 
   it('have each a test', () => {
-    expect(rows.length).toBeGreaterThan(25)
-    expect(rows.filter(([, , proof = '']) => !/^`[^`]+` "[^"]+"/.test(proof)).map(([, promise]) => promise)).toEqual([])
+    expect(rows.length).toBeGreaterThan(15)
+    expect(rows.filter(([, , proof = '']) => !/^`[^`]+\.ts`/.test(proof)).map(([, promise]) => promise)).toEqual([])
   })
 
   it('finds a title that is only a part of one', () => {

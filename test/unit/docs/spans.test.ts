@@ -19,6 +19,6 @@ it('the page about spans has each span and each attribute of the code, and no ot
   const questions = source.slice(source.indexOf('function questionOf'), source.indexOf('function answeredBy'))
   const ofMessages = [...questions.matchAll(/case '(\w+)'/g)].map(([, type]) => `raft.${type}`)
   expect([named.length > 20, ofStages.length, ofMessages.length]).toEqual([true, 5, 11])
-  const shown = [...read('docs/reference/spans.md').matchAll(/`(raft\.[\w.]+)`/g)].map(([, name = '']) => name)
+  const shown = [...read('docs/how-to/trace-a-write.md').matchAll(/`(raft\.[\w.]+)`/g)].map(([, name = '']) => name)
   expect([...new Set(shown)].sort()).toEqual([...new Set([...named, ...ofStages, ...ofMessages])].sort())
 })

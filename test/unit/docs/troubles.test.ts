@@ -3,9 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { complaintsIn, isOfSimulator, read } from './named-places.js'
 
 describe('the page on what can go wrong', () => {
-  const rows = [
-    ...read('docs/reference/troubles.md').matchAll(/^\| (?!-|what goes wrong)([^|]+) \|[^|]+\|([^|]*)\|$/gm),
-  ]
+  const rows = [...read('docs/reference/troubles.md').matchAll(/^\| (?!-|failure)([^|]+) \|[^|]+\|([^|]*)\|$/gm)]
 
   it('names for each trouble tests that exist', () => {
     const complaints = rows.flatMap(([, trouble, proof = '']) => {
@@ -18,7 +16,7 @@ describe('the page on what can go wrong', () => {
   it('leaves no trouble without one', () => {
     expect(rows.length).toBeGreaterThan(25)
     expect(
-      rows.filter(([, , proof = '']) => !/"[^"]+"|\.txt`|seeded bug/.test(proof)).map(([, trouble]) => trouble),
+      rows.filter(([, , proof = '']) => !/\.test\.ts`|seeded bug/.test(proof)).map(([, trouble]) => trouble),
     ).toEqual([])
   })
 })

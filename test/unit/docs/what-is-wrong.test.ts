@@ -11,32 +11,30 @@ const kinds = [...union.matchAll(/\| '(\w+)'/g)].map(([, kind]) => kind ?? '')
 
 /** The cells of each row. */
 const rowsOf = (part: string): readonly (readonly string[])[] =>
-  [...part.matchAll(/^\| (?!cause|`kind`)(.+) \|$/gm)].map(([, row = '']) => row.split(' | '))
+  [...part.matchAll(/^\| (?!`kind`)(.+) \|$/gm)].map(([, row = '']) => row.split(' | '))
 
 it('has the symptoms that people search for', () => {
   expect([...bySymptom.matchAll(/^### (.+)$/gm)].map(([, title]) => title)).toEqual([
-    ...['No leader', 'Two nodes say that they lead', 'Elections without end', 'A follower far behind'],
-    ...['Snapshots or the log fill the disk', 'High processor load', 'Writes are slow'],
-    'Keys, locks or sessions end early or late',
+    ...['No leader', 'Two nodes claim to lead', 'Repeated elections', 'A follower is far behind'],
+    ...['The disk fills', 'High CPU load', 'Writes are slow', 'Keys, locks or sessions expire early or late'],
   ])
 })
 
 it('knows every finding, how to see it and what to do, and names no other', () => {
-  expect(rowsOf(byCause).map(([kind]) => kind)).toEqual(
-    // This one is of atlasctl alone.
-    expect.arrayContaining([...kinds, 'unanswered'].map((kind) => `\`${kind}\``)),
-  )
-  expect(rowsOf(byCause)).toHaveLength(kinds.length + 1)
-  const named = rowsOf(bySymptom).flatMap(([cause = '']) => [...cause.matchAll(/`(\w+)`/g)].map(([, kind]) => kind))
-  expect(named.filter((kind) => !kinds.includes(kind ?? ''))).toEqual([])
-  for (const row of [...rowsOf(bySymptom), ...rowsOf(byCause)])
-    expect(row.every((cell) => cell.trim() !== '')).toBe(true)
-  // Each row of a symptom has a finding, or says that there is none.
-  const silent = rowsOf(bySymptom).filter(([cause = '', sign = '']) => !/`\w+`/.test(cause) && !/finding/.test(sign))
-  expect(silent.map(([cause]) => cause)).toEqual([
-    ...['many single writes', 'a large state is saved again and again', 'expensive commands'],
-    ...['reads that ask a majority each time', 'more writes than the cluster can take'],
-  ])
+  // The last two are reported by atlasctl only.
+  const known = [...kinds, 'unanswered', 'crowded'].map((kind) => `\`${kind}\``)
+  const rows = rowsOf(byCause)
+  expect(rows.map(([kind]) => kind).sort()).toEqual(known.sort())
+  expect(rows.filter((row) => row.length !== 3 || row.some((cell) => cell.trim() === ''))).toEqual([])
+})
+
+it('leads from each symptom to findings that exist', () => {
+  const sections = bySymptom.split(/^### /m).slice(1)
+  const findings = sections.map((section) => /^Findings: (.+)\.$/m.exec(section)?.[1]?.replaceAll('`', '').split(', '))
+  expect(findings.flatMap((named) => named ?? []).filter((kind) => !kinds.includes(kind))).toEqual([])
+  // A busy node is not a fault, so there is no finding for it.
+  const without = sections.filter((_, at) => findings[at] === undefined)
+  expect(without.map((section) => section.split('\n')[0])).toEqual(['High CPU load'])
 })
 
 it('sends nobody to a log line that does not exist', () => {
