@@ -1,4 +1,4 @@
-// The page for the day when something is wrong: what it sends readers to look at exists, and each finding is reached from a symptom.
+// The page for the day when something is wrong: what it sends readers to look at exists, and each symptom leads to findings.
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 
