@@ -61,17 +61,12 @@ await Promise.all(nodes.map((each) => each.ready()))`,
     printed: /^was free true is free true\n$/,
   },
   {
-    page: 'docs/how-to/share-settings.md',
-    part: 'configure(settings)',
-    before: `${CLUSTER}
-const settings = cluster.map('settings')
-const configure = (map) => {
-  if (map.get('colour') === undefined) return void setImmediate(() => map.set('colour', 'red'))
-  console.log(map.get('colour'))
-  process.exit()
-}`,
-    after: '',
-    printed: /^red\n$/,
+    page: 'docs/how-to/run-jobs-in-the-background.md',
+    part: 'placeOrder',
+    before: CLUSTER,
+    after: `const order = { id: '7', email: 'ada@example.com' }
+console.log(await placeOrder(cluster, order), await placeOrder(cluster, order), cluster.queue('mails').counts.waiting)`,
+    printed: /^true false 1\n$/,
   },
   {
     page: 'docs/how-to/back-up-and-restore.md',

@@ -15,9 +15,9 @@ afterEach(cleanUp)
 
 describe('Learn Raft here', () => {
   it.each([
-    ['2-elections.md', 'election.mjs'],
-    ['3-log.md', 'log.mjs'],
-    ['7-key-value-store.md', 'try-store.mjs'],
+    ['1-elections.md', 'election.mjs'],
+    ['2-log.md', 'log.mjs'],
+    ['4-in-practice.md', 'try-store.mjs'],
   ])('%s: %s prints what the page says', async (name, program) => {
     const page = join(FOLDER, name)
     const [expected] = textsOf(page)
@@ -26,7 +26,7 @@ describe('Learn Raft here', () => {
   })
 
   it('the last chapter notices a store that restores nothing', async () => {
-    const directory = samplesOf(join(FOLDER, '7-key-value-store.md'))
+    const directory = samplesOf(join(FOLDER, '4-in-practice.md'))
     const script =
       "import { Store } from './store.mjs'\nStore.prototype.restore = async () => {}\nawait import('./try-store.mjs')"
     const { code, printed } = await run(directory, ['--input-type=module', '--eval', script])
@@ -39,7 +39,7 @@ describe('Learn Raft here', () => {
   })
 
   it('the store of the last chapter runs in the program of the first tutorial', async () => {
-    const page = join(FOLDER, '7-key-value-store.md')
+    const page = join(FOLDER, '4-in-practice.md')
     const directory = samplesOf(page)
     samplesOf('docs/tutorial/first-cluster.md', directory)
     const [ownRun = ''] = /^async function run[^]*?^}$/m.exec(readFileSync(join(root, page), 'utf8')) ?? []
@@ -64,7 +64,7 @@ describe('Learn Raft here', () => {
     noteRun(page, `${ownRun}\n`)
   })
 
-  it.each(['3-log.md', '4-crashes.md'])(
+  it.each(['2-log.md', '3-safety.md'])(
     '%s: without the rule the model checker finds what the page says',
     async (name) => {
       const page = join(FOLDER, name)

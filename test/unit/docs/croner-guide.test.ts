@@ -16,7 +16,7 @@ it.each([0, 1, 999, 1_400, 59_999])(
     const keys: string[] = []
     const cluster = { once: (key: string) => void keys.push(key) }
     vi.useFakeTimers({ now: DUE_AT - 100 })
-    runInNewContext(program.replace("'* * * * * *'", "'* * * * *'"), { Cron, Date, cluster, warn: console.error })
+    runInNewContext(program.replace("'* * * * * *'", "'* * * * *'"), { Cron, Date, cluster })
     vi.setSystemTime(Date.now() + lateMs)
     await vi.advanceTimersByTimeAsync(100)
     expect(keys).toEqual(['billing 2030-01-01T12:00:00.000Z'])

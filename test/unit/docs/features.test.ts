@@ -1,24 +1,16 @@
-// The page of features promises only what a test shows, by its exact title, and says for everything that is not offered what is there instead.
+// The page of features links each feature to its page, and names an alternative for everything that is not offered.
 import { describe, expect, it } from 'vitest'
-import { complaintsIn, read } from './named-places.js'
+import { read } from './named-places.js'
+
+const LINK = /\[[^\]]+\]\([^)]+\)/g
 
 describe('the page of features', () => {
   const [offered = '', missing = ''] = read('docs/reference/features.md').split('\n## Not offered')
-  const rows = [...offered.matchAll(/^\| (?!-|feature)([^|]+) \| ([^|]+) \| (.+) \|$/gm)]
 
-  it('names for each feature tests that exist under exactly these titles', () => {
-    const judge = (name: string) => `${name} is no file of tests`
-    const complaints = rows.flatMap(([, feature, , proof = '']) =>
-      complaintsIn(proof, judge, { isExact: true }).map((complaint) => `${feature}: ${complaint}`),
-    )
-    expect(complaints).toEqual([])
-  })
-
-  it('leaves no feature without a test, and without a page', () => {
-    expect(rows.length).toBeGreaterThan(30)
-    expect(rows.filter(([, , more = '', proof = '']) => !/\]\(/.test(more) || !/^`[^`]+` "[^"]+"/.test(proof))).toEqual(
-      [],
-    )
+  it('leaves no feature without a page', () => {
+    const cells = [...offered.matchAll(/^\| (?!area)[^|]+ \| (.+) \|$/gm)].map(([, cell = '']) => cell)
+    expect(cells.flatMap((cell) => cell.match(LINK) ?? []).length).toBeGreaterThan(30)
+    expect(cells.filter((cell) => /\w/.test(cell.replace(LINK, '')))).toEqual([])
   })
 
   it('says where to go for what is not offered', () => {

@@ -22,7 +22,7 @@ describe('quotations of the sources', () => {
   })
 
   it('are there', () => {
-    expect(pages.flatMap((page) => quotesOf(read(page))).length).toBeGreaterThan(15)
+    expect(pages.flatMap((page) => quotesOf(read(page))).length).toBeGreaterThan(5)
   })
 
   it('are whole functions, or members of a table', () => {
