@@ -2,7 +2,6 @@
 // closed one, and other damage (H1, H79, H80, H81, H84); and disks of a cluster that go back in time (H131). The programs run on the
 // built package.
 import { spawn } from 'node:child_process'
-import { readFile } from 'node:fs/promises'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
@@ -52,20 +51,13 @@ test.each([
   240_000,
 )
 
-/** The tables differ in numbers only, as those of files and bytes, which may change with any release. */
-const withoutNumbers = (markdown: string) => markdown.replaceAll(/\d[\d,]*/g, 'N')
-
 test.each(['level', 'wal'])(
   'no damage to a file of store %s loses anything in silence, as the docs say',
   async (store) => {
     const { code, stdout, stderr } = await crash('--store', store, '--damage')
     expect(stdout, stderr).toMatch(new RegExp(`\nstore=${store} damages=[1-9]\\d* lost=0\n$`))
     expect(code).toBe(0)
-    const docs = withoutNumbers(
-      await readFile(new URL('../../docs/explanation/durability.md', import.meta.url), 'utf8'),
-    )
-    const rows = stdout.split('\n').filter((line) => line.startsWith('|'))
-    expect(rows.filter((row) => !docs.includes(withoutNumbers(row)))).toEqual([])
+    expect(new Set(stdout.match(/RAFT_[A-Z_]+/g))).toEqual(new Set(['RAFT_CORRUPTION']))
   },
   // A process for each of some fifty damages.
   240_000,

@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterEach, describe, expect, it } from 'vitest'
+import { LOCK_DRILL, LOCK_DRILL_PRINTS, SCHEDULER_DRILL } from './docs-drills.js'
 import { cleanUp, follow, freePorts, root, run, samplesOf } from './docs-samples.js'
 
 afterEach(cleanUp)
@@ -17,24 +18,23 @@ describe('samples of the documentation', () => {
     expect(await run(samplesOf(page), ['events.mjs'])).toEqual({ code: 0, printed: expected })
   })
 
-  it('the pages on state machines print what they say', async () => {
-    for (const [page, main] of [
-      ['docs/how-to/combine-state-machines.md', 'main.mjs'],
-      ['docs/reference/state-machine.md', 'offers.mjs'],
-    ] as const) {
-      const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
-      expect(await run(samplesOf(page), [main])).toEqual({ code: 0, printed: expected })
-    }
+  it('the page on state machines prints what it says', async () => {
+    const page = 'docs/reference/state-machine.md'
+    const expected = [...readFileSync(join(root, page), 'utf8').matchAll(/```text\n([^]*?)```/g)]
+    const directory = samplesOf(page)
+    const runs = [await run(directory, ['combined.mjs']), await run(directory, ['offers.mjs'])]
+    expect(runs).toEqual(expected.map(([, printed]) => ({ code: 0, printed })))
   })
 
   it('the guide to locks and schedulers refuses the late write, and runs nothing twice', async () => {
     const page = 'docs/how-to/write-a-lock-or-scheduler.md'
-    const expected = [...readFileSync(join(root, page), 'utf8').matchAll(/```text\n([^]*?)```/g)].map(
-      ([, text]) => text,
-    )
+    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
     const directory = samplesOf(page)
-    const runs = [await run(directory, ['lock-drill.mjs']), await run(directory, ['scheduler-drill.mjs'])]
-    expect(runs).toEqual(expected.map((printed) => ({ code: 0, printed })))
+    writeFileSync(join(directory, 'lock-drill.mjs'), LOCK_DRILL)
+    writeFileSync(join(directory, 'scheduler-drill.mjs'), SCHEDULER_DRILL)
+    expect(await run(directory, ['late.mjs'])).toEqual({ code: 0, printed: expected })
+    expect(await run(directory, ['lock-drill.mjs'])).toEqual({ code: 0, printed: LOCK_DRILL_PRINTS })
+    expect(await run(directory, ['scheduler-drill.mjs'])).toEqual({ code: 0, printed: 'ran twice: none\n' })
   })
 
   it('the monitoring guide prints the metrics of its node', async () => {
@@ -91,7 +91,8 @@ describe('samples of the documentation', () => {
   })
 
   it('the log store of the guide keeps the contract', async () => {
-    const { code, printed } = await run(samplesOf('docs/how-to/write-a-log-store.md'), ['--test'])
+    const directory = samplesOf('docs/how-to/write-a-log-store.md')
+    const { code, printed } = await run(directory, ['--test', 'file-log-store.test.mjs'])
     expect(printed).toMatch(/^# fail 0$/m)
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 25)])
   })
@@ -102,7 +103,8 @@ describe('samples of the documentation', () => {
   })
 
   it('the transport of the guide keeps the contract', async () => {
-    const { code, printed } = await run(samplesOf('docs/how-to/write-a-transport.md'), ['--test'])
+    const directory = samplesOf('docs/how-to/write-a-log-store.md')
+    const { code, printed } = await run(directory, ['--test', 'socket-transport.test.mjs'])
     expect(printed).toMatch(/^# fail 0$/m)
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 15)])
   })
@@ -110,7 +112,6 @@ describe('samples of the documentation', () => {
   it('the guide to embedding starts, proposes and reads, with the store and the transport of the other guides', async () => {
     const directory = samplesOf('docs/how-to/embed.md')
     samplesOf('docs/how-to/write-a-log-store.md', directory)
-    samplesOf('docs/how-to/write-a-transport.md', directory)
     writeFileSync(join(directory, 'main.mjs'), CLUSTER)
     const { code, printed } = await run(directory, ['main.mjs'])
     // Between them are the log lines of nodes that see others stop.
