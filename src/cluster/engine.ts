@@ -3,6 +3,7 @@ import { isRaftError, RaftError, textOf } from '../errors.js'
 import type { Clock } from '../interfaces/clock.js'
 import type { Logger } from '../interfaces/logger.js'
 import type { CallOptions } from '../node/options/call-options.js'
+import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
 import { reportError } from '../node/platform/last-resort.js'
 import { ignore } from '../node/platform/promises.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
@@ -23,6 +24,9 @@ export const CALL_TIMEOUT_MS = 5_000
 /** How long closing waits for tasks whose signal was aborted, and for the others to hear of it, ms. */
 const TASKS_MS = 1_000
 const LEAVE_MS = 2_000
+
+/** A task that runs this long after its process lost what it held is logged, ms. With the default options others take over by then. */
+const OVERRUN_MS = 2_000
 
 /** What nobody else can free is told again after this time, ms. */
 const RETRY_MS = 250
@@ -162,9 +166,20 @@ export class Engine {
     return () => ({ timeoutMs: Math.max(0, until - this.clock.now()), signal })
   }
 
-  /** Runs a task of the application. Closing waits for it, though not for long. */
-  run<T>({ token, signal }: Held, task: (held: Held) => Promise<T> | T): Promise<T> {
-    return this.track((async () => task({ token, signal }))())
+  /**
+   * Runs a task of the application. Closing waits for it, though not for long.
+   * @param name - of the lock, role or job, for the log
+   */
+  run<T>(name: string, { token, signal }: Held, task: (held: Held) => Promise<T> | T): Promise<T> {
+    const running = (async () => task({ token, signal }))()
+    const onAbort = (): void => {
+      // After an abort by the application itself the process still holds the lock, so nobody else can begin.
+      if (!this.life.lease.isValid) void this.#warnOfOverrun(name, running)
+    }
+    const forget = (): void => unwatchAbort(signal, onAbort)
+    watchAbort(signal, onAbort)
+    running.then(forget, forget)
+    return this.track(running)
   }
 
   /** The same for one that has begun. */
@@ -186,6 +201,18 @@ export class Engine {
     this.#closed ??= this.#close()
     this.#lastWords ??= new LastWords(this.clock, whole ?? this.#closed, () => this.#tasks.size > 0)
     return this.#closed
+  }
+
+  /** Nothing can stop a task that ignores its signal, and no other process can see that it still runs. */
+  async #warnOfOverrun(name: string, running: Promise<unknown>): Promise<void> {
+    let hasEnded = false
+    const ended = running.then(ignore, ignore).then(() => (hasEnded = true))
+    await this.life.waits.settled(ended, { timeoutMs: OVERRUN_MS })
+    if (hasEnded || this.life.isOver) return
+    this.logger.warn(
+      { node: this.node.id, task: name, afterMs: OVERRUN_MS },
+      'A task is still running after its signal aborted: another process may be running it too. Stop the task when its signal aborts',
+    )
   }
 
   async #close(): Promise<void> {

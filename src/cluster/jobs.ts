@@ -49,7 +49,7 @@ export class Jobs {
     const { process, ticket, held, end } = claim
     let isDone = false
     try {
-      await this.#engine.run(held, task)
+      await this.#engine.run(key, held, task)
       isDone = true
     } finally {
       end()

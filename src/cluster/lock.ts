@@ -71,7 +71,7 @@ class ClusterLock implements Lock {
     if (!(typeof waitMs === 'number' && waitMs >= 0)) refuse(`waitMs is ${show(waitMs)}: use a number of ms from 0 on`)
     const held = await this.#take(waitMs, signal)
     try {
-      return await this.#engine.run(held, task)
+      return await this.#engine.run(this.#name, held, task)
     } finally {
       await held.giveBack()
     }

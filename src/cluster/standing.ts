@@ -63,7 +63,7 @@ export class RoleStanding implements Standing {
       const options = { waits: true, timeoutMs: Number.POSITIVE_INFINITY, signal, onAsked }
       held = await this.#tickets.take(this.#role, options)
       if (held === null) return true
-      await this.#engine.run(held, this.#task)
+      await this.#engine.run(this.#role, held, this.#task)
       await aborted(held.signal)
       return false
     } catch (error) {
