@@ -1,0 +1,165 @@
+// Clocks that run too slowly or stand still, and tasks that ignore their signal. See docs/explanation/assumptions.md.
+import type { ReadOptions } from 'helios-raft'
+import type { Held } from 'helios-raft/cluster'
+import { describe, expect, it } from 'vitest'
+import type { Machine } from './machine.js'
+import { World } from './world.js'
+
+const LEASE = { consistency: 'lease', timeoutMs: 1_000 } as const
+const LINEARIZABLE = { consistency: 'linearizable', timeoutMs: 1_000 } as const
+const REFUSED = { code: expect.stringMatching(/^RAFT_(TIMEOUT|NO_LEADER)$/) }
+
+/** The leader a has a lease, and is cut off while its clocks run at `rate`. Resolves when its successor has confirmed a write. */
+async function replaceLeader(rate: number, maxClockDriftRatio?: number): Promise<World> {
+  const world = await World.ofThree({ maxClockDriftRatio })
+  // So b campaigns soon after its promise to a ends.
+  world.at('b').node.reconfigure({ electionTimeoutMs: 150, heartbeatIntervalMs: 30 })
+  await world.write('a', 'old')
+  await world.read('a', LEASE)
+  await world.run(1_000)
+  expect(world.at('a').node.status().leaseRemainingMs).toBeGreaterThan(0)
+  world.at('a').machine.rate = rate
+  world.partition(['b', 'c'])
+  await world.until(() => world.at('b').node.isLeader || world.at('c').node.isLeader)
+  await world.write('b', 'new')
+  return world
+}
+
+interface Holder {
+  readonly machine: Machine
+  held: Held | null
+  isWorking: boolean
+}
+
+/** c has a lock, and b waits for it. Each task ends when its signal aborts, or `lingersMs` later. */
+async function contend(lingersMs = 0): Promise<{ world: World; first: Holder; second: Holder }> {
+  const world = await World.empty()
+  const [, b, c] = [await world.open('a'), await world.open('b'), await world.open('c')]
+  const take = ({ machine, cluster }: typeof b): Holder => {
+    const holder: Holder = { machine, held: null, isWorking: false }
+    const task = async (held: Held): Promise<void> => {
+      Object.assign(holder, { held, isWorking: true })
+      await new Promise((resolve) => held.signal.addEventListener('abort', resolve))
+      await new Promise<void>((resolve) => machine.schedule(machine.now() + lingersMs, resolve))
+      holder.isWorking = false
+    }
+    // The end of the test closes the cluster under it.
+    void Promise.allSettled([cluster.lock('stock').run(task)])
+    return holder
+  }
+  const first = take(c)
+  await world.until(() => first.isWorking)
+  const second = take(b)
+  await world.run(1_000)
+  expect(second.isWorking).toBe(false)
+  return { world, first, second }
+}
+
+/** The holder is cut off while its clocks run at `rate`. Resolves when the other process has the lock. */
+async function replaceHolder(rate: number, lingersMs = 0): ReturnType<typeof contend> {
+  const { world, first, second } = await contend(lingersMs)
+  first.machine.rate = rate
+  world.partition(['a', 'b'])
+  await world.until(() => second.isWorking)
+  return { world, first, second }
+}
+
+describe('clock-drift', () => {
+  it('at half speed a replaced leader answers a lease read with an old value, and nobody notices', async () => {
+    const world = await replaceLeader(0.5)
+    expect(await world.read('a', LEASE)).toEqual(['old'])
+    expect(new Set(world.warnings)).toEqual(new Set(['Peer unreachable']))
+    world.heal()
+    await world.run(1_000)
+    expect(await world.read('a', LEASE)).toEqual(['old', 'new'])
+  })
+
+  it.each<[string, number, ReadOptions, number?]>([
+    ['within the allowed drift', 0.8, LEASE],
+    ['with a maxClockDriftRatio that covers it', 0.5, LEASE, 1],
+    ['if the read is linearizable', 0.5, LINEARIZABLE],
+  ])('control: it gives no answer %s', async (_, rate, options, ratio) => {
+    const world = await replaceLeader(rate, ratio)
+    await expect(world.read('a', options)).rejects.toMatchObject(REFUSED)
+  })
+
+  it('at half speed two processes have one lock, and only their tokens tell them apart', async () => {
+    const { world, first, second } = await replaceHolder(0.5)
+    expect(first.held?.signal.aborted).toBe(false)
+    expect(second.held?.token).toBeGreaterThan(first.held!.token)
+    await world.run(4_000)
+    expect(first.isWorking).toBe(true)
+    await world.until(() => !first.isWorking, 3_000)
+  })
+
+  it('control: within the allowed drift the first holder has stopped', async () => {
+    const { first } = await replaceHolder(0.81)
+    expect(first.isWorking).toBe(false)
+  })
+})
+
+describe('paused-vm', () => {
+  const PAUSE_MS = 20_000
+
+  async function resumeLeader({ isWallClockSet }: { isWallClockSet: boolean }): Promise<World> {
+    const world = await replaceLeader(0)
+    await world.run(PAUSE_MS)
+    Object.assign(world.at('a').machine, { rate: 1, wallOffsetMs: isWallClockSet ? PAUSE_MS : 0 })
+    return world
+  }
+
+  it('a leader whose clocks both stood still answers a lease read with an old value', async () => {
+    const world = await resumeLeader({ isWallClockSet: false })
+    // The network works again, but the read comes first.
+    world.heal()
+    expect(await world.read('a', LEASE)).toEqual(['old'])
+    await world.run(200)
+    expect(await world.read('a', LEASE)).toEqual(['old', 'new'])
+  })
+
+  it('and takes its state for fresh', async () => {
+    const world = await resumeLeader({ isWallClockSet: false })
+    expect(await world.read('a', { consistency: 'local', maxStalenessMs: 500 })).toEqual(['old'])
+  })
+
+  it('control: it gives no answer if its wall clock counted the pause', async () => {
+    const world = await resumeLeader({ isWallClockSet: true })
+    await expect(world.read('a', LEASE)).rejects.toMatchObject(REFUSED)
+  })
+
+  it('control: it gives no answer if the read is linearizable', async () => {
+    const world = await resumeLeader({ isWallClockSet: false })
+    await expect(world.read('a', LINEARIZABLE)).rejects.toMatchObject(REFUSED)
+  })
+
+  it('a holder keeps working under a lock that it has lost, until it hears from the cluster', async () => {
+    const { world, first, second } = await replaceHolder(0)
+    first.machine.rate = 1
+    await world.run(4_000)
+    expect([first.isWorking, second.isWorking]).toEqual([true, true])
+    expect(second.held?.token).toBeGreaterThan(first.held!.token)
+    world.heal()
+    await world.until(() => !first.isWorking, 1_000)
+    expect(first.machine.warnings).toContainEqual(expect.stringMatching(/heard nothing of this process/))
+  })
+})
+
+describe('ignored-signal', () => {
+  const STILL_RUNS = expect.stringMatching(/task is still running/)
+
+  it('two tasks run under one lock, and the process of the first one warns', async () => {
+    const { world, first, second } = await replaceHolder(1, 60_000)
+    expect(first.held?.signal.aborted).toBe(true)
+    expect([first.isWorking, second.isWorking]).toEqual([true, true])
+    expect(second.held?.token).toBeGreaterThan(first.held!.token)
+    await world.run(5_000)
+    expect(first.machine.warnings.filter((line) => STILL_RUNS.asymmetricMatch(line))).toHaveLength(1)
+  })
+
+  it('control: a task that stops within a second has ended by then, and nobody warns', async () => {
+    const { world, first } = await replaceHolder(1, 1_000)
+    expect(first.isWorking).toBe(false)
+    await world.run(5_000)
+    expect(first.machine.warnings).not.toContainEqual(STILL_RUNS)
+  })
+})

@@ -1,0 +1,110 @@
+// Two real processes on one log, with the built package. See docs/explanation/assumptions.md.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { link, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { describe, expect, it, onTestFinished } from 'vitest'
+
+const built = (path: string): string => JSON.stringify(new URL(`../../dist/${path}index.js`, import.meta.url).href)
+
+/** A cluster of one voter. Prints its state when it is ready and after each line of input, which it writes. */
+const PROGRAM = `
+  import { createInterface } from 'node:readline'
+  import { MemoryNetwork, RaftNode } from ${built('')}
+  import { walStorage } from ${built('stores/wal/')}
+  const items = []
+  const node = new RaftNode({
+    id: 'a',
+    bootstrap: [{ id: 'a', address: 'a' }],
+    transport: new MemoryNetwork().transport('a'),
+    stateMachine: { apply: (item) => items.push(item), async *snapshot() {}, async restore() {} },
+    ...walStorage({ directory: process.argv[1], segmentBytes: 65_536 }),
+  })
+  const patient = { timeoutMs: 60_000 }
+  try {
+    await node.start()
+    await node.read(() => console.log(items.join()), patient)
+    for await (const item of createInterface({ input: process.stdin })) {
+      await node.propose(item, patient)
+      console.log(items.join())
+    }
+  } catch (error) {
+    console.log(error.code)
+  }
+`
+
+interface Process {
+  /** Its state, or the code of its error. */
+  readonly atStart: string
+  write(item: string): Promise<string>
+  kill(): Promise<void>
+}
+
+async function start(directory: string): Promise<Process> {
+  const child = spawn(process.execPath, ['--input-type=module', '-e', PROGRAM, directory], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  })
+  const exit = once(child, 'exit')
+  const kill = async (): Promise<void> => {
+    child.kill('SIGKILL')
+    await exit
+  }
+  onTestFinished(kill)
+  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
+  const next = async (): Promise<string> => String((await lines.next()).value)
+  const write = (item: string): Promise<string> => {
+    child.stdin.write(`${item}\n`)
+    return next()
+  }
+  return { atStart: await next(), write, kill }
+}
+
+async function temporary(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'helios-assumptions-'))
+  onTestFinished(() => rm(directory, { recursive: true, force: true }))
+  return directory
+}
+
+/** The same log files without the owner's files, as on a shared file system that shows new files too late. */
+async function viewWithoutLock(directory: string): Promise<string> {
+  const view = await temporary()
+  await mkdir(join(view, 'wal'))
+  for (const name of await readdir(join(directory, 'wal'))) {
+    if (!/^(owner|lock)-/.test(name)) await link(join(directory, 'wal', name), join(view, 'wal', name))
+  }
+  return view
+}
+
+describe('failed-lock', () => {
+  /** Both confirm writes, the first one `count` of them. Resolves with what the next start finds. */
+  async function writeInBoth(count: number): Promise<string> {
+    const directory = await temporary()
+    const first = await start(directory)
+    await first.write('shared')
+    const second = await start(await viewWithoutLock(directory))
+    expect(await second.write('second')).toBe('shared,second')
+    for (let at = 1; at <= count; at++) expect(await first.write('first')).toBe(`shared${',first'.repeat(at)}`)
+    await Promise.all([first.kill(), second.kill()])
+    return (await start(directory)).atStart
+  }
+
+  it('lets one process overwrite a confirmed write of the other, and nobody notices', async () => {
+    expect(await writeInBoth(20)).toBe(`shared${',first'.repeat(20)}`)
+  })
+
+  it('is noticed at the next start if the log holds parts of both', async () => {
+    expect(await writeInBoth(1)).toBe('RAFT_CORRUPTION')
+  })
+
+  it('control: a process that sees the lock is refused', async () => {
+    const directory = await temporary()
+    const first = await start(directory)
+    await first.write('shared')
+    expect((await start(directory)).atStart).toBe('RAFT_LOCKED')
+    await first.write('first')
+    await first.kill()
+    expect((await start(directory)).atStart).toBe('shared,first')
+  })
+})

@@ -1,0 +1,179 @@
+// Members that are cloned, lie, differ or are away together, and messages that arrive damaged. See docs/explanation/assumptions.md.
+import type { Message } from 'helios-raft'
+import { describe, expect, it } from 'vitest'
+import { A_WHILE_MS, ComparedList, IDS, List, World } from './world.js'
+
+/** The leader a names b as the member that differs. */
+async function expectOutvoted(world: World): Promise<void> {
+  await world.until(() => world.at('a').node.status().divergence !== null, 30_000)
+  expect(world.at('a').node.status().divergence?.groups).toEqual([['a', 'c'], ['b']])
+}
+
+describe('cut-off-clone', () => {
+  it('makes two leaders that both confirm writes, and those of one side are lost', async () => {
+    const world = await World.ofThree()
+    const disk = await world.copyDisk('b')
+    await world.run(A_WHILE_MS)
+    world.partition(['a', 'b'], ['clone', 'c'])
+    await world.start('b', { address: 'clone', disk })
+    await world.write('c', 'right')
+    await world.write('a', 'left')
+    expect([await world.read('a'), await world.read('c')]).toEqual([['left'], ['right']])
+
+    world.heal()
+    await world.until(() => world.at('c').fatal !== null)
+    expect(world.at('c').fatal?.code).toBe('RAFT_INVARIANT')
+    await world.powerOff('clone')
+    await world.run(100)
+    for (const id of ['b', 'c']) await world.start(id, { disk: await world.powerOff(id) })
+    await world.run(A_WHILE_MS)
+    for (const id of IDS) expect(await world.read(id)).toEqual(['left'])
+  })
+
+  it('control: a clone that reaches its original does not start', async () => {
+    const world = await World.ofThree()
+    const disk = await world.copyDisk('b')
+    await world.run(A_WHILE_MS)
+    await expect(world.start('b', { address: 'clone', disk })).rejects.toMatchObject({ code: 'RAFT_IDENTITY' })
+  })
+})
+
+describe('lying-member', () => {
+  /** Only a and b have the write, and a is cut off. c answers no request for its vote, so only c can win. */
+  async function campaign(lie: (message: Message) => Message): Promise<World> {
+    const world = await World.ofThree()
+    world.partition(['a', 'b'])
+    await world.write('a', 'confirmed')
+    await world.run(A_WHILE_MS)
+    world.at('c').machine.says = (message) => (/VoteResponse$/.test(message.type) ? null : lie(message))
+    world.partition(['b', 'c'])
+    await world.run(A_WHILE_MS)
+    return world
+  }
+
+  it('wins an election with a log that it does not have, and overwrites a confirmed write', async () => {
+    const world = await campaign((message) =>
+      'lastLogIndex' in message ? { ...message, lastLogIndex: 1_000 } : message,
+    )
+    expect(world.at('b').fatal).toMatchObject({
+      code: 'RAFT_INVARIANT',
+      message: expect.stringMatching(/is committed and never dropped/),
+    })
+    await world.start('b', { disk: await world.powerOff('b') })
+    await world.write('c', 'later')
+    expect(await world.read('b')).toEqual(['later'])
+  })
+
+  it('control: with the truth about its log it is not elected', async () => {
+    const world = await campaign((message) => message)
+    expect([world.at('c').node.isLeader, world.at('b').fatal]).toEqual([false, null])
+    world.heal()
+    expect(await world.read('b')).toEqual(['confirmed'])
+  })
+})
+
+describe('damaged-message', () => {
+  /** The first message that brings the write to b is damaged, on a transport without a checksum. */
+  async function deliver(world: World, damage: (bytes: Buffer, at: number) => Uint8Array): Promise<void> {
+    const { machine } = world.at('b')
+    machine.hears = (heard) => {
+      const bytes = Buffer.from(heard)
+      if (!bytes.includes('pay 100')) return bytes
+      machine.hears = (later) => later
+      return damage(bytes, bytes.indexOf('100'))
+    }
+    await world.write('a', 'pay 100')
+  }
+  const flipBit = (bytes: Buffer, at: number): Uint8Array => bytes.map((byte, each) => (each === at ? byte ^ 8 : byte))
+
+  it('with a flipped bit is stored and applied, and without a digest nobody notices', async () => {
+    const world = await World.ofThree()
+    await deliver(world, flipBit)
+    await world.run(30_000)
+    expect([await world.read('a'), await world.read('b')]).toEqual([['pay 100'], ['pay 900']])
+    expect([...world.at('b').machine.refused, ...world.warnings]).toEqual([])
+  })
+
+  it('is found by a digest, and healed by replacing the member', async () => {
+    const world = await World.ofThree({ list: () => new ComparedList() })
+    await deliver(world, flipBit)
+    await expectOutvoted(world)
+    await world.replace('b', 'a')
+    expect(await world.read('b')).toEqual(['pay 100'])
+  })
+
+  it('control: a truncated one is refused by decodeMessage, and sent again', async () => {
+    const world = await World.ofThree()
+    await deliver(world, (bytes, at) => bytes.subarray(0, at))
+    expect(await world.read('b')).toEqual(['pay 100'])
+    expect(world.at('b').machine.refused).toEqual(['RAFT_CORRUPTION'])
+  })
+})
+
+describe('different-state', () => {
+  /** b runs a program that applies commands in another way. */
+  async function differ(world: World): Promise<void> {
+    const { list } = world.at('b')
+    list.apply = (item) => List.prototype.apply.call(list, item.toUpperCase())
+    await world.write('a', 'item')
+  }
+
+  it('makes linearizable reads depend on the member, and without a digest nobody notices', async () => {
+    const world = await World.ofThree()
+    await differ(world)
+    await world.run(30_000)
+    expect([await world.read('a'), await world.read('b')]).toEqual([['item'], ['ITEM']])
+    expect(world.warnings).toEqual([])
+  })
+
+  it("is found by a digest, onDivergence: 'stop' stops the member, and its replacement is right", async () => {
+    const world = await World.ofThree({ list: () => new ComparedList(), onDivergence: 'stop' })
+    await differ(world)
+    await expectOutvoted(world)
+    await world.until(() => world.at('b').fatal !== null, 1_000)
+    expect(world.at('b').fatal?.code).toBe('RAFT_STATE_MACHINE')
+    await world.replace('b', 'a')
+    expect(await world.read('b')).toEqual(['item'])
+  })
+
+  it('control: equal programs are not reported', async () => {
+    const world = await World.ofThree({ list: () => new ComparedList(), onDivergence: 'stop' })
+    await world.write('a', 'item')
+    await world.run(30_000)
+    expect([world.at('a').node.status().divergence, world.warnings]).toEqual([null, []])
+  })
+})
+
+describe('two-upgrades', () => {
+  /** Stops those members together, and returns a function that starts them with version 2 of the program. */
+  async function takeDown(world: World, ids: readonly string[]): Promise<() => Promise<void>> {
+    await world.settle(Promise.all(ids.map((id) => world.at(id).node.stop())))
+    return async () => {
+      const list = (): List => Object.assign(new List(), { version: 2 })
+      for (const id of ids) await world.start(id, { disk: world.at(id).machine.directory, list })
+    }
+  }
+
+  it('at once stop all writes until one is back, and lose none', async () => {
+    const world = await World.ofThree()
+    await world.write('a', 'before')
+    const bringUp = await takeDown(world, ['a', 'b'])
+    await world.run(A_WHILE_MS)
+    await expect(world.settle(world.at('c').node.propose('during'))).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
+    expect(world.at('c').node.status().quorumOk).toBe(false)
+    await bringUp()
+    await world.write('c', 'after')
+    for (const id of IDS) expect(await world.read(id)).toEqual(['before', 'after'])
+  })
+
+  it('control: one after the other they stop no write', async () => {
+    const world = await World.ofThree()
+    for (const id of ['a', 'b']) {
+      const bringUp = await takeDown(world, [id])
+      await world.write('c', `without ${id}`)
+      await bringUp()
+      await world.settle(world.at(id).node.ready())
+    }
+    for (const id of IDS) expect(await world.read(id)).toEqual(['without a', 'without b'])
+  })
+})
