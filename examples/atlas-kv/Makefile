@@ -1,4 +1,4 @@
-# The commands of the project for those who type make. Each calls one npm script of the project's root.
+# The project's commands as make targets. Each calls one npm script in the project root.
 NPM := npm --prefix ../..
 
 .PHONY: build start-cluster stop-cluster status-cluster test test-chaos benchmark
@@ -6,7 +6,7 @@ NPM := npm --prefix ../..
 build:
 	$(NPM) run build
 
-# Three nodes in the background. `npm start` has them in the foreground.
+# Three nodes in the background. `npm start` runs them in the foreground.
 start-cluster:
 	$(NPM) run cluster -- start
 

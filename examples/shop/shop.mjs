@@ -1,4 +1,4 @@
-// A shop with twenty bolts, one for each customer. Three copies of this program are all of it: no Redis, no database.
+// A shop with twenty bolts, one per customer. It needs only three copies of this program: no Redis, no database.
 // `npm run example:shop` runs them.
 import { randomUUID } from 'node:crypto'
 import { createServer } from 'node:http'
@@ -76,7 +76,7 @@ app.get('/', (request, response) => {
   response.json({ user, bolt: orders.get(user) ?? null, left: stock.get('bolts') ?? BOLTS, servedBy: cluster.node.id })
 })
 
-// A lock, in place of redlock. Whoever asks again, because an answer was lost, gets the same bolt.
+// A lock, in place of redlock. A customer who retries after a lost response gets the same bolt.
 async function sellTo(user) {
   if (orders.has(user)) return orders.get(user)
   const { value: left, version } = stock.entryOf('bolts') ?? { value: BOLTS, version: 0 }
@@ -102,7 +102,7 @@ app.post('/buy', async (request, response) => {
   response.json({ bolt })
 })
 
-// A queue, in place of BullMQ. A job runs again if its process dies, so the mail service gets its id to drop a repetition.
+// A queue, in place of BullMQ. A job runs again if its process dies, so the mail service gets its id to drop duplicates.
 cluster.queue('mails').work(async ({ id, data, signal }) => {
   if (process.env.MAIL_URL === undefined) return console.log(`mail to ${data.user}: bolt ${data.bolt} is yours`)
   const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': id }
@@ -116,7 +116,7 @@ app.get('/news', async (_, response) => {
   response.on('close', () => gone.abort())
   const deliveries = news.listen({ signal: AbortSignal.any([closing.signal, gone.signal]) })
   response.writeHead(200, { 'Content-Type': 'text/event-stream', Connection: 'close' }).flushHeaders()
-  // Without a message, one was lost: the map has the truth.
+  // No message means that one was lost; the map is the source of truth.
   for await (const { message = { left: stock.get('bolts') } } of deliveries) {
     response.write(`data: ${JSON.stringify(message)}\n\n`)
   }

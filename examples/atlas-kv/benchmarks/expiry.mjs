@@ -1,7 +1,7 @@
-// How long the event loop is busy while many keys of Atlas KV expire at one moment: `node examples/atlas-kv/benchmarks/expiry.mjs [KEYS]` on a built
-// package, a million keys by default. Every node of a cluster does the same at that entry of the log, so one state machine is enough. It
-// prints the longest turn from the entry until the memory of all keys is free: by the clock, and in processor time of this process, which
-// other programs don't lengthen, but the threads of the garbage collector do.
+// How long the event loop is blocked when many Atlas KV keys expire at once: `node examples/atlas-kv/benchmarks/expiry.mjs [KEYS]` on a
+// built package, a million keys by default. Every node does the same work at that log entry, so one state machine is enough. Prints the
+// longest turn between the entry and the moment all keys are freed, in wall-clock time and in this process's CPU time. Other programs don't
+// add to the CPU time, but garbage collector threads do.
 import { KvStateMachine } from '../dist/state-machine/kv-state-machine.js'
 
 const count = Number(process.argv[2] ?? 1_000_000)

@@ -1,6 +1,6 @@
-// What large values cost: `node examples/atlas-kv/benchmarks/large-values.mjs [SECONDS]` on a built package. Three nodes in processes of
-// their own, new ones for each row. One client writes small values to the leader, one after the other; in most rows a second one writes
-// large values in the same way. Each figure has its ratio to the first row of its table.
+// What large values cost: `node examples/atlas-kv/benchmarks/large-values.mjs [SECONDS]` on a built package. Each row gets three fresh node
+// processes. One client writes small values to the leader, one at a time; in most rows a second client writes large values the same way.
+// Each figure is shown with its ratio to the first row of its table.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ const WARM_UP_MS = 1_500
 const seconds = Number(process.argv[2] ?? 5)
 if (!(seconds > 0)) throw new Error('usage: node large-values.mjs [SECONDS]')
 
-/** Resolves with how long each write took that began after the warm-up, ms, in rising order. */
+/** Resolves with the duration of each write that started after the warm-up, in ms, in ascending order. */
 async function write(port, key, bytes) {
   const client = await RespClient.connect(port)
   const [value, times, from] = ['v'.repeat(bytes), [], performance.now() + WARM_UP_MS]
@@ -72,6 +72,6 @@ await show('small values only', [
   ['--max-value 7mb', '7mb', 0],
 ])
 await show(
-  'beside values of',
+  'alongside values of',
   [1, 2, 7].map((size) => [`${size} MB`, '7mb', size * MB]),
 )

@@ -1,7 +1,7 @@
-// What Atlas KV answers when clients ask for more than it can do: `node examples/atlas-kv/benchmarks/overload.mjs [SECONDS]` on a built package.
-// Three nodes in processes of their own, and 50 clients on one of them. First each client has 20 SETs under way: what is answered then is
-// what the cluster can take. Then the clients send 1, 3 and 10 times as much, whether or not they are answered; and at last each has 1,000
-// under way at all times. It prints, for each second: OK within 5 seconds, OK later, refused (not applied), and outcome unknown.
+// How Atlas KV responds to overload: `node examples/atlas-kv/benchmarks/overload.mjs [SECONDS]` on a built package. Three node processes,
+// with 50 clients on one of them. First each client keeps 20 SETs in flight, which measures the cluster's capacity. Then the clients send
+// 1, 3 and 10 times that rate without waiting for replies, and finally each keeps 1,000 in flight. Prints, per second: OK within 5 seconds,
+// OK later, refused (not applied), and outcome unknown.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createConnection } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -14,7 +14,7 @@ import { NodeProcess } from '../dist/tools/node-process.js'
 const CLIENTS = 50
 const IN_TIME_MS = 5_000
 const TICK_MS = 20
-/** Each phase begins to count when its queues are what they stay. */
+/** Each phase starts counting once its queues have reached a steady state. */
 const WARM_UP_MS = 7_000
 const seconds = Number(process.argv[2] ?? 10)
 
@@ -61,7 +61,7 @@ class Client {
   }
 }
 
-/** What 50 clients are answered for each second. `drive` makes them send, and returns what ends that. */
+/** The replies that 50 clients get per second. `drive` starts them sending and returns a function that stops them. */
 async function phase(port, drive) {
   const clients = Array.from({ length: CLIENTS }, (_, i) => new Client(port, i))
   const end = drive(clients)

@@ -1,5 +1,5 @@
-// Runs a program of dist. On a clone where nothing was built yet, as after `npm ci`, that is done first. An installed package has
-// all of it, and nothing to build it with.
+// Runs a program from dist. In a clone that hasn't been built yet, as after `npm ci`, it builds first. An installed package is already
+// built and has no build tools.
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -8,8 +8,8 @@ const root = new URL('../../../', import.meta.url)
 const ensure = fileURLToPath(new URL('scripts/ensure.mjs', root))
 
 /**
- * Node.js opens all files that a program imports at once. In parts they need fewer descriptors, of which a system may allow few to a server.
- * It takes longer, so the others do without. Joined programs have few files.
+ * Node.js opens all of a program's imports at once. Loading them in parts needs fewer descriptors, which may be scarce on a server. It is
+ * slower, so the other programs skip it. Bundled programs have few files.
  */
 const SERVERS = ['main', 'raft-example']
 export const PARTS = ['helios-raft', 'helios-raft/tcp', 'helios-raft/files', 'helios-raft/wal', 'helios-raft/level']
@@ -23,7 +23,7 @@ export async function run(name) {
   else await runProgram(compiled, isClone && SERVERS.includes(name) ? PARTS : [])
 }
 
-/** In a package the files of `dist` lead to the joined ones. */
+/** In a package, the files in `dist` forward to the bundled ones. */
 async function joinedInClone(name) {
   const { joinedProgram } = await import(new URL('../scripts/clone-programs.mjs', import.meta.url))
   return joinedProgram(name)
@@ -39,7 +39,7 @@ export async function runProgram(program, parts = []) {
 
 function build() {
   console.error('building what is missing ...')
-  // What it says is not the program's output.
+  // The build's output must not mix with the program's.
   const { status } = spawnSync(process.execPath, [ensure], { stdio: ['ignore', 2, 2] })
   if (status !== 0) process.exit(status ?? 1)
 }

@@ -1,8 +1,8 @@
-# One of three nodes on one machine. From this folder's parent, each in a terminal of its own:
+# One of three nodes on one machine. Run from this folder's parent, each in its own terminal:
 #   bin/helios-atlasd --config configs/cluster-node1.yaml
 #   bin/helios-atlasd --config configs/cluster-node2.yaml
 #   bin/helios-atlasd --config configs/cluster-node3.yaml
-# On three machines, bind_addr and the peers have their addresses, and security needs certificates or raft_secret_file.
+# On three machines, put their addresses in bind_addr and the peers, and add certificates or raft_secret_file to security.
 atlas:
   data_dir: "./data/node1"
   listen: "127.0.0.1:6379"

@@ -1,6 +1,6 @@
 # A single node. From this folder's parent: bin/helios-atlasd --config configs/default.yaml
-# What is behind a # is the default, unless it says otherwise. A flag or a variable wins over this file.
-# --check-config says what is wrong with it, --print-config shows what follows from it.
+# Commented-out values are the defaults, unless noted otherwise. Flags and environment variables override this file.
+# --check-config reports problems in it, and --print-config shows the resulting settings.
 atlas:
   data_dir: "./data/single"
   listen: "127.0.0.1:6379" # Redis clients; ":6379" for all interfaces, with a password and TLS
@@ -16,7 +16,7 @@ gateway:
   listen: "127.0.0.1:8080" # HTTP; "off" leaves it out, as it is without this line
 
 # security:
-#   requirepass_file: "./passwords" # none by default; these four neither
+#   requirepass_file: "./passwords" # no default, like the keys below
 #   tls_cert: "./node.crt"
 #   tls_key: "./node.key"
 #   tls_ca: "./ca.crt"

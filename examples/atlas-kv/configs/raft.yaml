@@ -1,9 +1,9 @@
-# One file for all nodes of a cluster. From this folder's parent, each in a terminal of its own:
+# One file for all nodes of a cluster. Run from this folder's parent, each in its own terminal:
 #   bin/helios-atlasd --config configs/raft.yaml --raft-node-id node1
 #   bin/helios-atlasd --config configs/raft.yaml --raft-node-id node2
 #   bin/helios-atlasd --config configs/raft.yaml --raft-node-id node3
-# Each has a directory of its own below data_dir and wal_dir. Nodes on the same machine have other ports, too: Redis clients
-# find them at 6379, 6380 and 6381, HTTP is at 8080, 8180 and 8280.
+# Each node gets its own directory under data_dir and wal_dir. Nodes on the same machine also get different ports: 6379, 6380 and 6381 for
+# Redis clients, and 8080, 8180 and 8280 for HTTP.
 cluster:
   nodes:
     - id: "node1"
@@ -17,7 +17,7 @@ raft:
   election_timeout: "150ms"
   heartbeat_interval: "50ms"
   snapshot_interval: "1000" # entries between two snapshots; with a unit it is time, as in "5m"
-  log_compaction_threshold: "10000" # entries that stay in the log behind a snapshot
+  log_compaction_threshold: "10000" # entries kept in the log after a snapshot is taken
 
 storage:
   data_dir: "./data"

@@ -14,7 +14,7 @@ USER node
 WORKDIR /data
 VOLUME /data
 EXPOSE 6379 7000 8080
-# Needs HTTP without TLS at port 8080. Where that isn't so, give the container another check.
+# Assumes plain HTTP on port 8080. Otherwise, give the container a different health check.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s \
   CMD ["node", "-e", "fetch('http://127.0.0.1:8080/healthz').then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
 CMD ["/app/helios-atlasd", "--data-dir=/data", "--listen=:6379", "--http=:8080"]

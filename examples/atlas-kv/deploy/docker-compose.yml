@@ -1,7 +1,7 @@
 # Three nodes of Atlas KV on this machine: `docker compose up -d` here or in the folder above. Nothing else is needed.
-# Redis clients find them at ports 6379, 6380 and 6381, HTTP at 8080, 8180 and 8280, on this machine only.
-# `COMPOSE_PROFILES=monitoring docker compose up -d` adds Grafana at port 3000, Prometheus at 9099 and Jaeger at 16686, and has the nodes
-# traced. By the flag --profile alone they would not be.
+# Redis is on ports 6379, 6380 and 6381, and HTTP on 8080, 8180 and 8280, reachable from this machine only.
+# `COMPOSE_PROFILES=monitoring docker compose up -d` adds Grafana on port 3000, Prometheus on 9099 and Jaeger on 16686, and turns on tracing
+# in the nodes. The --profile flag alone would not turn it on.
 x-image: &image
   build:
     context: ../../..
@@ -24,7 +24,7 @@ x-node: &node
   env_file: "monitoring/nodes.${COMPOSE_PROFILES:-alone}.env"
 
 services:
-  # Makes the secret that encrypts what the nodes say to each other, once.
+  # Generates, once, the secret that encrypts traffic between the nodes.
   secret:
     <<: *image
     command:
@@ -38,8 +38,8 @@ services:
     volumes:
       - secret:/secret
 
-  # --announce is where clients of this machine find the node. For clients on others, name this machine there, open the ports below to
-  # them, and set a password first.
+  # --announce is where clients on this machine find the node. For clients on other machines, set a password first, then put this machine's
+  # name there and open the ports below to them.
   helios-node1:
     <<: *node
     command: /app/helios-atlasd --raft-node-id=node-1 --raft-addr=helios-node1:7000 --announce=127.0.0.1:6379
@@ -58,7 +58,7 @@ services:
     ports: ["127.0.0.1:6381:6379", "127.0.0.1:8280:8080"]
     volumes: ["node3-data:/data", "secret:/secret:ro"]
 
-  # Not at 9090, where the samples of `configs` have the metrics of their first node.
+  # Not 9090, which the samples in `configs` use for the metrics of their first node.
   prometheus:
     image: prom/prometheus:v3.5.0
     profiles: [monitoring]
@@ -66,7 +66,7 @@ services:
     ports: ["127.0.0.1:9099:9090"]
     volumes: ["./monitoring:/etc/prometheus:ro", "prometheus-data:/prometheus"]
 
-  # Whoever reaches it may look at everything, without a password: so only this machine does.
+  # Anyone who can reach it can see everything without a password, so it listens on this machine only.
   grafana:
     image: grafana/grafana:12.3.1
     profiles: [monitoring]

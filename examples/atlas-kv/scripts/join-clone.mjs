@@ -1,10 +1,10 @@
-// Joins the programs of Atlas KV for those who start them from a clone. scripts/ensure.mjs runs it after a build.
+// Bundles the Atlas KV programs for running from a clone. scripts/ensure.mjs runs it after a build.
 import { rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { MARK } from './clone-programs.mjs'
 
 const dist = dirname(MARK)
-// What is compiled from now on may be missing in them.
+// Anything compiled after this point may be missing from the bundles.
 const began = new Date()
 rmSync(MARK, { force: true })
 try {

@@ -1,5 +1,5 @@
-// `npm run pack:atlas [-- DIRECTORY]`: packs Atlas KV into one file that `npm install -g` takes anywhere, without this clone and
-// without a registry. Everything that it needs is in the file, the library too, in the versions of the lockfile. Needs a built dist.
+// `npm run pack:atlas [-- DIRECTORY]`: packs Atlas KV into one file that `npm install -g` can install anywhere, without this clone or a
+// registry. The file contains all dependencies, including the library, at the lockfile's versions. Needs a built dist.
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, resolve, sep } from 'node:path'
@@ -12,7 +12,7 @@ import { joinPrograms, PROGRAMS } from './packed-programs.mjs'
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const source = join(root, 'examples/atlas-kv')
 const LIBRARY = 'helios-raft'
-/** What only a debugger, the next build or Jest reads. Programs that have Atlas inside want the types. */
+/** Files that only a debugger, the next build or Jest reads. Programs that embed Atlas need the types. */
 const NOT_RUN = /\.(map|tsbuildinfo|joined)$|dist[\\/]commonjs$/
 
 const manifestIn = (directory) => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))

@@ -1,16 +1,16 @@
-// The pages that go with a packed program: the links of a page still lead to the pages and files that are in the package, and the others
-// are plain text there, because nothing stands behind them.
+// The docs that ship with a packed program. Links to pages and files in the package keep working; all other links become plain text,
+// because their targets are missing.
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { LINK } from '../../../scripts/packed-library.mjs'
 
 /**
- * Copies the `docs` of the package and those of the library into one folder beside its README, and corrects the links of all.
+ * Copies the `docs` of the package and of the library into one folder next to its README, and fixes all their links.
  * @param places - `root`: of the clone; `source`: of the package in it; `stage`: where it is put together, its own files already
  */
 export function packDocs({ root, source, stage }) {
   for (const from of [root, source]) cpSync(join(from, 'docs'), join(stage, 'docs'), { recursive: true })
-  /** Where something of the clone lies in the package; null for what isn't in it. */
+  /** Where a file from the clone is in the package; null if it isn't included. */
   const placeOf = (path) => {
     const from = [source, root].find((directory) => isWithin(directory, path))
     if (from === undefined || (from === root && !isWithin(join(root, 'docs'), path))) return null

@@ -1,16 +1,14 @@
-// The programs of Atlas KV, each joined to a few files: more than half of the processor time of a start went into finding, reading and
-// linking 800 small ones.
+// Bundles each Atlas KV program into a few files: finding, reading and linking 800 small ones took more than half the CPU time of a start.
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { rolldown } from 'rolldown'
 import { FOLDER } from './clone-programs.mjs'
 import { failOnWarning, isPackage } from '../../../scripts/join-library.mjs'
 
-/** Those of bin. All other files of dist stay as they are, for programs that have Atlas inside. */
+/** The programs in bin. All other files in dist stay as they are, for programs that embed Atlas. */
 export const PROGRAMS = ['main', 'atlasctl', 'raft-example']
 /**
- * Packages that are joined too. They also stay in node_modules, with their licences. The rest has native code, or is loaded only when it
- * is needed.
+ * Packages that are bundled too. They also stay in node_modules, with their licences. The others have native code or are loaded on demand.
  */
 const JOINED = ['helios-raft', 'msgpackr', 'eventemitter3', 'yaml', 'hono', '@hono/node-server', 'prom-client']
 
@@ -24,7 +22,7 @@ export async function joinPrograms({ from, to }) {
     external: (id) => isPackage(id) && !JOINED.some(isOf(id)),
     onLog: failOnWarning,
   })
-  // Names of functions and classes may be part of what a program says.
+  // Function and class names may appear in a program's output.
   const dir = join(to, FOLDER)
   rmSync(dir, { recursive: true, force: true })
   await bundle.write({ dir, format: 'esm', keepNames: true })

@@ -1,7 +1,7 @@
-// atlasctl: what an operator does from outside of a server. `status`, `doctor`, `members`, `transfer-leader` and `snapshot`
-// look after a running cluster, and `backup` copies its state into a file. `restore` makes a data directory of such a file,
-// `recover` lets a survivor go on alone, `log` reads a log. Exit 2 for wrong usage, 1 for any other failure, with one
-// line. Each command loads only what it needs: people wait for it, and scripts call it in loops.
+// atlasctl, the operator's tool. `status`, `doctor`, `members`, `transfer-leader` and `snapshot` manage a running cluster, and `backup`
+// copies its state to a file. `restore` creates a data directory from such a file, `recover` lets a survivor continue alone, and `log`
+// reads a log. Exits with 2 for wrong usage and 1 for any other failure, printing one line. Each command loads only what it needs: people
+// wait for it, and scripts call it in loops.
 import { setTimeout as wait } from 'node:timers/promises'
 import { atlasctlHelp, resolveAtlasctlOptions } from './config/atlasctl-options.js'
 import type { BackupCommand } from './config/backup-options.js'
@@ -57,7 +57,7 @@ async function main(): Promise<void> {
     case 'del': {
       const { accessData } = await import('./tools/data-access.js')
       const { text, isThere } = await accessData(command)
-      // A terminal would obey what is in a value. A file or a program gets its bytes.
+      // A terminal would interpret control characters in a value. A file or a pipe gets the raw bytes.
       return conclude(process.stdout.isTTY ? oneLine(text.toString()) : text, isThere)
     }
     case 'bench': {
@@ -95,11 +95,11 @@ async function operate(command: OperatorCommand): Promise<void> {
   const { runOperatorCommand } = await import('./tools/operator.js')
   const { jsonText } = await import('./tools/status-text.js')
   const isWatching = command.command === 'status' && command.watch
-  // A command that only looks is ended by the signal itself, without a message.
+  // A read-only command is ended by the signal itself, without a message.
   const signal = ['status', 'doctor', 'members list'].includes(command.command) ? undefined : untilSignal()
   for (;;) {
     const { text, isHealthy } = await runOperatorCommand(command, signal).catch((error: unknown) => {
-      // A watch goes on, because the node may come back.
+      // A watch continues, because the node may come back.
       if (!isWatching || !(error instanceof Error)) throw error
       const text = oneLine(error.message)
       const isJson = command.command === 'status' && command.output === 'json'
@@ -113,7 +113,7 @@ async function operate(command: OperatorCommand): Promise<void> {
   }
 }
 
-/** Aborts when the process is told to end, so that no half of a file is left and a change that goes on is reported. */
+/** Aborts on a termination signal, so that no partial file is left and a change still in progress is reported. */
 function untilSignal(): AbortSignal {
   const abort = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {

@@ -1,4 +1,4 @@
-// Starts, stops and shows the three nodes of the quick start in the background: what scripts/start-cluster.sh and its neighbours call.
+// Starts, stops and shows the three quick-start nodes in the background. scripts/start-cluster.sh and its siblings call it.
 // They have the ports and the data of `npm start`, which is the same cluster in the foreground.
 import { join } from 'node:path'
 import { resolveAtlasctlOptions } from './config/atlasctl-options.js'
@@ -26,7 +26,7 @@ async function main(): Promise<void> {
   throw new UsageError(`${action === '' ? 'what is to be done' : `there is no ${quote(action)}`}? ${USAGE}`)
 }
 
-/** Those that run already go on. */
+/** Nodes that are already running are left alone. */
 async function start(): Promise<void> {
   const pids = await Promise.all(nodes.map(({ process: node }) => node.start()))
   for (const [at, { id, resp, http, process: node }] of nodes.entries()) {
@@ -39,7 +39,7 @@ async function stop(): Promise<void> {
   for (const [at, { id }] of nodes.entries()) say(`${id} ${hadRun[at] === true ? 'has ended' : "didn't run"}`)
 }
 
-/** As atlasctl shows it, by a node that runs. */
+/** As atlasctl shows it, from a running node. */
 async function status(): Promise<void> {
   const pids = await Promise.all(nodes.map(({ process: node }) => node.runningPid()))
   const one = nodes.find((_, at) => pids[at] !== null)

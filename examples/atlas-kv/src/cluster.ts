@@ -1,5 +1,5 @@
-// `npm start`: the three-node cluster of the quick start in the foreground. A node that is killed stays dead and the
-// others go on; all of them end with this process.
+// `npm start`: the three-node cluster of the quick start, in the foreground. A killed node stays down and the others
+// keep running; all of them exit with this process.
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseFlags, wantsHelp } from './config/flags.js'
@@ -18,7 +18,7 @@ const SERVER = relative('', fileURLToPath(new URL('../bin/helios-atlasd.js', imp
 /** How often this process checks whether its parent still runs. */
 const PARENT_CHECK_MS = 1_000
 
-/** A terminal that stands still must not keep this process from ending the nodes. */
+/** A stalled terminal must not keep this process from stopping the nodes. */
 const write = lineWriter(neverWait(process.stdout), ({ lines }) =>
   lineOf('', `${lines} lines left out: the terminal took none for too long`),
 )
@@ -59,7 +59,7 @@ async function main(): Promise<void> {
   }
   const onExit = (id: string, exit: { readonly code: number | null; readonly signal: string | null }): void => {
     if (ending) return
-    // A node that gives up by itself could not start or has lost its disk. The whole cluster ends then, so that it is
+    // A node that exits on its own could not start or has lost its disk. The whole cluster stops then, so that it is
     // noticed.
     if (exit.code !== null && exit.code !== 0) {
       print('', `${id} ended with status ${exit.code}; ending the others`)
@@ -67,7 +67,7 @@ async function main(): Promise<void> {
       return
     }
     const left = running.filter(({ node }) => !node.hasExited).length
-    const fate = left >= 2 ? 'the others go on' : 'without a majority nothing is written or read'
+    const fate = left >= 2 ? 'the others keep running' : 'without a majority nothing is written or read'
     print('', `${id} ended${exit.signal === null ? '' : ` by ${exit.signal}`} and stays down; ${fate}`)
     const spec = QUICK_START.find((each) => each.id === id)
     if (spec !== undefined) print('', `again: node ${SERVER} ${nodeFlags(spec, cluster).join(' ')}`)
@@ -85,7 +85,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** A second signal ends at once. */
+/** A second signal exits immediately. */
 function killAll(running: readonly Running[]): void {
   for (const { node } of running) void node.kill()
   process.exit(1)

@@ -37,11 +37,11 @@ export interface AuthorityOptions extends Validity {
 }
 
 export interface CertificateOptions extends Validity {
-  /** Named as `raft://<cluster>/<node>`. @defaultValue that of the authority; without one the DNS name stands for the node */
+  /** Named as `raft://<cluster>/<node>`. @defaultValue that of the authority; without one the DNS name identifies the node */
   readonly cluster?: string | undefined
-  /** Names and addresses by which clients reach the node, beside its id and this machine's own names. */
+  /** Names and addresses that clients use to reach the node, in addition to its id and this machine's own names. */
   readonly hosts?: readonly string[] | undefined
-  /** A private key to go on using, PEM. @defaultValue a new one */
+  /** An existing private key to reuse, PEM. @defaultValue a new one */
   readonly key?: string | undefined
 }
 
@@ -51,10 +51,10 @@ const AUTHORITY_DAYS = 3_650
 const NODE_DAYS = 365
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 const AUTHORITY_NAME = 'helios-certs authority'
-/** Every certificate has them: a node is also called from its own machine. */
+/** Every certificate includes them: a node is also reached from its own machine. */
 const OWN_HOSTS: readonly string[] = ['localhost', '127.0.0.1', '::1']
 
-/** A certificate authority of its own. @defaultValue of `notAfter`: ten years from now */
+/** A new, private certificate authority. @defaultValue of `notAfter`: ten years from now */
 export async function makeAuthority(options: AuthorityOptions = {}): Promise<KeyAndCertificate> {
   const key = await newKey()
   const organization = options.cluster === undefined ? [] : [{ O: [options.cluster] }]
@@ -74,7 +74,7 @@ export async function makeAuthority(options: AuthorityOptions = {}): Promise<Key
 }
 
 /**
- * A certificate for one node, to dial with and to answer with. It ends with its authority at the latest.
+ * A client and server certificate for one node. It expires no later than its authority.
  * @defaultValue of `notAfter`: a year from now
  */
 export async function issueCertificate(
@@ -110,7 +110,7 @@ export function clusterOf(authority: string): string | undefined {
   return new X509Certificate(authority).subjectName.getField('O')[0]
 }
 
-/** The hosts that a certificate was issued for, beside its node's id and the machine's own names. */
+/** The hosts that a certificate was issued for, other than its node's id and the machine's own names. */
 export function hostsOf(certificate: string, node: string): readonly string[] {
   const names = new X509Certificate(certificate).getExtension(SubjectAlternativeNameExtension)?.names.items ?? []
   return names

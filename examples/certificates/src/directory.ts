@@ -8,7 +8,7 @@ import { clusterOf, DAY_MS, hostsOf, issueCertificate, type KeyAndCertificate, m
 /** Its files are ca.crt and ca.key. */
 export const AUTHORITY = 'ca'
 
-/** What was asked for can't be done as it was asked: the message says what can. */
+/** The request can't be carried out as given; the message says what to do instead. */
 export class UsageError extends Error {}
 
 export interface Order {
@@ -30,7 +30,7 @@ export interface Made {
 }
 
 /**
- * Makes what was ordered, and tells what is in the directory then; the authority first.
+ * Creates what was requested, and returns what is in the directory afterwards, the authority first.
  * @throws UsageError when it can't be, before anything is written
  */
 export async function fillDirectory(order: Order): Promise<readonly Made[]> {
@@ -64,7 +64,7 @@ function readAuthority({ directory, cluster }: Order): KeyAndCertificate | null 
   if (!existsSync(certFile) && !existsSync(keyFile)) return null
   for (const file of [certFile, keyFile]) {
     if (!existsSync(file))
-      throw new UsageError(`${file} is missing: put it back, or begin anew in another directory by --out`)
+      throw new UsageError(`${file} is missing: put it back, or start over in another directory with --out`)
   }
   const authority = { cert: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') }
   const key = createPrivateKey(authority.key)
@@ -72,20 +72,22 @@ function readAuthority({ directory, cluster }: Order): KeyAndCertificate | null 
     !new X509Certificate(authority.cert).checkPrivateKey(key) ||
     key.asymmetricKeyDetails?.namedCurve !== 'prime256v1'
   ) {
-    throw new UsageError(`${keyFile} is not the P-256 key of ${certFile}: use another directory by --out`)
+    throw new UsageError(`${keyFile} is not the P-256 key of ${certFile}: use another directory with --out`)
   }
   if (endOf(authority.cert).getTime() < Date.now()) {
-    throw new UsageError(`the authority in ${certFile} has expired: make a new one in another directory by --out`)
+    throw new UsageError(`the authority in ${certFile} has expired: make a new one in another directory with --out`)
   }
   const own = clusterOf(authority.cert)
   if (cluster !== undefined && cluster !== own) {
     const has = own === undefined ? 'names no cluster' : `is for cluster ${own}`
-    throw new UsageError(`the authority in ${certFile} ${has}: leave --cluster out, or use another directory by --out`)
+    throw new UsageError(
+      `the authority in ${certFile} ${has}: leave --cluster out, or use another directory with --out`,
+    )
   }
   return authority
 }
 
-/** When it ends. */
+/** When it expires. */
 async function makeNode(
   { directory, days, newKeys }: Order,
   authority: KeyAndCertificate,
@@ -129,7 +131,7 @@ function endOf(certificate: string): Date {
   return new Date(new X509Certificate(certificate).validTo)
 }
 
-/** Fails when there is one. */
+/** Fails if the file exists. */
 function writeKey(file: string, text: string): void {
   writeFileSync(file, text, { mode: 0o600, flag: 'wx' })
 }

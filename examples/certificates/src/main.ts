@@ -1,4 +1,4 @@
-// The program helios-certs: certificates for a cluster by one command.
+// helios-certs: creates the certificates for a cluster with one command.
 import { join } from 'node:path'
 import { AUTHORITY, fillDirectory, type Made, type Order, UsageError } from './directory.js'
 import { HELP, resolveOptions } from './options.js'
@@ -27,11 +27,11 @@ function report({ directory }: Order, made: readonly Made[]): string {
   return `${directory}
 ${lines.join('\n')}
 
-Each node needs ca.crt and its own two files. ${file('ca.key')} stays away from them: who has it can make members.
+Each node needs ca.crt and its own two files. ${file('ca.key')} must stay off the nodes: anyone who has it can create members.
 
 In a program:
   new TcpTransport({ tls: { cert: { file: '${file(`${first}.crt`)}' }, key: { file: '${file(`${first}.key`)}' }, ca: { file: '${file('ca.crt')}' } } })
-Atlas KV, beside its other flags:
+Atlas KV, in addition to its other flags:
 ${starts.join('\n')}
 `
 }

@@ -1,4 +1,4 @@
-// The command line of helios-certs. Touches nothing.
+// The helios-certs command line. No I/O.
 import { isIP } from 'node:net'
 import { parseArgs } from 'node:util'
 import { AUTHORITY, type Order, UsageError } from './directory.js'
@@ -13,7 +13,7 @@ nodes and renews certificates; without --nodes it renews all.
 
   --nodes ID,ID,...     ids of the nodes
   --cluster ID          their clusterId, if the nodes are given one: certificates are then good for that cluster only
-  --hosts HOST,HOST,... names and addresses by which clients reach these nodes, beside their ids and localhost
+  --hosts HOST,HOST,... names and addresses by which clients reach these nodes, besides their ids and localhost
   --out DIR             the directory (default certs)
   --days N              how long the certificates of nodes last (default 365)
   --new-keys            replace the keys of these nodes, too
@@ -34,7 +34,7 @@ export function resolveOptions(argv: readonly string[]): Order | 'help' {
       throw new UsageError(`a node called ${node} can't have a certificate: use another id`)
   }
   const host = hosts?.find((name) => isIP(name) === 0 && !HOST.test(name))
-  if (host !== undefined) throw new UsageError(`${show(host)} is no host: use names and addresses without ports`)
+  if (host !== undefined) throw new UsageError(`${show(host)} is not a host: use names and addresses without ports`)
   if (cluster !== undefined && !ID.test(cluster)) {
     throw new UsageError(`--cluster is ${show(cluster)}: use 1 to 64 of A-Z a-z 0-9 . _ -`)
   }

@@ -1,5 +1,5 @@
-// Three processes elect the one that runs the jobs. Again and again it is killed, or paused until another one has taken over. Exits with 1 if a
-// run happened twice.
+// Three processes elect one to run the jobs. The elected one is repeatedly killed, or paused until another has taken over. Exits with 1 if
+// a run happened twice.
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -38,7 +38,7 @@ function start(id: string): void {
   processes.set(id, child)
 }
 
-/** Resolves with the first process, but not `except`, that has begun so many runs since the call. */
+/** Resolves with the first process other than `except` that has started that many runs since the call. */
 const busyProcess = (except?: string): Promise<string> =>
   new Promise((resolve) => {
     const counts = new Map<string, number>()
@@ -55,7 +55,7 @@ async function disturb(id: string, fault: string): Promise<void> {
   if (fault === 'pause') {
     child?.send('pause')
     await busyProcess(id)
-    // It goes on with whatever it was about to do.
+    // It continues with whatever it was about to do.
     child?.stdin?.write('.')
     return
   }

@@ -1,5 +1,5 @@
-// One process of the scheduler: `scheduler-main.js ID DIRECTORY MEMBERS`. The one that has the role begins the runs. A run writes its name
-// into a file, which stands for the world outside that a job changes.
+// One scheduler process: `scheduler-main.js ID DIRECTORY MEMBERS`. The process that holds the role starts the runs. A run writes its name
+// to a file, which represents a job's effect on the outside world.
 import { appendFileSync, readSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -13,7 +13,7 @@ const WORK_MS = 10
 const [id = '', directory = '', members = ''] = process.argv.slice(2)
 // Without its parent nobody could end this process.
 process.on('disconnect', () => process.exit())
-// Stands still with all that it has under way, as in a long garbage collection, until the parent writes something.
+// Freezes with all its work in progress, as in a long garbage collection, until the parent writes something.
 process.on('message', () => void readSync(0, new Uint8Array(1)))
 
 const cluster = await openCluster({
@@ -21,14 +21,14 @@ const cluster = await openCluster({
   members: JSON.parse(members) as Record<string, string>,
   directory,
   signals: true,
-  // How soon another process takes over: short, so that the story is.
+  // How soon another process takes over: short, to keep the example quick.
   aliveMs: 1_000,
   node: { ...presets.lan, logger: consoleLogger('error') },
 })
 cluster.lead('scheduler', async ({ signal }) => {
   for (; !signal.aborted; await wait(10)) {
     for (const [job, everyMs] of Object.entries(JOBS)) {
-      // To have the role is no permission: after a pause another process may have it, and this one hasn't heard of it. `once` asks.
+      // Holding the role is not enough: after a pause another process may hold it without this one knowing. `once` checks.
       const run = `${job} ${Math.floor(Date.now() / everyMs)}`
       await cluster.once(run, { forMs: 600_000 }, () => work(run))
     }

@@ -1,4 +1,5 @@
-// One process that wants the lock: `holder-main.js ID DIRECTORY MEMBERS`. What the lock protects is with the parent, which answers each write.
+// One process that wants the lock: `holder-main.js ID DIRECTORY MEMBERS`. The protected resource is in the parent, which answers each
+// write.
 import { once } from 'node:events'
 import { readSync } from 'node:fs'
 import { consoleLogger, presets } from 'helios-raft'
@@ -14,7 +15,7 @@ const cluster = await openCluster({
   members: JSON.parse(members) as Record<string, string>,
   directory,
   signals: true,
-  // How soon another process takes over: short, so that the story is.
+  // How soon another process takes over: short, to keep the example quick.
   aliveMs: 1_000,
   node: { ...presets.lan, logger: consoleLogger('error') },
 })
@@ -24,8 +25,8 @@ await cluster.lock('report').run(async ({ token }) => {
     await once(process, 'message')
   }
   await write(`by ${id}`)
-  // The whole process stands still, as in a long garbage collection, until the parent writes something. So it doesn't hear that its signal
-  // aborts, and no clock wakes it up.
+  // The whole process freezes, as in a long garbage collection, until the parent writes something. So it doesn't see its signal abort, and
+  // no timer wakes it.
   readSync(0, new Uint8Array(1))
   await write(`by ${id}, who woke up late`)
 })

@@ -1,5 +1,5 @@
-// Three processes and one lock. The first holder falls asleep, the second one gets the lock, and the late write of the first is refused by its
-// token. Exits with 1 if that write is taken.
+// Three processes and one lock. The first holder stalls, the second gets the lock, and the first one's late write is refused because of its
+// token. Exits with 1 if that write is accepted.
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'

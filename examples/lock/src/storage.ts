@@ -15,7 +15,7 @@ export class Storage {
     return this.#value
   }
 
-  /** Whether the write was taken. */
+  /** Whether the write was accepted. */
   write({ token, value }: Write): boolean {
     if (token < this.#newestToken) return false
     this.#newestToken = token

@@ -1,5 +1,5 @@
-// Three state machines, each with one fault that is easy to make, and the sentence that `simulate` and `testStateMachine` have for it
-// with their defaults. Exits with 1 unless both find all three, and nothing in the right one.
+// Three state machines, each with one common bug, and what `simulate` and `testStateMachine` report about it with their defaults. Exits
+// with 1 unless both find all three bugs, and nothing in the correct machine.
 import fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { simulate, testStateMachine, type WorkloadStep } from 'helios-raft/testing'
@@ -9,7 +9,7 @@ interface Change {
   readonly by: number
 }
 
-/** Counts things by name. This one is right. */
+/** Counts things by name. This one is correct. */
 class Stock implements StateMachine<Change, number> {
   items = new Map<string, number>()
 
@@ -35,7 +35,7 @@ class RestoresNothing extends Stock {
   override async restore(): Promise<void> {}
 }
 
-/** `count` is in no snapshot, and in no answer either. */
+/** `count` is missing from snapshots, and never appears in a result. */
 class ForgetsCount extends Stock {
   count = 0
   override apply = ({ item, by }: Change): number => {

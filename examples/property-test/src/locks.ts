@@ -1,4 +1,4 @@
-// Replicated locks that end by themselves: one correct state machine, and three that only look correct.
+// Replicated locks that expire: one correct state machine, and three that only look correct.
 import type { ApplyContext, StateMachine } from 'helios-raft'
 
 export interface Acquire {
@@ -49,7 +49,7 @@ export class Locks implements StateMachine<Acquire, Token> {
   }
 }
 
-/** Asks the clock of its own machine, which differs on each machine. */
+/** Reads the local clock, which differs between machines. */
 export class LocksByWallClock extends Locks {
   readonly #wallClock: () => number
 
@@ -63,7 +63,7 @@ export class LocksByWallClock extends Locks {
   }
 }
 
-/** After a restart from a snapshot, tokens begin again at 1. */
+/** After a restart from a snapshot, tokens start again at 1. */
 export class LocksWithoutToken extends Locks {
   override snapshot(): AsyncIterable<Uint8Array> {
     return linesOf([0, ...this.sorted()])

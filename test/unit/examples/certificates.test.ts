@@ -119,7 +119,7 @@ describe('helios-certs', () => {
   it.each([
     [['--nodes', '../node'], `"../node" can't be the id of a node`],
     [['--nodes', 'ca'], `a node called ca can't`],
-    [['--nodes', 'a', '--hosts', 'b:80'], '"b:80" is no host'],
+    [['--nodes', 'a', '--hosts', 'b:80'], '"b:80" is not a host'],
     [['--nodes', 'a', '--days', '0'], '--days is "0"'],
     [['--nodes', 'a', '--cluster', 'a/b'], '--cluster is "a/b"'],
     [['--node', 'a'], "Unknown option '--node'"],

@@ -1,10 +1,10 @@
-# Three nodes of Atlas KV. First the secret that encrypts what they say to each other, then this file:
+# Three Atlas KV nodes. First create the secret that encrypts the traffic between them, then apply this file:
 #   kubectl create secret generic atlas-raft --from-literal=raft="$(openssl rand -base64 32)"
 #   kubectl apply -f atlas.yaml
 # Redis clients of the namespace connect to atlas-clients:6379. The image is made by ../Dockerfile.
 # They need no password and have no TLS until you add both: docs/how-to/secure-a-cluster.md, "Secrets as files".
 
-# The nodes find each other by it, also before they are ready: they wait for each other to become it.
+# The nodes find each other through this service, even before they are ready: they need each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -30,7 +30,7 @@ spec:
     - { name: redis, port: 6379 }
     - { name: http, port: 8080 }
 ---
-# One node at a time may be taken away by those who look after the machines.
+# Maintenance may evict one node at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -47,7 +47,7 @@ metadata:
   labels: { app: atlas }
 spec:
   serviceName: atlas
-  # The first three found the cluster. More join by themselves; take an odd number. Before there are fewer again, the last ones leave:
+  # The first three bootstrap the cluster. More join automatically; use an odd number. Before scaling down, remove the last ones:
   #   kubectl exec atlas-0 -- /app/atlasctl members remove atlas-3
   replicas: 3
   # All at once: the first node can't get ready alone.
@@ -57,13 +57,13 @@ spec:
   template:
     metadata:
       labels: { app: atlas }
-      # For a Prometheus that looks for them. With its operator, take a PodMonitor.
+      # For Prometheus service discovery. With the Prometheus operator, use a PodMonitor.
       annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8080", prometheus.io/path: /metrics }
     spec:
       # Kubernetes would set variables named after the services, which look like settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
-      # The pause of preStop, and up to five seconds in which the node hands over and answers what it has accepted.
+      # The preStop pause, plus up to five seconds for the node to hand over and answer the requests it has accepted.
       terminationGracePeriodSeconds: 15
       securityContext:
         runAsNonRoot: true
@@ -74,7 +74,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
-          # With three machines or more, take requiredDuringSchedulingIgnoredDuringExecution.
+          # With three or more machines, use requiredDuringSchedulingIgnoredDuringExecution.
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:

@@ -1,4 +1,4 @@
-# Each alert fires and ends: `promtool test rules alerts.test.yml`. One value a minute; `4x15` is 4 and then 15 times more the same.
+# Checks that each alert fires and resolves: `promtool test rules alerts.test.yml`. One value a minute; `4x15` is 4, repeated 15 more times.
 rule_files: [alerts.yml]
 evaluation_interval: 30s
 
@@ -37,7 +37,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, severity: critical, term: "3" }
             exp_annotations:
-              summary: "2 nodes of atlas lead in term 3: they belong to clusters that were founded apart, or a node runs on an old copy of its directory."
+              summary: "2 nodes of atlas lead in term 3: they belong to clusters that were created separately, or a node runs on an old copy of its directory."
               mend: "Stop writing. 'atlasctl doctor' says which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 6m
@@ -124,7 +124,7 @@ tests:
       - eval_time: 11m
         alertname: RaftVoterMissing
         exp_alerts: []
-  # RaftMemberBehind: one member stands still and catches up, one has entries on their way, and one has closed and is still listed.
+  # RaftMemberBehind: one member stalls and catches up, one has entries in flight, and one has closed and is still listed.
   - interval: 1m
     input_series:
       - { series: 'raft_peer_lag_entries{job="atlas",node="node-1",peer="node-2"}', values: "250x5 0x5" }
@@ -249,7 +249,7 @@ tests:
       - eval_time: 7m
         alertname: AtlasNodeAway
         exp_alerts: []
-  # AtlasCertificateEnds: it ends on 1970-01-11, and is replaced after five minutes by one of a year.
+  # AtlasCertificateEnds: it expires on 1970-01-11, and is replaced after five minutes by one that is valid for a year.
   - interval: 1m
     input_series:
       - {

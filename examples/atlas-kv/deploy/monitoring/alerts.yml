@@ -1,5 +1,5 @@
-# Alerts for Prometheus: `rule_files: [alerts.yml]`. One cluster is one `job`. `promtool test rules alerts.test.yml` tries each of them.
-# `summary` is what is wrong, `mend` the way out, and `page` says more: a page of the project. `atlasctl doctor` names the cause.
+# Alerts for Prometheus: `rule_files: [alerts.yml]`. One cluster is one `job`. `promtool test rules alerts.test.yml` tests each of them.
+# `summary` is the problem, `mend` is the fix, and `page` is the project page with details. `atlasctl doctor` finds the cause.
 groups:
   - name: raft
     rules:
@@ -16,7 +16,7 @@ groups:
         expr: count_values by (job) ("term", raft_term_current and raft_state == 2) > 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} nodes of {{ $labels.job }} lead in term {{ $labels.term }}: they belong to clusters that were founded apart, or a node runs on an old copy of its directory."
+          summary: "{{ $value }} nodes of {{ $labels.job }} lead in term {{ $labels.term }}: they belong to clusters that were created separately, or a node runs on an old copy of its directory."
           mend: "Stop writing. 'atlasctl doctor' says which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
@@ -49,7 +49,7 @@ groups:
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftVoterMissing
-        # By job, so that a change of the leader doesn't begin the two minutes again. A restart takes less, and so does a spare.
+        # By job, so that a leader change doesn't restart the two minutes. A restart takes less time, and so does promoting a spare.
         expr: max by (job) (raft_losses_borne < floor((raft_voters - 1) / 2)) >= 0
         for: 2m
         labels: { severity: warning }
@@ -59,8 +59,8 @@ groups:
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftMemberBehind
-        # Under load there are always some entries on their way, and they are no trouble. A member under repair has the next alert.
-        # One that is not heard has the alert above if it votes; if it doesn't, a deployment may have left it behind.
+        # Under load some entries are always in flight, which is fine. A member under repair is covered by the next alert.
+        # A silent voter is covered by the alert above; a silent non-voter may be left over from a deployment.
         expr: >-
           raft_peer_lag_entries > 100 and raft_peer_behind_seconds > 5 and raft_peer_last_contact_seconds < 30
           unless raft_peer_lost_entries > 0
@@ -119,7 +119,7 @@ groups:
           page: docs/how-to/watch-a-cluster.md#prometheus
 
       - alert: AtlasCertificateEnds
-        # For certificates that last only days, take less.
+        # Lower this for certificates that last only days.
         expr: atlas_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
@@ -128,7 +128,7 @@ groups:
           page: docs/how-to/secure-a-cluster.md#replace-what-gets-old-or-has-leaked
 
       - alert: AtlasMemoryFull
-        # A limit of 0 is none.
+        # 0 means no limit.
         expr: atlas_data_bytes / (atlas_data_limit_bytes > 0) > 0.9
         for: 5m
         labels: { severity: warning }

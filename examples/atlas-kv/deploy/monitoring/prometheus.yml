@@ -1,4 +1,4 @@
-# Of ../docker-compose.yml. For other machines change the targets; one job is one cluster.
+# Used by ../docker-compose.yml. For other machines, change the targets; one job is one cluster.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

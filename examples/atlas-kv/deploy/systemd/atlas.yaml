@@ -1,5 +1,5 @@
-# The settings of helios-atlasd.service: /etc/helios/atlas.yaml, the same file on all three machines. Each finds itself in the list by its
-# host name. The secret, the same on all of them, too:
+# Settings for helios-atlasd.service: /etc/helios/atlas.yaml, the same file on all three machines. Each finds itself in the list by its host
+# name. The secret must also be the same on all of them:
 #   openssl rand -base64 32 > /etc/helios/raft-secret && chown helios /etc/helios/raft-secret && chmod 600 /etc/helios/raft-secret
 cluster:
   nodes:

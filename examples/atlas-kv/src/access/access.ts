@@ -1,5 +1,5 @@
-// Who may do what: checks passwords, slows down who guesses them, and takes up changed files while the server runs. It
-// never shows a password. Without any password everybody may do everything, as in Redis.
+// Access control: checks passwords, slows down guessing, and reloads changed files while the server runs. It never
+// reveals a password. With no password configured, everyone may do everything, as in Redis.
 import type { Logger } from 'helios-raft'
 import type { PasswordSources } from '../config/password-options.js'
 import { errorText } from '../log/error-text.js'
@@ -9,29 +9,29 @@ import { type Credentials, DEFAULT_USER, readCredentials } from './credentials.j
 import { Guesses } from './guesses.js'
 import type { Identity } from './rights.js'
 
-/** How often the files are read again: events of file systems don't reach across networks and containers. */
+/** How often the files are reread: file system events don't cross networks and containers. */
 const LOOK_MS = 2_000
-/** Between two lines about wrong passwords. */
+/** Minimum time between two log lines about wrong passwords. */
 const QUIET_MS = 60_000
 const EVERYBODY: Identity = Object.freeze({ name: DEFAULT_USER, right: 'admin' })
 
-/** What a client shows. */
+/** The credentials that a client presents. */
 export interface Attempt {
   /** Without port. */
   readonly address: string
-  /** Null: the password alone tells who it is. */
+  /** Null: the password alone identifies the user. */
   readonly name: string | null
   readonly password: Uint8Array
 }
 
 export interface Refusal {
-  /** `crowded`: this address has tried so many that not even the right password is heard. */
+  /** `crowded`: this address has tried so many passwords that even the right one is refused. */
   readonly refused: 'wrong' | 'crowded'
-  /** When the client may be told; null for at once. Never rejects. */
+  /** When the client may get its answer; null for immediately. Never rejects. */
   readonly delay: Promise<void> | null
 }
 
-/** What signs a request, and whose rights the request then has. */
+/** A key that signs requests, and the user whose rights those requests get. */
 export interface SigningKey {
   readonly identity: Identity
   readonly key: Buffer
@@ -40,7 +40,7 @@ export interface SigningKey {
 interface AccessOptions {
   readonly sources: PasswordSources
   readonly logger: Logger
-  /** Before a wrong password is answered. @defaultValue 1000 */
+  /** Delay before a wrong password is answered. @defaultValue 1000 */
   readonly delayMs?: number | undefined
 }
 
@@ -51,12 +51,12 @@ export class Access {
   readonly #listeners = new Set<() => void>()
   #credentials: Credentials
   #wrong = 0
-  /** Those of them that the log has told. */
+  /** How many of them have been logged. */
   #toldWrong = 0
   #quietUntil = 0
   #timer: NodeJS.Timeout | null = null
   #isStopped = false
-  /** Why the files can't be used, as the log has it. */
+  /** Why the files can't be used, as last logged. */
   #problem = ''
 
   private constructor({ sources, logger, delayMs }: AccessOptions, credentials: Credentials) {
@@ -73,12 +73,12 @@ export class Access {
     return new Access(options, credentials)
   }
 
-  /** Whoever has shown no password yet; null when one is needed. */
+  /** The identity of a client that hasn't sent a password yet; null if one is required. */
   get guest(): Identity | null {
     return this.#credentials.list.length === 0 ? EVERYBODY : null
   }
 
-  /** In a time that doesn't depend on what is right. @param name - null: the password alone tells who it is */
+  /** Runs in constant time. @param name - null: the password alone identifies the user */
   check(name: string | null, password: Uint8Array): Identity | null {
     return this.#find(name, digestOf(password))
   }
@@ -94,12 +94,12 @@ export class Access {
     return this.#refuse(address, digest)
   }
 
-  /** How many wrong passwords clients have shown. */
+  /** How many wrong passwords clients have sent. */
   get wrongPasswords(): number {
     return this.#wrong
   }
 
-  /** False once the password by which a client came in is withdrawn. */
+  /** False once the password that a client logged in with is revoked. */
   accepts(identity: Identity): boolean {
     return identity === this.guest || this.#credentials.list.some((credential) => credential === identity)
   }
@@ -115,14 +115,14 @@ export class Access {
     return own === undefined ? null : { identity: own, key: await own.signingKey() }
   }
 
-  /** What a request may be signed with that says it is from that user. */
+  /** The keys that may sign a request claiming to be from that user. */
   keysOf(name: string): Promise<readonly SigningKey[]> {
     const own = this.#credentials.list.filter((credential) => credential.name === name)
     return Promise.all(own.map(async (identity) => ({ identity, key: await identity.signingKey() })))
   }
 
   /**
-   * The same as `logIn` for a request that is signed: whoever guesses passwords by signatures is slowed down, too.
+   * Like `logIn`, for a signed request: guessing passwords through signatures is slowed down too.
    * @param fits - whether that key made the signature
    */
   async recognize(
@@ -134,7 +134,7 @@ export class Access {
     return this.#refuse(address, digestOf(Buffer.from(signature)))
   }
 
-  /** From now on changed files are taken up, until `stop`. */
+  /** Reloads changed files from now until `stop`. */
   watch(): void {
     this.#isStopped = false
     if (!this.#credentials.canChange) return
@@ -163,7 +163,7 @@ export class Access {
     }
     this.#problem = ''
     const before = this.#credentials.list
-    // Who is known already stays the same object, by which `accepts` finds it.
+    // Known users keep the same object, which `accepts` looks for.
     const list = next.list.map((credential) => before.find((known) => known.equals(credential)) ?? credential)
     if (list.length === before.length && list.every((credential, at) => credential === before[at])) return
     this.#credentials = { ...next, list }
@@ -172,14 +172,14 @@ export class Access {
     for (const listener of this.#listeners) listener()
   }
 
-  /** A right password that isn't heard looks like a wrong one, so that nobody guesses faster by it. */
+  /** A right password that is refused looks like a wrong one, so that it can't speed up guessing. */
   #refuse(address: string, digest: Buffer): Refusal {
     if (this.#guesses.isCrowded(address)) return { refused: 'crowded', delay: null }
     this.#tell(address)
     return { refused: 'wrong', delay: this.#guesses.note(address, digest) }
   }
 
-  /** Tells of the first wrong password at once, and of further ones together. No names: people mistake the one for the other. */
+  /** Logs the first wrong password at once and later ones in batches. No user names: people type their password there by mistake. */
   #tell(address: string): void {
     this.#wrong += 1
     const now = performance.now()
@@ -189,7 +189,7 @@ export class Access {
     this.#quietUntil = now + QUIET_MS
   }
 
-  /** Looks at all of them, whichever is right. */
+  /** Checks all of them, even after a match. */
   #find(name: string | null, digest: Buffer): Identity | null {
     let found: Credential | null = null
     for (const credential of this.#credentials.list) {

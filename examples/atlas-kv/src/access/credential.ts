@@ -1,4 +1,4 @@
-// A password and whose it is. The password can't be read from outside, so that no log, status or error shows it by
+// A password and its owner. The password can't be read from outside, so that no log, status or error reveals it by
 // accident.
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { Identity, Right } from './rights.js'
@@ -28,12 +28,12 @@ export class Credential implements Identity {
     return this.name === other.name && this.right === other.right && this.hasDigest(other.#digest)
   }
 
-  /** Whether another user has the same password, so that the password alone wouldn't tell who it is. */
+  /** Whether another user has the same password, so that the password alone wouldn't identify the user. */
   collidesWith(other: Credential): boolean {
     return this.name !== other.name && this.hasDigest(other.#digest)
   }
 
-  /** Made when it is first needed. */
+  /** Derived on first use. */
   signingKey(): Promise<Buffer> {
     return (this.#signingKey ??= signingKeyOf(this.#password))
   }

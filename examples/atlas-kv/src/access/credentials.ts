@@ -1,5 +1,5 @@
-// All passwords that are accepted now, from the flags, the environment and the files behind them. No message here shows
-// a password, or a word that may be one.
+// All currently accepted passwords, from flags, the environment and the files they name. No message here includes a
+// password, or a word that may be one.
 import {
   PASSWORD_FILE_FLAG,
   passwordProblem,
@@ -11,9 +11,9 @@ import { Credential } from './credential.js'
 import { type Right, RIGHTS } from './rights.js'
 import { readSecretFile, type SecretFile } from './secret-file.js'
 
-/** Whoever shows the password of --requirepass, as in Redis. */
+/** The user of the --requirepass password, as in Redis. */
 export const DEFAULT_USER = 'default'
-/** Each is compared with every password that a client sends. */
+/** Each one is compared with every password that a client sends. */
 const MAX_CREDENTIALS = 1_000
 /** HTTP ends the name at a colon, and # begins a comment. */
 const NAME = /^(?!#)[!-9;-~]{1,64}$/
@@ -22,7 +22,7 @@ export interface Credentials {
   /** The first with the right `admin` is the one that this node itself uses. */
   readonly list: readonly Credential[]
   readonly warnings: readonly string[]
-  /** Whether a file behind them can change. */
+  /** Whether any of them comes from a file that can change. */
   readonly canChange: boolean
 }
 

@@ -1,7 +1,7 @@
-// Slows down whoever tries passwords, and nobody else. A wrong password is answered after a second; the right one at
-// once. An address that has tried many different ones within that second is heard again when it is over. Only those who
-// came in from there before are heard meanwhile: behind a proxy or on one machine, a stranger must not lock them out.
-// All that is remembered is bounded.
+// Slows down password guessing without affecting anyone else. A wrong password is answered after a second, the right
+// one at once. An address that has tried many different passwords within that second is refused until it is over,
+// except for users who have logged in from there before: behind a proxy or on one machine, a stranger must not lock
+// them out. Memory use is bounded.
 import { setTimeout as wait } from 'node:timers/promises'
 
 const DELAY_MS = 1_000
@@ -10,7 +10,7 @@ const MAX_GUESSES = 16
 /** Addresses that are told apart; all further ones count as one. */
 const MAX_ADDRESSES = 4_096
 const OTHERS = 'others'
-/** Pairs of an address and a user who came in from there; the longest unseen is forgotten. */
+/** Pairs of an address and a user who logged in from it; the least recently seen is dropped. */
 const MAX_FAMILIAR = 10_000
 
 export class Guesses {
@@ -30,7 +30,7 @@ export class Guesses {
     return (this.#addresses.get(this.#keyOf(address))?.size ?? 0) >= MAX_GUESSES
   }
 
-  /** Whether a user who shows the right password is heard. */
+  /** Whether a user with the right password is let in. */
   admits(address: string, name: string): boolean {
     const pair = `${networkOf(address)} ${name}`
     if (!this.#familiar.delete(pair) && this.isCrowded(address)) return false
@@ -41,9 +41,9 @@ export class Guesses {
   }
 
   /**
-   * Notes a wrong password. The same one again is no new guess: an application with an old password must not lock out
-   * its neighbours.
-   * @returns when the client may be told
+   * Records a wrong password. Repeating the same one is not a new guess: an application with an old password must not
+   * lock out its neighbours.
+   * @returns when the client may get its answer
    */
   note(address: string, digest: Buffer): Promise<void> {
     const key = this.#keyOf(address)
@@ -66,7 +66,7 @@ export class Guesses {
   }
 }
 
-/** Of IPv6 the first half, because a client has all addresses with the same one. */
+/** For IPv6, the first half only, because one client owns all addresses with that prefix. */
 function networkOf(address: string): string {
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(address)?.[1]
   if (mapped !== undefined || !address.includes(':')) return mapped ?? address

@@ -1,4 +1,4 @@
-// What a client may do. Each right contains the ones before it: who may write may read, and `admin` is everything.
+// What a client may do. Each right includes the ones before it: writers may read, and `admin` may do everything.
 
 export type Right = 'read' | 'write' | 'admin'
 

@@ -1,14 +1,14 @@
-// Reads a file of secrets as people save them: with a byte order mark, with Windows line ends, with empty lines. No
-// message shows what is in it.
+// Reads a secrets file however it was saved: with a byte order mark, Windows line endings or empty lines. No message
+// reveals its contents.
 import { StartError } from '../config/usage-error.js'
 import { readWhole } from '../config/whole-file.js'
 import { reasonOf } from '../node/start-error.js'
 
-/** More than a thousand users need. */
+/** Enough for more than a thousand users. */
 const MAX_BYTES = 256 * 1024
 
 interface SecretLine {
-  /** From 1 on, as editors count. */
+  /** 1-based, as in editors. */
   readonly number: number
   readonly text: string
 }
@@ -20,11 +20,11 @@ export interface SecretFile {
   readonly lines: readonly SecretLine[]
   /** Everybody on this machine can read it. */
   readonly isPublic: boolean
-  /** False for a pipe, which gives its content once. */
+  /** False for a pipe, which can be read only once. */
   readonly isLasting: boolean
 }
 
-/** @param flag - that names the file. Rejects with StartError. */
+/** @param flag - the flag that names the file. Rejects with StartError. */
 export async function readSecretFile(path: string, flag: string): Promise<SecretFile> {
   const where = `${flag} ${JSON.stringify(path)}`
   const { bytes, isPublic, isLasting } = await readWhole(path, MAX_BYTES).catch((cause: unknown) => {

@@ -1,5 +1,5 @@
-// The key that signs requests between nodes, made of a password. It is slow to make on purpose: whoever sees a signed
-// request can try passwords on it at home, and each try costs as much.
+// The key that signs requests between nodes, derived from a password. Deriving it is slow on purpose: anyone who sees a
+// signed request can try passwords against it offline, and each attempt costs as much.
 import { scrypt } from 'node:crypto'
 
 const KEY_BYTES = 32

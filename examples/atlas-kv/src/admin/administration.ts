@@ -1,5 +1,5 @@
-// What an operator may ask of a running node, over RESP and HTTP alike: who the members are, and the calls that change
-// them. It adds patience and checks to RaftNode's public calls, and keeps no state but a little about snapshots.
+// Operator requests to a running node, over both RESP and HTTP: listing and changing the members. It adds retries and
+// checks to RaftNode's public calls, and keeps no state except a little about snapshots.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Member, MembershipOptions, MemberSpec, RaftNode, SnapshotMeta } from 'helios-raft'
 import { isRaftError, RaftError } from 'helios-raft'
@@ -65,9 +65,9 @@ export class Administration {
   }
 
   /**
-   * The members as the leader sees them, because only the leader knows how far the others are. If it can't be asked: as
-   * this node sees them.
-   * @param wasForwarded - another node takes us for the leader and passed this on; it is not passed on again
+   * The members as the leader sees them, because only the leader knows their progress. If it can't be reached: as this
+   * node sees them.
+   * @param wasForwarded - another node thinks we are the leader and forwarded this; it is not forwarded again
    */
   async members(wasForwarded = false): Promise<ClusterView> {
     const { id, role, leader } = this.#node.status()
@@ -91,7 +91,7 @@ export class Administration {
     return { member: member ?? { ...spec, suffrage: spec.suffrage ?? 'voter' }, isNew }
   }
 
-  /** A node that isn't up is added and gets no vote: nobody may take that for a refusal, after which nothing has changed. */
+  /** A node that is down is added without a vote. That must not look like a refusal, which would mean that nothing changed. */
   async #throwHalfDone(error: unknown, added: string | null): Promise<never> {
     if (added === null || !isRaftError(error, 'RAFT_TIMEOUT') || error.outcome === 'unknown') throw error
     const isIn = await this.#reach().then(
@@ -134,7 +134,7 @@ export class Administration {
 
   /**
    * Moves leadership to that voter, or to the best one. A follower asks the leader over HTTP, if it knows where.
-   * @param wasForwarded - another node takes us for the leader and passed this on; it is not passed on again
+   * @param wasForwarded - another node thinks we are the leader and forwarded this; it is not forwarded again
    * @returns who leads then. @throws HttpError, RaftError
    */
   async transfer(to: string | undefined, wasForwarded = false): Promise<string | null> {
@@ -176,7 +176,7 @@ export class Administration {
     if (this.#find(id) === null) throw new HttpError(404, 'NOT_FOUND', `'${id}' is not a member of this cluster`)
   }
 
-  /** Proves that there is a leader with a quorum, and brings this node's view of the membership up to date. */
+  /** Confirms that there is a leader with a quorum, and brings this node's view of the membership up to date. */
   async #reach(): Promise<void> {
     try {
       await this.#node.read(() => undefined)

@@ -1,11 +1,11 @@
-// Passes a request that only the leader can serve on to it over HTTP, once. Its refusal becomes an error here. The request
-// is this node's own: what a client has shown stays here.
+// Forwards a leader-only request to the leader over HTTP, once. A refusal becomes an error here. The request is made in this node's own
+// name: the client's credentials are not forwarded.
 import { addressOf } from '../config/values.js'
 import type { NodeClient } from '../doors/node-client.js'
 import { tlsReason } from '../doors/outbound.js'
 import { type ErrorStatus, HttpError } from './http-error.js'
 
-/** Set on a request that was passed on, so that it is not passed on again. */
+/** Set on a forwarded request, so that it is not forwarded again. */
 export const FORWARDED_BY = 'X-Forwarded-By'
 /** A leader answers within an election timeout; a dead node never does. */
 const TIMEOUT_MS = 30_000
@@ -48,7 +48,7 @@ export async function askLeader({
     answer = JSON.parse(told.text)
   } catch (error) {
     const reason = tlsReason(error)
-    // Nothing was asked then.
+    // No request was sent in that case.
     if (reason !== null) throw new HttpError(503, 'RAFT_NOT_LEADER', `the leader can't be asked at ${http}: ${reason}`)
     throw new HttpError(504, 'RAFT_TIMEOUT', `the leader at ${http} did not answer`, 'unknown')
   }

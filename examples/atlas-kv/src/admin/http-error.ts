@@ -1,4 +1,4 @@
-// Errors as HTTP answers: one JSON shape, and a status that tells what is known of the outcome. 504 means that the
+// Errors as HTTP responses: one JSON shape, and a status that says what is known about the outcome. 504 means that the
 // write may have taken effect; every other error status means that it did not (H36).
 import type { RaftError } from 'helios-raft'
 import { isRaftError } from 'helios-raft'
@@ -33,7 +33,7 @@ export function badRequest(message: string): HttpError {
   return new HttpError(400, 'BAD_REQUEST', message)
 }
 
-/** Any error as an HttpError. An unexpected error shows nothing of itself. */
+/** Any error as an HttpError. An unexpected error reveals no details. */
 export function httpErrorOf(error: unknown): HttpError {
   if (error instanceof HttpError) return error
   if (!isRaftError(error)) return new HttpError(500, 'INTERNAL', 'internal error; see the log of this node')

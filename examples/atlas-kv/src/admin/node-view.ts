@@ -1,9 +1,9 @@
-// The members of a cluster as one node sees them: what the membership says of each member, and, on the leader, how far
-// each of them is. Pure.
+// The members of a cluster as one node sees them: what the membership says about each, and, on the leader, each one's
+// progress. Pure.
 import type { Configuration, Member, RaftStatus } from 'helios-raft'
 import { addressesOf } from '../node/addresses.js'
 
-/** One member. Numbers that this node can't know are null: only a leader follows the others. */
+/** One member. Numbers that this node can't know are null: only a leader tracks the others. */
 export interface NodeView {
   readonly id: string
   /** Where Raft dials it. */
@@ -25,7 +25,7 @@ export interface NodeView {
   /** Entries that it lacks; 0 when it has caught up. */
   readonly lag: number | null
   readonly lastContactMs: number | null
-  /** How long a message from the leader to it and back takes. */
+  /** Round-trip time from the leader. */
   readonly roundTripMs: number | null
 }
 

@@ -1,4 +1,4 @@
-// Asks the other members what they say of themselves, as atlasctl does: over HTTP, signed where there are passwords.
+// Asks the other members for their status, as atlasctl does: over HTTP, signed if there are passwords.
 import type { Member, RaftStatus } from 'helios-raft'
 import { addressOf } from '../config/values.js'
 import type { NodeClient } from '../doors/node-client.js'
@@ -9,7 +9,7 @@ interface Question {
   readonly signal: AbortSignal
 }
 
-/** A promise for each member that has told where its HTTP is. It rejects where the member doesn't answer. */
+/** A promise for each member that has announced an HTTP address. It rejects if the member doesn't answer. */
 export function otherStatuses(client: NodeClient): (question: Question) => readonly Promise<RaftStatus>[] {
   return ({ members, signal }) =>
     members.flatMap((member) => {
@@ -25,6 +25,6 @@ async function statusOf(
   const target = { address: addressOf(http, 'the address of a member'), id }
   const { status, text } = await client.ask(target, { method: 'GET', path: '/admin/status', signal })
   if (status !== 200) throw new Error(`${id} answered with HTTP ${status}`)
-  // The page looks at it before it uses it.
+  // The page validates it before use.
   return JSON.parse(text) as RaftStatus
 }

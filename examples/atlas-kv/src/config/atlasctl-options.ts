@@ -1,4 +1,4 @@
-// The command line of atlasctl: a command, a file, flags. Checked before anything is opened; touches nothing.
+// The atlasctl command line: a command, a file, flags. Validated before anything is opened; no I/O.
 import { nearest } from '../log/nearest.js'
 import {
   BACKUP_COMMANDS,
@@ -82,7 +82,7 @@ export function resolveAtlasctlOptions(
   return login === undefined ? command : { ...command, login }
 }
 
-/** Splits the command and its arguments from the flags and their values. Behind `--` there are no flags. */
+/** Splits the command and its arguments from the flags and their values. Nothing after `--` is a flag. */
 function separated(
   argv: readonly string[],
   specs: readonly FlagSpec[],

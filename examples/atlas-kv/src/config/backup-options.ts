@@ -1,4 +1,4 @@
-// The arguments of `atlasctl backup`, `restore` and `drill`. Checked before anything is opened; touches nothing.
+// The arguments of `atlasctl backup`, `restore` and `drill`. Validated before anything is opened; no I/O.
 import type { LogKind } from 'helios-raft/files'
 import type { CommandUsage, Flags } from './flags.js'
 import { booleanFlag, quote, valueFlag } from './flags.js'
@@ -15,7 +15,7 @@ export interface BackupCommand {
   readonly command: 'backup'
   /** Null: standard output. */
   readonly file: string | null
-  /** HTTP of the node to ask. */
+  /** HTTP address of the node to ask. */
   readonly node: Address
   readonly login?: Login | undefined
   /** Replaces `file` when it exists already. */
@@ -41,9 +41,9 @@ export interface RestoreCommand {
 
 export interface DrillCommand {
   readonly command: 'drill'
-  /** Null: a backup that is taken for it. */
+  /** Null: take a new backup for the drill. */
   readonly file: string | null
-  /** HTTP of the node to ask for one. */
+  /** HTTP address of the node to take it from. */
   readonly node: Address
   readonly login?: Login | undefined
 }
@@ -54,12 +54,12 @@ export const BACKUP_COMMANDS = {
   backup: {
     usage:
       'backup FILE | backup verify FILE   the state of a running cluster into a file, from any node; - for standard output',
-    flags: [ADDR, ...LOGIN_FLAGS, booleanFlag('force', 'replace FILE when it is there (default false)')],
+    flags: [ADDR, ...LOGIN_FLAGS, booleanFlag('force', 'replace FILE if it exists (default false)')],
   },
   restore: {
     usage: 'restore FILE     a new cluster of one node in an empty directory, from such a file',
     flags: [
-      valueFlag('data-dir', 'DIR', 'of the node that will be started; needed'),
+      valueFlag('data-dir', 'DIR', 'data directory of the new node; required'),
       valueFlag('raft-data-dir', 'DIR', 'where its log lies (default <data-dir>/raft)'),
       STORE_FLAG,
       valueFlag('node-id', 'ID', 'its --raft-node-id (default node-1)'),

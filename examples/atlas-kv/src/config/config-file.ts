@@ -1,5 +1,5 @@
-// What a configuration file says of each setting. Two shapes are known, one with a section `atlas`, one with `cluster`, `raft`, `storage`
-// and `api`; sections of both may stand in one file. Names come from the table of settings. It reads no disk.
+// Reads the settings from a configuration file. There are two layouts: one with an `atlas` section, and one with `cluster`, `raft`,
+// `storage` and `api`. A file may mix both. Names come from the settings table. No disk access.
 import { nearest } from '../log/nearest.js'
 import { configTextOf, LOST_CHARACTER } from './config-text.js'
 import { type ConfigEntry, type ConfigNode, configTreeOf, type Place } from './config-tree.js'
@@ -25,7 +25,7 @@ export interface NodeTable {
 
 export interface ConfigFile {
   readonly path: string
-  /** By the name of the setting. An empty text: the key is there, and has no value. */
+  /** By setting name. An empty string means that the key is present but has no value. */
   readonly values: ReadonlyMap<string, FileValue>
   readonly table: NodeTable | null
   readonly warnings: readonly string[]
@@ -34,7 +34,7 @@ export interface ConfigFile {
 
 const CLUSTER_NODES = 'cluster.nodes'
 
-/** The settings by each key that a file may have for them. */
+/** Maps each configuration key to its setting. */
 const KEYS: ReadonlyMap<string, Setting> = new Map(
   SETTINGS.flatMap((setting) => keysOf(setting).map((key) => [key, setting] as const)),
 )
@@ -43,10 +43,10 @@ const SECTIONS: ReadonlySet<string> = new Set(
   ALL_KEYS.flatMap((key) => key.split('.').map((_, at, parts) => parts.slice(0, at).join('.'))),
 )
 
-/** Spaces that YAML takes for letters. */
+/** Spaces that YAML treats as letters. */
 const FALSE_SPACE = /[\u00a0\u2000-\u200b\u202f\u205f\u2060\u3000\ufeff]/
 
-/** Of several keys for one of these the limit counts that is reached first. */
+/** If several keys set one of these, the limit that is reached first applies. */
 const EARLIEST_COUNTS: ReadonlyMap<string, (text: string) => number> = new Map([
   ['snapshot-threshold', (text: string) => parseCount(text) ?? Number.NaN],
   ['snapshot-interval', (text: string) => parseWrittenDuration(text) ?? Number.NaN],
@@ -69,7 +69,7 @@ class Reader {
   readonly #values = new Map<string, FileValue>()
   readonly #warnings: string[] = []
   readonly #problems: string[] = []
-  /** Keys that do nothing, by the reason. */
+  /** Keys that have no effect, grouped by reason. */
   readonly #idle = new Map<string, string[]>()
   #table: NodeTable | null = null
   #lines: readonly string[] = []
@@ -109,11 +109,11 @@ class Reader {
   #refuse({ line, column }: Place, text: string): void {
     const written = this.#lines[line - 1] ?? ''
     const space = FALSE_SPACE.exec(written)
-    const cause = written.startsWith('```') ? 'this line is of Markdown: remove it' : text
+    const cause = written.startsWith('```') ? 'this line is Markdown: remove it' : text
     if (space === null) this.#problems.push(`${this.#path}:${line}:${column}: ${cause}`)
     else
       this.#problems.push(
-        `${this.#path}:${line}:${space.index + 1}: this looks like a space but is another character, ${codeOf(space[0])}, as web pages have it: type it anew`,
+        `${this.#path}:${line}:${space.index + 1}: this looks like a space but is another character, ${codeOf(space[0])}, often copied from a web page: retype it`,
       )
   }
 
@@ -241,11 +241,11 @@ class Reader {
   }
 }
 
-/** Null for a text that can be what was meant. */
+/** Null if the text looks as intended. */
 function problemIn(text: string): string | null {
   if (text.trim() === '') return 'is empty: write a value, or remove the line'
   if (text.includes(LOST_CHARACTER))
-    return `holds a character that is no UTF-8, ${quote(text)}: save the file as UTF-8, and write the character anew`
+    return `contains a character that is not valid UTF-8, ${quote(text)}: save the file as UTF-8, and retype the character`
   if (/^[\u201c\u201d\u201e\u2018\u2019\u00ab\u00bb]/.test(text))
     return `begins with a typographic quote, ${quote(text)}: use " or '`
   if (/[\u0000-\u001f\u007f]/.test(text.replace(/\n$/, '')))

@@ -1,7 +1,7 @@
 // The text of a configuration file, in whatever encoding an editor or a shell has saved it. Lines end in \n afterwards.
 import { UsageError } from './usage-error.js'
 
-/** What stands in the place of bytes that are no UTF-8. In a comment it does no harm. */
+/** The replacement for bytes that aren't valid UTF-8. It is harmless in a comment. */
 export const LOST_CHARACTER = '\uFFFD'
 
 /** Throws UsageError. @param path - for messages */
@@ -13,7 +13,7 @@ export function configTextOf(bytes: Uint8Array, path: string): string {
   const zero = text.indexOf('\0')
   if (zero < 0) return text.replace(/\r\n?/g, '\n')
   const line = text.slice(0, zero).split('\n').length
-  throw new UsageError(`${path}:${line} holds a zero byte, so it is no text: is it the right file?`)
+  throw new UsageError(`${path}:${line} contains a zero byte, so it is not text: is it the right file?`)
 }
 
 /** By the byte order mark; without one, UTF-16 has a zero in every other byte of the first, plain characters. */

@@ -1,9 +1,9 @@
-// A YAML or JSON text as a tree of texts with their places. Every scalar is a text: what a number or a duration is, its setting knows,
-// so quotes make no difference. Anchors and merge keys are followed.
+// Parses YAML or JSON into a tree of strings with their positions. Every scalar is a string: each setting parses its own numbers and
+// durations, so quotes make no difference. Anchors and merge keys are resolved.
 import type { Node, Pair, YAMLError } from 'yaml'
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml'
 
-/** From 1 on, as editors count. */
+/** 1-based, as in editors. */
 export interface Place {
   readonly line: number
   readonly column: number
@@ -50,7 +50,7 @@ export function configTreeOf(text: string): ConfigTree {
     const at = placeOf(second.contents?.range?.[0] ?? 0)
     return {
       root: { kind: 'nothing', at },
-      problems: [{ at, text: 'a second document begins here, behind ---: keep one in a file' }],
+      problems: [{ at, text: 'a second document begins here, after ---: keep only one per file' }],
     }
   }
   return new Converter(placeOf).convert(first.contents)
@@ -75,7 +75,7 @@ class Converter {
     return { root, problems: this.#problems }
   }
 
-  /** @param near - the place of what has no place of its own */
+  /** @param near - the position to use for a node that has none of its own */
   #node(node: unknown, near: Place): ConfigNode {
     if (!isNode(node)) return { kind: 'nothing', at: near }
     const at = node.range ? this.#placeOf(node.range[0]) : near
@@ -113,7 +113,7 @@ class Converter {
         this.#problems.push({ at: key.at, text: `${name} is there twice, first in line ${known.at.line}: keep one` })
       else entries.set(name, { key: name, at: key.at, value })
     }
-    // What is written beside `<<` wins over what that brings in, and of several the first.
+    // Keys written next to `<<` override merged keys, and among merged keys the first wins.
     for (const node of merged) {
       if (node.kind !== 'map') continue
       for (const entry of node.entries) if (!entries.has(entry.key)) entries.set(entry.key, entry)
@@ -122,7 +122,7 @@ class Converter {
   }
 }
 
-/** In words for people who write such a file once a year. */
+/** Worded for people who write such a file once a year. */
 function textOfError({ code, message }: YAMLError): string {
   switch (code) {
     case 'TAB_AS_INDENT':
@@ -130,14 +130,14 @@ function textOfError({ code, message }: YAMLError): string {
     case 'BAD_DQ_ESCAPE':
       return 'a \\ in double quotes begins a code: use single quotes for a path with \\'
     case 'BAD_SCALAR_START':
-      return "a value can't begin with this character: put it into quotes"
+      return "a value can't begin with this character: put it in quotes"
     case 'BLOCK_AS_IMPLICIT_KEY':
     case 'MULTILINE_IMPLICIT_KEY':
-      return 'two names in one line, or a line that is indented too far: indent what belongs together alike, and put values with ": " into quotes'
+      return 'two names in one line, or a line that is indented too far: indent what belongs together alike, and put values with ": " in quotes'
     case 'BAD_INDENT':
       return 'this line is indented neither like the one above nor like what it belongs to: align it, or close the bracket before it'
     case 'UNEXPECTED_TOKEN':
-      return 'this is too much behind a value: put the whole value into quotes'
+      return 'unexpected text after a value: put the whole value in quotes'
     case 'RESOURCE_EXHAUSTION':
       return 'is nested too deeply'
     default:

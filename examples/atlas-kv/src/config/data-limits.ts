@@ -1,17 +1,17 @@
-// How much data a node takes: in all, and in one command.
+// How much data a node accepts: in total, and in one command.
 import { type Setting, setting } from './setting.js'
 import { UsageError } from './usage-error.js'
 import { sizeOf } from './values.js'
 
 export interface DataLimits {
-  /** For all keys and values, bytes; 0 for none, null for what the process has room for. */
+  /** For all keys and values, bytes; 0 for no limit, null for as much as the process has room for. */
   readonly maxMemoryBytes: number | null
   /** Largest command of the log, and so the largest value, bytes. */
   readonly maxValueBytes: number
 }
 
 const LEAST_VALUE_BYTES: number = 64 * 1024
-/** What every release takes from another node in one message, less room for headers. */
+/** The largest message that every release accepts from another node, minus room for headers. */
 export const MOST_VALUE_BYTES: number = 7 * 1024 * 1024
 
 export const DATA_LIMIT_SETTINGS: readonly Setting[] = [

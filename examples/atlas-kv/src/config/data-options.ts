@@ -1,4 +1,4 @@
-// The arguments of `atlasctl get`, `put`, `del` and `bench`. Checked before anything is asked; touches nothing.
+// The arguments of `atlasctl get`, `put`, `del` and `bench`. Validated before any request is sent; no I/O.
 import type { CommandUsage, Flags } from './flags.js'
 import { quote, valueFlag } from './flags.js'
 import { LOGIN_FLAGS, type Login } from './login-options.js'
@@ -19,7 +19,7 @@ export type DataCommand = Asked &
     | { readonly command: 'put'; readonly key: string; readonly value: string; readonly ttl: string | null }
   )
 
-/** `node` is an address of RESP. */
+/** `node` is a RESP address. */
 export interface BenchCommand extends Asked {
   readonly command: 'bench'
   readonly clients: number
@@ -36,8 +36,8 @@ const LIMITS = { clients: 1_000, seconds: 3_600, size: 1_000_000 } as const
 export const DATA_COMMANDS = {
   get: { usage: 'get KEY          prints its value; exit 1 when there is no such key', flags: FLAGS },
   put: {
-    usage: 'put KEY VALUE    behind -- a value may begin with a dash',
-    flags: [...FLAGS, valueFlag('ttl', 'TIME', 'the key expires after that, 5m for instance')],
+    usage: 'put KEY VALUE    after --, a value may begin with a dash',
+    flags: [...FLAGS, valueFlag('ttl', 'TIME', 'time until the key expires, such as 5m')],
   },
   del: { usage: 'del KEY          exit 1 when there is no such key', flags: FLAGS },
   bench: {
@@ -46,7 +46,7 @@ export const DATA_COMMANDS = {
       valueFlag('addr', 'HOST:PORT', 'RESP of a node (default 127.0.0.1:6379)'),
       ...LOGIN_FLAGS,
       valueFlag('clients', 'N', `connections, each with one request at a time (default ${BENCH.clients})`),
-      valueFlag('seconds', 'N', `of writes, and as long of reads (default ${BENCH.seconds})`),
+      valueFlag('seconds', 'N', `duration of the writes, and then of the reads (default ${BENCH.seconds})`),
       valueFlag('size', 'BYTES', `of a value (default ${BENCH.size})`),
       OUTPUT_FLAG,
     ],

@@ -13,7 +13,7 @@ export interface FlagSpec {
   readonly isSecret?: true
 }
 
-/** A command of a program: what --help says of it, and the flags that it takes. */
+/** A program's subcommand: its --help text and the flags that it takes. */
 export interface CommandUsage {
   readonly usage: string
   readonly flags: readonly FlagSpec[]
@@ -94,7 +94,7 @@ function checked(spec: FlagSpec, value: string | undefined): string {
   return String(isOn)
 }
 
-/** As people write it; null for what is neither. */
+/** Accepts the usual spellings; null if it is neither true nor false. */
 export function parseBoolean(text: string): boolean | null {
   if (/^(true|yes|on|1)$/i.test(text)) return true
   return /^(false|no|off|0)$/i.test(text) ? false : null
@@ -103,7 +103,7 @@ export function parseBoolean(text: string): boolean | null {
 /** @param previous - the flag before it, whose value may have had a space */
 function unexpected(word: string, previous: FlagSpec | null): UsageError {
   if (previous?.isSecret === true)
-    return new UsageError(`unexpected argument behind --${previous.name}: put a value with spaces into quotes`)
+    return new UsageError(`unexpected argument after --${previous.name}: put a value with spaces in quotes`)
   return new UsageError(`unexpected argument ${quote(word)}: every setting is a flag (see --help)`)
 }
 
@@ -121,7 +121,7 @@ export function quote(value: string): string {
   return JSON.stringify(value.length > QUOTED ? `${value.slice(0, QUOTED)}…` : value)
 }
 
-/** Whether a program that takes hardly any flags is asked for help. */
+/** Whether help was requested, for programs that take hardly any flags. */
 export function wantsHelp(args: readonly string[]): boolean {
   return args.some((word) => /^--?(help|h)$/.test(word))
 }

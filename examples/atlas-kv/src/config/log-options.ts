@@ -1,5 +1,4 @@
-// The arguments of `atlasctl log`: which directory, and which entries. Checked before anything is opened; touches
-// nothing.
+// The arguments of `atlasctl log`: which directory, and which entries. Validated before anything is opened; no I/O.
 import type { CommandUsage, Flags } from './flags.js'
 import { booleanFlag, quote, valueFlag } from './flags.js'
 import { UsageError } from './usage-error.js'
@@ -51,7 +50,7 @@ export function resolveLogCommand(words: readonly string[], flags: Flags): Verif
   const from = indexOf(flags, 'from')
   const to = indexOf(flags, 'to')
   if (from !== null && to !== null && from > to)
-    throw new UsageError(`--from ${from} is behind --to ${to}: exchange them`)
+    throw new UsageError(`--from ${from} is greater than --to ${to}: swap them`)
   return { command: 'log dump', directory, from, to, values: flags.get('values') === 'true' }
 }
 

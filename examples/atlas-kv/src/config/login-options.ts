@@ -1,10 +1,10 @@
-// How atlasctl gets into a cluster with passwords or TLS. Touches nothing.
+// How atlasctl connects to a cluster that has passwords or TLS. No I/O.
 import type { Flags, FlagSpec } from './flags.js'
 import { quote, valueFlag, variableOf } from './flags.js'
 import { PASSWORD_FILE_FLAG } from './password-options.js'
 import { UsageError } from './usage-error.js'
 
-/** What atlasctl shows of itself, and whom it believes. */
+/** The credentials that atlasctl presents, and the authority it trusts. */
 export interface Login {
   readonly user: string
   readonly password: string | { readonly file: string } | null
@@ -19,7 +19,7 @@ const [PASSWORD, PASSWORD_FILE, CA, USER] = ['requirepass', 'requirepass-file', 
 export const LOGIN_FLAGS: readonly FlagSpec[] = [
   valueFlag(PASSWORD_FILE, 'FILE', `the password is its first line (or ${variableOf(PASSWORD)})`),
   valueFlag(USER, 'NAME', 'whose password it is, of --users-file (default default)'),
-  valueFlag(CA, 'FILE', `asks by TLS; PEM of the authority of the nodes (or ${variableOf(CA)})`),
+  valueFlag(CA, 'FILE', `use TLS; PEM file of the nodes' authority (or ${variableOf(CA)})`),
 ]
 
 /** Undefined when nothing is given. Throws UsageError. */
@@ -30,7 +30,7 @@ export function loginOf(flags: Flags, environment: Environment): Login | undefin
   const text = flags.has(PASSWORD_FILE) ? null : (environment[variableOf(PASSWORD)] ?? null)
   if (text === '') throw new UsageError(`${variableOf(PASSWORD)} is set but empty: give it the password, or unset it`)
   const password = text ?? (file === null ? null : { file })
-  // The variables may be those of a server, which says by them which of its ports have TLS.
+  // The variables may be meant for a server, where they say which ports have TLS.
   const ports = environment[variableOf('tls-ports')]?.split(',').map((port) => port.trim())
   const ca = flags.get(CA) ?? (ports === undefined || ports.includes('http') ? given(CA) : null)
   const user = flags.get(USER)

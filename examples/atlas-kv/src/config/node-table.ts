@@ -1,4 +1,4 @@
-// What a list of nodes in a configuration file says of this node: its addresses, and its place among those that share a machine.
+// What a configuration file's node list says about this node: its addresses, and its position among the nodes on the same machine.
 // Without that, three nodes of one file would want the same ports and directories.
 import { join } from 'node:path'
 import { nearest } from '../log/nearest.js'
@@ -9,7 +9,7 @@ import { UsageError } from './usage-error.js'
 import type { Address, Peer } from './values.js'
 import { addressOf, formatAddress, isLoopback, peersOf } from './values.js'
 
-/** Between the HTTP ports of nodes on one machine, as `npm start` has them: the Raft ports may lie in between. */
+/** Distance between the HTTP ports of nodes on one machine, as in `npm start`: the Raft ports may fall in between. */
 const HTTP_STEP = 100
 
 /** Throws UsageError when the file doesn't tell which of its nodes this one is. */

@@ -1,4 +1,4 @@
-// Addresses that others than this machine can reach: refused for Raft without encryption, warned about for clients.
+// Addresses reachable from other machines: an error for unencrypted Raft, a warning for client ports.
 import type { SettingValues } from './setting-values.js'
 import { UsageError } from './usage-error.js'
 import type { Address } from './values.js'
@@ -8,7 +8,7 @@ import { formatAddress, isLoopback, isWildcard } from './values.js'
 export function checkRaftAddress(raft: Address, isAllowed: boolean, where: string): void {
   if (isLoopback(raft) || isAllowed) return
   throw new UsageError(
-    `${where} ${formatAddress(raft)} is open to the network without encryption: use 127.0.0.1, give it certificates or a secret (--tls-cert, --raft-secret-file), or add --insecure to accept that whoever reaches it can read and change everything`,
+    `${where} ${formatAddress(raft)} is open to the network without encryption: use 127.0.0.1, give it certificates or a secret (--tls-cert, --raft-secret-file), or add --insecure to accept that anyone who reaches it can read and change everything`,
   )
 }
 

@@ -1,5 +1,5 @@
-// The commands of atlasctl that look after a running cluster: status, doctor, members, transfer-leader, snapshot. Checked
-// before anything is asked; touches nothing.
+// The atlasctl commands that manage a running cluster: status, doctor, members, transfer-leader, snapshot. Validated before any request is
+// sent; no I/O.
 import type { CommandUsage, Flags } from './flags.js'
 import { booleanFlag, quote, valueFlag } from './flags.js'
 import { LOGIN_FLAGS, type Login } from './login-options.js'
@@ -9,14 +9,14 @@ import type { Address } from './values.js'
 import { addressOf } from './values.js'
 
 interface Asked {
-  /** HTTP of the node to ask. */
+  /** HTTP address of the node to ask. */
   readonly node: Address
   readonly login?: Login | undefined
 }
 
 interface StatusCommand extends Asked {
   readonly command: 'status'
-  /** Asked if nobody listens at `node`. Only where no address was given. */
+  /** The fallback if nothing listens at `node`. Set only if no address was given. */
   readonly resp?: Address
   readonly output: OutputForm
   /** Repeats it until the process is ended. */
@@ -79,7 +79,7 @@ export const OPERATOR_COMMANDS = {
     usage: 'transfer-leader [ID]   to that voter, or to the best one',
     flags: [ADDR, ...LOGIN_FLAGS],
   },
-  snapshot: { usage: 'snapshot         of the state of that node', flags: [ADDR, ...LOGIN_FLAGS] },
+  snapshot: { usage: 'snapshot         takes a snapshot on that node', flags: [ADDR, ...LOGIN_FLAGS] },
 } as const satisfies Record<string, CommandUsage>
 
 /** @param words - the command and its arguments. Throws UsageError. */

@@ -32,7 +32,7 @@ import { UsageError } from './usage-error.js'
 import type { Address, Peer } from './values.js'
 import { addressOf, countOf, durationOf, formatAddress, isWildcard, nodeIdOf } from './values.js'
 
-/** Settings that speak of other nodes. A user who gives one and gets no cluster is warned. */
+/** Settings that imply other nodes. A user who sets one and gets no cluster is warned. */
 const OF_CLUSTERS: readonly string[] = [
   'raft',
   'raft-node-id',
@@ -49,7 +49,7 @@ const OF_CLUSTERS: readonly string[] = [
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** As the library has them; undefined for its default. */
+/** As in the library; undefined for its default. */
 interface SnapshotOptions {
   readonly everyEntries: number | undefined
   readonly everyMs: number
@@ -68,9 +68,9 @@ export interface AtlasOptions extends DataLimits {
   readonly announced: Address | null
   /** Null: no HTTP. */
   readonly http: Address | null
-  /** Where metrics have a port of their own; null for nowhere. */
+  /** The separate metrics address; null if there is none. */
   readonly metrics: Address | null
-  /** Where this server is traced: also each message between the nodes. */
+  /** If this server is traced: also trace each message between the nodes. */
   readonly tracesMessages: boolean
   /** What the other nodes dial. */
   readonly raft: Address
@@ -78,9 +78,9 @@ export interface AtlasOptions extends DataLimits {
   readonly raftListen: Address
   /** The other nodes; empty for a cluster of one. */
   readonly peers: readonly Peer[]
-  /** HTTP or RESP addresses of members of the cluster to join; empty to found a cluster, or to go on in one. */
+  /** HTTP or RESP addresses of members of the cluster to join; empty to create a cluster or to stay in the current one. */
   readonly join: readonly Address[]
-  /** Flags and variables that were given and speak of other nodes, as they were written. */
+  /** The given flags and variables that imply other nodes, as they were written. */
   readonly clusterSettings: readonly string[]
   readonly electionTimeoutMs: number
   readonly heartbeatIntervalMs: number
@@ -92,12 +92,12 @@ export interface AtlasOptions extends DataLimits {
   readonly insecure: boolean
   /** Null: no port takes TLS. */
   readonly tls: TlsOptions | null
-  /** What the nodes have in common; null for nothing. */
+  /** The nodes' shared secret; null if there is none. */
   readonly raftSecret: string | { readonly file: string } | null
   readonly logLevel: LogLevel
   readonly logFormat: LogFormat
   readonly passwords: PasswordSources
-  /** By the name of the setting, as text, secrets too; those of which the default holds are missing. */
+  /** By setting name, as text, including secrets; settings left at their default are omitted. */
   readonly given: ReadonlyMap<string, GivenValue>
   /** To be shown at the start. */
   readonly warnings: readonly string[]
@@ -108,10 +108,10 @@ const HEARTBEATS_PER_ELECTION = 3
 
 const FOLLOWER_WRITES: readonly AtlasOptions['followerWrites'][] = ['forward', 'reject', 'moved']
 
-/** Has no place in the file itself. */
+/** Can't be set in the file itself. */
 const CONFIG_FLAG: FlagSpec = valueFlag('config', 'FILE', 'settings from a file of YAML or JSON')
 
-/** Flags that ask for a text and set nothing. */
+/** Flags that print something and set nothing. */
 const QUESTIONS: readonly FlagSpec[] = [
   booleanFlag('check-config', 'say what is wrong with the settings, and exit; opens nothing'),
   booleanFlag('print-config', 'print each setting and where it comes from, and exit'),
@@ -278,7 +278,7 @@ function clusterSettings(values: SettingValues): readonly string[] {
   return OF_CLUSTERS.flatMap((name) => values.mentions(name))
 }
 
-/** The address that a node tells clients, where they can't use the one that it listens on. */
+/** The address that a node announces to clients when they can't use the one it listens on. */
 function announcedAddress(text: string, where: string): Address {
   const address = addressOf(text, where)
   if (!isWildcard(address) && address.port > 0) return address
@@ -292,7 +292,7 @@ function addressOrOff(text: string, where: string): Address | null {
 function thresholdOf(text: string, where: string): number {
   const entries = countOf(text, where)
   if (entries > 0) return entries
-  throw new UsageError(`${where} is 0, but at least one entry lies between two snapshots: say off for none`)
+  throw new UsageError(`${where} is 0, but there must be at least one entry between two snapshots: use off for none`)
 }
 
 function oneOf<T extends string>(choices: readonly T[]): (text: string, where: string) => T {

@@ -1,4 +1,4 @@
-// Keys of configuration files that stand for no single setting: what a value there means, and keys that change nothing here.
+// Configuration keys that don't map to a single setting: what their values mean, and keys that have no effect here.
 import { parseBoolean, quote } from './flags.js'
 import { UsageError } from './usage-error.js'
 import { parseCount } from './values.js'

@@ -1,5 +1,5 @@
-// Where the passwords of a server come from, as flags and environment say it. It reads no file, and no message here
-// shows a password.
+// Where a server's passwords come from, according to flags and environment. It reads no files, and no message here
+// reveals a password.
 import { variableOf } from './flags.js'
 import { inSecurity, type Setting, setting } from './setting.js'
 import type { SettingValues } from './setting-values.js'
@@ -8,7 +8,7 @@ import { UsageError } from './usage-error.js'
 /** All null: everybody may do everything. */
 export interface PasswordSources {
   readonly password: string | null
-  /** A password a line; all are accepted, and the first is this node's own. */
+  /** One password per line; all are accepted, and the first is this node's own. */
   readonly passwordFile: string | null
   /** Lines of `name right password`. */
   readonly usersFile: string | null
@@ -51,11 +51,11 @@ export function passwordSourcesOf(values: SettingValues): PasswordSources {
 export function passwordWarnings(values: SettingValues): readonly string[] {
   if (!values.isFlag(PASSWORD)) return []
   return [
-    `--${PASSWORD} stands in the process list, where everybody on this machine can read it: use --${PASSWORD_FILE} or ${variableOf(PASSWORD)}`,
+    `--${PASSWORD} is visible in the process list, where everybody on this machine can read it: use --${PASSWORD_FILE} or ${variableOf(PASSWORD)}`,
   ]
 }
 
-/** Why no client could send it, or nobody would find the mistake; null for a good one. */
+/** Why the password is unusable or likely to be a hard-to-find mistake; null if it is fine. */
 export function passwordProblem(password: string): string | null {
   if (password === '') return 'is empty'
   if (password !== password.trim()) return 'begins or ends with a space: remove it'

@@ -1,4 +1,4 @@
-// The other nodes: those that found a cluster with this one, or members of a cluster that it is to join.
+// The other nodes: those that bootstrap a cluster with this one, or members of a cluster that it is to join.
 import { quote } from './flags.js'
 import type { SettingValues } from './setting-values.js'
 import { UsageError } from './usage-error.js'
@@ -43,7 +43,7 @@ export function resolveJoin(values: SettingValues, raft: Address): readonly Addr
   }
   if (values.has('raft-peers')) {
     throw new UsageError(
-      `${values.where('raft-peers')} founds a cluster and ${where} joins one that runs: drop one of the two`,
+      `${values.where('raft-peers')} creates a cluster and ${where} joins an existing one: drop one of the two`,
     )
   }
   if (!values.has('raft-node-id')) {

@@ -1,4 +1,4 @@
-// How fresh reads are, as flags, commands and queries name it: the levels of the library.
+// The library's read consistency levels, by the names that flags, commands and queries use.
 import type { ReadConsistency } from 'helios-raft'
 
 export const READ_CONSISTENCIES: readonly ReadConsistency[] = ['linearizable', 'lease', 'local']

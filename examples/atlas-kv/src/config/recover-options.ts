@@ -1,5 +1,5 @@
-// The arguments of `atlasctl recover`: which directories, which survivor, and whether anything is changed. Checked
-// before anything is opened; touches nothing.
+// The arguments of `atlasctl recover`: which directories, which survivor, and whether to change anything. Validated
+// before anything is opened; no I/O.
 import type { CommandUsage, Flags } from './flags.js'
 import { booleanFlag, quote, valueFlag } from './flags.js'
 import { raftDirectoryIn } from './store.js'
@@ -19,7 +19,7 @@ export interface RecoverCommand {
 }
 
 export const RECOVER_COMMAND: CommandUsage = {
-  usage: 'recover          lets one survivor of a lost quorum go on alone; its server must be stopped',
+  usage: 'recover          lets one survivor of a lost quorum continue alone; its server must be stopped',
   flags: [
     valueFlag('data-dir', 'DIR', 'of the survivor; needed'),
     valueFlag('raft-data-dir', 'DIR', 'where its log lies (default <data-dir>/raft)'),
@@ -50,7 +50,7 @@ function survivorOf(members: string): Pick<RecoverCommand, 'nodeId' | 'raft'> {
   if (members === '') throw new UsageError(`recover needs --members ID=HOST:PORT, the survivor: ${USAGE}`)
   if (members.includes(','))
     throw new UsageError(
-      `--members ${quote(members)} names several: one survivor goes on, the others are wiped and added again`,
+      `--members ${quote(members)} names several: one survivor continues, the others are wiped and added again`,
     )
   const at = members.indexOf('=')
   if (at < 0) throw new UsageError(`--members ${quote(members)} is not ID=HOST:PORT, such as node-1=10.0.0.1:7000`)

@@ -1,5 +1,5 @@
-// What is given of each setting and where it stands: a flag, then a variable, then the file, then the default. Values are parsed here, so that each
-// problem names its place, and all problems are found at once.
+// The value of each setting and its source: a flag, then a variable, then the file, then the default. Values are parsed here, so that each
+// problem names its source and all problems are reported together.
 import { type Flags, parseBoolean, quote, variableOf } from './flags.js'
 import type { Setting } from './setting.js'
 import { UsageError } from './usage-error.js'
@@ -57,7 +57,7 @@ export class SettingValues {
     return this.text(name) === 'true'
   }
 
-  /** For messages: where the value stands, or the flag that would set it. */
+  /** For messages: where the value was set, or the flag that would set it. */
   where(name: string): string {
     return this.#given.get(name)?.where ?? `--${name}`
   }
@@ -66,7 +66,7 @@ export class SettingValues {
     return this.#given.get(name)?.source ?? 'default'
   }
 
-  /** Where the setting is mentioned, be it without a value, as a template leaves it. */
+  /** Where the setting is mentioned, even without a value, as a template may leave it. */
   mentions(name: string): readonly string[] {
     const { flags, environment, file } = this.#sources
     if (flags.has(name)) return [`--${name}`]
@@ -75,7 +75,7 @@ export class SettingValues {
     return inFile === undefined ? variables : [...variables, inFile.where]
   }
 
-  /** Whether it stands on the command line, which others can read. */
+  /** Whether it is on the command line, which other users can read. */
   isFlag(name: string): boolean {
     return this.#sources.flags.has(name)
   }
@@ -116,7 +116,7 @@ export class SettingValues {
     )
   }
 
-  /** The result, or the other one after the UsageError was noted as a problem. */
+  /** The result, or the fallback after recording the UsageError as a problem. */
   attempt<T>(make: () => T, otherwise: () => T): T {
     try {
       return make()
@@ -127,7 +127,7 @@ export class SettingValues {
     }
   }
 
-  /** What is given of each setting, and of none its default. */
+  /** The values that were given explicitly, without defaults. */
   all(): ReadonlyMap<string, GivenValue> {
     return this.#given
   }

@@ -4,16 +4,16 @@ import type { FlagSpec } from './flags.js'
 export interface Setting extends FlagSpec {
   /** As text. Without one the setting is only there when it is given. */
   readonly default?: string
-  /** In place of the default, for people. */
+  /** Shown to people in place of the default. */
   readonly defaultNote?: string
-  /** A variable beside its own, which wins. */
+  /** An alternative variable. The setting's own variable takes precedence. */
   readonly otherVariable?: string
   /**
-   * Keys of configuration files, beside `atlas.data_dir` for `--data-dir`. The first is the one that the docs show. One that begins with
-   * `raft.` may stand below `atlas`, too; each `--raft-…` has one without saying so.
+   * Configuration file keys in addition to `atlas.data_dir` for `--data-dir`. The docs show the first. A key that begins with `raft.` may
+   * also appear under `atlas`; each `--raft-…` flag implicitly has one.
    */
   readonly keys?: readonly string[]
-  /** SIGHUP takes up a change of it; others need a restart. */
+  /** Reloaded on SIGHUP; other settings need a restart. */
   readonly isLive?: true
   /** In a file it may be a list, which is joined by commas. */
   readonly isList?: true
@@ -36,7 +36,7 @@ export function inSecurity(row: Setting): Setting {
   return { ...row, keys: [`security.${row.name.replaceAll('-', '_')}`] }
 }
 
-/** Every key by which a file may have a setting, the one to show first. */
+/** Every configuration key for a setting, the preferred one first. */
 export function keysOf({ name, keys = [] }: Setting): readonly string[] {
   const own = name.replaceAll('-', '_')
   const inRaft = name.startsWith('raft-') ? [`raft.${own.slice('raft_'.length)}`] : []

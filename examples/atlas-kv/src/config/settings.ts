@@ -36,7 +36,7 @@ export const SETTINGS: readonly Setting[] = [
     isList: true,
   }),
   setting('http', 'HOST:PORT', 'HTTP and JSON; off leaves it out', { default: 'off', keys: ['gateway.listen'] }),
-  setting('metrics', 'HOST:PORT', '/metrics for Prometheus on a port of its own, beside that of HTTP', {
+  setting('metrics', 'HOST:PORT', '/metrics for Prometheus on a separate port, in addition to the HTTP port', {
     default: 'off',
   }),
   setting('trace-messages', null, 'with traces: also one for each message between nodes', { default: 'false' }),
@@ -60,7 +60,7 @@ export const SETTINGS: readonly Setting[] = [
     keys: ['atlas.snapshot_interval_time'],
     isLive: true,
   }),
-  setting('snapshot-keep', 'N', 'entries that stay in the log behind a snapshot, for nodes that lag a little', {
+  setting('snapshot-keep', 'N', 'entries kept in the log after a snapshot is taken, for nodes that lag a little', {
     default: '10000',
     keys: ['raft.log_compaction_threshold'],
     isLive: true,
@@ -69,7 +69,7 @@ export const SETTINGS: readonly Setting[] = [
   setting('follower-writes', 'HOW', 'forward, reject or moved', { default: 'forward' }),
   ...DATA_LIMIT_SETTINGS,
   ...PASSWORD_SETTINGS,
-  setting('insecure', null, 'allow Raft beyond loopback without encryption, and plain beside TLS', {
+  setting('insecure', null, 'allow Raft beyond loopback without encryption, and plain connections alongside TLS', {
     default: 'false',
     keys: ['security.insecure'],
   }),

@@ -1,4 +1,4 @@
-// Where a log lies and in which store, as flags and environment name the storages of the library.
+// Where a log is kept and in which store, using the names that flags and variables give the library's stores.
 import { join } from 'node:path'
 import type { LogKind } from 'helios-raft/files'
 import { nearest } from '../log/nearest.js'
@@ -17,7 +17,7 @@ export const STORE_FLAG: FlagSpec = valueFlag(
   `wal (append-only files) or level (LevelDB), for a new directory (or ${STORE_VARIABLE}; default ${NEW_STORE})`,
 )
 
-/** Where the log lies in a data directory, unless a flag says otherwise. */
+/** Where the log is within a data directory, unless a flag says otherwise. */
 export function raftDirectoryIn(dataDirectory: string): string {
   return join(dataDirectory, 'raft')
 }

@@ -72,7 +72,7 @@ export function resolveRaftSecret(values: SettingValues): string | { readonly fi
 export function secretWarnings(values: SettingValues): readonly string[] {
   if (!values.isFlag(SECRET)) return []
   return [
-    `--${SECRET} stands in the process list, where everybody on this machine can read it: use --${SECRET_FILE} or ${variableOf(SECRET)}`,
+    `--${SECRET} is visible in the process list, where everybody on this machine can read it: use --${SECRET_FILE} or ${variableOf(SECRET)}`,
   ]
 }
 

@@ -50,14 +50,14 @@ export function parseWrittenDuration(text: string): number | null {
   return parseDuration(UNIT_NAMES.reduce((short, [name, unit]) => short.replace(name, unit), close))
 }
 
-/** A whole number, also `10_000`; null for any other text. */
+/** A whole number, such as `10000` or `10_000`; null for any other text. */
 export function parseCount(text: string): number | null {
   if (!/^\d+(_\d+)*$/.test(text)) return null
   const count = Number(text.replaceAll('_', ''))
   return Number.isSafeInteger(count) ? count : null
 }
 
-/** Whether a limit is turned off is said by `off`, which is Infinity. */
+/** `off` disables a limit and is returned as Infinity. */
 export function countOf(text: string, where: string): number {
   const count = text === 'off' ? Number.POSITIVE_INFINITY : parseCount(text)
   if (count !== null) return count
@@ -96,7 +96,7 @@ export function sizeOf(text: string, where: string): number {
   throw new UsageError(`${where} is ${quote(text)}, but a size like 512kb, 100mb or 2gb is needed`)
 }
 
-/** `host:port`, `:port` (all interfaces) or `[ipv6]:port`, with `%card` after a link-local address. */
+/** `host:port`, `:port` (all interfaces) or `[ipv6]:port`, with `%interface` after a link-local address. */
 export function addressOf(text: string, where: string): Address {
   const match = /^(?:\[([0-9A-Fa-f:.]+(?:%[\w.-]+)?)\]|([^\s:[\]/]*)):(\d{1,5})$/.exec(text)
   const port = Number(match?.[3])
@@ -111,12 +111,12 @@ export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
-/** Without the name of a card, which means something on this machine only: for what is sent to the host, or compared with its names. */
+/** Without the interface name, which is meaningful only on this machine: for sending to the host, or comparing with its names. */
 export function withoutCard(host: string): string {
   return host.replace(/%.*/, '')
 }
 
-/** As a configuration has it. That needs a host, and takes 0.0.0.0 for unknown, whichever family the node listens on. */
+/** As written in a configuration, which needs a host and treats 0.0.0.0 as unknown, whichever address family the node listens on. */
 export function memberAddress(address: Address): string {
   return formatAddress(address.host === '' ? { ...address, host: '0.0.0.0' } : address)
 }

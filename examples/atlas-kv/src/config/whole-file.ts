@@ -8,7 +8,7 @@ export interface WholeFile {
   readonly bytes: Buffer
   /** Everybody on this machine can read it. */
   readonly isPublic: boolean
-  /** False for a pipe, which gives its content once. */
+  /** False for a pipe, which can be read only once. */
   readonly isLasting: boolean
 }
 

@@ -1,16 +1,16 @@
-// When the certificates of a node end: from then on nobody believes it, so somebody should hear of it in time.
+// When a node's certificates expire. After that nobody trusts the node, so operators need advance warning.
 import { X509Certificate } from 'node:crypto'
 import type { Pems } from './certificates.js'
 
-/** Times of the calendar, ms; null for what isn't there. */
+/** Wall-clock times, ms; null where there is no certificate. */
 export interface CertificateEnds {
-  /** Of this node: the first that ends of what it shows, its own and those between it and the authority. */
+  /** The earliest expiry in this node's chain: its own certificate and the intermediates. */
   readonly cert: number | null
-  /** Of the authorities that it believes, the last that ends: the older ones of a file are on their way out. */
+  /** The latest expiry among the trusted authorities: the older ones in a file are being phased out. */
   readonly ca: number | null
 }
 
-/** A file may hold all authorities of a system, and this is asked for again and again. */
+/** A file may contain all of a system's authorities, and this is queried repeatedly. */
 const known = new WeakMap<Pems, CertificateEnds>()
 
 export function certificateEnds(pems: Pems): CertificateEnds {
@@ -21,7 +21,7 @@ export function certificateEnds(pems: Pems): CertificateEnds {
   return ends
 }
 
-/** The first one first. What can't be read is left out: the metrics of a node must not fail for it. */
+/** Earliest first. Unreadable certificates are skipped: they must not break the node's metrics. */
 function endsIn(pem: string): readonly number[] {
   const texts = pem.match(/-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gs) ?? []
   const ends = texts.flatMap((text) => {

@@ -1,6 +1,5 @@
-// The certificate that this node shows to clients, from files that are looked at again and again, so that a new one needs no
-// restart. Files are written one after the other and piece by piece, so a pair is taken when it stands still and fits; until
-// then the old one stays.
+// The certificate that this node presents to clients. The files are polled, so a new certificate needs no restart. They are written one at
+// a time and in pieces, so a pair is loaded only once it has stopped changing and matches; until then the old one stays in use.
 import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
@@ -9,7 +8,7 @@ import type { CertificateFiles } from '../config/tls-options.js'
 import { StartError } from '../config/usage-error.js'
 import { errorText } from '../log/error-text.js'
 
-/** Between two looks at the files. */
+/** Polling interval for the files. */
 const LOOK_MS = 1_000
 
 /** PEM texts. */
@@ -30,7 +29,7 @@ export class Certificates {
   readonly #options: CertificatesOptions
   readonly #listeners = new Set<(pems: Pems) => void>()
   #current: Pems
-  /** What the files held at the last look; a change is taken up when the next look finds the same. */
+  /** The file contents at the last poll; a change is loaded once the next poll finds the same contents. */
   #seen: string
   #judged: string
   #timer: NodeJS.Timeout | null = null
@@ -60,7 +59,7 @@ export class Certificates {
     this.#listeners.add(listener)
   }
 
-  /** Looks at the files from now on. */
+  /** Starts polling the files. */
   watch(): void {
     const { lookMs = LOOK_MS } = this.#options
     const again = (): void => {

@@ -1,6 +1,6 @@
-// Challenges for signed requests: random numbers that this process gives out, each good for one request within a minute. They
-// carry their own proof, so strangers who ask for them cost no memory; only those that were used are remembered. Only this
-// process counts the time, so the clocks of the machines don't matter, and nothing from before a restart is good after it.
+// Challenges for signed requests: random numbers issued by this process, each valid for one request within a minute. They carry their own
+// proof, so strangers who ask for them cost no memory; only used ones are remembered. Only this process measures the time, so clock
+// differences between machines don't matter, and a restart invalidates all earlier challenges.
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 
 /** More than a request takes to arrive. */
@@ -12,7 +12,7 @@ const PART = /^([0-9a-f]{1,12})\.([0-9a-f]{32})\.([0-9a-f]{64})$/
 export class Challenges {
   readonly #secret = randomBytes(32)
   readonly #now: () => number
-  /** The end of each, the oldest first. */
+  /** The expiry of each, oldest first. */
   readonly #used = new Map<string, number>()
 
   /** @param now - ms of a monotonic clock */
@@ -25,7 +25,7 @@ export class Challenges {
     return `${text}.${this.#macOf(text)}`
   }
 
-  /** Whether it is from here, young, and not used yet. */
+  /** Whether it was issued here, hasn't expired, and is unused. */
   isGood(challenge: string): boolean {
     const [, time = '', random = '', mac = ''] = PART.exec(challenge) ?? []
     if (mac === '') return false
@@ -33,7 +33,7 @@ export class Challenges {
     return isOurs && this.#now() - Number.parseInt(time, 16) < LIFE_MS && !this.#used.has(challenge)
   }
 
-  /** Takes a good one. False when too many are used already. */
+  /** Marks a valid one as used. False if too many are already used. */
   use(challenge: string): boolean {
     const now = this.#now()
     for (const [used, endsAt] of this.#used) {

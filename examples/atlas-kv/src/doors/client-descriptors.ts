@@ -1,14 +1,14 @@
-// How many descriptors the clients of all ports may take together. The rest of `ulimit -n` is for the log, the snapshots and the other
-// members: without them the node would end, or lose its cluster, because of clients that do nothing.
+// How many descriptors the clients of all ports may use in total. The rest of `ulimit -n` is reserved for the log, snapshots and other
+// members: otherwise idle clients could make the node stop or lose its cluster.
 import { readFileSync } from 'node:fs'
 import type { Server, Socket } from 'node:net'
 import type { Logger } from 'helios-raft'
 
-/** Kept back, but at most two thirds of the limit. A node of three has about 50 open. */
+/** The reserve, capped at two thirds of the limit. A node in a cluster of three has about 50 open. */
 const KEPT = 128
-/** Of the rest, this share and at most so many are for probes, and for telling clients that there is no place. */
+/** The share of the rest, and the maximum, used for probes and for telling clients that the server is full. */
 const SLACK = { share: 1 / 3, most: 64 }
-/** Connections that a port serves although the clients of another have taken all. */
+/** Connections that a port still serves when another port's clients have taken all the rest. */
 const LEAST_OF_PORT = 4
 /** Between two warnings, ms. */
 const WARNING_MS = 60_000
@@ -21,7 +21,7 @@ interface ClientDescriptorsOptions {
   readonly limit?: number | undefined
 }
 
-/** Clients of any port that found no place. */
+/** Clients of any port that were turned away. */
 export interface Refusals {
   /** Since the start. */
   readonly count: number
@@ -31,7 +31,7 @@ export interface Refusals {
 export class ClientDescriptors {
   readonly #options: ClientDescriptorsOptions
   readonly #limit: number
-  /** Beyond, a connection is closed without a word. */
+  /** Above this, a connection is closed without a reply. */
   readonly #mostOpen: number
   readonly #mostServed: number
   #openCount = 0
@@ -66,7 +66,7 @@ export class ClientDescriptors {
 
   /**
    * Counts the connections of a server. Call it last, when its listeners and its door are set.
-   * @param onDropped - a connection was closed without a word, and the server never sees it
+   * @param onDropped - a connection was closed without a reply, and the server never sees it
    */
   guard(server: Server, onDropped?: () => void): void {
     const listeners = server.listeners('connection')

@@ -1,19 +1,19 @@
-// Clients that speak what a port doesn't understand: counted, and named in the log with what to do about it. A health check that comes each
-// second, or a thousand clients with the same mistake, make no line each.
+// Clients that speak the wrong protocol for a port are counted and logged with advice. A health check that runs every second, or a thousand
+// clients with the same mistake, don't get a line each.
 import type { Logger } from 'helios-raft'
 
-/** What went wrong, and the way out. */
+/** What went wrong, and how to fix it. */
 const FAULTS = {
   httpToResp:
     'A client speaks HTTP to the port for Redis clients, and was refused: HTTP has a port of its own, that of --http',
   tlsToResp:
     'A client speaks TLS to the port for Redis clients, which has none: let it connect without TLS, or give this server --tls-cert',
-  badResp: 'A client was disconnected, because what it sent is no RESP: it is broken, or no Redis client',
+  badResp: 'A client was disconnected, because what it sent is not RESP: it is broken, or not a Redis client',
   respToHttp:
     'A client speaks RESP to the port for HTTP, and was refused: Redis clients have a port of their own, that of --listen',
   tlsToHttp:
     'A client speaks TLS to the port for HTTP, which has none: use http:// there, or give this server --tls-cert',
-  badHttp: 'A client was disconnected, because what it sent is no HTTP: it is broken, or no HTTP client',
+  badHttp: 'A client was disconnected, because what it sent is not HTTP: it is broken, or not an HTTP client',
   plainToTls:
     'A client came without TLS to a port that takes nothing else, and was refused: redis-cli needs --tls --cacert FILE, and HTTP https://',
   badTls: 'A client failed at TLS',
@@ -21,7 +21,7 @@ const FAULTS = {
 
 export type ClientFault = keyof typeof FAULTS
 
-/** Each fault is named once for each address within that time, ms. */
+/** Each fault is logged once per address within this period, ms. */
 const PERIOD_MS = 600_000
 /** Most lines within that time. */
 const MAX_LINES = 20
@@ -35,7 +35,7 @@ interface ClientFaultsOptions {
 export class ClientFaults {
   readonly #options: ClientFaultsOptions
   readonly #counts = new Map<ClientFault, number>()
-  /** Named in this period. */
+  /** Already logged in this period. */
   readonly #named = new Set<string>()
   #beganAt = Number.NEGATIVE_INFINITY
   #untold = 0
@@ -50,7 +50,7 @@ export class ClientFaults {
   }
 
   /**
-   * @param address - of the client, without its port, which is another one each time
+   * @param address - the client's address without its port, which changes each time
    * @param reason - what the parser or TLS says, where that tells more
    */
   add(fault: ClientFault, address: string | undefined, reason?: string): void {

@@ -1,6 +1,6 @@
-// TLS in front of a server that knows nothing of it: the server gets a connection when its handshake is done. Plain
-// connections are told so, or taken too, for a change from plain to TLS while clients work. The first byte tells them apart.
-// A connection that isn't through yet holds a place for a few seconds at most.
+// TLS in front of a server that is unaware of it: the server gets a connection once the handshake is done. Plain connections are refused
+// with an explanation, or accepted too, to allow switching to TLS while clients keep working. The first byte tells them apart. A pending
+// connection holds a slot for a few seconds at most.
 import type { Server, Socket } from 'node:net'
 import { createServer, type Server as TlsServer } from 'node:tls'
 import { type Certificates, contextOptions } from './certificates.js'
@@ -8,7 +8,7 @@ import type { ClientFaults } from './client-faults.js'
 
 /** For the first byte and the handshake together. */
 const HANDSHAKE_MS = 5_000
-/** Connections that are not through. One more ends the oldest of them, which has had the most time. */
+/** Maximum pending connections. One more closes the oldest, which has had the most time. */
 const MAX_WAITING = 512
 /** How a TLS connection begins. */
 const HANDSHAKE_RECORD = 0x16
@@ -17,7 +17,7 @@ interface DoorOptions {
   readonly certificates: Certificates
   /** Takes plain connections too. */
   readonly takesPlain: boolean
-  /** What a plain connection gets where it isn't taken. */
+  /** The reply to a plain connection where those aren't accepted. */
   readonly refusal: string
   readonly faults: ClientFaults
   /** @defaultValue 5000 */
@@ -26,7 +26,7 @@ interface DoorOptions {
   readonly maxWaiting?: number | undefined
 }
 
-/** A connection that is not through. */
+/** A pending connection. */
 interface Waiting {
   readonly socket: Socket
   readonly timer: NodeJS.Timeout
@@ -38,7 +38,7 @@ export class Door {
   /** By remote address and port, the oldest first. */
   readonly #waiting = new Map<string, Waiting>()
   #deliver: (socket: Socket) => void = (socket) => socket.destroy()
-  /** As the server behind it wants its connections. */
+  /** The socket options of the wrapped server. */
   #mayBeHalfOpen = false
 
   constructor(options: DoorOptions) {
@@ -53,14 +53,14 @@ export class Door {
       this.#deliver(socket)
     })
     this.#tls.on('tlsClientError', (error, socket) => {
-      // Whoever only looks whether the port is open hangs up, as load balancers do.
+      // Port checks, such as those of load balancers, just hang up.
       const hangsUp = 'code' in error && error.code === 'ECONNRESET'
       if (!hangsUp) options.faults.add('badTls', socket.remoteAddress, reasonOf(error))
       socket.destroy()
     })
   }
 
-  /** Puts it in front of a server, whose listeners for connections are set already. */
+  /** Puts it in front of a server whose connection listeners are already set. */
   guard(server: Server): void {
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')
@@ -70,7 +70,7 @@ export class Door {
     server.on('connection', (socket: Socket) => this.#admit(socket))
   }
 
-  /** Ends the connections that are not through. */
+  /** Closes the pending connections. */
   close(): void {
     for (const { socket } of this.#waiting.values()) socket.destroy()
   }
@@ -97,7 +97,7 @@ export class Door {
     if (first === null) return void socket.destroy()
     socket.unshift(first)
     if (first[0] === HANDSHAKE_RECORD) {
-      // Whoever ends its side in the middle of a handshake is gone.
+      // A client that closes its side during the handshake is gone.
       this.#mayBeHalfOpen = socket.allowHalfOpen
       socket.allowHalfOpen = false
       this.#tls.emit('connection', socket)
@@ -120,7 +120,7 @@ export class Door {
   }
 }
 
-/** In the words of OpenSSL, whose messages have its source files around them. */
+/** OpenSSL's reason, without the source file names that surround it in the message. */
 function reasonOf(error: Error & { readonly reason?: unknown }): string {
   return typeof error.reason === 'string' ? error.reason : error.message
 }

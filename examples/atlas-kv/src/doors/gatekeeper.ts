@@ -1,4 +1,4 @@
-// Judges signed requests, whatever protocol brought them.
+// Verifies signed requests, whichever protocol they arrived by.
 import type { Access, Refusal, SigningKey } from '../access/access.js'
 import { Challenges } from './challenges.js'
 import { isSignedBy, type Proof, signAnswer, type SignedParts } from './signature.js'
@@ -15,7 +15,7 @@ interface Letter {
   readonly proof: Proof
 }
 
-/** `stale`: its challenge isn't good here, or not any more. `astray`: it is for another node. */
+/** `stale`: its challenge isn't valid here, or has expired. `astray`: it is meant for another node. */
 export type Judgement = Signer | Refusal | { readonly refused: 'stale' | 'astray' }
 
 export class Gatekeeper {
@@ -43,7 +43,7 @@ export class Gatekeeper {
       isSignedBy(key, parts, proof),
     )
     if ('refused' in found) return found
-    // The same request may have been judged meanwhile.
+    // The same request may have been verified in the meantime.
     if (!this.#challenges.isGood(challenge) || !this.#challenges.use(challenge)) return { refused: 'stale' }
     return { identity: found.identity, sign: (status, body) => signAnswer(found.key, mac, status, body) }
   }

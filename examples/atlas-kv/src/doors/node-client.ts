@@ -1,5 +1,5 @@
-// Sends HTTP requests to nodes: over TLS where the cluster has it, and signed where it has passwords. A node that gives no
-// challenge has no passwords, or is of a version without them: it gets the request unsigned, and never a password.
+// Sends HTTP requests to nodes: over TLS if the cluster has it, and signed if it has passwords. A node that issues no challenge has no
+// passwords, or runs a version without them: it gets the request unsigned, and never a password.
 import { randomBytes } from 'node:crypto'
 import { Agent as HttpAgent, type IncomingMessage, request as requestPlain } from 'node:http'
 import { Agent as HttpsAgent, request as requestTls } from 'node:https'
@@ -15,7 +15,7 @@ export const SIGNED = 'Signed'
 export const CHALLENGE_HEADER = 'Atlas-Challenge'
 /** On the answer to a signed request. */
 export const SIGNATURE_HEADER = 'Atlas-Signature'
-/** Of an answer that is read as a whole. */
+/** Size limit for a response that is read whole. */
 const MAX_ANSWER_BYTES = 4 * 1024 * 1024
 
 export interface NodeRequest {
@@ -30,7 +30,7 @@ export interface NodeRequest {
 
 export interface NodeAnswer {
   readonly status: number
-  /** As it came; nobody has looked at it. */
+  /** As received; not validated. */
   readonly text: string
 }
 
@@ -48,10 +48,10 @@ interface Conversation {
   readonly agent: HttpAgent
 }
 
-/** An answer that was not signed by whoever knows the password. */
+/** An answer that was not signed with the password. */
 export class UnprovenAnswer extends Error {
   constructor() {
-    super('the answer is not signed: whoever gave it does not know the password')
+    super('the answer is not signed: its sender does not know the password')
   }
 }
 
@@ -68,7 +68,7 @@ export class NodeClient {
       const body = await bodyOf(response)
       const status = response.statusCode ?? 0
       const shown = String(response.headers[SIGNATURE_HEADER.toLowerCase()] ?? '')
-      // A refusal from before the signature was looked at has none.
+      // A refusal made before the signature was checked is unsigned.
       if (expected !== null && status < 400 && !isSame(shown, expected(status, body))) throw new UnprovenAnswer()
       return { status, text: body.toString() }
     })
@@ -160,7 +160,7 @@ function send({ target, trust, agent }: Conversation, request: NodeRequest): Pro
   const body = jsonOf(request)
   return new Promise((resolve, reject) => {
     const type = body === '' ? {} : { 'Content-Type': 'application/json' }
-    // Node would leave the card in it, and that is no host of a URL.
+    // Node would include the interface name, which isn't valid in a URL host.
     const named = { Host: formatAddress({ host: withoutCard(host), port }) }
     const options = { host, port, method, path, agent, signal, headers: { ...named, ...type, ...headers } }
     const call = trust === null ? requestPlain(options, resolve) : requestTls(options, resolve)

@@ -1,5 +1,5 @@
-// Connections from here to the port of a node for clients: TLS where the cluster has it, and then only to whom its
-// certificate names. Plain only where that is allowed.
+// Outgoing connections to a node's client port. They use TLS if the cluster does, and then only reach the server named
+// in the certificate. Plain connections are made only where allowed.
 import { connect as connectPlain, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { type Address, withoutCard } from '../config/values.js'
@@ -9,7 +9,7 @@ const UNTRUSTED = /^(SELF_SIGNED_CERT|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_|CER
 
 /** What makes a server trusted. */
 export interface Trust {
-  /** PEM of the authorities that are believed; undefined for those of the system. */
+  /** PEM of the trusted authorities; undefined for the system's. */
   readonly ca: string | undefined
   /** Whether certificates name nodes, as those that protect Raft do; others may name hosts only. */
   readonly namesNodes: boolean
@@ -49,9 +49,8 @@ export function isTlsOnly(answer: string): boolean {
 export function tlsReason(error: unknown): string | null {
   if (!(error instanceof Error)) return null
   const code = 'code' in error ? String(error.code) : ''
-  if (isPlainServer(error))
-    return `the server speaks no TLS there (${code}): leave --tls-ca away for a cluster without it`
-  if (UNTRUSTED.test(code)) return `its certificate is not by the authority of --tls-ca (${code})`
+  if (isPlainServer(error)) return `the server speaks no TLS there (${code}): omit --tls-ca for a cluster without it`
+  if (UNTRUSTED.test(code)) return `its certificate was not issued by the authority of --tls-ca (${code})`
   if (code === 'CERT_HAS_EXPIRED') return `its certificate has expired (${code}): renew it`
   if (code === 'CERT_NOT_YET_VALID')
     return `its certificate is not valid yet (${code}): compare the clocks of both machines`

@@ -1,9 +1,9 @@
-// Whom a certificate names, by the rule of the nodes among themselves: a URI `raft://CLUSTER_ID/NODE_ID` or, without any such
-// URI, a DNS name that equals the id. Names that can't be read name nobody.
+// Which node a certificate names, by the rule that the nodes use among themselves: a URI `raft://CLUSTER_ID/NODE_ID` or, if there is no
+// such URI, a DNS name equal to the id. Unreadable names match nothing.
 import { checkServerIdentity, type PeerCertificate } from 'node:tls'
 
 const RAFT_URI = /^raft:\/\/[A-Za-z0-9._-]+\/([A-Za-z0-9._-]+)$/
-/** One name as Node prints it: what could be taken for something else stands in quotes, as JSON. */
+/** One name as Node prints it: ambiguous values are quoted as JSON. */
 const NAME = /([A-Za-z][A-Za-z0-9 ]*):("(?:[^"\\]|\\.)*"|[^",]*)(?:, |$)/y
 const SHOWN_CHARACTERS = 200
 
@@ -20,7 +20,7 @@ export function identityProblem(expected: ExpectedServer, certificate: PeerCerti
   const { host, id, namesNodes } = expected
   const subject = certificate.subjectaltname ?? 'nobody'
   const { names, isByUri } = nodeIdsOf(subject)
-  // Without an id whoever is a node of the cluster will do.
+  // Without an id, any node of the cluster will do.
   if (id === null ? isByUri : names.includes(id)) return undefined
   if (id === null || (!isByUri && !namesNodes)) return checkServerIdentity(host, certificate)
   return new Error(`the certificate of the server at ${host} names ${subject.slice(0, SHOWN_CHARACTERS)} and not ${id}`)

@@ -1,9 +1,9 @@
-// Requests between nodes and from atlasctl are signed instead of showing a password: whoever sees one learns no password,
-// can't change it, and can't send it again, because it holds a challenge of the node that is asked, good for once. The answer
-// is signed too. All of it is text, so that HTTP and RESP carry the same. Pure.
+// Requests between nodes and from atlasctl are signed instead of carrying a password. An eavesdropper learns no password, can't change the
+// request, and can't replay it, because it includes a single-use challenge from the target node. The answer is signed too. Everything is
+// text, so that HTTP and RESP carry the same data. Pure.
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
 
-/** What is signed of a request. */
+/** The signed parts of a request. */
 export interface SignedParts {
   readonly method: string
   /** With its query. */
@@ -11,14 +11,14 @@ export interface SignedParts {
   readonly body: Uint8Array
 }
 
-/** What a request shows of its sender. */
+/** The proof of its sender that a request carries. */
 export interface Proof {
   readonly user: string
   /** Id of the node that is asked; empty when it isn't known. */
   readonly to: string
-  /** Of the node that is asked. */
+  /** Issued by the target node. */
   readonly challenge: string
-  /** Of the sender, so that an old answer doesn't fit. */
+  /** Chosen by the sender, so that an old answer doesn't match. */
   readonly nonce: string
   /** Hexadecimal. */
   readonly mac: string
@@ -40,7 +40,7 @@ export function signAnswer(key: Buffer, request: string, status: number, body: U
   return macOf(key, JSON.stringify(['atlas-kv answer 1', request, status, digestOf(body)]))
 }
 
-/** In a time that doesn't depend on where they differ. */
+/** Compares in constant time. */
 export function isSame(mac: string, expected: string): boolean {
   return MAC.test(mac) && timingSafeEqual(Buffer.from(mac), Buffer.from(expected))
 }
@@ -50,7 +50,7 @@ export function formatProof(proof: Proof): string {
   return new URLSearchParams(FIELDS.map((name): [string, string] => [name, proof[name]])).toString()
 }
 
-/** Null for another text. */
+/** Null if the text isn't one. */
 export function parseProof(text: string): Proof | null {
   const fields = new URLSearchParams(text)
   const [user, to, challenge, nonce, mac] = FIELDS.map((name) => fields.get(name))

@@ -1,4 +1,4 @@
-// What the routes of HTTP work with.
+// The dependencies of the HTTP routes.
 import type { RaftNode, ReadConsistency } from 'helios-raft'
 import type { Access } from '../access/access.js'
 import type { Administration } from '../admin/administration.js'
@@ -30,7 +30,7 @@ export interface HttpAppOptions {
   readonly metrics: { readonly contentType: string; metrics(): Promise<string> }
   /** For a port that serves nothing else. @defaultValue false */
   readonly hasOnlyMetrics?: boolean
-  /** Room on the disk of the log. @defaultValue not told */
+  /** Free space on the log's disk. @defaultValue not reported */
   readonly diskRoom?: () => Promise<DiskRoom | null>
   /** Shared with the other ports. @defaultValue no limit */
   readonly descriptors?: ClientDescriptors | undefined
@@ -39,7 +39,7 @@ export interface HttpAppOptions {
   /** Joins the traces of clients. @defaultValue none */
   readonly tracing?: Pick<Tracing, 'within'> | null
   readonly readConsistency: ReadConsistency
-  /** `moved` is an answer of RESP alone: over HTTP the write is passed on. @defaultValue forward */
+  /** `moved` applies to RESP only: over HTTP the write is forwarded. @defaultValue forward */
   readonly followerWrites?: AtlasOptions['followerWrites']
   /** Where the server listens. On loopback it answers to local names only, against DNS rebinding. */
   readonly address: Address
@@ -47,11 +47,11 @@ export interface HttpAppOptions {
   readonly commandBytes: number
   /** Awaited before the answer with a value of so many bytes is made. */
   readonly makeRoom?: (bytes: number) => Promise<void>
-  /** Aborted when the server closes: answers without an end must end then. */
+  /** Aborted when the server closes, which must end open-ended responses. */
   readonly closing?: AbortSignal
-  /** Between two signs of life of GET /watch. @defaultValue 5000 */
+  /** Keep-alive interval of GET /watch. @defaultValue 5000 */
   readonly heartbeatMs?: number
-  /** Takes what clients did wrong. @defaultValue nobody is told */
+  /** Receives client faults. @defaultValue not reported */
   readonly faults?: ClientFaults
   /** Takes unexpected errors. Never throws. */
   readonly report: (error: unknown) => void

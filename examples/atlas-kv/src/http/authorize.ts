@@ -14,7 +14,7 @@ const READABLE = ['/watch', '/admin/status', '/admin/nodes', '/metrics', '/opena
 
 const clients = new WeakMap<Context, Identity>()
 
-/** Who has sent that request; null before it is known, and for what everybody may do. */
+/** Who sent that request; null until that is known, and for public routes. */
 export function clientOf(c: Context): Identity | null {
   return clients.get(c) ?? null
 }
@@ -33,7 +33,7 @@ export async function authorize(c: Context, access: Access): Promise<void> {
   )
 }
 
-/** Null for what everybody may do. The path is the one by which the route is found. */
+/** Null for public routes. The path is the one that the route is matched by. */
 function neededFor(c: Context): Right | null {
   const { method, path } = c.req
   const isRead = method === 'GET' || method === 'HEAD'
@@ -60,7 +60,7 @@ function challenge(c: Context, message: string): HttpError {
   return new HttpError(401, 'UNAUTHORIZED', message)
 }
 
-/** Null for a header that shows none. */
+/** Null if the header contains no credentials. */
 function shownBy(header: string): { readonly name: string | null; readonly password: Buffer } | null {
   const [, scheme = '', text = ''] = /^(bearer|basic) +(.+)$/i.exec(header) ?? []
   if (text === '') return null

@@ -1,6 +1,6 @@
-// GET /admin/backup: the state at a linearizable index as a stream of bytes, which `atlasctl backup` checks and writes
-// to a file. A failure before the first byte is an error like any other. Later it cuts the connection, so that the
-// stream has no end. A node gives a few backups at a time; a client that has stopped reading its own gives way to a new one.
+// GET /admin/backup: streams the state at a linearizable index, which `atlasctl backup` verifies and writes to a file. A failure before the
+// first byte is an ordinary error. A later one cuts the connection, so that the stream lacks its end. A node serves a few backups at a
+// time; a client that has stopped reading gives way to a new one.
 import { setTimeout as wait } from 'node:timers/promises'
 import { isRaftError } from 'helios-raft'
 import type { HttpBindings } from '@hono/node-server'
@@ -10,7 +10,7 @@ import { HttpError } from '../admin/http-error.js'
 
 /** For the first byte, ms: it takes a read and a snapshot of the whole state. */
 const BEGIN_MS = 30_000
-/** Who hasn't taken a chunk for that long gives way, ms. */
+/** A client that hasn't read a chunk for this long gives way, ms. */
 const GIVES_WAY_MS = 2_000
 /** For the node to let go of a backup that was cut. */
 const [RELEASE_ATTEMPTS, RELEASE_MS] = [50, 20]

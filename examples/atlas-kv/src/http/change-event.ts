@@ -1,12 +1,12 @@
-// The changes of an entry as one server-sent event, with the index as its id. A client gets all of it or nothing, so that it can go on behind
-// the last id on any node. The text is made in pieces, however many keys an entry has changed. Pure.
+// The changes of an entry as one server-sent event, with the index as its id. A client gets all of it or nothing, so it can resume after
+// the last id on any node. The text is generated in pieces, however many keys the entry changed. Pure.
 import type { ByteString } from '../state-machine/byte-string.js'
 import type { Change } from '../state-machine/changes.js'
 import type { ExpiryBranch } from '../state-machine/expiry-tree.js'
 import type { ChangedEntry } from './change-history.js'
 import { keyJson, valueJson } from './kv-answer.js'
 
-/** Of a piece, about. */
+/** Approximate size of a piece. */
 const PIECE_CHARACTERS = 64 * 1024
 /** Keys that are looked at between two pieces, which may be empty. */
 const PIECE_KEYS = 1_000

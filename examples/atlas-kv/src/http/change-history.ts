@@ -1,5 +1,5 @@
-// The last changes of the data, entry by entry, as this node has applied them. Whoever watches has a place in it and no queue of its own,
-// so that slow ones cost nothing. Old entries go when it is full, and then nobody can begin at them any more.
+// Recent changes to the data, entry by entry, as this node applied them. A watcher has a position in this history instead of its own queue,
+// so slow watchers cost nothing. When it is full, old entries are dropped and watches can no longer start at them.
 import { getHeapStatistics } from 'node:v8'
 import type { LogIndex } from 'helios-raft'
 import type { Change, ChangeFollower } from '../state-machine/changes.js'
@@ -8,9 +8,9 @@ import type { Change, ChangeFollower } from '../state-machine/changes.js'
 const HISTORY_BYTES = 64 * 1024 * 1024
 /** The part of the heap that they may have. Data and snapshots need the rest. */
 const HEAP_SHARE = 1 / 16
-/** What a change costs beside its bytes. */
+/** The overhead of a change in addition to its bytes. */
 const CHANGE_BYTES = 200
-/** Places at the beginning that are empty, before the rest moves up. */
+/** Empty slots allowed at the start before the rest is shifted down. */
 const EMPTY_PLACES = 4_096
 
 /** What one entry has changed. */
@@ -43,7 +43,7 @@ export class ChangeHistory implements ChangeFollower {
     this.#maxBytes = maxBytes
   }
 
-  /** Changes up to this index are here no more. */
+  /** Changes up to this index have been dropped. */
   get goneIndex(): LogIndex {
     return this.#goneIndex
   }
@@ -53,7 +53,7 @@ export class ChangeHistory implements ChangeFollower {
     return this.#appliedIndex
   }
 
-  /** The first entry behind that index that has changed something; null if there is none yet. */
+  /** The first entry after that index that changed something; null if there is none yet. */
   behind(index: LogIndex): ChangedEntry | null {
     let [low, high] = [this.#first, this.#entries.length]
     while (low < high) {
@@ -64,7 +64,7 @@ export class ChangeHistory implements ChangeFollower {
     return this.#entries[low] ?? null
   }
 
-  /** Calls back once, soon after the next entry. Returns what calls that off. */
+  /** Calls back once, soon after the next entry. Returns a function that cancels the callback. */
   onNext(wake: () => void): () => void {
     this.#waiting.add(wake)
     return () => this.#waiting.delete(wake)

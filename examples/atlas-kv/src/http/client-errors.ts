@@ -1,5 +1,5 @@
-// Clients of the HTTP port that send no HTTP: they are answered as Node does it by itself, and their fault is told. Who speaks RESP is
-// answered in RESP, so that redis-cli shows what is wrong.
+// Handles clients that send something other than HTTP to the HTTP port: they get Node's default response, and the fault is reported. RESP
+// clients are answered in RESP, so that redis-cli shows what is wrong.
 import { type Server, STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
 import type { ClientFaults } from '../doors/client-faults.js'
@@ -27,13 +27,13 @@ interface ClientError extends Error {
 export function watchClientErrors(server: Server, faults: ClientFaults): void {
   server.on('clientError', (error: ClientError, socket: Socket) => {
     const { code, rawPacket, bytesParsed } = error
-    // Whoever hangs up or is too slow breaks no protocol.
+    // Hanging up or being too slow is not a protocol violation.
     const isFault = code?.startsWith('HPE_') === true && code !== 'HPE_INVALID_EOF_STATE'
     const first = isFault && bytesParsed === 0 ? rawPacket?.[0] : undefined
     if (first === STAR) faults.add('respToHttp', socket.remoteAddress)
     else if (first === HANDSHAKE_RECORD) faults.add('tlsToHttp', socket.remoteAddress)
     else if (isFault) faults.add('badHttp', socket.remoteAddress, error.message)
-    // Nothing may stand within an answer that is on its way.
+    // Don't write into the middle of a response.
     const { _httpMessage: answer } = socket as { readonly _httpMessage?: { readonly headersSent: boolean } | null }
     if (!socket.writable || answer?.headersSent === true) return void socket.destroy()
     const status = STATUSES.get(code) ?? 400

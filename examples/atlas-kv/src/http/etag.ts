@@ -1,6 +1,6 @@
-// The ETags of keys: the index of the entry that wrote the value. Raw bytes are another representation than JSON, and RFC 9110 wants
-// another tag for it, or a cache would give out one for the other. So theirs has a zero in front: as a condition of a write it means the
-// same index, on nodes of older releases too.
+// A key's ETag is the index of the entry that wrote its value. Raw bytes are a different representation from JSON, and RFC 9110 requires a
+// different tag, or a cache could serve one for the other. So the raw tag has a leading zero: as a write condition it means the same index,
+// even on nodes of older releases.
 import type { LogIndex } from 'helios-raft'
 
 interface EntityTag {
@@ -15,7 +15,7 @@ export function etagOf(index: LogIndex, isRaw: boolean): string {
   return isRaw ? `"0${index}"` : `"${index}"`
 }
 
-/** What If-Match or If-None-Match lists; null if that is no list of ETags. */
+/** The tags in If-Match or If-None-Match; null if that isn't a list of ETags. */
 export function tagsOf(header: string): '*' | readonly EntityTag[] | null {
   if (header.trim() === '*') return '*'
   const tags: EntityTag[] = []

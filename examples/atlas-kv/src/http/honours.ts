@@ -1,5 +1,5 @@
-// What a request asks for beside its route: parameters and conditions. What the route doesn't honour is refused, because the client would
-// take the answer for more than it is, and a write without its condition may change what somebody else wrote.
+// Checks a request's parameters and conditions. Any that the route doesn't honour are refused: the client would read too much into the
+// answer, and a write that ignores its condition may overwrite someone else's change.
 import type { Context, Env, Next } from 'hono'
 import { badRequest } from '../admin/http-error.js'
 

@@ -25,7 +25,7 @@ export function createHttpApp(options: HttpAppOptions): Hono {
   app.onError((error, c) => answerError(c, error, options))
   app.notFound((c) => answerError(c, new HttpError(404, 'NOT_FOUND', `there is nothing at ${c.req.path}`), options))
   app.use((c, next) => {
-    // A cache has to ask each time, even where it would keep an answer for a while by itself.
+    // Caches must revalidate every time, even where they would otherwise keep a response for a while.
     c.header('Cache-Control', 'no-cache')
     return next()
   })
@@ -50,7 +50,7 @@ export function createHttpApp(options: HttpAppOptions): Hono {
   app.get('/watch', honours({ parameters: WATCH_PARAMETERS }), (c) => watches.answer(c))
   // Probes take any parameter: a monitor that adds one to get past caches must not call the node dead.
   app.get('/healthz', (c) => {
-    // A node that still restores its state has not begun: whoever restarts it for that keeps it from ever being done.
+    // A node that is restoring its state hasn't started yet: restarting it for that reason would keep it from ever finishing.
     const alive = node.status().role !== 'failed'
     return c.json({ status: alive ? 'ok' : 'failed' }, alive ? 200 : 503)
   })

@@ -1,5 +1,4 @@
-// The listener of HTTP. Slow and idle clients are cut off, headers are limited, and probes get through when all places are
-// taken.
+// The HTTP listener. It disconnects slow and idle clients, limits headers, and lets probes through when all slots are taken.
 import type { Server } from 'node:http'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -18,17 +17,17 @@ const REQUEST_TIMEOUT_MS = 30_000
 const KEEP_ALIVE_MS = 5_000
 /** For a client that stops within its request, or doesn't take its answer. */
 const STALLED_MS = 10_000
-/** Between two looks for requests that are out of time. Node's own 30 s would double the timeouts. */
+/** Interval between checks for timed-out requests. Node's default of 30 s would double the timeouts. */
 const CHECK_MS = 1_000
 const MAX_HEADERS = 64
 const TOO_MANY_HEADERS = `the request has more than ${MAX_HEADERS} headers, so nothing was done: send fewer`
-const CROWDED = 'this server is at work for as many clients as it takes: try again'
+const CROWDED = 'this server is busy with as many clients as it can take: try again'
 const MAX_CONNECTIONS = 1_000
-/** Answers whose memory is not worth a look at all connections. */
+/** Responses too small to justify checking the memory of all connections. */
 const SMALL_BYTES = 64 * 1024
 /** Longest time for which a large answer lets new connections go first. */
 const NEWCOMERS_MS = 5_000
-/** What tells others whether the node lives. */
+/** The health probes. */
 const PROBES = new Set(['/healthz', '/readyz', '/version'])
 
 export class HttpServer {

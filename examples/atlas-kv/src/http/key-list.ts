@@ -1,5 +1,5 @@
-// GET /kv: the keys in the order of their bytes, a page at a time. The data has no order, so each page looks at all keys. It does so on
-// maps that don't change any more, in pieces, and the node goes on in between.
+// GET /kv: the keys in byte order, a page at a time. The data is unordered, so each page scans all keys. It scans frozen maps in pieces,
+// and the node keeps working in between.
 import type { Context } from 'hono'
 import { badRequest } from '../admin/http-error.js'
 import type { ByteString } from '../state-machine/byte-string.js'
@@ -22,7 +22,7 @@ type Item = readonly [key: ByteString, entry: KvEntry]
 
 interface Wanted {
   readonly prefix: ByteString
-  /** Only keys behind it; null for all. */
+  /** Only keys after this one; null for all. */
   readonly after: ByteString | null
   readonly limit: number
 }
@@ -59,7 +59,7 @@ export async function listKeys(c: Context, options: HttpAppOptions): Promise<Res
 async function firstKeys({ parts, now }: Keys, wanted: Wanted, pause: () => Promise<void>): Promise<readonly Item[]> {
   const { prefix, after, limit } = wanted
   let found: Item[] = []
-  /** Keys behind it are on a later page. */
+  /** Keys after this one are on a later page. */
   let end: ByteString | null = null
   let looked = 0
   for (const part of parts) {
@@ -114,7 +114,7 @@ export function prefixIn(search: string): ByteString {
   return keyBytes(piecesOf(search).find(({ name }) => name === 'prefix')?.value ?? '')
 }
 
-/** The same list, behind that key. */
+/** The same list, starting after that key. */
 function pathBehind(key: ByteString, search: string): string {
   const others = piecesOf(search).flatMap(({ name, value }) => (name === 'after' ? [] : [`${name}=${value}`]))
   const encoded = key.replace(

@@ -1,4 +1,4 @@
-// What a request to /kv asks for: key, body, conditions and read options, checked before the node hears of it.
+// Parses a request to /kv: key, body, conditions and read options, all validated before the node sees them.
 import type { LogIndex, ReadConsistency, ReadOptions } from 'helios-raft'
 import { copyBytes } from '../state-machine/bytes.js'
 import type { ExpiryTime, SetCommand } from '../state-machine/command.js'
@@ -18,7 +18,7 @@ const [QUOTE, BACKSLASH, COMMA, BRACKET, BRACE] = Buffer.from('"\\,[{')
 /** When a write takes effect; the key must have one of the modification indexes. */
 export type WriteCondition = 'always' | 'absent' | 'present' | { readonly indexes: readonly LogIndex[] }
 
-/** The key behind `/kv/`, percent-encoded there, as the bytes of its UTF-8. */
+/** The percent-encoded key after `/kv/`, as UTF-8 bytes. */
 export function keyOf(path: string): { readonly key: ByteString; readonly text: string } {
   const encoded = path.slice('/kv/'.length)
   let text: string
@@ -38,7 +38,7 @@ export function isRawType(contentType: string): boolean {
 
 /**
  * The body of a PUT: raw bytes if the type is application/octet-stream, else JSON, so that plain `curl -d` works.
- * @param ttl - from the address, where raw bytes have it
+ * @param ttl - from the URL, which is where raw writes give it
  */
 export function valueOf(
   contentType: string,

@@ -26,8 +26,7 @@ import { BodyRoom, bodyOf } from './request-body.js'
 /** JSON spells a byte with up to six characters. */
 const JSON_GROWTH = 6
 
-const NO_MEMORY =
-  'the data have the memory that a member has for them (maxmemory): delete keys, or give all members more'
+const NO_MEMORY = 'the data has reached the memory limit of a member (maxmemory): delete keys, or give all members more'
 
 /** Adds the routes. */
 export function addKvRoutes(app: Hono, options: HttpAppOptions): void {
@@ -111,7 +110,7 @@ async function deleteKey(c: Context, options: HttpAppOptions): Promise<Response>
   return c.json({ deleted: result !== 0 })
 }
 
-/** The error tells where the leader is, as every error does. @throws HttpError 503 */
+/** Like every error, this one says where the leader is. @throws HttpError 503 */
 function checkLeads({ followerWrites, node }: HttpAppOptions): void {
   if (followerWrites !== 'reject' || node.isLeader) return
   const where = node.leader === null ? 'the leader, when there is one' : `'${node.leader.id}'`
@@ -146,7 +145,7 @@ async function settled(
   if (first === undefined) throw unmet()
   if (indexes.length === 1) return { index: first }
   if (idempotencyKey !== undefined) {
-    throw badRequest('If-Match beside an Idempotency-Key can have one ETag only: a repeated request must mean the same')
+    throw badRequest('If-Match with an Idempotency-Key can have only one ETag: a repeated request must mean the same')
   }
   const read = await node.read((): LogIndex => machine.state.get(key)?.index ?? 0, { consistency: 'linearizable' })
   if (!indexes.includes(read.value)) throw unmet()

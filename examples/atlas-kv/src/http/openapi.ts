@@ -1,4 +1,4 @@
-// GET /openapi.json: the routes as an OpenAPI document, from which clients and pages are made. A test holds it to the routes.
+// GET /openapi.json: the routes as an OpenAPI document, for generating clients and pages. A test checks it against the routes.
 import { SCHEMAS } from './openapi-schemas.js'
 
 const JSON_TYPE = 'application/json'
@@ -13,7 +13,7 @@ interface Operation {
   readonly takes?: readonly string[]
   /** Names in SCHEMAS. */
   readonly body?: string
-  /** Name in SCHEMAS, or the type of what is no JSON. */
+  /** A name in SCHEMAS, or the media type of a non-JSON answer. */
   readonly answer: string
   /** @defaultValue 200 alone */
   readonly statuses?: readonly number[]
@@ -23,10 +23,10 @@ interface Operation {
 
 const PARAMETERS: Readonly<Record<string, object>> = {
   prefix: query({ type: 'string' }, 'How the keys begin'),
-  after: query({ type: 'string' }, 'Only keys behind this one, in the order of their bytes'),
+  after: query({ type: 'string' }, 'Only keys after this one, in the order of their bytes'),
   from: query(
     { type: 'integer', minimum: 0 },
-    'The first index; without it, what comes from now on. The header Last-Event-ID wins: events behind that one',
+    'The first index; without it, what comes from now on. The header Last-Event-ID wins: events after that one',
   ),
   limit: query({ type: 'integer', minimum: 1, maximum: 1000, default: 100 }, 'Most keys of a page'),
   consistency: query({ enum: ['linearizable', 'lease', 'local'] }, 'How fresh the answer is'),

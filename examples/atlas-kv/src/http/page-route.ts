@@ -1,4 +1,4 @@
-// The page of the cluster at `/`, for browsers. Whoever doesn't ask for HTML finds nothing there, as ever.
+// The cluster's status page at `/`, for browsers. Clients that don't ask for HTML still find nothing there.
 import type { Context, Next } from 'hono'
 import type { statusPage } from 'helios-raft/status-page'
 import type { ContentfulStatusCode } from 'hono/utils/http-status'

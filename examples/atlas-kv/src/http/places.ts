@@ -1,6 +1,6 @@
-// The connections of HTTP. When all places are taken, a new connection gets that of a client that keeps the server waiting:
-// with half a request, an answer that it doesn't take, or nothing to ask. If the server is at work on all of them, a few more
-// are let in, for probes alone, so that a busy server never looks dead.
+// HTTP connection slots. When all are taken, a new connection gets the slot of a client that keeps the server waiting: with half a request,
+// an unread response, or nothing to ask. If the server is busy with all of them, a few more are admitted for probes only, so that a busy
+// server never looks dead.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { ClientDescriptors } from '../doors/client-descriptors.js'
@@ -9,7 +9,7 @@ import type { ClientDescriptors } from '../doors/client-descriptors.js'
 const SPARE = 64
 /** Longest wait for a turn without a new connection, ms. */
 const LONGEST_MS = 1_000
-/** Answers that clients haven't taken, all together, bytes. */
+/** Total size of the responses that clients haven't read yet, bytes. */
 const ANSWERS_BYTES = 128 * 1024 * 1024
 
 interface Exchange {
@@ -39,8 +39,8 @@ export class Places {
   }
 
   /**
-   * Resolves after a turn of the event loop in which no connection came. Node takes one in each turn, so a probe may wait behind hundreds,
-   * and whoever does much in a turn keeps it waiting.
+   * Resolves after an event loop turn in which no connection arrived. Node accepts one per turn, so a probe may be queued behind hundreds,
+   * and long turns keep it waiting.
    */
   quiet(): Promise<void> {
     this.#quiet ??= this.#untilQuiet()
@@ -63,7 +63,7 @@ export class Places {
       this.#exchanges.delete(request.socket)
       if (!request.socket.destroyed) this.#exchanges.set(request.socket, { request, response })
     })
-    // Nothing came or went for a while. A client that waits for the server may wait longer.
+    // The connection has been idle for a while. A client that is waiting for the server may wait longer.
     server.on('timeout', (socket: Socket) => {
       if (this.#keepsWaiting(socket)) socket.destroy()
     })
@@ -74,7 +74,7 @@ export class Places {
     return this.#spare.has(socket)
   }
 
-  /** Closes who holds most, until an answer of that size fits in. */
+  /** Closes the connections that hold the most memory until a response of that size fits. */
   makeRoom(bytes: number): void {
     let heldBytes = bytes
     for (const { writableLength } of this.#exchanges.keys()) heldBytes += writableLength
@@ -105,7 +105,7 @@ export class Places {
     socket.once('close', () => this.#exchanges.delete(socket))
   }
 
-  /** Of the address that keeps the server waiting most often, the connection that was heard longest ago. */
+  /** The longest-silent connection from the address that most often keeps the server waiting. */
   #makePlace(): boolean {
     const waiting = new Map<string | undefined, Socket[]>()
     for (const socket of this.#exchanges.keys()) {

@@ -5,13 +5,13 @@ import { badRequest, HttpError } from '../admin/http-error.js'
 
 interface BodyLimit {
   readonly maxBytes: number
-  /** Throws the answer to a larger body. */
+  /** Throws the error response for a larger body. */
   readonly refuse: () => never
-  /** Is told of bytes before they are kept, and may throw the answer. */
+  /** Called with a byte count before the bytes are kept; may throw the error response. */
   readonly take?: (bytes: number) => void
 }
 
-/** Of all bodies that are read or worked on. The same as RESP has for its clients. */
+/** Total for all bodies being read or processed. The same limit as for RESP clients. */
 const BODIES_BYTES = 512 * 1024 * 1024
 /** Never refused, so that large writes don't keep out the usual ones. The limit of connections bounds them. */
 const SMALL_BYTES = 64 * 1024
@@ -40,7 +40,7 @@ export class BodyRoom {
   }
 }
 
-/** A client that goes away in the middle is no error of this server. */
+/** A client that disconnects midway is not a server error. */
 export async function bodyOf(c: Context, limit: BodyLimit): Promise<Uint8Array> {
   try {
     return await read(c, limit)

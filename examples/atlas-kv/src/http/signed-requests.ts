@@ -1,4 +1,4 @@
-// Signed requests over HTTP, beside passwords: judged before anything else sees them, and answered with a signature.
+// Signed HTTP requests, an alternative to passwords: verified before anything else sees them, and answered with a signature.
 import { getConnInfo } from '@hono/node-server/conninfo'
 import type { Context, Next } from 'hono'
 import type { Access } from '../access/access.js'
@@ -19,7 +19,7 @@ export function signerOf(c: Context): Identity | null {
   return proven.get(c) ?? null
 }
 
-/** Middleware that belongs in front of the one that asks who it is. @param id - of this node */
+/** Middleware that must run before authentication. @param id - of this node */
 export function signedRequests(access: Access, id: () => string): (c: Context, next: Next) => Promise<void> {
   const gatekeeper = new Gatekeeper(access, id)
   return async (c, next) => {

@@ -1,5 +1,5 @@
-// GET /watch: the changes of the data as server-sent events, on any node, from any index that its history still holds. Each client has a
-// place in the history and the piece that is on its way, and nothing more is kept for it.
+// GET /watch: data changes as server-sent events, on any node, from any index still in its history. Only a position in the history and the
+// piece being sent are kept for each client.
 import type { LogIndex } from 'helios-raft'
 import type { Context } from 'hono'
 import type { Identity } from '../access/rights.js'
@@ -15,7 +15,7 @@ export const WATCH_PARAMETERS: readonly string[] = ['prefix', 'from']
 
 /** So that other requests find a connection. */
 const MAX_WATCHERS = 500
-/** Between two signs of life. Proxies and clients take a connection for dead that is silent for long. */
+/** Keep-alive interval. Proxies and clients treat a long-silent connection as dead. */
 const HEARTBEAT_MS = 5_000
 /** After that a browser connects again, ms. */
 const RETRY_MS = 1_000
@@ -61,7 +61,7 @@ export class WatchRoute {
     }
   }
 
-  /** Behind which index the events begin. Everything that was answered before the request is in the state of this node then. */
+  /** The index after which events start. By then, this node's state includes every write acknowledged before the request. */
   async #begin(asked: LogIndex | null): Promise<LogIndex> {
     const { index } = await this.#options.node.read(() => undefined, { consistency: 'linearizable' })
     if (asked === null) return index
@@ -70,21 +70,21 @@ export class WatchRoute {
       throw new HttpError(
         410,
         'GONE',
-        `this cluster has not come to index ${asked}, so it is another one, or was restored: ${way}`,
+        `this cluster has not reached index ${asked}, so it is another one, or was restored: ${way}`,
       )
     const { goneIndex } = this.#history
     if (asked >= goneIndex) return asked
     throw new HttpError(
       410,
       'GONE',
-      `this node has the changes behind index ${goneIndex}, and none before: ask another node, or ${way}`,
+      `this node has the changes after index ${goneIndex}, and none before: ask another node, or ${way}`,
     )
   }
 
   async *#text(from: LogIndex, prefix: ByteString, ended: AbortSignal): AsyncGenerator<string> {
     const { heartbeatMs = HEARTBEAT_MS } = this.#options
     let place = from
-    // An id without data is no event, and yet the one to go on from.
+    // An id without data is not an event, but it still sets the position to resume from.
     yield `retry: ${RETRY_MS}\nid: ${place}\n\n`
     while (!ended.aborted && place >= this.#history.goneIndex) {
       const entry = this.#history.behind(place)
@@ -147,7 +147,7 @@ export class WatchRoute {
   }
 }
 
-/** Behind which index a client wants to go on; null for what comes from now on. A browser that connects again sends the header. */
+/** The index after which a client wants to resume; null for new changes only. A reconnecting browser sends the header. */
 function placeOf(lastId: string | undefined, from: string | undefined): LogIndex | null {
   if (lastId !== undefined && lastId !== '') return indexIn(lastId, 'Last-Event-ID')
   return from === undefined ? null : Math.max(0, indexIn(from, 'from') - 1)

@@ -11,7 +11,7 @@ export type LogFormat = (typeof LOG_FORMATS)[number]
 interface LogEvent {
   readonly at: Date
   readonly level: LogLevel
-  /** Which part of the program speaks. */
+  /** Which part of the program logged it. */
   readonly source: string
   readonly message: string
   readonly fields: object
@@ -30,7 +30,7 @@ function textLine({ at, level, source, message, fields }: LogEvent): string {
   return `${[head, ...Object.entries(fields).filter(isThere).map(pair)].join(' ')}\n`
 }
 
-/** A field never stands for the time, the level, the source or the message. */
+/** A field never overrides the time, the level, the source or the message. */
 function recordOf({ at, level, source, message, fields }: LogEvent): object {
   const head = { time: isoTime(at), level, source, msg: message }
   return { ...head, ...Object.fromEntries(Object.entries(fields).filter(isThere)), ...head }
@@ -46,7 +46,7 @@ function pair([key, value]: readonly [string, unknown]): string {
   return `${nameOf(key)}=${/^[^\s"=]+$/.test(text) ? oneLine(text) : quoted(text)}`
 }
 
-/** A program gets back the very same text: what looks like an escape outside of quotes is none. */
+/** A parser gets back exactly the same text: outside quotes, what looks like an escape isn't one. */
 function exactPair([key, value]: readonly [string, unknown]): string {
   const text = textOf(value)
   return `${nameOf(key)}=${/^[^\s"=]+$/.test(text) && oneLine(text) === text ? text : quoted(text)}`
@@ -81,7 +81,7 @@ function jsonOf(record: object): string {
   }
 }
 
-/** What JSON has no form for, as text. */
+/** Values that JSON can't represent, as text. */
 function plain(_: string, value: unknown): unknown {
   if (value instanceof Error) return value.message
   const isText = typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))

@@ -1,7 +1,7 @@
-// Where log lines go. A terminal that stands still, under Ctrl-S or at the end of a hung connection, and a pipe that nobody reads
-// must not stop the server, nor fill its memory. What they don't take in time is left out and counted, and the count is told.
+// Where log lines go. A stalled terminal (Ctrl-S, or a hung connection) or a pipe that nobody reads must not block the server or fill its
+// memory. Lines that can't be written in time are dropped and counted, and the count is logged.
 
-/** Of lines that wait, characters. */
+/** Limit for buffered lines, characters. */
 const MAX_WAITING = 256 * 1024
 /** Warnings and errors may wait beyond that: they are few, and matter more. */
 const MAX_WAITING_WARNINGS = 4 * MAX_WAITING
@@ -43,7 +43,7 @@ export function lineWriter(output: Output, lineOf: (left: LeftOut) => string): L
     if (isWarning) warnings += 1
     if (isWaiting) return
     isWaiting = true
-    // There may be no further line for long.
+    // The next line may be a long time coming.
     output.once('drain', () => {
       isWaiting = false
       tell()

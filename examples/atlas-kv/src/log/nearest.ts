@@ -1,6 +1,6 @@
 // The hint "did you mean": which known word was mistyped.
 
-/** Longer than any that is known. */
+/** Longer than any known word. */
 const LONGEST_WORD = 64
 
 /** The most similar of `known`, if it is similar enough to be what was meant; else null. */

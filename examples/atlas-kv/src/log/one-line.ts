@@ -1,7 +1,7 @@
-// Text of users, clients and other nodes where it is shown: in a log, on a terminal, in a reply. It stays text there: it can't begin
-// a line, end a field or command the terminal.
+// Escapes text from users, clients and other nodes for display in a log, a terminal or a reply, so that it can't start a line, end a field
+// or control the terminal.
 
-/** What begins a line, controls a terminal, or turns the direction of the text behind it. */
+/** Characters that start a line, control a terminal, or change the direction of the following text. */
 const UNSEEN = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 /** What ends a field in a line of `name=value`. */
 const BETWEEN_FIELDS = /[\s,=]/g

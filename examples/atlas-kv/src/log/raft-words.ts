@@ -11,7 +11,7 @@ export function atlasWords(text: string): string {
     .replace('with recoverCluster', 'with atlasctl recover')
 }
 
-/** What people search for goes on with these fields, so the name of the node, which all lines of a process have in common, comes behind them. */
+/** People search for the message followed by these fields, so the node's name, which is the same on every line, comes after them. */
 const SOUGHT: ReadonlyMap<string, readonly string[]> = new Map([
   ['Won election', ['votes', 'term']],
   ['Entering leader state', ['term']],

@@ -8,7 +8,7 @@ interface TextLoggerOptions {
   readonly level?: LogLevel | (() => LogLevel) | undefined
   /** Asked at each line. @defaultValue text */
   readonly format?: (() => LogFormat) | undefined
-  /** Stands before each message. @defaultValue 'raft' */
+  /** Printed before each message. @defaultValue 'raft' */
   readonly source?: string | undefined
   /** @defaultValue standard output */
   readonly write?: LineWriter | undefined
@@ -32,7 +32,7 @@ export function textLogger(options: TextLoggerOptions = {}): Logger {
   return { debug: log('debug'), info: log('info'), warn: log('warn'), error: log('error') }
 }
 
-/** One for all loggers of the process: they share what waits. */
+/** Shared by all loggers of the process, so that they share one buffer. */
 let standard: LineWriter | null = null
 
 function standardOutput(format: () => LogFormat): LineWriter {

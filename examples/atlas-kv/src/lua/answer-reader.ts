@@ -9,7 +9,7 @@ const MAX_DEPTH = 100
 /** The same around a map or the like. A session cuts a result off at 64 levels, which leaves a list a list, but no map a map. */
 const MAX_TYPED_DEPTH = 56
 const TOO_DEEP = { error: 'ERR reached lua stack limit' }
-/** Of an answer, beside its text. */
+/** The overhead of an answer in addition to its text. */
 const ITEM_BYTES = 16
 
 interface Reading {

@@ -1,5 +1,5 @@
-// The rules by which a script runs. An entry of the log is run by those of the version of the state machine that is in force at its
-// place, on every node and at every replay, so the first edition stays as it is, with its wrong numbers.
+// The rules that a script runs by. A log entry runs by the rules of the state machine version in force at its position, on every node and
+// at every replay, so the first edition stays as it is, wrong numbers included.
 
 /**
  * 1: versions up to 3. Integers of Lua's own library have 32 bits, as in WebAssembly.

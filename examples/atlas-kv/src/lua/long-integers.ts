@@ -1,4 +1,4 @@
-// Integers of 64 bits in C, as Redis has them where it is compiled for x86-64: printed, read, and made of Lua's numbers.
+// 64-bit C integers as in Redis on x86-64: printing, parsing, and conversion from Lua numbers.
 
 const [SIGNED_END, UNSIGNED_END] = [2 ** 63, 2 ** 64]
 const UNSIGNED_MAX = 2n ** 64n - 1n
@@ -13,7 +13,7 @@ export interface Conversion {
   readonly letter: string
 }
 
-/** Towards zero. What is too large, or no number, becomes the least. */
+/** Rounds towards zero. NaN and values that are too large become the minimum. */
 export function longOf(value: number): number {
   return Math.abs(value) < SIGNED_END ? Math.trunc(value) : -SIGNED_END
 }

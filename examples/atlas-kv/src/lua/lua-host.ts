@@ -77,7 +77,7 @@ export class LuaHost {
     }
     const value = lua.lua_tonumber(state, 2)
     const bytes = Buffer.alloc(isLong ? 8 : 4)
-    // Processors differ in the bytes of what is no number.
+    // Processors differ in the bytes of a NaN.
     if (Number.isNaN(value)) bytes.set(isLong ? [0xff, 0xf8] : [0xff, 0xc0])
     else if (isLong) bytes.writeDoubleBE(value)
     else bytes.writeFloatBE(value)

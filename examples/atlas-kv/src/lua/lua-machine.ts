@@ -1,5 +1,5 @@
-// Runs scripts so that each run has the same result on every node: it begins with the same memory, whatever ran before, counts its
-// steps, and sees nothing but its arguments and what its calls answer. Memory is put back, so nothing is left of a script, either.
+// Runs scripts so that each run has the same result on every node: it starts with the same memory whatever ran before, counts its steps,
+// and sees only its arguments and the results of its calls. Memory is restored, so a script leaves no trace.
 import { AnswerReader } from './answer-reader.js'
 import type { Edition } from './edition.js'
 import { librariesOf } from './libraries/libraries.js'
@@ -12,7 +12,7 @@ import { readShebang } from './shebang.js'
 import { webAssembly } from './web-assembly.js'
 import { WideFunctions } from './wide-functions.js'
 
-/** Rounds of loops and calls that a script may take: 50 to 150 ms, in which the node does nothing else. */
+/** Loop iterations and calls that a script may take: 50 to 150 ms, during which the node does nothing else. */
 const RUN_STEPS = 5_000_000
 /** For reading the text of a script. */
 const LOAD_STEPS = 20_000_000
@@ -21,7 +21,7 @@ const LOAD_STEPS = 20_000_000
  * Lua allows; the stack of a process of Node.js ends above 100,000.
  */
 const STACK = 40_000
-/** Where the module keeps the end of the memory that it manages. Behind it is nothing yet. */
+/** Where the module stores the end of its managed memory. Nothing after that is in use yet. */
 const BREAK_AT = 26_556
 /** Of scripts, and of the code around them, in errors. */
 const [NAME, OWN_NAME] = ['@user_script', '@atlas']
@@ -53,7 +53,7 @@ export interface ScriptRun extends ScriptCalls {
 
 export interface ScriptOutcome {
   readonly answer: ScriptAnswer
-  /** It did more than it may, and was stopped somewhere: nothing of it should stay. */
+  /** It exceeded a limit and was stopped partway: none of its effects should remain. */
   readonly isStopped: boolean
   readonly steps: number
 }
@@ -166,7 +166,7 @@ export class LuaMachine {
     )
   }
 
-  /** Runs the code of a library with what stands for null, and the function `floats`. */
+  /** Runs a library's code, passing the value that represents null and the function `floats`. */
   #open(library: string): void {
     const lua = this.#lua
     if (this.#read(library, OWN_NAME) !== 0) throw new Error(this.#message())
@@ -180,7 +180,7 @@ export class LuaMachine {
     this.#lua.lua_pushcclosure(this.#state, this.#serve, 1)
   }
 
-  /** That Lua left at the top. */
+  /** The message that Lua left on top of the stack. */
   #message(): string {
     return this.#values.text(this.#state, -1)?.toString('latin1') ?? ''
   }
@@ -209,7 +209,7 @@ export class LuaMachine {
     }
   }
 
-  /** Puts memory back, whatever the last script left. */
+  /** Restores the memory, whatever the last script left in it. */
   #begin({ fixed, heap }: Image, steps: number): void {
     const lua = this.#lua
     this.#memory.set(fixed)

@@ -2,7 +2,7 @@
 //
 // WHEN THE INTERPRETER CHANGES, or the way in which its steps are counted, or the Lua code around it, entries of the log that were
 // written before mean something else on nodes that run them after. That needs a new version of the state machine, and a new
-// edition (edition.ts) beside the old ones: see docs/how-to/deploy-a-new-version.md.
+// edition (edition.ts) alongside the old ones: see docs/how-to/deploy-a-new-version.md.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

@@ -1,9 +1,8 @@
-// The one interpreter of the process, and the scripts that it has read lately, ready to run. Which are ready changes the time that a
-// script takes, never its result.
+// The process's single interpreter, and a cache of recently compiled scripts. The cache affects how long a script takes, never its result.
 import type { Edition } from './edition.js'
 import { LuaMachine, type LuaProgram } from './lua-machine.js'
 
-/** Memory of all that are ready, bytes. Those that weren't run for the longest time go first. */
+/** Memory of all cached scripts, bytes. The least recently run are evicted first. */
 const READY_BYTES: number = 32 * 1024 * 1024
 
 let machine: LuaMachine | null = null
@@ -17,7 +16,7 @@ export function luaMachine(): LuaMachine {
   return machine
 }
 
-/** Reads a script, unless it is ready. Returns Redis's text for what is wrong with it. */
+/** Compiles a script unless it is cached. Returns Redis's error text if it is invalid. */
 export function luaProgram(text: Uint8Array, edition: Edition): LuaProgram | string {
   const name = edition + Buffer.from(text.buffer, text.byteOffset, text.length).toString('latin1')
   const known = ready.get(name)

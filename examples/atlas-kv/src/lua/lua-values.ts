@@ -1,4 +1,4 @@
-// Values on their way between JavaScript and Lua. Strings are bytes.
+// Converts values between JavaScript and Lua. Strings are bytes.
 import type { LuaExports } from './lua-module.js'
 
 /** An answer of a command, for a script or of one. Text is latin1: a character per byte. */
@@ -26,7 +26,7 @@ export interface ScriptError {
   readonly place?: string
 }
 
-/** A script did more than it may. */
+/** A script exceeded a limit. */
 export class BeyondLimit extends Error {}
 
 /** What `lua_type` answers. */

@@ -1,6 +1,6 @@
-// Makes a WebAssembly module count what it does, so that it stops at the same place on every machine: steps (calls and rounds of
-// loops, in C code as well as in scripts) and the depth of calls. V8 alone would end it when the stack of the process is full, which
-// differs between machines. Numbers that are none get one sign, because processors differ there, and a script can print it.
+// Makes a WebAssembly module meter itself, so that it stops at the same point on every machine. It counts steps (calls and loop iterations,
+// in C code as well as in scripts) and call depth. V8 alone would stop it when the process stack is full, which varies between machines.
+// NaNs get a fixed sign, because processors differ there and a script can print it.
 import { WasmReader, WasmWriter } from './wasm-bytes.js'
 
 /** Names of the exported globals: how much is left of either. Below zero the module traps. */
@@ -10,7 +10,7 @@ const STACK_LEFT = 'stack_left'
 const SECTION = { type: 1, import: 2, function: 3, memory: 5, global: 6, export: 7, code: 10 }
 const VOID = 0x40
 const [I32, F32, F64] = [0x7f, 0x7d, 0x7c]
-/** What every frame takes beside its variables, in variables. */
+/** The overhead of every frame in addition to its variables, measured in variables. */
 const FRAME = 8
 
 interface FunctionType {
@@ -76,7 +76,7 @@ function memoryOf(pages: number): Uint8Array {
   return writer.written
 }
 
-/** A list with two more items. @param reader - behind the old count */
+/** A list with two more items. @param reader - positioned after the old count */
 function extended(count: number, reader: WasmReader, body: Uint8Array, items: readonly number[]): Uint8Array {
   const writer = new WasmWriter()
   writer.number(count + 2)
@@ -122,7 +122,7 @@ function functionBody(body: Uint8Array, { parameters, result }: FunctionType, co
   return writer.written
 }
 
-/** Takes from a global, and traps if it hasn't that much. */
+/** Subtracts from a global, and traps if there isn't that much left. */
 function spend(writer: WasmWriter, global: number, amount: number): void {
   writer.put(0x23, global, 0x41)
   writer.constant(amount)
@@ -137,7 +137,7 @@ class Rewriter {
   readonly #reader: WasmReader
   readonly #writer = new WasmWriter()
   readonly #steps: number
-  /** Number of a variable of 64 bits; behind it is one of 32 bits. */
+  /** Index of a 64-bit variable; the next one is a 32-bit variable. */
   readonly #spare: number
   /** Blocks that are open. */
   #depth = 0
@@ -207,7 +207,7 @@ class Rewriter {
     } else if (ONE_NUMBER.has(code)) reader.skipNumber()
   }
 
-  /** If the number that is next is none, it gets the sign that it has on most machines. */
+  /** If the next number is NaN, it gets the sign that it has on most machines. */
   #settleSign(type: typeof F32 | typeof F64): void {
     const variable = this.#spare + (type === F64 ? 0 : 1)
     const writer = this.#writer

@@ -1,5 +1,5 @@
-// What scripts find around them, in Lua: the globals that Redis has, and nothing that could tell the time or the machine. It gets the
-// functions of `HOST_FUNCTIONS`, and returns the handler of errors.
+// The environment of scripts, in Lua: the globals that Redis has, and nothing that could reveal the time or the machine. It receives the
+// functions of `HOST_FUNCTIONS`, and returns the error handler.
 
 /** In the order in which the code below takes them. Libraries take the last one. */
 export const HOST_FUNCTIONS = ['call', 'try', 'sha1hex', 'bits', 'seed', 'floats'] as const

@@ -100,7 +100,7 @@ export class WideFunctions {
     return this.#original(state)
   }
 
-  /** The original decides whether the text is a number, and has read it rightly unless a base is given. */
+  /** The original decides whether the text is a number, and parses it correctly unless a base is given. */
   #toNumber(state: number): number {
     const lua = this.#lua
     const base = Math.trunc(lua.lua_tonumber(state, 2))

@@ -1,4 +1,4 @@
-// The metrics `atlas_…` of a server, for Prometheus: what it counts anyway, read when somebody collects it.
+// A server's `atlas_…` metrics for Prometheus: counters that it keeps anyway, read at scrape time.
 import { Counter, Gauge, type Registry } from 'prom-client'
 import type { Access } from '../access/access.js'
 import type { ClientFaults } from '../doors/client-faults.js'
@@ -22,7 +22,7 @@ const COUNTERS: readonly Reading[] = [
   ['atlas_connections_total', 'Connections of RESP clients', ({ resp }) => resp.counters.connectionsReceived],
   [
     'atlas_connections_rejected_total',
-    'Connections of RESP clients that found no place',
+    'Connections of RESP clients that were turned away',
     ({ resp }) => resp.counters.connectionsRejected,
   ],
   [
@@ -37,12 +37,12 @@ const COUNTERS: readonly Reading[] = [
   ],
   [
     'atlas_protocol_errors_total',
-    'RESP clients closed because they sent what is no RESP',
+    'RESP clients closed because they sent invalid RESP',
     ({ resp }) => resp.counters.protocolErrors,
   ],
   [
     'atlas_http_protocol_errors_total',
-    'HTTP clients closed because they sent what is no HTTP',
+    'HTTP clients closed because they sent invalid HTTP',
     ({ faults }) => faults.count('badHttp', 'respToHttp', 'tlsToHttp'),
   ],
   [
@@ -61,8 +61,8 @@ const GAUGES: readonly Reading[] = [
     'Input and replies that wait for RESP clients',
     ({ resp }) => [...resp.sessions()].reduce((sum, { heldBytes }) => sum + heldBytes, 0),
   ],
-  ['atlas_data_bytes', 'About what the data take of the memory', ({ resp }) => resp.room.usedBytes],
-  ['atlas_data_limit_bytes', 'Memory that there is for the data', ({ resp }) => resp.room.maxBytes],
+  ['atlas_data_bytes', 'Approximate memory used by the data', ({ resp }) => resp.room.usedBytes],
+  ['atlas_data_limit_bytes', 'Memory available for the data', ({ resp }) => resp.room.maxBytes],
 ]
 
 export function addAtlasMetrics(register: Registry, sources: Sources): void {
@@ -97,7 +97,7 @@ export function addAtlasMetrics(register: Registry, sources: Sources): void {
 function addCertificates(register: Registry, { doors }: Sources): void {
   new Gauge({
     name: 'atlas_certificate_expiry_timestamp_seconds',
-    help: 'When the certificate of this node ends, and the authority that it believes, since 1970',
+    help: 'When the certificate of this node and the authority that it trusts expire, as Unix time',
     ...{ labelNames: ['file'], registers: [register] },
     collect() {
       this.reset()

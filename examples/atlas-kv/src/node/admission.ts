@@ -1,18 +1,18 @@
-// Which writes of this node's clients are proposed now, and which wait or are refused. A log takes more writes than it can commit within
-// their time, and then all of them end as "outcome unknown". So only as many are under way as were answered in the last moments within
-// WINDOW_MS. The others wait here, where they can still be refused: a client's next writes begin behind those of all others, so that each
-// gets the same share. What has waited for too long is refused, and was certainly not applied.
+// Decides which client writes are proposed now, and which wait or are refused. A log accepts more writes than it can commit before they
+// time out, and then all of them end as "outcome unknown". So writes in flight are limited to the number recently answered within
+// WINDOW_MS. The others wait here, where they can still be refused. A client's next writes queue after everyone else's, so each client gets
+// the same share. A write that has waited too long is refused, and was certainly not applied.
 import { RaftError } from 'helios-raft'
 
 /** How long the writes that are under way may take to be answered, together. */
 const WINDOW_MS = 500
-/** Oldest write that is still proposed, while others wait. With what it takes then, its client has an answer after 5 seconds. */
+/** Maximum age at which a write is still proposed while others wait. Its client then has an answer within 5 seconds in total. */
 export const PATIENCE_MS = 3_000
 /** Between two measurements. */
 const MEASURE_MS = 250
-/** Between two looks for writes that have waited for too long. */
+/** Interval between checks for writes that have waited too long. */
 const LOOK_MS = 100
-/** What a write costs beside its bytes, bytes. */
+/** The overhead of a write in addition to its size, bytes. */
 const COMMAND_COST = 512
 /** What may always be under way: 1,024 short writes. */
 const LEAST_COST: number = 1_024 * COMMAND_COST
@@ -96,7 +96,7 @@ export class Admission {
     this.#leave(cost)
   }
 
-  /** A single one goes however large it is. */
+  /** A single write is admitted however large it is. */
   #hasRoomFor(cost: number): boolean {
     return this.#underWayCount === 0 || this.#underWayCost + cost <= this.#window
   }
@@ -131,7 +131,7 @@ export class Admission {
     this.#stopIfIdle()
   }
 
-  /** Only while writes wait: else the answers tell how much was asked, not how much is possible. */
+  /** Only while writes are waiting: otherwise the answers measure demand, not capacity. */
   #measure(): void {
     const now = this.#now()
     const spentMs = now - this.#measuredSince

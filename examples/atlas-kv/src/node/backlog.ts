@@ -1,5 +1,5 @@
 /**
- * Connections that the system keeps while this process is busy. Beyond them it drops what comes, and a client tries again after 1, 3, 7
- * and 15 seconds: so the 511 of Node.js make a probe wait for seconds beside a crowd. Linux allows 4,096 at most, unless it is told otherwise.
+ * Connections that the system queues while this process is busy. It drops any more, and a client retries after 1, 3, 7 and 15 seconds, so
+ * Node's default of 511 makes a probe wait for seconds during a rush. By default Linux allows at most 4,096.
  */
 export const BACKLOG = 4_096

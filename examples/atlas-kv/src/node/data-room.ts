@@ -1,6 +1,6 @@
-// How much data the cluster takes, so that it refuses writes in time instead of ending for lack of memory. All members hold all data:
-// the one with the least room decides. Each tells its limits in its metadata, so that every node knows them, also of a member that is
-// away. Only what is still to be proposed is refused: whatever is in the log gets applied everywhere.
+// How much data the cluster accepts, so that it refuses writes before it runs out of memory. All members hold all the data, so the one with
+// the least room decides. Each announces its limits in its metadata, so every node knows them even while that member is down. Only writes
+// that haven't been proposed yet are refused: whatever is in the log is applied everywhere.
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
 import type { Configuration, Member } from 'helios-raft'
@@ -19,9 +19,9 @@ const MIB = 1024 * 1024
 const NEW_SPACE_BYTES: number = 48 * MIB
 /** What the program needs of the heap without any data. */
 const PROGRAM_BYTES: number = 24 * MIB
-/** The part of the rest that data may have. A snapshot from the leader is read beside the state that it replaces. */
+/** The share of the rest that data may use. A snapshot from the leader is loaded while the state it replaces is still in memory. */
 const DATA_SHARE = 0.4
-/** The part of the machine's memory for data, when nothing else is said. */
+/** The share of the machine's memory used for data by default. */
 const MACHINE_SHARE = 0.5
 const LEAST_BYTES: number = MIB
 
@@ -35,7 +35,7 @@ export function limitsOfProcess(wantedBytes: number | null): DataLimits {
   return { allBytes: wantedBytes ?? inMegabytes(MACHINE_SHARE * machineBytes), heapBytes: inMegabytes(heapBytes) }
 }
 
-/** Whole ones, so that a node that starts again tells the same. */
+/** Rounded, so that a restarted node announces the same. */
 function inMegabytes(bytes: number): number {
   return MIB * Math.floor(bytes / MIB)
 }
@@ -50,7 +50,7 @@ export function limitsText({ allBytes, heapBytes }: DataLimits): string {
   return [allBytes, heapBytes].map((bytes) => (Number.isFinite(bytes) ? bytes : 'none')).join(' ')
 }
 
-/** What a member has told; no limits for one of an older release, which tells nothing. */
+/** The limits that a member has announced; none for an older release, which announces nothing. */
 function limitsOf({ metadata }: Member): DataLimits {
   const [allBytes = Number.NaN, heapBytes = Number.NaN] = (metadata?.maxmemory ?? '').split(' ').map(Number)
   return { allBytes: orInfinity(allBytes), heapBytes: orInfinity(heapBytes) }
@@ -74,7 +74,9 @@ export class DataRoom {
     this.#state = state
   }
 
-  /** Takes other limits for this node. They count beside those of the configuration, where the old ones stay until the new are told. */
+  /**
+   * Sets new limits for this node. They apply together with those in the configuration, which keeps the old ones until these are announced.
+   */
   change(own: DataLimits, configuration: Configuration): void {
     this.#own = own
     this.observe(configuration)
@@ -94,7 +96,7 @@ export class DataRoom {
     return this.#state().bytes
   }
 
-  /** How large the data may get, if what is added lies in the heap; 0 for no limit, as in Redis. */
+  /** How large the data may grow if additions go on the heap; 0 for no limit, as in Redis. */
   get maxBytes(): number {
     const { bytes, heapBytes } = this.#state()
     const most = Math.min(this.#limits.allBytes, this.#limits.heapBytes + bytes - heapBytes)
@@ -118,7 +120,7 @@ export class DataRoom {
     }
   }
 
-  /** Counts what a write may add, until the same is called with a minus. */
+  /** Reserves what a write may add, until it is called again with the negative amount. */
   expect(addedBytes: number): void {
     this.#expectedBytes += addedBytes
   }

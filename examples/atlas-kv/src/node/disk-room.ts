@@ -1,4 +1,4 @@
-// How much room the disk of the log has. A disk that hangs is asked once, and nobody waits for it.
+// Free space on the log's disk. A hung disk is queried only once, and nobody waits for it.
 import { statfs } from 'node:fs/promises'
 import { setTimeout as wait } from 'node:timers/promises'
 
@@ -13,7 +13,7 @@ export interface DiskRoom {
   readonly inodes: number
 }
 
-/** The answer is null where the system doesn't tell, or not soon. */
+/** The result is null if the system doesn't report it, or not in time. */
 export function diskRoomOf(directory: string): () => Promise<DiskRoom | null> {
   let asked: Promise<DiskRoom | null> | null = null
   return async () => {

@@ -1,8 +1,8 @@
-// The sessions in which this node passes writes on to the leader. When the leader changes meanwhile, the session sends
-// the write again by itself, and it runs only once. What clients write at the same time goes through one session, which
-// makes one proposal of it, and gives each write its own outcome. A session has one proposal under way at a time, so
-// later writes get another while one is free. All connections share a few, because each is an entry in the log and a
-// record on every node.
+// The sessions in which this node forwards writes to the leader. If the leader changes meanwhile, the session resends
+// the write, and it runs only once. Concurrent client writes go through one session, which combines them into one
+// proposal and gives each its own outcome. A session has one proposal in flight at a time, so later writes use another
+// session if one is free. All connections share a few sessions, because each costs a log entry and a record on every
+// node.
 import { isRaftError, type Proposed, RaftError, type RaftNode, type Session } from 'helios-raft'
 import { answersWithValue, bytesIn } from '../state-machine/answers.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'

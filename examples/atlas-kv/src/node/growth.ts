@@ -1,8 +1,8 @@
-// What commands may add to the data, before anybody knows what is there. Only those are refused when the memory is full: what deletes,
-// expires or reads keys goes on.
+// How much a command may add to the data, without looking at the data. Only commands that can add are refused when memory is full:
+// deleting, expiring and reading keys still work.
 import type { KvCommand } from '../state-machine/command.js'
 
-/** What a key takes beside its bytes, about. */
+/** The approximate overhead of a key in addition to its bytes. */
 const KEY_BYTES = 250
 
 /** Bytes that the data may grow by; 0 if they can't. */

@@ -1,5 +1,5 @@
-// Makes one call of the requests of many clients that begin in the same turn (see shared-turns.ts). The library would share the work behind
-// them anyway, but each call of its own costs a client more than its command does.
+// Combines the requests that many clients start in the same turn into one call (see shared-turns.ts). The library would share the
+// underlying work anyway, but a separate call costs a client more than its command does.
 import type { SharedTurns } from './shared-turns.js'
 
 interface SharedCallsOptions<Request, Answer> {

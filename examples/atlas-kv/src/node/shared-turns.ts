@@ -42,7 +42,7 @@ export class SharedTurns {
     }
   }
 
-  /** The same for whoever says when it has ended. Calls begin in the order in which they came. */
+  /** The same for callers that report completion themselves. Calls start in arrival order. */
   begin(call: () => void): void {
     this.#hasCompany ||= this.#openCount > 0
     if (this.#hasCompany) {
@@ -53,7 +53,7 @@ export class SharedTurns {
     call()
   }
 
-  /** So many calls have ended. */
+  /** That many calls have finished. */
   end(count: number): void {
     this.#openCount -= count
   }

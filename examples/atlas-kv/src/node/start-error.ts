@@ -24,14 +24,14 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ['ECONNRESET', 'the connection was closed without an answer; is it the HTTP port of a node?'],
 ])
 
-/** @param flag - that named the address */
+/** @param flag - the flag that named the address */
 export function listenError(error: unknown, what: string, address: Address, flag: string): StartError {
   return new StartError(`cannot listen for ${what} on ${formatAddress(address)} (${flag}): ${reasonOf(error)}`, {
     cause: error,
   })
 }
 
-/** @param flag - that named the directory */
+/** @param flag - the flag that named the directory */
 export function directoryError(error: unknown, directory: string, flag: string): StartError {
   // All parents were made, so the system itself refuses.
   const isRefused = error instanceof Error && 'code' in error && error.code === 'ENOENT'
@@ -52,7 +52,7 @@ export function nodeError(error: unknown, directory: string): StartError {
 /** The system's reason, in our words where that helps. Looks through wrapped errors. */
 export function reasonOf(error: unknown): string {
   for (let at: unknown = error; at instanceof Error; at = at.cause) {
-    // The one of a DOMException is a number.
+    // A DOMException's code is a number.
     const code = String((at as NodeJS.ErrnoException).code ?? '')
     const reason = code.startsWith('HPE_')
       ? 'what answers there is not HTTP; name the HTTP port of a node (its --http)'

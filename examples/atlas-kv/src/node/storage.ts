@@ -1,5 +1,5 @@
-// The storage of a node in a directory. A log stays in the store that it was begun in; only a new log can choose. The
-// library, too, refuses two logs in one directory.
+// A node's storage in a directory. A log stays in the store it was created in; only a new log has a choice. The library
+// also refuses two logs in one directory.
 import { mkdir, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { RaftStorage } from 'helios-raft'
@@ -34,14 +34,14 @@ export async function serverStorage({ dataDirectory, raftDirectory, store }: Atl
 /**
  * Makes the directory if it is missing, and opens nothing. Throws StartError.
  * @param wanted - null: the store of the log that is there, or the default
- * @param flag - that named the directory
+ * @param flag - the flag that named the directory
  */
 export async function storageFor(directory: string, wanted: LogKind | null, flag: string): Promise<NodeStorage> {
   await makeDataDirectory(directory, flag)
   const found = await kindIn(directory, flag)
   if (found !== null && wanted !== null && found !== wanted) {
     throw new StartError(
-      `${JSON.stringify(directory)} holds a log in the store ${found}, but ${wanted} is asked for: leave --store and ATLAS_STORE out to go on with that log, or choose another directory`,
+      `${JSON.stringify(directory)} holds a log in the store ${found}, but ${wanted} is asked for: leave --store and ATLAS_STORE out to keep using that log, or choose another directory`,
     )
   }
   return storageOf(directory, found ?? wanted ?? NEW_STORE, found !== null)

@@ -1,7 +1,6 @@
-// Shares each turn of the event loop between the clients and the node behind them. The heartbeats, votes and appends of
-// the node run in the same loop, so all clients together get a few milliseconds of a turn, however much they ask for.
-// Who finds them spent goes on in a later turn, in the order in which they came: a client that always has more to do must not
-// take each turn from all others.
+// Shares each event loop turn between the clients and the node. The node's heartbeats, votes and appends run in the same loop, so all
+// clients together get a few milliseconds per turn, however much they ask for. Clients that find the budget spent continue in a later turn,
+// in arrival order: a client that always has more work must not take every turn from the others.
 
 /** What clients may take of one turn, ms. A single command may take longer, because it runs as a whole. */
 const TURN_MS = 5

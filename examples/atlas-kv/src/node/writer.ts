@@ -1,6 +1,6 @@
-// How the writes of clients get into the log, from RESP and HTTP alike. A leader proposes them as they are. Any other
-// node passes them on in a session, so that it can send them again after a change of leader, and nothing is applied
-// twice. A leader doesn't pay for that: if it loses its place and lives, it learns what became of its writes.
+// How client writes get into the log, from both RESP and HTTP. A leader proposes them directly. Any other node forwards
+// them in a session, so that it can resend them after a leader change without applying anything twice. A leader avoids
+// that cost: if it loses leadership but stays up, it learns the outcome of its writes.
 import { isRaftError, type Proposed, RaftError, type RaftNode } from 'helios-raft'
 import { answersWithValue } from '../state-machine/answers.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
@@ -38,7 +38,7 @@ interface Write {
 }
 
 export class Writer {
-  /** What the data may still take. Its user asks it before a write that adds to them. */
+  /** The room left for data. Callers check it before a write that adds data. */
   readonly room: DataRoom
   readonly #options: WriterOptions
   readonly #sessions: ForwardSessions
@@ -154,7 +154,7 @@ export class Writer {
     }
   }
 
-  /** Proposes on this node. If it has stopped leading by now, the writes go the way of a follower's. */
+  /** Proposes on this node. If it is no longer the leader, the writes are forwarded as on a follower. */
   #append(commands: readonly KvCommand[]): Promise<Results> {
     const { node } = this.#options
     if (node.isLeader) return node.proposeMany(commands)

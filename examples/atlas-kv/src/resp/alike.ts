@@ -1,6 +1,6 @@
-// Passes over commands that are refused for the same reason as the one before them. Whoever asks for ten times what a server can do sends
-// ten refusals for each answer, so a refusal must cost a small part of a write: no objects, and each byte is looked at once at most.
-// It only knows whole commands in their plainest form. For any other it stops, and the parser reads that one.
+// Skips commands that are refused for the same reason as the previous one. At ten times the server's capacity there are ten refusals per
+// answer, so a refusal must cost a fraction of a write: no allocations, and each byte is read at most once. It handles only complete
+// commands in their simplest form. At any other it stops and lets the parser read it.
 
 import { INLINE_BYTES } from './limits.js'
 
@@ -57,7 +57,7 @@ function endOfBulk(input: Buffer, at: number): number {
   return input[end] === CR && input[end + 1] === LF ? end + 2 : -1
 }
 
-/** The number behind the type byte; -1 if it isn't plain. */
+/** The number after the type byte; -1 if it isn't plain. */
 function lengthAt(input: Buffer, at: number): number {
   let length = 0
   let digit = at + 1
@@ -66,7 +66,7 @@ function lengthAt(input: Buffer, at: number): number {
   return digits === 0 || digits > MOST_DIGITS || (digits > 1 && input[at + 1] === ZERO) ? -1 : length
 }
 
-/** Behind the number and its line end; -1 if there is anything else. */
+/** The position after the number and its line ending; -1 if there is anything else. */
 function endOfLine(input: Buffer, at: number): number {
   let end = at + 1
   while (isDigit(input[end])) end += 1

@@ -1,6 +1,6 @@
-// How long the commands of a connection have waited, from the moment when their bytes came. What is too old is refused: its client gets
-// an answer in time, and the commands behind it still have a chance. Only a client that goes on sending is judged so. One that has sent a
-// long pipeline at once loads data: it waits for its own commands most of all, and wants every one of them done. So does one of a few.
+// How long a connection's commands have waited since their bytes arrived. Commands that are too old are refused, so that the client gets a
+// timely answer and later commands still have a chance. This applies only to a client that keeps sending. One that sent a long pipeline at
+// once is loading data: it mostly waits for its own commands and wants all of them run. The same goes when there are only a few clients.
 import { PATIENCE_MS } from '../node/admission.js'
 
 /** What comes within that time counts as one arrival, ms. */
@@ -9,11 +9,11 @@ const GRAIN_MS = 100
 const SAME_AGE_MS = 1_000
 /** A pipeline that is sent at once comes within that time. */
 const BURST_MS = 1_000
-/** Clients that may send as far ahead as they like. */
+/** Up to this many clients may send as far ahead as they like. */
 const FEW_CLIENTS = 8
-/** For which old commands are still run, so that all is caught up after a time without a leader. */
+/** How long old commands are still run, so that everything catches up after a period without a leader. */
 const CATCH_UP_MS = 1_000
-/** When nothing was too old for so long, there is no overload any more. */
+/** The overload is over once nothing has been too old for this long. */
 const OVER_MS = 5_000
 
 /** Whether the commands of all clients are too old. */
@@ -75,8 +75,8 @@ export class Backlog {
   }
 
   /**
-   * A batch begins with the first of the last `waitingBytes`. Returns whether it comes too late. Then all goes that came more than a second
-   * before the client's last bytes: what is left has time enough to be answered, and isn't read in vain.
+   * A batch starts with the first of the last `waitingBytes`. Returns whether it is too late. If so, everything that arrived more than a
+   * second before the client's last bytes is refused: the rest has enough time to be answered, and isn't parsed for nothing.
    */
   beginBatch(waitingBytes: number): boolean {
     this.#batchAt = this.#arrivalOf(waitingBytes)

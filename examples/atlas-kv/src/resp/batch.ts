@@ -1,6 +1,6 @@
-// One round of a connection: it takes up the commands that wait in the inbox, runs neighbouring writes as one append and neighbouring
-// reads as one read of the node, and puts the replies into the outbox in the order of the commands. It runs nothing new while the
-// client doesn't read (H93), and answers a command when the node says so, never earlier.
+// One round of a connection: it takes the commands waiting in the inbox, runs adjacent writes as one append and adjacent reads as one node
+// read, and puts the replies in the outbox in command order. It runs nothing new while the client isn't reading (H93), and answers a
+// command only once the node has.
 import type { Socket } from 'node:net'
 import type { Proposed, RaftNode } from 'helios-raft'
 import { endpointOf } from '../node/addresses.js'
@@ -72,12 +72,12 @@ export class Batch {
     this.#takenUp = client.inbox.takeUp(backend.writer.share)
   }
 
-  /** Memory of its commands and answers, about. */
+  /** Approximate memory used by its commands and answers. */
   get heldBytes(): number {
     return this.#takenUp.bytes + this.#answersBytes
   }
 
-  /** Resolves when all replies are in the outbox. Rejects when the stream can't go on, after the commands before the fault are run. */
+  /** Resolves when all replies are in the outbox. Rejects if the stream is broken, after running the commands before the fault. */
   async run(): Promise<void> {
     const { session, outbox } = this.#client
     const { reader, turns } = this.#backend
@@ -247,7 +247,7 @@ export class Batch {
     }
   }
 
-  /** Lets the client take what is there, and others have their turn. */
+  /** Lets the client read what is there, and gives others a turn. */
   async #pause(): Promise<void> {
     const { outbox } = this.#client
     const { turns } = this.#backend
@@ -256,7 +256,7 @@ export class Batch {
   }
 }
 
-/** What the answer to a write will take, bytes, as far as the state tells now. */
+/** Estimated size of a write's reply, bytes, based on the current state. */
 function expectedBytes(command: KvCommand, host: RespHost): number {
   if (!answersWithValue(command)) return 0
   const bytesAt = (key: string): number => host.machine.state.get(key)?.value.length ?? 0

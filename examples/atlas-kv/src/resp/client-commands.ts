@@ -1,5 +1,5 @@
-// CLIENT and its subcommands: what a connection says of itself and of the others. Names are checked, so that each
-// client stays one line of CLIENT LIST.
+// CLIENT and its subcommands: information about this connection and the others. Names are validated, so that each
+// client stays on one line of CLIENT LIST.
 import type { Arguments } from './arguments.js'
 import { argument, CommandError, checkedName, SYNTAX_ERROR, wordAt } from './arguments.js'
 import type { CommandSpec } from './command-spec.js'

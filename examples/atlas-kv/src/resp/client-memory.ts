@@ -1,9 +1,8 @@
-// What all connections hold together: commands that wait or come in pieces, and answers that their clients have not
-// taken. Beyond the bound one connection is closed, and not the server: of those that wait for their client the one that
-// holds most, and only if there is none, the largest.
+// The memory held by all connections: waiting or partial commands, and replies that clients haven't read. Above the limit, one connection
+// is closed so that the server survives: the largest of those waiting for their client or, if there is none, the largest overall.
 import { CLIENTS_BYTES } from './limits.js'
 
-/** What a connection may hold more or less before that is told: most commands and answers are short. */
+/** How much a connection's usage may change before it is reported: most commands and replies are short. */
 export const ACCOUNTED_BYTES = 1_024
 /** Slower clients are closed first, ms. */
 const SLOW_MS = 1_000

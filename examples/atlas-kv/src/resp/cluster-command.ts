@@ -110,7 +110,7 @@ function map(
   }
 }
 
-/** Resolves when all members have told their addresses, or after a moment. */
+/** Resolves when all members have announced their addresses, or after a short wait. */
 async function announcements({ host }: Session): Promise<void> {
   const end = host.now() + ANNOUNCEMENT_MS
   while (!haveAnnounced(host.status()) && host.now() < end) await wait(LOOK_MS)

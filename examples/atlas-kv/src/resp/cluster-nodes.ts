@@ -8,7 +8,7 @@ import { type ClusterView, clusterView } from '../admin/node-view.js'
 import { type Endpoint, endpointIn, endpointOf } from '../node/addresses.js'
 import type { RespHost, Session } from './session.js'
 
-/** A member that the leader hasn't heard for that long counts as down. */
+/** A member that the leader hasn't heard from for this long counts as down. */
 const SILENT_MS = 3_000
 /** For the leader's answer. Clients wait for a second. */
 const VIEW_MS = 250
@@ -31,8 +31,8 @@ export interface ClusterNodes {
 }
 
 /**
- * Whether each member has told its address, or that it has none. In a cluster that was just founded they do so one after the other, and
- * a client that knew only the first could not leave it.
+ * Whether each member has announced its address, or that it has none. In a new cluster they do so one at a time, and a client that knew
+ * only the first could not fail over.
  */
 export function haveAnnounced({ configuration }: RaftStatus): boolean {
   return configuration.members.every(({ metadata }) => metadata?.resp !== undefined)
@@ -54,7 +54,7 @@ export function clusterNodes(session: Session, view: ClusterView): ClusterNodes 
     const endpoint = endpointOf(member) ?? (member.id === status.id ? ownEndpoint(session) : null)
     return endpoint === null ? [] : [clusterNode(member, endpoint, { status, view })]
   })
-  // A leader that isn't heard may be gone.
+  // A leader that has gone silent may be down.
   const leader = status.quorumOk && status.leader !== null ? nameOf(status.leader.id, status) : ''
   const owner = nodes.find(({ name }) => name === leader) ?? nodes.find(({ isSelf }) => isSelf)
   if (owner === undefined) return null
@@ -88,7 +88,7 @@ function clusterNode(
   }
 }
 
-/** The address by which this client has come, for a node that knows no better one. */
+/** The address that this client connected to, for a node that knows no better one. */
 function ownEndpoint({ localAddress }: Session): Endpoint {
   return endpointIn(localAddress)
 }

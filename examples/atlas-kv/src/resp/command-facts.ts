@@ -1,5 +1,5 @@
-// What Redis 7 says of its commands beside their names and numbers: the categories of their rights, how they use their keys, and
-// advice for clients of a cluster. It is looked up by the name, `client|id` for a subcommand.
+// What Redis 7 reports about its commands besides names and numbers: their ACL categories, how they use their keys, and tips for cluster
+// clients. Looked up by name, `client|id` for a subcommand.
 
 /** Categories that don't follow from the flags. */
 const CATEGORIES = index({

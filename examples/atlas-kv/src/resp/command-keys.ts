@@ -11,7 +11,7 @@ export interface KeySpec {
   readonly flags: readonly string[]
   /** Position of the first key, or of the number of keys. */
   readonly begin: number
-  /** How far behind it the last key is, or -1 for the end; null where a number says it, and the keys come next. */
+  /** Offset from there to the last key, or -1 for the end; null if an argument gives the number of keys, which then follow. */
   readonly last: number | null
   readonly step: number
 }

@@ -34,12 +34,12 @@ const SPECS: readonly CommandSpec[] = [
   commandCommand(() => SPECS),
 ]
 const TABLE: ReadonlyMap<string, CommandSpec> = new Map(SPECS.map((spec) => [spec.name, spec]))
-/** Those that clients send most, by `lettersOf`: no text is made of their names. */
+/** The most common commands, keyed by `lettersOf`, so that no string is created for their names. */
 const SHORT: ReadonlyMap<number, CommandSpec> = new Map(SPECS.map((spec) => [lettersOf(Buffer.from(spec.name)), spec]))
 
 const LONGEST_NAME = 32
 
-/** Redis's text for a client that has yet to show a password. */
+/** Redis's text for a client that hasn't authenticated yet. */
 export const NOT_LOGGED_IN = 'NOAUTH Authentication required.'
 /** Bytes of arguments that are quoted in the error for an unknown command. */
 const QUOTED_BYTES = 128
@@ -127,7 +127,7 @@ function refusalOf({ name, needs }: CommandSpec, args: Arguments, { identity }: 
 
 function unknownCommand(args: Arguments, { identity }: Session): string {
   const name = printed(argument(args, 0), QUOTED_BYTES)
-  // A mistyped AUTH has a password behind it.
+  // A mistyped AUTH is followed by a password.
   const isSecret = identity === null || nearest(name.toUpperCase(), ['AUTH', 'HELLO']) !== null
   let quoted = ''
   for (const arg of isSecret ? [] : args.slice(1)) {

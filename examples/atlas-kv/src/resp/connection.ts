@@ -14,7 +14,7 @@ import { Outbox } from './outbox.js'
 import { ProtocolError } from './parser.js'
 import { countError, type Session } from './session.js'
 
-/** Asks a silent client's system whether it is still there. */
+/** TCP keep-alive: checks that a silent client is still there. */
 const KEEP_ALIVE_MS = 60_000
 
 /** What all connections of a server share. */
@@ -34,7 +34,7 @@ export class RespConnection implements MemoryHolder {
   #running: Promise<void> = Promise.resolve()
   #isRunning = false
   #stopping = false
-  /** What it held when the others were told last. */
+  /** Its memory use when last reported. */
   #toldBytes = 0
   /** When the client was last heard. */
   #heardAt: number
@@ -66,7 +66,7 @@ export class RespConnection implements MemoryHolder {
     socket.on('close', account)
   }
 
-  /** Reads nothing more, answers every command that is here whole, then closes. */
+  /** Stops reading, answers every command that has fully arrived, then closes. */
   async drain(): Promise<void> {
     this.#stopping = true
     this.#client.socket.pause()
@@ -147,14 +147,14 @@ export class RespConnection implements MemoryHolder {
     this.#shared.memory.hold(this, heldBytes)
   }
 
-  /** How long nothing may come or go. */
+  /** The idle timeout. */
   #limitSilence(ms: number): void {
     if (ms === this.#silenceMs) return
     this.#silenceMs = ms
     this.#client.socket.setTimeout(ms)
   }
 
-  /** The stream can't go on: says why, if possible, and closes. */
+  /** The stream is broken: tells the client why, if possible, and closes. */
   #fail(error: unknown): void {
     const { session, outbox } = this.#client
     session.isClosing = true

@@ -1,6 +1,6 @@
-// Whether commands of a newer version of the data may be proposed. A node that has just started, or a cluster that was just founded,
-// is at the old version for a moment, so the first command that needs the new one waits. If that was in vain, a member runs an older
-// release, and later commands are refused at once. A node that hears no leader, or hasn't applied the log yet, can't tell that.
+// Whether commands that need a newer data version may be proposed. A node that has just started, or a new cluster, is briefly at the old
+// version, so the first command that needs the new one waits. If the wait times out, a member runs an older release, and later commands are
+// refused at once. A node that has no leader, or hasn't applied the log yet, can't draw that conclusion.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { KvStateMachine } from '../state-machine/kv-state-machine.js'
 import { CommandError } from './arguments.js'
@@ -11,13 +11,13 @@ export const RISE_MS = 3_000
 const LOOK_MS = 20
 
 export const TOO_OLD =
-  'ERR not run: a member of the cluster runs an older release that does not know this command, or no databases but 0. It works when all members run this release'
+  'ERR not run: a member of the cluster runs an older release that does not know this command, or knows only database 0. It works when all members run this release'
 
 export interface DataVersion {
   readonly inForce: number
   /** Whether it is worth waiting for the next one. */
   readonly mayRise: boolean
-  /** What a client is told when it isn't. */
+  /** The error for the client when it isn't. */
   readonly refusal: string
   /** Resolves when a command should be tried again. Never rejects. */
   rise(): Promise<void>

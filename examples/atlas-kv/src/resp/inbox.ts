@@ -1,4 +1,4 @@
-// The way of the commands from one client: it keeps the bytes that come, and makes steps of them, a batch at a time. It runs none.
+// The input side of one client: it buffers incoming bytes and turns them into steps, a batch at a time. It doesn't run them.
 // The socket is paused when the client sends faster than it is served (H93).
 import type { Socket } from 'node:net'
 import type { TurnBudget } from '../node/turn-budget.js'
@@ -28,7 +28,7 @@ export interface TakenUp {
   readonly steps: readonly Step[]
   /** Memory of the commands. */
   readonly bytes: number
-  /** Why the stream can't go on after them; null if it can. */
+  /** Why the stream is broken after them; null if it isn't. */
   readonly error: unknown
 }
 
@@ -59,7 +59,7 @@ export class Inbox {
     return this.#parser.isWithinCommand
   }
 
-  /** Memory of what isn't taken up yet, about. */
+  /** Approximate memory used by input that hasn't been parsed yet. */
   get heldBytes(): number {
     return this.#parser.heldBytes
   }
@@ -73,7 +73,7 @@ export class Inbox {
     if (this.#parser.waitingBytes > INPUT_BYTES) socket.pause()
   }
 
-  /** Lets a paused socket go on, if there is room. */
+  /** Resumes a paused socket if there is room. */
   resume(): void {
     const { socket, backlog } = this.#options
     if (this.#parser.waitingBytes > INPUT_BYTES || !socket.isPaused()) return
@@ -87,7 +87,7 @@ export class Inbox {
     this.#hasNews = true
   }
 
-  /** @param writeShare - the most writes. More wait unread: they may yet be refused, and that costs less then. */
+  /** @param writeShare - maximum number of writes. The rest stay unparsed: they may yet be refused, which is cheaper that way. */
   takeUp(writeShare: number): TakenUp {
     const { session, backlog, turns } = this.#options
     const steps: Step[] = []
@@ -110,7 +110,7 @@ export class Inbox {
         const step = commandStep(command, session)
         steps.push(step)
         this.#hasWrites ||= step.kind === 'write'
-        // What comes after a call is read by the limits that hold then.
+        // Commands after a call are parsed with the limits in force by then.
         if (step.kind === 'call' || (step.kind === 'answer' && step.isLast === true)) break
         if (step.kind === 'write' && (step.isLastOfBatch === true || --writesLeft <= 0)) break
         // What came later may still be in time when this is not.
@@ -138,8 +138,8 @@ export class Inbox {
   }
 
   /**
-   * What is refused for certain isn't worth the work of reading it: a server that is busy with refusals does nothing else. When the
-   * memory is full, something before it may free some.
+   * A command that is certain to be refused isn't worth parsing: a server busy with refusals does nothing else. When memory is full, an
+   * earlier command may still free some.
    */
   #refusalOf(name: Buffer): string | null {
     if (this.#isLate && flagsOf(name).includes('write')) return BUSY

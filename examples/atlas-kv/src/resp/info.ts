@@ -52,7 +52,7 @@ function renderSection(name: Section, lines: readonly Line[]): string {
   return [title, ...lines.map(lineText), ''].join('\r\n')
 }
 
-/** Addresses of members are what other nodes have told. */
+/** Member addresses are whatever other nodes have announced. */
 function lineText([key, value]: Line): string {
   return `${key}:${oneLine(String(value))}`
 }
@@ -129,8 +129,8 @@ function replicationLines(status: RaftStatus): readonly Line[] {
 }
 
 /**
- * Whether a client has to follow MOVED, as in a Redis Cluster. Where nodes pass writes on, plain clients can do everything: also what
- * those of a cluster refuse by themselves, such as other databases.
+ * Whether a client has to follow MOVED, as in a Redis Cluster. If nodes forward writes, plain clients can do everything, including what
+ * cluster clients refuse on their own, such as selecting other databases.
  */
 export function redisMode({ settings }: RespHost): 'cluster' | 'standalone' {
   return settings.followerWrites === 'moved' ? 'cluster' : 'standalone'

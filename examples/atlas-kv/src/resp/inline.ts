@@ -72,7 +72,7 @@ function readWord(text: string, start: number): Word | null {
   return { bytes, end: at }
 }
 
-/** @returns the position behind the closing quote, or -1 */
+/** @returns the position after the closing quote, or -1 */
 function readDouble(text: string, start: number, bytes: number[]): number {
   let at = start
   while (at < text.length) {

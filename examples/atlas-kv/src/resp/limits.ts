@@ -2,25 +2,25 @@
 // of the socket, or a protocol error that ends the connection.
 
 /**
- * Largest encoded command of the log, bytes; also the largest argument. Beyond: an error, and the connection goes on. It is for
- * parts that are given no limit; a server has that of --max-value.
+ * Largest encoded command in the log, bytes; also the largest argument. Above it: an error, and the connection stays open. This is the
+ * default for components that are given no limit; a server uses --max-value.
  */
 export const COMMAND_BYTES: number = 1024 * 1024
 /** Largest inline command, bytes. Beyond: protocol error. */
 export const INLINE_BYTES: number = 4 * 1024
-/** What an argument is counted with beside its bytes, because it takes memory and time, however short it is. */
+/** The overhead counted for each argument, because even a short one takes memory and time. */
 export const ARGUMENT_COST = 32
-/** All arguments of one command together, as a multiple of its largest. Beyond: an error, and the connection goes on. */
+/** All arguments of one command together, as a multiple of the largest. Above it: an error, and the connection stays open. */
 export const ARGUMENTS_PER_COMMAND = 4
 /** All arguments of a command that is read to its end without being kept, bytes: as large as a value of Redis. Beyond: protocol error. */
 export const SKIPPED_BYTES: number = 512 * 1024 * 1024
-/** Arguments of a command, its name included, of a client that has yet to show a password; as in Redis. */
+/** Maximum arguments of a command, including its name, from a client that hasn't authenticated yet; as in Redis. */
 export const STRANGER_ARGUMENTS = 10
 /** Bytes of each of them. */
 export const STRANGER_BULK_BYTES: number = 16 * 1024
-/** Commands of one connection that are taken up at a time; the rest waits unparsed. */
+/** Commands of one connection that are parsed at a time; the rest wait unparsed. */
 export const BATCH_COMMANDS = 1024
-/** Bytes of commands that are taken up at a time. */
+/** Bytes of commands that are parsed at a time. */
 export const BATCH_BYTES: number = 512 * 1024
 /** Unparsed bytes of one connection past which its socket is paused. */
 export const INPUT_BYTES: number = 2 * 1024 * 1024
@@ -43,9 +43,9 @@ export const SILENT_MS: number = 10 * 1000
 /** A connection that neither reads nor writes for that long is closed. */
 export const IDLE_MS: number = 60 * 60 * 1000
 /**
- * A connection is closed that doesn't take a piece of its replies (FLUSH_BYTES or one value) within that time, or that
- * stops for that long within a command.
+ * A connection is closed if it doesn't read a piece of its replies (FLUSH_BYTES or one value) within this time, or if
+ * it pauses this long in the middle of a command.
  */
 export const STALLED_MS: number = 60 * 1000
-/** How long connections that read together may take one turn, ms. The others have another one then: each read may be a script. */
+/** How much of one turn connections that read together may use, ms. The rest get another turn: each read may be a script. */
 export const LONG_READS_MS = 25

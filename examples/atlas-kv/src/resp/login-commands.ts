@@ -1,5 +1,5 @@
-// AUTH, HELLO and RESET: who a client is, and the protocol that it speaks. A password is looked at when its command is taken
-// up, and not when it is answered, because the commands behind it in a pipeline already need its rights.
+// AUTH, HELLO and RESET: who a client is, and which protocol it speaks. A password is checked when its command is parsed, not when it is
+// answered, because later commands in the pipeline already need its rights.
 import { DEFAULT_USER } from '../access/credentials.js'
 import { endpointIn } from '../node/addresses.js'
 import type { Arguments } from './arguments.js'
@@ -68,7 +68,7 @@ interface Hello {
   readonly protocol: 2 | 3
   /** Null: it stays. */
   readonly clientName: string | null
-  /** Position of the user's name, with the password behind it; null without AUTH. */
+  /** Position of the user name, which the password follows; null without AUTH. */
   readonly login: number | null
 }
 
@@ -91,7 +91,7 @@ function helloOf(args: Arguments, session: Session): Hello {
       at += 1
       clientName = checkedName(argument(args, at))
     } else {
-      // Behind AUTH it may be the rest of a password with a space.
+      // After AUTH it may be the rest of a password that contains a space.
       const shown = login === null ? argument(args, at).toString('latin1', 0, QUOTED_BYTES) : ''
       throw new CommandError(`ERR Syntax error in HELLO option '${shown}'`)
     }
@@ -117,7 +117,7 @@ function writeHello(writer: ReplyWriter, session: Session): void {
   writer.array(0)
 }
 
-/** A wrong password changes nothing: whoever is in stays in, as in Redis. */
+/** A wrong password changes nothing: a client that is logged in stays logged in, as in Redis. */
 function logIn(session: Session, name: string, password: Buffer, reply: Reply): Step {
   const address = endpointIn(session.address).host
   const answer = session.host.access.logIn({ address, name, password })

@@ -1,19 +1,19 @@
-// The way of the replies to one client. It gathers them, sends them a piece at a time, and waits until the client has
-// taken a piece before it takes more. A client that takes too long for one piece is closed.
+// The output side of one client. It collects replies, sends them a piece at a time, and waits until the client has read
+// a piece before accepting more. A client that takes too long over one piece is disconnected.
 import type { Socket } from 'node:net'
 import { FLUSH_BYTES, STALLED_MS } from './limits.js'
 import { ReplyWriter } from './reply-writer.js'
 
-/** For which replies are gathered, while there is more to do. */
+/** How long replies are collected while there is more to do. */
 const GATHER_MS = 50
 
 interface OutboxOptions {
   readonly socket: Socket
   /** Ms of a monotonic clock. */
   readonly now: () => number
-  /** It begins to wait for the client. */
+  /** Called when it starts waiting for the client. */
   readonly onWaiting: () => void
-  /** The client hasn't taken its replies in time, and is closed. */
+  /** Called when the client hasn't read its replies in time and is disconnected. */
   readonly onStalled: () => void
   /** It writes errors. */
   readonly onError: (text: string, count: number) => void
@@ -87,7 +87,7 @@ export class Outbox {
     socket.destroySoon()
   }
 
-  /** A timer of its own: that of the socket begins anew when a part of a piece is taken. */
+  /** Needs its own timer: the socket's timer restarts whenever part of a piece is read. */
   #limitTime(): NodeJS.Timeout {
     const { socket, onStalled } = this.#options
     return setTimeout(() => {

@@ -1,7 +1,7 @@
-// Makes commands of a stream of bytes that may be cut anywhere (H92): RESP arrays of bulk strings, and inline commands.
-// It checks each length before it trusts it (H91), and holds at most one command and the bytes it was given. A command
-// that is too large is read to its end without being kept, so that the others of its connection go on. It doesn't know
-// what commands mean.
+// Parses commands from a byte stream that may be split anywhere (H92): RESP arrays of bulk strings, and inline
+// commands. It checks each length before trusting it (H91), and holds at most one command plus the bytes it was given.
+// An oversized command is read to its end and discarded, so that the connection's other commands still run. It doesn't
+// know what commands mean.
 import { commandsAlike } from './alike.js'
 import type { ClientFault } from '../doors/client-faults.js'
 import { ByteGatherer } from './byte-gatherer.js'
@@ -27,7 +27,7 @@ export class ProtocolError extends Error {
   }
 }
 
-/** A whole command that was too large to be kept, and was not run. The stream goes on behind it. */
+/** A complete command that was too large to keep and was not run. The stream continues after it. */
 export class RefusedCommand {
   /** The error line for its client. */
   readonly line: string
@@ -37,7 +37,7 @@ export class RefusedCommand {
   }
 }
 
-/** They are asked for anew when a command begins, because a client may gain rights meanwhile. */
+/** Fetched again at the start of each command, because a client may have gained rights. */
 export interface ParserLimits {
   /** Largest inline command. Beyond: protocol error. */
   readonly inlineBytes: number
@@ -66,7 +66,7 @@ export function parserLimits(commandBytes: number): ParserLimits {
 
 export const USUAL_LIMITS: ParserLimits = parserLimits(COMMAND_BYTES)
 
-/** For a client that has yet to show a password. */
+/** For a client that hasn't authenticated yet. */
 export const STRANGER_LIMITS: ParserLimits = Object.freeze({
   ...USUAL_LIMITS,
   argumentCount: STRANGER_ARGUMENTS,
@@ -81,7 +81,7 @@ const DOLLAR = 36
 const MINUS = 45
 const ZERO = 48
 const EMPTY = Buffer.alloc(0)
-/** How a TLS connection begins, and no command that somebody types. */
+/** The first byte of a TLS connection, which no typed command starts with. */
 const HANDSHAKE_RECORD = 0x16
 /** Headers and arguments that are read in one go: a millisecond or two. */
 const STEPS_AT_ONCE = 4096
@@ -108,7 +108,7 @@ export class RespParser {
   #refused: RefusedCommand | null = null
   /** Length of the bulk string under way, without its CR LF; -1 between bulk strings. */
   #bulkLength = -1
-  /** Bytes that are missing of it. */
+  /** Bytes of it that are still missing. */
   #bulkLeft = 0
   /** The bulk string under way, as far as it came, if it came in pieces. */
   #bulk: ByteGatherer | null = null
@@ -131,7 +131,7 @@ export class RespParser {
     return this.#args !== null || this.waitingBytes > 0
   }
 
-  /** Memory of what was pushed and not returned yet, about. */
+  /** Approximate memory used by input that was pushed and not returned yet. */
   get heldBytes(): number {
     if (this.#args === null) return this.waitingBytes
     const objects = ARGUMENT_OBJECT_BYTES * this.#args.length
@@ -191,7 +191,7 @@ export class RespParser {
     return count
   }
 
-  /** Whether `next` has stopped within a command of very many arguments, and can go on without more bytes. */
+  /** Whether `next` stopped inside a command with very many arguments and can continue without more bytes. */
   get hasRest(): boolean {
     return this.#hasRest
   }
@@ -349,7 +349,7 @@ function isHttp(args: readonly Buffer[]): boolean {
   return HTTP_WORDS.has(first.toUpperCase()) || args[args.length - 1]?.toString('latin1').startsWith('HTTP/1.') === true
 }
 
-/** `atlasctl status` and `--raft-join` take the address of either port. They begin with one of these, and go on in RESP if it is refused. */
+/** `atlasctl status` and `--raft-join` accept either port. They start with one of these, and switch to RESP if it is refused. */
 function isOwnProbe(line: Buffer): boolean {
   return /^(GET \/version|(GET|POST) \/admin\/nodes) HTTP\/1\.1$/.test(line.toString('latin1'))
 }

@@ -1,4 +1,4 @@
-// RAFT and its subcommands, and Redis's BGSAVE and LASTSAVE: how to look after the cluster from redis-cli.
+// RAFT and its subcommands, and Redis's BGSAVE and LASTSAVE: managing the cluster from redis-cli.
 import type { Administration } from '../admin/administration.js'
 import type { NodeView } from '../admin/node-view.js'
 import { isReadConsistency, READ_CONSISTENCY_NAMES } from '../config/read-consistency.js'
@@ -180,7 +180,7 @@ export const RAFT_COMMANDS: readonly CommandSpec[] = [
   },
 ]
 
-/** Whoever may read is told that there is no such subcommand. */
+/** Clients with read access are told that there is no such subcommand. */
 function neededFor(subcommand: string): Needs {
   return SUBCOMMANDS.find(({ name }) => name === subcommand)?.needs ?? 'read'
 }
@@ -281,7 +281,7 @@ function writeHelp(writer: ReplyWriter): void {
   for (const line of lines) writer.simple(line)
 }
 
-/** Answers whoever has signed that question with the text, and its signature. */
+/** Answers a signed request with the text and its signature. */
 function signedText({ parts }: Question, textOf: (host: RespHost) => string | Promise<string>): Subcommand['step'] {
   return (args, host, session) => ({
     kind: 'call',

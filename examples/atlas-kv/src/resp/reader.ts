@@ -104,8 +104,8 @@ export class Reader {
 }
 
 /**
- * KEYS over a whole database. The keys are taken as they are at one moment, which costs nothing, and looked at in many turns of the event
- * loop, while writes go on.
+ * KEYS over a whole database. It captures the keys at one moment, which costs nothing, and scans them over many event loop turns while
+ * writes continue.
  */
 class KeySurvey {
   readonly #parts: readonly KeyPart[]

@@ -1,5 +1,5 @@
-// Reads RESP2 replies out of a stream, for the client. Whoever answers may be no Redis server at all, so every length is
-// checked before it is believed, each byte is looked at once, and what one reply may hold is limited.
+// Parses RESP2 replies from a stream, for the client. The other side may not be a Redis server at all, so every length is checked before it
+// is trusted, each byte is read once, and the size of a reply is limited.
 
 /** An error reply is a value here, because only the caller knows what it means. */
 export type Reply = string | number | null | Error | readonly Reply[]
@@ -24,7 +24,7 @@ interface OpenArray {
 
 export class ReplyParser {
   #buffer = Buffer.allocUnsafe(FIRST_BYTES)
-  /** What was received and not taken yet lies from `#start` to `#end`. */
+  /** Received bytes that haven't been consumed are between `#start` and `#end`. */
   #start = 0
   #end = 0
   /** No line ends before it. */
@@ -35,7 +35,7 @@ export class ReplyParser {
   #replyBytes = 0
   #values = 0
 
-  /** The replies that are complete now, in order. Throws for anything that isn't RESP2 or too large; then it is over. */
+  /** The replies that are now complete, in order. Throws if the input isn't RESP2 or is too large; the parser is unusable after that. */
   push(chunk: Buffer): readonly Reply[] {
     this.#append(chunk)
     const replies: Reply[] = []
@@ -129,7 +129,7 @@ export class ReplyParser {
     this.#replyBytes += bytes
   }
 
-  /** Puts a value where it belongs. The reply that is complete by it; undefined while an array lacks values. */
+  /** Puts a value where it belongs. Returns the reply that this completes; undefined while an array still lacks values. */
   #placed(value: Reply | OpenArray): Reply | undefined {
     this.#values += 1
     if (this.#values > MAX_VALUES) throw tooLarge()
@@ -153,14 +153,14 @@ function isOpen(value: Reply | OpenArray): value is OpenArray {
   return typeof value === 'object' && value !== null && 'items' in value
 }
 
-/** -1 stands for nothing; null for a text that is no length. */
+/** -1 means nil; returns null if the text isn't a length. */
 function lengthOf(text: string): number | null {
   return text === '-1' ? -1 : /^\d{1,9}$/.test(text) ? Number(text) : null
 }
 
 function notResp(line: string): Error {
   const shown = JSON.stringify(line.length > SHOWN_BYTES ? `${line.slice(0, SHOWN_BYTES)}…` : line)
-  return new Error(`what answers there is no RESP server: it sent ${shown}; name the RESP port of a node`)
+  return new Error(`what answers there is not a RESP server: it sent ${shown}; name the RESP port of a node`)
 }
 
 function tooLarge(): Error {

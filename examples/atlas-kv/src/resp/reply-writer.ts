@@ -11,7 +11,7 @@ export class ReplyWriter {
   #gathered: ByteString = ''
   readonly #onError: ((text: string, count: number) => void) | undefined
 
-  /** @param onError - told of each error that is written */
+  /** @param onError - called for each error that is written */
   constructor(onError?: (text: string, count: number) => void) {
     this.#onError = onError
   }
@@ -21,7 +21,7 @@ export class ReplyWriter {
     return this.#gathered.length
   }
 
-  /** The replies that were gathered; the writer begins anew. */
+  /** Returns the collected replies and resets the writer. */
   take(): ByteString {
     const gathered = this.#gathered
     this.#gathered = ''
@@ -60,7 +60,7 @@ export class ReplyWriter {
     this.formatted({ format: 'txt', text: byteString(Buffer.from(text)) })
   }
 
-  /** A verbatim string of any format, of which three letters count. */
+  /** A verbatim string in any format; only the first three letters of the format are used. */
   formatted({ format, text }: { readonly format: ByteString; readonly text: ByteString }): void {
     if (this.protocol === 2) return this.bulk(text)
     const [letters = ''] = format.slice(0, 3).split('\0')

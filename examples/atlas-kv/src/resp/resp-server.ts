@@ -1,5 +1,5 @@
-// The listener of RESP: it gives each client a connection, within the limits, and ends them. It makes what they all share, and takes no
-// part in any command.
+// The RESP listener: it creates a connection for each client, within the limits, and closes them. It creates their shared state, and takes
+// no part in any command.
 import type { AddressInfo, Server, Socket } from 'node:net'
 import { createServer } from 'node:net'
 import type { RaftNode } from 'helios-raft'
@@ -51,7 +51,7 @@ export interface RespServerOptions {
   readonly maxConnections?: number
   /** How long the first command that needs a newer version of the data may wait for it, ms. @defaultValue RISE_MS */
   readonly riseMs?: number
-  /** Takes what clients did wrong. @defaultValue nobody is told */
+  /** Receives client faults. @defaultValue not reported */
   readonly faults?: ClientFaults
   /** Takes unexpected errors. Never throws. */
   readonly report: (error: unknown) => void
@@ -135,7 +135,7 @@ export class RespServer {
     return this.#host
   }
 
-  /** Clients whose password is withdrawn connect again, and show the one that they have by then. */
+  /** Clients whose password is revoked have to reconnect with their current one. */
   #endWithdrawn(): void {
     for (const connection of this.#connections) {
       const { identity } = connection.session
@@ -143,7 +143,7 @@ export class RespServer {
     }
   }
 
-  /** Closes the oldest connection that has done nothing but take a place, or is a stranger's; false if there is none. */
+  /** Closes the oldest connection that has only occupied a slot, or is unauthenticated; false if there is none. */
   #makePlace(): boolean {
     for (const connection of this.#connections) {
       const { lastCommand, connectedAt, identity } = connection.session
@@ -219,7 +219,7 @@ function hostOf(options: RespServerOptions, connections: ReadonlySet<RespConnect
   }
 }
 
-/** There is no place for it: tells why, and lets go of the socket, whether or not its client does. */
+/** The server is full: tells the client why, and releases the socket whether or not the client does. */
 function turnAway(socket: Socket): void {
   socket.on('error', () => socket.destroy())
   socket.setTimeout(FAREWELL_MS, () => socket.destroy())
@@ -228,7 +228,7 @@ function turnAway(socket: Socket): void {
   socket.end('-ERR max number of clients reached\r\n')
 }
 
-/** Strangers must not take all places. */
+/** Unauthenticated clients must not take all slots. */
 function endStranger(connection: RespConnection, socket: Socket): void {
   const timer = setTimeout(() => {
     if (connection.session.identity === null) void connection.drain()

@@ -1,5 +1,5 @@
-// EVAL and its relatives, and SCRIPT. A script goes into the log with its text, also by EVALSHA: this node knows the text, and others may
-// not any more.
+// EVAL and its relatives, and SCRIPT. A script goes into the log with its text, even with EVALSHA: this node knows the text, but others may
+// have forgotten it.
 import { may } from '../access/rights.js'
 import { editionOf } from '../lua/edition.js'
 import { luaProgram } from '../lua/lua-programs.js'

@@ -1,4 +1,4 @@
-// What is known of a connection beside its socket: number, name, protocol. And what its commands see of the server.
+// A connection's state apart from its socket (id, name, protocol), and the view of the server that its commands get.
 // Nothing of it is replicated.
 import type { CallOptions, LogIndex, RaftStatus, ReadConsistency } from 'helios-raft'
 import type { Access } from '../access/access.js'
@@ -31,17 +31,17 @@ export interface Session {
   readConsistency: ReadConsistency | null
   /** Index of its last acknowledged write; 0 before the first. */
   lastWriteIndex: LogIndex
-  /** Who the client is, as of the last command that was taken up; null until it shows a password. */
+  /** Who the client is, as of the last parsed command; null until it authenticates. */
   identity: Identity | null
   /** Memory of what the connection holds for its client, about: input that waits, and replies. */
   heldBytes: number
-  /** That SELECT chose, as of the last command that was taken up. */
+  /** The database that SELECT chose, as of the last parsed command. */
   database: number
   readonly transaction: Transaction
   readonly host: RespHost
 }
 
-/** What commands see of the server behind a connection. */
+/** The view of the server that a connection's commands get. */
 export interface RespHost {
   readonly version: string
   readonly settings: RespSettings
@@ -50,7 +50,7 @@ export interface RespHost {
   readonly room: DataRoom
   readonly admin: Administration
   readonly access: Access
-  /** Judges signed requests. */
+  /** Verifies signed requests. */
   readonly gatekeeper: Gatekeeper
   /** Whether the node is still starting, and serves nothing yet. */
   readonly isLoading: boolean
@@ -75,7 +75,7 @@ export interface RespSettings {
   readonly isRaftEnabled: boolean
   /** Largest command of the log, bytes. */
   readonly commandBytes: number
-  /** Most connections that are served; clients of HTTP take from them where open files are short. */
+  /** Maximum connections served; HTTP clients count against it when file descriptors are scarce. */
   readonly maxClients: number
 }
 
@@ -89,14 +89,14 @@ export interface RespCounters {
   clientsStalled: number
   /** Those in a WAIT now. */
   clientsBlocked: number
-  /** Closed because they sent what is no RESP. */
+  /** Closed because they sent invalid RESP. */
   protocolErrors: number
   readonly errors: ErrorCounts
 }
 
 /**
- * How often commands got an error because the cluster or this node couldn't do them then, by its first word. What a client asked wrongly
- * isn't counted.
+ * How many commands failed because the cluster or this node couldn't run them at the time, by the error's first word. Client mistakes
+ * aren't counted.
  */
 interface ErrorCounts {
   /** More writes than can be committed in time. */

@@ -1,5 +1,5 @@
-// Requests over RESP from nodes and atlasctl, which have not shown the password and never do: they sign what they ask for with a
-// challenge of this node, as HTTP requests between nodes are signed. Both sides are here: who asks, and who judges.
+// RESP requests from nodes and atlasctl, which never send the password: they sign each request with a challenge from this node, like HTTP
+// requests between nodes. Both the sending and the verifying side are here.
 import type { MemberSpec } from 'helios-raft'
 import type { SigningKey } from '../access/access.js'
 import { may, type Right } from '../access/rights.js'
@@ -26,7 +26,7 @@ export interface Question {
   readonly names: readonly [plain: string, signed: string]
   readonly args: readonly string[]
   readonly parts: SignedParts
-  /** Whether a release that knows no challenge is asked, too. */
+  /** Whether to also ask a release that doesn't support challenges. */
   readonly isForOlder: boolean
 }
 
@@ -76,7 +76,7 @@ export async function askOverResp(target: Target, question: Question, { trust, k
     const proof = prove(key, target.id, challenge, parts)
     const reply = await client.call('RAFT', signed, formatProof(proof), ...args)
     if (reply instanceof Error) throw reply
-    // The signature alone stands for OK.
+    // A signature by itself means OK.
     const [text = '', signature = ''] = Array.isArray(reply) ? reply.map(String) : ['OK', String(reply)]
     if (!isSame(signature, signAnswer(key.key, proof.mac, 200, Buffer.from(text)))) throw new UnprovenAnswer()
     return text

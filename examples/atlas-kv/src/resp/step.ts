@@ -1,6 +1,6 @@
-// What a command of a connection becomes: a write for the log, a read of the state, or an answer that needs neither.
-// A batch runs neighbours of one kind together (one append, one round of reads) and answers in order. A call
-// that looks after the cluster runs alone.
+// What a connection's command becomes: a write for the log, a read of the state, or an answer that needs neither. A
+// batch runs adjacent steps of one kind together (one append, one round of reads) and answers in order. An
+// administrative call runs alone.
 import type { TypedAnswer } from '../lua/lua-values.js'
 import { byteString } from '../state-machine/bytes.js'
 import type { ByteString } from '../state-machine/byte-string.js'

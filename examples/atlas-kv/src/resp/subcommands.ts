@@ -28,7 +28,7 @@ export function answering(
   return { ...facts, step: (args, session) => ({ kind: 'answer', reply: reply(args, session) }) }
 }
 
-/** The command of that name. HELP comes by itself. @param flags - of each subcommand */
+/** The command with that name. HELP is added automatically. @param flags - of each subcommand */
 export function commandOf(name: string, given: readonly Subcommand[], flags: readonly string[]): CommandSpec {
   const help = answering({ name: 'help', arity: 2, help: ['', 'Prints this help.'] }, () => (writer) => {
     const title = `${name.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`

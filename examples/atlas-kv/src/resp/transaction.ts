@@ -1,5 +1,5 @@
-// What a connection has between MULTI and EXEC, and the keys that it watches. Commands are taken up, and so queued, before those in
-// front of them are answered: the versions of watched keys are filled in later, and read when EXEC runs.
+// A connection's state between MULTI and EXEC, and the keys that it watches. Commands are parsed, and so queued, before earlier ones are
+// answered: the versions of watched keys are filled in later, and read when EXEC runs.
 import type {
   KvCommand,
   SimpleCommand,
@@ -28,7 +28,7 @@ interface Selection {
 }
 
 interface Queue {
-  /** That the connection had selected at MULTI. */
+  /** The database that was selected at MULTI. */
   readonly database: number
   readonly steps: Step[]
   /** Of the commands for the log, encoded. */
@@ -81,7 +81,7 @@ export class Transaction {
       queue.isSpoilt = true
       return errorStep(NOT_ALLOWED)
     }
-    // With memory of its own: what came from the socket may be a small part of much more.
+    // Copied: the bytes from the socket may be a small slice of a much larger buffer.
     const encoded = step.kind === 'answer' ? null : kvCommandCodec.encode(step.command as KvCommand)
     queue.bytes += encoded?.length ?? ANSWER_COST
     if (queue.bytes > this.#maxBytes) {

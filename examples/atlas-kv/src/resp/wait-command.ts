@@ -19,7 +19,7 @@ const MANY = 1_000_000
 interface Wanted {
   /** How many other voters. */
   readonly count: number
-  /** 0: without end. */
+  /** 0: no timeout. */
   readonly timeoutMs: number
 }
 

@@ -1,5 +1,5 @@
-// Writes the addresses of this node, and how much data it takes, into the membership whenever they are missing there: at first, and when
-// the node was removed and added again. Other facts in its metadata stay.
+// Writes this node's addresses and data limits into the membership whenever they are missing there: at the first start, and after the node
+// was removed and added again. The rest of its metadata is kept.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { RaftNode } from 'helios-raft'
 import type { KvCommand, KvResult } from '../state-machine/command.js'

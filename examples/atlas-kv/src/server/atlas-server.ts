@@ -30,7 +30,7 @@ import { type LoginFact, unlikeMembers } from './unlike-members.js'
 import type { Tracing } from '../tracing/otlp-tracing.js'
 import { VERSION } from './version.js'
 
-/** How long commands that were accepted may still wait for their quorum at the end. */
+/** How long accepted commands may still wait for their quorum during shutdown. */
 const DRAIN_MS = 1_500
 /** How long clients may then take to receive their last answers. */
 const FAREWELL_MS = 500
@@ -45,7 +45,7 @@ export interface AtlasServerOptions {
   readonly logger: Logger
   /** @defaultValue no traces */
   readonly tracing?: Tracing | null
-  /** Whether the node has no cluster yet and waits for one to take it in, whatever the options say. */
+  /** Whether the node has no cluster yet and waits to be added to one, whatever the options say. */
   readonly isWaiting: boolean
   /** The node runs alone, nobody has written to it, and a member of another cluster asks for it. May be called again. */
   readonly onCalled: () => void
@@ -119,7 +119,7 @@ export class AtlasServer {
     node.on('configuration', unlikeMembers({ logger, followerWrites: options.followerWrites }))
   }
 
-  /** How it stands with other nodes. */
+  /** Its relationship to other nodes. */
   get standing(): Pick<RaftAtlas, 'isMember' | 'isUnused' | 'hasPeers'> {
     return this.#atlas
   }
@@ -151,7 +151,7 @@ export class AtlasServer {
     await served
   }
 
-  /** Takes up what can change while it runs. Throws and changes nothing when the node can't have it. */
+  /** Applies the settings that can change at runtime. Throws and changes nothing if the node rejects them. */
   reconfigure(options: AtlasOptions): void {
     this.#atlas.reconfigure(options)
   }

@@ -1,5 +1,5 @@
-// A server that may have to begin anew while its process goes on: when the leader or the founders of another cluster ask for a node that
-// runs alone, and nobody has ever written to that, it leaves its cluster of one and waits to be taken in. If they go away, it runs alone again.
+// A server that can restart within its process. When the leader or the founders of another cluster ask for a node that runs alone and has
+// never been written to, it leaves its single-node cluster and waits to be added. If they go away, it runs alone again.
 import type { Logger } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import { serverStorage } from '../node/storage.js'
@@ -21,7 +21,7 @@ export class AtlasService {
   readonly #given: AtlasServiceOptions
   #options: AtlasOptions
   #server: AtlasServer
-  /** Once in the life of a process: whoever is called in vain must not be kept from its work. */
+  /** At most once per process: calls that lead nowhere must not keep the node from its work. */
   #mayLeave = true
   /** The server is being stopped for that. */
   #isLeaving = false
@@ -49,7 +49,7 @@ export class AtlasService {
   /** As AtlasServer does. */
   reconfigure(options: AtlasOptions): void {
     this.#server.reconfigure(options)
-    // The other settings stay as they were, also when the server begins anew: another directory may have changed, too.
+    // The other settings keep their old values, even across such a restart: a directory setting may have changed too.
     const { electionTimeoutMs, heartbeatIntervalMs, snapshot, maxMemoryBytes } = options
     this.#options = { ...this.#options, electionTimeoutMs, heartbeatIntervalMs, snapshot, maxMemoryBytes }
   }
@@ -104,7 +104,7 @@ export class AtlasService {
       this.#next(async () => {
         const { isMember, hasPeers } = this.#server.standing
         if (isMember || this.#isStopping) return
-        // Founders wait for this node. If it ran alone meanwhile, one write would keep it from them for good.
+        // Founders wait for this node. If it ran alone meanwhile, a single write would keep it from ever joining them.
         if (hasPeers) return this.#wait()
         logger.warn({}, 'The other cluster has not taken this node in, so it runs alone again')
         await this.#server.stop()

@@ -1,5 +1,5 @@
-// How a node comes into its cluster: it founds one with its peers, or joins one. What was so at first is recorded beside the data, and
-// holds from then on.
+// How a node enters its cluster: it bootstraps one with its peers, or joins one. The original choice is recorded next to the data and
+// applies from then on.
 import { setTimeout as wait } from 'node:timers/promises'
 import { isRaftError, type Logger, type RaftNode } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
@@ -15,10 +15,10 @@ type EnteringNode = Pick<RaftNode, 'status' | 'ready'>
 export class ClusterEntry {
   readonly #options: AtlasOptions
   readonly #founding: Founding
-  /** Whether the node was in a cluster before. The peers of the flags only say then where members are. */
+  /** Whether the node was in a cluster before. If so, the peers in the flags only say where members are. */
   readonly #isRecorded: boolean
 
-  /** Reads the record. Throws StartError. @param isWaiting - it founds none, whatever the options say */
+  /** Reads the record. Throws StartError. @param isWaiting - don't create a cluster, whatever the options say */
   constructor(options: AtlasOptions, isWaiting: boolean) {
     this.#options = options
     const recorded = readFounding(options.dataDirectory)
@@ -26,13 +26,13 @@ export class ClusterEntry {
     this.#founding = recorded === undefined ? (isWaiting ? null : foundingOf(options)) : recorded
   }
 
-  /** Those who found the cluster; undefined for a node that joins. */
+  /** The members that bootstrap the cluster; undefined for a node that joins. */
   get founders(): readonly Peer[] | undefined {
     // In the directory of another node the list belongs to that node. The store says whose it is, and what to do.
     return this.#founding?.some(({ id }) => id === this.#options.nodeId) === true ? this.#founding : undefined
   }
 
-  /** Whether nobody else is in the cluster that the log knows, or that this node founds. */
+  /** Whether this node is the only member of the cluster in the log, or of the cluster it is about to create. */
   isAlone(node: EnteringNode): boolean {
     const { members } = node.status().configuration
     const known = members.length > 0 ? members : (this.#founding ?? [])
@@ -51,7 +51,7 @@ export class ClusterEntry {
     )
   }
 
-  /** Tries until it is written: there may be no space or no descriptor now. Ends with the node. */
+  /** Retries until it is written: there may be no space or no descriptor right now. Stops with the node. */
   async #write(node: EnteringNode, logger: Logger): Promise<void> {
     for (;;) {
       try {

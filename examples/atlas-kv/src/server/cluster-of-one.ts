@@ -1,5 +1,5 @@
-// What is said at the start of a node that has no other beside it. Whoever wanted a cluster must not miss it: the node takes
-// writes, and no other node has them.
+// The startup warning for a node without peers. A user who wanted a cluster must not miss it: the node accepts writes, and no other node
+// has them.
 import { relative } from 'node:path'
 import type { AtlasOptions } from '../config/options.js'
 import { formatAddress, isLoopback, isWildcard } from '../config/values.js'
@@ -30,7 +30,7 @@ export function clusterOfOneWarning(options: Wishes, address: string): readonly 
   const places = placesOf(options)
   return [
     `CLUSTER OF ONE: ${flag} changes nothing, because ${places} already holds a cluster, and this node is its only member. ${COST}`,
-    `To ${join.length > 0 ? 'join the other cluster' : 'found a cluster with the peers'}, stop this node, move ${places} away with all that was written to it, and start it again. Or keep this node, and start the others with a new --data-dir and ${joining}.`,
+    `To ${join.length > 0 ? 'join the other cluster' : 'create a cluster with the peers'}, stop this node, move ${places} away with all that was written to it, and start it again. Or keep this node, and start the others with a new --data-dir and ${joining}.`,
   ]
 }
 
@@ -39,13 +39,13 @@ export function calledAdvice(options: Wishes): string {
   return `Waits to be taken in. If the others say that they wait for this node, start it again on the same --data-dir with them as its peers, which here may be: ${othersOf(options)}`
 }
 
-/** How the peers of this node would be written, if three nodes are numbered as people number them; else the form of it. */
+/** This node's likely peers, assuming three conventionally numbered nodes; otherwise the general form. */
 function othersOf({ nodeId, raft }: Wishes): string {
   const [, name, digit] = /^(.*\D)([1-3])$/.exec(nodeId) ?? []
   if (name === undefined || isWildcard(raft)) return '--raft-peers ID:HOST:PORT,ID:HOST:PORT'
   const others = [1, 2, 3].filter((number) => number !== Number(digit))
   const peers = others.map((number) => {
-    // On one machine the ports count on, and on several they are the same.
+    // On one machine the ports count up; on several they are the same.
     const address = isLoopback(raft) ? { ...raft, port: raft.port + number - Number(digit) } : { ...raft, host: 'HOST' }
     return `${name}${number}:${formatAddress(address)}`
   })

@@ -37,7 +37,7 @@ export class Doors {
     return this.#certificates === null ? null : certificateEnds(this.#certificates.current)
   }
 
-  /** How this node believes the ports of others, which are as its own; null without TLS. */
+  /** How this node verifies other nodes' ports, which are set up like its own; null without TLS. */
   trustFor(port: 'resp' | 'http'): Trust | null {
     const { tls, insecure } = this.#options
     if (tls?.ports.has(port) !== true || this.#certificates === null) return null
@@ -66,10 +66,10 @@ export function raftCredentials({
   }
 }
 
-/** Into the log goes whom the Raft port refuses and who refuses it, and what is wrong with the own credentials. */
+/** Logs whom the Raft port refuses, who refuses it, and problems with this node's own credentials. */
 export function raftWarnings(logger: Logger): (warning: string) => void {
   return (warning) => {
-    // The node itself says that a peer is away, and once. Peers that are starting end connections, too; who refuses one says why.
+    // The node itself logs, once, that a peer is down. Starting peers close connections too; a peer that refuses one says why.
     if (!/ was given up: (E[A-Z]+\b|the other side ended it)/.test(warning)) logger.warn({}, warning)
   }
 }

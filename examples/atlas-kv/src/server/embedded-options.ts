@@ -1,15 +1,15 @@
-// The settings of Atlas inside a program, as an object. They mean what the settings of the server mean, and are checked alike.
+// The settings of embedded Atlas, as an object. They have the same meaning and validation as the server's settings.
 import type { Logger } from 'helios-raft'
 import type { ConfigFile } from '../config/config-file.js'
 import { type AtlasOptions, resolveAtlasOptions } from '../config/options.js'
 import { UsageError } from '../config/usage-error.js'
 import type { Peer } from '../config/values.js'
 
-/** Of the data of one node. */
+/** Options for one node's data. */
 export interface AtlasConfig {
-  /** Made if it is missing. No other node may use it. */
+  /** Created if it is missing. No other node may use it. */
   readonly dataDir: string
-  /** For all keys and values, such as `100mb`. @defaultValue what there is room for */
+  /** Memory limit for all keys and values, such as `100mb`. @defaultValue derived from the available memory */
   readonly maxMemory?: string | undefined
   /** Largest value, from `64kb` to `7mb`. @defaultValue `7mb` */
   readonly maxValue?: string | undefined
@@ -19,15 +19,15 @@ export interface AtlasConfig {
   readonly logger?: Logger | undefined
 }
 
-/** Of its cluster. Times are written like `500ms`. */
+/** Options for the node's cluster. Durations are written like `500ms`. */
 export interface RaftConfig {
-  /** False for a node alone. @defaultValue true */
+  /** False for a standalone node. @defaultValue true */
   readonly enabled?: boolean | undefined
   /** Needed with peers. @defaultValue `node-1` */
   readonly nodeId?: string | undefined
   /** `host:port`, where the other nodes reach this one. @defaultValue `127.0.0.1:7000` */
   readonly bindAddr?: string | undefined
-  /** Of the log. @defaultValue `raft` in the other one */
+  /** The log's directory. @defaultValue `raft` inside the data directory */
   readonly dataDir?: string | undefined
   /** The other nodes. */
   readonly peers?: readonly Peer[] | undefined
@@ -37,9 +37,9 @@ export interface RaftConfig {
   readonly heartbeatTimeout?: string | undefined
   /** Entries between two snapshots. @defaultValue 10,000, more for a large state */
   readonly snapshotThreshold?: number | undefined
-  /** A file with a text that all nodes share: encrypts what they say. Beyond loopback it needs that or certificates. */
+  /** A file with a secret that all nodes share, used to encrypt their traffic. Beyond loopback, this or certificates are required. */
   readonly secretFile?: string | undefined
-  /** Files of PEM: the certificate of this node, its key, and the authority of all. */
+  /** PEM files: this node's certificate, its key, and the cluster's certificate authority. */
   readonly tls?: { readonly cert: string; readonly key: string; readonly ca: string } | undefined
 }
 

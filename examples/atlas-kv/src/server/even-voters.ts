@@ -1,4 +1,4 @@
-// An even number of voters costs a node and tolerates no more failures than one voter less. Whoever has it is told.
+// Warns about an even number of voters, which costs an extra node and tolerates no more failures than one voter fewer.
 import type { Configuration, Logger } from 'helios-raft'
 
 /** Takes each configuration in force, and warns once of those with an even number of voters. */

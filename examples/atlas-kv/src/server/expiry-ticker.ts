@@ -1,4 +1,4 @@
-// Keys expire by log time, which passes only with entries: where a key is due and nobody writes, the leader proposes a tick.
+// Keys expire by log time, which advances only with entries: when a key is due and nobody writes, the leader proposes a tick.
 import { DueTicker, type RaftNode } from 'helios-raft'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 import type { KvStateMachine } from '../state-machine/kv-state-machine.js'

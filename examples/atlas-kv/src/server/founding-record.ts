@@ -1,5 +1,5 @@
-// How this node came into its cluster, kept beside its data: the list that it was founded with, or that it joined. From
-// then on the log knows the members, and a command line with other peers changes nothing.
+// How this node entered its cluster, stored next to its data: the bootstrap member list, or the fact that it joined.
+// From then on the log knows the members, and different peers on the command line change nothing.
 import { readFileSync } from 'node:fs'
 import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -25,7 +25,7 @@ export function readFounding(dataDirectory: string): Founding | undefined {
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
     throw unreadable(path, error)
   }
-  // A power cut may leave the name without its content, or zeros in its place. Whoever was in a cluster has that in the log.
+  // A power cut may leave the file empty or full of zeros. If the node was in a cluster, its log says so.
   if (text.replaceAll('\0', '').trim() === '') return undefined
   try {
     const { founders } = JSON.parse(text) as { readonly founders?: unknown }

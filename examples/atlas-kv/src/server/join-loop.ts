@@ -19,7 +19,7 @@ const PATIENCE_MS = 2_000
 /** The leader contacts a new member at once, unless it refuses the node's store. */
 const SETTLE_MS = 5_000
 const LOOK_MS = 50
-/** Of the refusal where somebody else has added this node, as localhost perhaps. Whoever is inside needs no other address. */
+/** Marks the refusal sent when someone else has added this node, perhaps as localhost. A node that is already in needs no other address. */
 const OTHER_ADDRESS = /is already a member at /
 
 interface JoinLoopOptions {
@@ -30,7 +30,7 @@ interface JoinLoopOptions {
   readonly logger: Logger
   /** How long a node that is told that it is a member waits for the leader to contact it. @defaultValue 5000 */
   readonly settleMs?: number | undefined
-  /** How long a member may keep silent before the next one is asked as well. @defaultValue 2000 */
+  /** How long a member may stay silent before the next one is asked as well. @defaultValue 2000 */
   readonly patienceMs?: number | undefined
 }
 

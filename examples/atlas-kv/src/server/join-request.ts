@@ -18,7 +18,7 @@ export interface Joiner {
   /** Where the members dial it, `host:port`. */
   readonly address: string
   readonly addresses: NodeAddresses
-  /** By which TLS it asks; null without. @defaultValue null */
+  /** The TLS settings for the request; null for none. @defaultValue null */
   readonly trust?: ((port: 'http' | 'resp') => Trust | null) | undefined
   /** What it signs with; null without a password. @defaultValue null */
   readonly key?: (() => Promise<SigningKey | null>) | undefined

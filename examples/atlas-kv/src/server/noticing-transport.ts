@@ -1,5 +1,5 @@
-// The Raft port of a node that may be asked for by another cluster. The library refuses the peers of that; this tells that they were there.
-// They have proved themselves by then as far as the port demands it.
+// The Raft port of a node that another cluster may ask for. The library refuses that cluster's peers; this reports that they called. By
+// then they have authenticated as far as the port requires.
 import { isRaftError, type TransportLocal } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 

@@ -1,5 +1,5 @@
-// The life of a process around a server: exit codes, signals, the end of the parent. It exits with 2 for wrong usage, 1
-// for any other failure, 0 after a signal. A second signal ends it at once.
+// The lifecycle of a server process: exit codes, signals, and the parent's exit. It exits with 2 for wrong usage, 1 for
+// any other failure, and 0 after a signal. A second signal ends it at once.
 import type { Logger } from 'helios-raft'
 import { UsageError } from '../config/usage-error.js'
 import { errorText } from '../log/error-text.js'
@@ -12,7 +12,7 @@ const SHUTDOWN_MS = 4_500
 interface Service {
   start(): Promise<void>
   stop(): Promise<void>
-  /** At SIGHUP, which ends a service without it. On Windows that is the end of the console, and always ends it. */
+  /** Called on SIGHUP, which stops a service that lacks this method. On Windows SIGHUP means the console closed, and always stops it. */
   reload?(): void
 }
 
@@ -22,7 +22,7 @@ export function exitWith(name: string, error: unknown): never {
   process.exit(error instanceof UsageError ? 2 : 1)
 }
 
-/** Ending must not wait for a terminal that stands still. */
+/** Exiting must not wait for a stalled terminal. */
 function complain(name: string, error: unknown): void {
   const text = errorText(error)
   const problems = error instanceof UsageError ? text.split('\n') : [text]

@@ -1,5 +1,5 @@
-// The replicated data of Atlas KV, without a port for clients: the node, its state machine, storage and transport, and what keeps expiry,
-// limits and versions going. Programs have it by `create`, and the server is built on it. It never ends the process.
+// The replicated data of Atlas KV, without client ports: the node, its state machine, storage and transport, and the upkeep of expiry,
+// limits and versions. Programs get it from `create`, and the server is built on it. It never exits the process.
 import { type DueTicker, type Instrumentation, LogClock, type Logger, RaftError, RaftNode } from 'helios-raft'
 import { MOST_VALUE_BYTES } from '../config/data-limits.js'
 import type { AtlasOptions } from '../config/options.js'
@@ -43,7 +43,7 @@ interface RaftAtlasOptions {
   readonly instrumentation?: readonly Instrumentation[]
   /** Whether each write has a trace of its own. @defaultValue false */
   readonly isTraced?: boolean
-  /** Whether the node has no cluster yet and waits for one to take it in, whatever the options say. @defaultValue false */
+  /** Whether the node has no cluster yet and waits to be added to one, whatever the options say. @defaultValue false */
   readonly isWaiting?: boolean
   /** The node runs alone, nobody has written to it, and a member of another cluster asks for it. May be called again. */
   readonly onCalled?: () => void
@@ -59,9 +59,9 @@ export interface AtlasStats {
 }
 
 export class RaftAtlas {
-  /** For members, events, status and all else that the library has. Its commands are those of Atlas. */
+  /** For members, events, status and the rest of the library's API. Its commands are Atlas commands. */
   readonly node: RaftNode<KvCommand, KvResult>
-  /** This and what follows is for the server. */
+  /** This and the following members are for the server. */
   readonly machine: KvStateMachine = new KvStateMachine()
   readonly writer: Writer
   readonly clock: LogClock
@@ -130,12 +130,12 @@ export class RaftAtlas {
     this.#watch()
   }
 
-  /** Whether it belongs to a cluster, of one perhaps. */
+  /** Whether it belongs to a cluster, even a single-node one. */
   get isMember(): boolean {
     return this.node.status().configuration.members.length > 0
   }
 
-  /** Whether nobody else is in the cluster that the log knows, or that this node founds. */
+  /** Whether this node is the only member of the cluster in the log, or of the cluster it is about to create. */
   get isAlone(): boolean {
     return this.#entry.isAlone(this.node)
   }
@@ -165,7 +165,7 @@ export class RaftAtlas {
     this.#room.observe(this.node.status().configuration)
   }
 
-  /** Tells the other members where clients reach this node, and how much it holds. Records how it came into the cluster. */
+  /** Announces this node's client addresses and data limits to the other members. Records how it entered the cluster. */
   announce(addresses: NodeAddresses, more: Readonly<Record<string, string>> = {}): void {
     const facts = { ...addresses, ...more }
     this.#announcer = new Announcer({ node: this.node, facts: { ...facts, maxmemory: this.#limitsText } })
@@ -173,7 +173,7 @@ export class RaftAtlas {
     this.#entry.record(this.node, this.#logger)
   }
 
-  /** Takes up what can change while it runs. Throws and changes nothing when the node can't have it. */
+  /** Applies the settings that can change at runtime. Throws and changes nothing if the node rejects them. */
   reconfigure({ electionTimeoutMs, heartbeatIntervalMs, snapshot, maxMemoryBytes }: AtlasOptions): void {
     this.node.reconfigure({ electionTimeoutMs, heartbeatIntervalMs, snapshot })
     const limits = limitsOfProcess(maxMemoryBytes)
@@ -182,13 +182,13 @@ export class RaftAtlas {
     this.#announcer?.change({ maxmemory: this.#limitsText })
   }
 
-  /** The value as UTF-8 text; null when there is no such key. On every node it sees each write that was answered before. */
+  /** The value as UTF-8 text; null if there is no such key. On every node it sees all previously acknowledged writes. */
   async get(key: string): Promise<string | null> {
     const bytes = await this.getBytes(key)
     return bytes === null ? null : Buffer.from(bytes).toString()
   }
 
-  /** The same for values that are no text. */
+  /** The same for binary values. */
   async getBytes(key: string): Promise<Uint8Array | null> {
     const { readConsistency } = this.#options
     const read = await this.node.read(() => this.machine.state.get(keyOf(key)), { consistency: readConsistency })
@@ -197,8 +197,8 @@ export class RaftAtlas {
 
   /**
    * Resolves when a majority has it on disk. Works on every node.
-   * @param ttlMs - how long the key is there; for ever without it
-   * @throws RaftError, of which `outcome` says whether the value may have been set all the same
+   * @param ttlMs - how long the key lives; without it the key never expires
+   * @throws RaftError, whose `outcome` says whether the value may have been set anyway
    */
   async set(key: string, value: string | Uint8Array, { ttlMs }: { readonly ttlMs?: number } = {}): Promise<void> {
     if (ttlMs !== undefined && !(Number.isSafeInteger(ttlMs) && ttlMs > 0))
@@ -215,7 +215,7 @@ export class RaftAtlas {
     })
   }
 
-  /** How many of the keys were there. */
+  /** Returns how many of the keys existed. */
   async del(...keys: readonly string[]): Promise<number> {
     return Number(await this.#write({ type: 'delete', keys: keys.map(keyOf) }))
   }
@@ -244,7 +244,7 @@ export class RaftAtlas {
     if (commandSize(command) > maxValueBytes)
       throw refuse('RAFT_TOO_LARGE', `key and value are larger than maxValue, ${maxValueBytes} bytes`)
     if (command.type === 'set' && this.#room.isFull)
-      throw refuse('RAFT_OVERLOADED', 'the data have the memory that a member has for them (maxMemory): delete keys')
+      throw refuse('RAFT_OVERLOADED', 'the data has reached the memory limit of a member (maxMemory): delete keys')
     const [written] = await this.writer.write([command])
     return written?.result ?? null
   }
@@ -261,8 +261,7 @@ export class RaftAtlas {
   }
 
   /**
-   * A newer version of the state machine is in force, but its commands are proposed only behind an entry that shows it. So the leader
-   * appends one.
+   * A newer state machine version is in force, but its commands are proposed only after an entry that shows it. So the leader appends one.
    */
   #enterVersion(): void {
     const { stateVersion = 1 } = this.node.status().configuration

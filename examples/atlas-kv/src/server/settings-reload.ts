@@ -1,5 +1,5 @@
-// Takes up changed settings while the server runs, at SIGHUP: those that can change, and the others are named. It never ends the
-// server: with settings that can't be used everything stays as it is, and the log says why.
+// Reloads settings on SIGHUP: it applies those that can change at runtime and logs the others. It never stops the server: if the new
+// settings are invalid, nothing changes and the log says why.
 import type { Logger } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import { SETTINGS } from '../config/settings.js'
@@ -18,7 +18,7 @@ interface SettingsReloadOptions {
 interface Change {
   readonly name: string
   readonly isLive: boolean
-  /** Where the new value stands; that of the old one when there is none. */
+  /** Where the new value was set, or the old one if there is no new value. */
   readonly where: string
 }
 

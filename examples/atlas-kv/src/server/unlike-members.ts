@@ -1,13 +1,13 @@
-// Settings that are right for each node by itself, and wrong together. Every node sees them in the membership, and its log says so.
+// Settings that are valid on each node but wrong in combination. Every node sees them in the membership and logs a warning.
 import type { Configuration, Logger, Member } from 'helios-raft'
 import { addressesOf } from '../node/addresses.js'
 
-/** What a node tells the others of its passwords. An older release tells nothing. */
+/** What a node announces about its passwords. An older release announces nothing. */
 export type LoginFact = 'password' | 'none'
 
 interface UnlikeMembersOptions {
   readonly logger: Pick<Logger, 'warn'>
-  /** What this node does with writes that it can't make itself. */
+  /** What this node does with writes that it can't perform itself. */
   readonly followerWrites: 'forward' | 'reject' | 'moved'
 }
 
@@ -25,7 +25,7 @@ export function unlikeMembers({
 }
 
 interface Warning {
-  /** What is wrong: it is told again only when something else is, and not for each node that comes. */
+  /** What is wrong. It is logged again only when the problem changes, not for each new node. */
   readonly about: string
   readonly text: string
 }
@@ -38,11 +38,11 @@ function openMembers(members: readonly Member[]): readonly Warning[] {
       .join(', ')
   const [open, closed] = [idsOf('none'), idsOf('password')]
   if (open === '' || closed === '') return []
-  const text = `Clients need no password at ${open}, and one at ${closed}: whoever gets there without can read and write the same data. Give all nodes the same --requirepass-file`
+  const text = `Clients need no password at ${open}, and one at ${closed}: anyone who connects there without one can read and write the same data. Give all nodes the same --requirepass-file`
   return [{ about: `open ${open}`, text }]
 }
 
-/** Members that clients can't tell apart: sent on to the leader, they come back to the same node. */
+/** Members that clients can't tell apart: a client redirected to the leader comes back to the same node. */
 function namesakes(members: readonly Member[]): readonly Warning[] {
   const places = new Map<string, string[]>()
   for (const member of members) {

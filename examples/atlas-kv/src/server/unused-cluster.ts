@@ -1,6 +1,6 @@
-// A node that ran alone may join another cluster, or found one with peers, if nobody ever wrote to it. What its log holds decides that,
-// and nothing else: it is read while no node runs on it. The log is never deleted: it is moved aside by one rename, and the node begins
-// with a new store, as one that has never voted. After a crash in between the next start finds the old log whole, or none.
+// A node that ran alone may join another cluster, or bootstrap one with peers, if nobody ever wrote to it. Only its log decides that, and
+// the log is read while no node runs on it. The log is never deleted: one rename moves it aside, and the node starts with a new store, as
+// one that has never voted. After a crash in between, the next start finds either the whole old log or none.
 import { lstat, readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join as pathOf, resolve } from 'node:path'
 import type { Logger, LogEntry, RaftStorage } from 'helios-raft'
@@ -24,7 +24,7 @@ type Place = Pick<
 
 /** Before a start; only one with --raft-join or peers leaves. Throws StartError when the directory can't be read; changes nothing then. */
 export async function leaveUnusedCluster(place: Place, logger: Logger): Promise<void> {
-  // With peers it founds nothing until all of them are there with empty stores, so a peer that has data makes no second cluster.
+  // With peers it creates no cluster until all of them are up with empty stores, so a peer that has data can't cause a second cluster.
   if (place.join.length > 0 ? provesLeaders(place) : place.peers.length > 0) await leaveCluster(place, logger)
 }
 
@@ -32,26 +32,26 @@ export async function leaveUnusedCluster(place: Place, logger: Logger): Promise<
 export async function leaveCluster(place: Place, logger: Logger): Promise<boolean> {
   const { nodeId, dataDirectory, raftDirectory } = place
   const founders = readFounding(dataDirectory)
-  // Whoever was founded with others, or has joined, belongs to them.
+  // A node that was bootstrapped with others, or has joined them, belongs to them.
   if (founders === null || founders?.some(({ id }) => id !== nodeId) === true) return false
   const hasLog = (await logKindIn(raftDirectory).catch(() => 'unreadable')) !== null
   if (hasLog && !(await moveAside(raftDirectory, nodeId, logger))) return false
   // In the same directory the record went with the log.
   if (founders === undefined || resolve(dataDirectory) === resolve(raftDirectory)) return true
-  // Last, because without a log this record would make the node found a cluster of one again.
+  // Last, because without a log this record would make the node create a single-node cluster again.
   await rm(pathOf(dataDirectory, FOUNDING_FILE), { force: true })
   await syncNames(dataDirectory)
   return true
 }
 
-/** Whether a leader has proved itself by the time that it is heard: whoever reaches the port must not be able to take the node over. */
+/** Whether a leader is authenticated by the time it is heard: merely reaching the port must not be enough to take over the node. */
 export function provesLeaders({ raftListen, tls, raftSecret, insecure }: Place): boolean {
   return isLoopback(raftListen) || (!insecure && (tls?.ports.has('raft') === true || raftSecret !== null))
 }
 
 /** Whether the log is out of the way. */
 async function moveAside(given: string, nodeId: string, logger: Logger): Promise<boolean> {
-  // With a slash at its end, the new name would lie inside it.
+  // With a trailing slash, the new path would be inside it.
   const directory = pathOf(dirname(given), basename(given))
   if (!(await isUnused(directory, nodeId))) return false
   if ((await lstat(directory)).isSymbolicLink()) {
@@ -64,7 +64,8 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
   const other = (await readdir(directory)).find((name) => !OWN_NAMES.includes(name))
   if (other !== undefined) {
     // It would go with the log, and certificates or passwords would be missing from then on.
-    const text = "The unused log can't be moved aside, so the node stays alone: something else lies in --raft-data-dir"
+    const text =
+      "The unused log can't be moved aside, so the node stays alone: there are other files in --raft-data-dir"
     logger.warn({ directory, other }, text)
     return false
   }
@@ -85,7 +86,7 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
   return true
 }
 
-/** Whether the node was the only member from the first entry on, and no entry is a client's. In doubt it is not. */
+/** Whether the node has been the only member since the first entry, and no entry came from a client. False when in doubt. */
 async function isUnused(directory: string, nodeId: string): Promise<boolean> {
   let storage: RaftStorage | null = null
   try {

@@ -1,4 +1,4 @@
-// How large answers may be. Each node keeps those of a session until they are acknowledged.
+// Size limits for answers. Every node keeps a session's answers until they are acknowledged.
 import { isTyped, type KvCommand, type KvResult } from './command.js'
 
 /**

@@ -1,4 +1,4 @@
-// What entries change in database 0, as it happens, for whoever follows the data. All nodes tell the same of an entry.
+// Reports what entries change in database 0, as it happens, to watchers. All nodes report the same changes for an entry.
 import type { ByteString } from './byte-string.js'
 import type { ExpiryBranch } from './expiry-tree.js'
 import type { KvEntry } from './stored-value.js'
@@ -16,7 +16,7 @@ export interface ChangeFollower {
   changed(change: Change): void
   /** How many changes the entry that is being applied has made. */
   readonly changes: number
-  /** Those behind the first `count` have not happened after all. */
+  /** Undoes all changes after the first `count`. */
   takeBack(count: number): void
   /** The changes since the last call were those of this entry. */
   applied(index: number): void

@@ -139,7 +139,7 @@ export function decodeLaidOut(reader: ByteReader, id: number): LaidOutCommand | 
   return { type, ...Object.fromEntries(fields.map(([name, field]) => [name, field.read(reader)])) } as LaidOutCommand
 }
 
-/** @param itemBytes - that each takes at least */
+/** @param itemBytes - the minimum size of each item */
 function listOf<Item>(item: Field<Item>, itemBytes: number): Field<readonly Item[]> {
   return {
     size: (items) => items.reduce((sum, value) => sum + item.size(value), varintSize(items.length)),

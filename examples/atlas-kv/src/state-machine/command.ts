@@ -73,7 +73,7 @@ interface CopyCommand {
   readonly replace: boolean
 }
 
-/** A command that stands for itself, in whatever database it is run. */
+/** A self-contained command, independent of the database it runs in. */
 export type SimpleCommand = PlainCommand | CommandOfVersion3
 
 /** What scripts may call, too. `tick` only lets log time pass. */
@@ -105,31 +105,31 @@ export type CommandOfVersion2 =
   | { readonly type: 'flushAll' }
   | KvQuery
 
-/** A script in Lua with its arguments. It brings its text, so that a node can run it whatever it has seen before. */
+/** A Lua script with its arguments. It carries its text, so that a node can run it whatever it has seen before. */
 export interface ScriptCommand {
   readonly type: 'script'
   readonly text: Uint8Array
   readonly keys: readonly ByteString[]
   readonly values: readonly Uint8Array[]
-  /** What its commands may do, as the node decided that proposed it. */
+  /** What its commands may do, as decided by the proposing node. */
   readonly mayWrite: boolean
   readonly mayFlush: boolean
   /** False when there was no memory left. */
   readonly mayGrow: boolean
-  /** How large the data may get by it, as the node that proposed it knew: all must decide alike. 0 for no limit. */
+  /** How large it may make the data, as known to the proposing node: all nodes must decide alike. 0 for no limit. */
   readonly maxDataBytes: number
   /** Longest value that APPEND may make. */
   readonly maxValueBytes: number
 }
 
-/** What came with scripts. */
+/** Commands added together with scripts. */
 export type CommandOfVersion3 =
   | ScriptCommand
-  /** Has all nodes know a script by the hash of its text. It is no part of the data. */
+  /** Makes a script known to all nodes by the hash of its text. It is not part of the data. */
   | { readonly type: 'learnScript'; readonly text: Uint8Array }
   | { readonly type: 'forgetScripts' }
 
-/** In another database than 0. */
+/** In a database other than 0. */
 export interface WithinCommand {
   readonly type: 'within'
   readonly database: number
@@ -242,7 +242,7 @@ export function isFailure(result: KvResult): result is KvFailed {
   return typeof result === 'object' && result !== null && 'failure' in result
 }
 
-/** Whether it is a text beside the data. */
+/** Whether it is a status or error text rather than data. */
 export function isText(result: KvResult): result is KvText {
   return typeof result === 'object' && result !== null && ('status' in result || 'error' in result)
 }

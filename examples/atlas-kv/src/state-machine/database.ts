@@ -1,6 +1,6 @@
-// One of the numbered databases: keys with their entries. Entries are never changed, only replaced, so that a snapshot that holds
-// them stays as it was (H52). A key has expired when expireAt ≤ log time, and is gone at that moment for everybody who asks; the
-// memory is freed later, a piece at a time, which nobody can tell from outside.
+// One of the numbered databases: keys with their entries. Entries are never changed, only replaced, so a snapshot that holds them stays as
+// it was (H52). A key has expired when expireAt ≤ log time, and is gone from that moment for every reader; its memory is freed later, in
+// pieces, which is not observable.
 import type { ByteString } from './byte-string.js'
 import type { ChangeFollower } from './changes.js'
 import { markOf } from './entry-mark.js'
@@ -25,7 +25,7 @@ export class Database {
     this.#now = now
   }
 
-  /** Tells of all changes from now on. */
+  /** Reports all changes from now on. */
   follow(follower: ChangeFollower): void {
     this.#follower = follower
   }
@@ -38,12 +38,12 @@ export class Database {
     return this.#expiries.size
   }
 
-  /** About what its keys take of the memory. */
+  /** Approximate memory used by its keys. */
   get bytes(): number {
     return this.#totals.bytes
   }
 
-  /** The part of it that lies in the heap. */
+  /** The part of that memory that is on the heap. */
   get heapBytes(): number {
     return this.#totals.heapBytes
   }
@@ -91,7 +91,7 @@ export class Database {
     return true
   }
 
-  /** From now on what is written can be taken back, until log time moves on. */
+  /** From now on writes can be rolled back, until log time advances. */
   remember(): void {
     this.#before = []
   }
@@ -107,7 +107,7 @@ export class Database {
     }
   }
 
-  /** Log time is `now`: what is due by then is gone. Returns how many keys that are. */
+  /** Advances log time to `now`, expiring what is due. Returns how many keys expired. */
   advance(now: number): number {
     this.#now = now
     let count = 0

@@ -1,5 +1,5 @@
-// INCRBYFLOAT as Redis does it on x86: numbers of 64 significant bits, printed with up to 17 decimals. In whole numbers, because the
-// digits must be the same on every machine.
+// INCRBYFLOAT as Redis does it on x86: numbers with 64 significant bits, printed with up to 17 decimals. It uses integer arithmetic,
+// because the digits must be the same on every machine.
 import type { KvResult } from './command.js'
 import type { ByteString } from './byte-string.js'
 import { type StoredValue, valueBytes } from './stored-value.js'
@@ -31,7 +31,7 @@ export function isDecimal(text: ByteString): boolean {
   return parsed(text) !== null
 }
 
-/** What a sum costs, compared with a command for one key. A short text with a power of ten may stand for thousands of digits. */
+/** What a sum costs, relative to a single-key command. A short text with an exponent may expand to thousands of digits. */
 export function stepsToAdd(value: StoredValue, by: ByteString): number {
   if (value.length > MAX_TEXT || by.length > MAX_TEXT) return 0
   return [textOf(value), by].reduce(
@@ -76,7 +76,7 @@ function parsed(text: ByteString): Parsed {
   return binary === 'infinite' || binary.units === 0n ? null : binary
 }
 
-/** The nearest number to a fraction; of two the even one. */
+/** The nearest number to a fraction; ties go to even. */
 function rounded(numerator: bigint, denominator: bigint): Binary | 'infinite' {
   if (numerator === 0n) return { units: 0n, exponent: 0 }
   const negative = numerator < 0n
@@ -115,7 +115,7 @@ function printed({ units, exponent }: Binary): string {
   return negative && text !== '0' ? `-${text}` : text
 }
 
-/** `value / 2^bits`, to the nearest whole number; of two the even one. */
+/** `value / 2^bits`, rounded to the nearest integer; ties go to even. */
 function halfEven(value: bigint, bits: bigint): bigint {
   const kept = value >> bits
   const rest = value - (kept << bits)

@@ -1,5 +1,5 @@
-// A number for each key with its entry, whose sum over all of them tells two states apart without reading them. Of long keys and
-// values only a sample counts, so that a write of a megabyte costs no more. Nodes of all releases must find the same number.
+// A number for each key and its entry. The sum over all keys tells two states apart without reading them. Long keys and values are only
+// sampled, so that a megabyte write costs no more. Nodes of all releases must compute the same number.
 import type { ByteString } from './byte-string.js'
 import { type KvEntry, NEVER } from './stored-value.js'
 

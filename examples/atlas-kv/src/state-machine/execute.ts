@@ -81,7 +81,7 @@ export function execute(command: KvCommand, place: Place): KvResult | Work {
   return (EFFECTS[command.type] as Effect<KvCommand>)(command, place)
 }
 
-/** Runs a script that writes nothing beside the log, at once. */
+/** Runs a read-only script at once, outside the log. */
 export function askScript(command: ScriptCommand, where: Omit<Place, 'database' | 'index' | 'steps'>): KvResult {
   const place = { ...where, database: where.state.database(where.number), index: 0, steps: new Steps() }
   const work = runScript({ ...command, mayWrite: false }, place, execute)

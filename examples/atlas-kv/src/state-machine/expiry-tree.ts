@@ -1,5 +1,5 @@
-// The volatile keys by the time at which they expire. However many are due, they leave in a few branches with their totals, and nobody
-// visits them one by one. It never decides what expires: log time does.
+// Volatile keys, ordered by expiry time. However many are due, they are removed as a few branches with their totals, without visiting them
+// one by one. It never decides what expires: log time does.
 import { type DueBranch, DueTree } from 'helios-raft'
 import { hashOf } from './key-table.js'
 import type { KvEntry } from './stored-value.js'

@@ -1,4 +1,4 @@
-// The patterns of KEYS, SCAN and CONFIG GET, as Redis reads them: `*`, `?`, `[a-z]`, `[^a]`, and a backslash before what stands for itself.
+// The patterns of KEYS, SCAN and CONFIG GET, as Redis reads them: `*`, `?`, `[a-z]`, `[^a]`, and a backslash to escape a character.
 // The cost is linear in the length of the key for each star.
 import type { ByteString } from './byte-string.js'
 
@@ -22,7 +22,7 @@ export function globPattern(pattern: ByteString): GlobPattern {
     if (part !== 'star' || parts.at(-1) !== 'star') parts.push(part)
     at = next
   }
-  // Redis finds the key without a character by '*' alone, not by '**'.
+  // Redis matches the empty key with '*' only, not with '**'.
   return {
     matches: (key) => (key === '' ? pattern === '' : matches(parts, key)),
     stepsFor: (key) => Math.floor((key.length * pattern.length) / STEP_CHARACTERS),

@@ -1,6 +1,6 @@
-// The keys of a database with their entries, in many small maps: one large map stops the node for as long as it is copied when it
-// grows. A key's place follows from its hash alone, so that SCAN can go on behind any place, on any node. A snapshot takes the maps
-// as they are; each is copied before it changes next.
+// A database's keys and entries, split over many small maps: one large map would block the node while it is copied to grow. A key's
+// position depends only on its hash, so SCAN can resume after any position, on any node. A snapshot takes the maps as they are; each is
+// copied before its next change.
 import type { ByteString } from './byte-string.js'
 import type { KvEntry, MarkedEntry } from './stored-value.js'
 

@@ -1,9 +1,9 @@
-// The scripts that this node knows by their names, for EVALSHA. Every script that runs or is loaded goes through the log, so all nodes
-// come to know it. Nothing depends on it: a client whose script is unknown sends the text.
+// The scripts that this node knows by hash, for EVALSHA. Every script that runs or is loaded goes through the log, so all nodes learn it.
+// Nothing depends on this cache: a client whose script is unknown sends the text.
 
-/** The texts of all, bytes. Those that weren't used for the longest time go first. */
+/** Total size of all script texts, bytes. The least recently used are evicted first. */
 const KNOWN_BYTES: number = 16 * 1024 * 1024
-/** What a script is counted with beside its text. */
+/** The overhead counted for a script in addition to its text. */
 const SCRIPT_BYTES = 500
 
 export class KnownScripts {

@@ -16,7 +16,7 @@ const SWEEP_KEYS = 1_000
 export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
   /** Later versions know more commands. Only scripts mean something else in them. */
   readonly version: number = NEWEST_VERSION
-  /** What this node has seen. It is no part of the state, and a restart begins with none. */
+  /** The scripts that this node has seen. They are not part of the state, and are lost at a restart. */
   readonly scripts = new KnownScripts()
   #state = new KvState()
   #versionInForce = 1
@@ -57,7 +57,7 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
     return result.finally(() => this.#follower?.applied(index))
   }
 
-  /** Tells of all changes from now on. Before the node starts. */
+  /** Reports all changes from now on. Call it before the node starts. */
   follow(follower: ChangeFollower): void {
     this.#follower = follower
     this.#state.follow(follower)
@@ -82,7 +82,7 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
     this.#versionInForce = configuration.stateVersion ?? 1
   }
 
-  /** Frees the memory of expired keys, now and in turns of its own. They are gone already, so nobody can tell when. */
+  /** Frees the memory of expired keys, now and in later turns. They are already gone, so the timing is not observable. */
   #sweep(): void {
     if (this.#isSweeping || !this.#state.sweep(SWEEP_KEYS)) return
     this.#isSweeping = true

@@ -22,7 +22,7 @@ export class KvState {
     return this.#logTime
   }
 
-  /** How many have expired since this node has this state: no part of it. */
+  /** Keys that have expired since this node loaded this state. Not part of the state. */
   get expiredKeys(): number {
     return this.#expiredKeys
   }
@@ -32,7 +32,7 @@ export class KvState {
     return this.#databases
   }
 
-  /** The same for equal data at one log time; for other data another text, as good as always. */
+  /** Equal for equal data at the same log time; almost always different for different data. */
   get digest(): string {
     const { size, volatileCount, markSum } = this.database(0)
     // So it has been since version 1, which had one database.
@@ -49,14 +49,14 @@ export class KvState {
     return this.database(0).size
   }
 
-  /** About what all keys take of the memory. */
+  /** Approximate memory used by all keys. */
   get bytes(): number {
     let sum = 0
     for (const database of this.#databases) sum += database.bytes
     return sum
   }
 
-  /** The part of it that lies in the heap. */
+  /** The part of that memory that is on the heap. */
   get heapBytes(): number {
     let sum = 0
     for (const database of this.#databases) sum += database.heapBytes
@@ -99,7 +99,7 @@ export class KvState {
     return isLeft
   }
 
-  /** Runs something that may turn out to be too much: then none of its writes stay. */
+  /** Runs something that may exceed a limit, in which case all its writes are rolled back. */
   attempt<Result>(run: () => Result, isKept: (result: Result) => boolean): Result {
     const databases = [...this.#databases]
     const changes = this.#follower?.changes ?? 0
@@ -114,7 +114,7 @@ export class KvState {
     return result
   }
 
-  /** Tells of all changes of database 0 from now on. */
+  /** Reports all changes in database 0 from now on. */
   follow(follower: ChangeFollower): void {
     this.#follower = follower
     this.database(0).follow(follower)

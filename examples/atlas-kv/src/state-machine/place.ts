@@ -21,7 +21,7 @@ export interface Place {
   readonly index: number
   /** Of the state machine, in force at the entry. */
   readonly version: number
-  /** For a script that runs beside the log, where log time has stood still since the last entry. */
+  /** For a script that runs outside the log, where log time hasn't advanced since the last entry. */
   readonly present?: Present
   readonly steps: Steps
   /** Of this node. */

@@ -14,7 +14,7 @@ export type KvQuery =
   | { readonly type: 'keys'; readonly pattern: ByteString }
   | ScanQuery
 
-/** A few of the keys, and where to go on. */
+/** A few of the keys, and the cursor to continue from. */
 export interface ScanQuery {
   readonly type: 'scan'
   /** 0 to begin; then the first item of the last answer, until that is 0 again. Below 2^32. */

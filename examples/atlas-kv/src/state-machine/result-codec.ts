@@ -32,7 +32,7 @@ function resultOf(value: Stored): KvResult {
   if ('form' in value) return { form: value.form, parts: partsOf(value) }
   if (!('integer' in value)) return value
   if (typeof value.integer === 'string' && INTEGER.test(value.integer)) return BigInt(value.integer)
-  throw new RaftError('RAFT_CORRUPTION', 'a result of Atlas KV is damaged: it has an integer that is none')
+  throw new RaftError('RAFT_CORRUPTION', 'a result of Atlas KV is damaged: it has an invalid integer')
 }
 
 function partsOf({ parts }: TypedAnswer<Stored>): readonly KvResult[] {

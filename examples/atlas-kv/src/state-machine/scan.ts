@@ -1,5 +1,5 @@
-// SCAN goes through the keys by their hashes. The cursor is the hash to go on with, so it needs no memory on the server, and goes on
-// at any node. A key that is there all the time is returned once.
+// SCAN walks the keys in hash order. The cursor is the next hash, so it needs no server memory and works on any node. A key that exists
+// throughout the scan is returned once.
 import type { ByteString } from './byte-string.js'
 import type { Database } from './database.js'
 import { globPattern } from './glob.js'

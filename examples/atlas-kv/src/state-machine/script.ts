@@ -1,5 +1,5 @@
-// Runs a script of an entry: its commands do what they do by themselves, at the same place in the log. What it answers, also to the
-// script, is the same on every node: texts of errors, too, because a script can store them.
+// Runs an entry's script: its commands behave as they do on their own, at the same log position. Every answer, including those to the
+// script, is the same on every node. That covers error texts too, because a script can store them.
 import { editionOf } from '../lua/edition.js'
 import type { ScriptOutcome } from '../lua/lua-machine.js'
 import { luaMachine, luaProgram } from '../lua/lua-programs.js'
@@ -29,7 +29,7 @@ const [WORD_STEPS, KEY_STEPS, COPIED_BYTES] = [150, 20, 16]
 const WRITTEN_BYTES: number = 16 * 1024 * 1024
 /** Of Lua, that all scripts of a transaction may take before the last one begins: about a second, in which nothing else is applied. */
 const ENTRY_STEPS = 50_000_000
-/** What a script counts for beside its steps. */
+/** The overhead counted for a script in addition to its steps. */
 const SCRIPT_STEPS = 5_000
 /** A script that took more steps gives others a turn before the next entry. */
 const LONG_STEPS = 250_000
@@ -40,7 +40,7 @@ const NOT_FOR_SCRIPTS: ReadonlySet<string> = new Set(
   ),
 )
 
-/** Makes the interpreter, which takes a tenth of a second: before others wait for this node. */
+/** Creates the interpreter, which takes a tenth of a second, before others depend on this node. */
 export function prepareScripts(): void {
   luaMachine()
 }
@@ -112,7 +112,7 @@ class ScriptCommands {
     return answerOf(parsed.type === 'answered' ? parsed.answer(result) : result, name)
   }
 
-  /** To its end at once: what it costs is counted as steps of the script. */
+  /** Runs to completion at once: its cost is counted as steps of the script. */
   #finish(result: KvResult | Work): KvResult {
     const { steps } = this.#place
     for (;;) {
@@ -139,7 +139,7 @@ class ScriptCommands {
     return null
   }
 
-  /** The few commands that scripts may call beside those of the data. */
+  /** The few commands that scripts may call besides the data commands. */
   #other(name: string, args: Arguments): ScriptAnswer {
     const arity = OTHERS.get(name)
     if (arity === undefined) return { error: NOT_FOR_SCRIPTS.has(name) ? NOT_ALLOWED : UNKNOWN }

@@ -1,6 +1,6 @@
-// A snapshot as a stream of bytes: records, each with its length. The first holds magic, version and log time; the last
-// holds the count and the SHA-256 of everything before it. In format 2 a record says of which database the next keys are. While only
-// database 0 has keys the format is 1, because a release that knows no others must be able to read it. A chunk is at most CHUNK_BYTES, however large the values are
+// A snapshot as a byte stream of length-prefixed records. The first holds magic, version and log time; the last holds the count and the
+// SHA-256 of everything before it. In format 2, a record names the database of the keys that follow. While only database 0 has keys the
+// format is 1, so that a release that knows no other databases can read it. A chunk is at most CHUNK_BYTES, however large the values are
 // (H61). A restore trusts nothing until it has checked the end (H60, H89), and never touches the state in use.
 import { createHash } from 'node:crypto'
 import { RaftError } from 'helios-raft'
@@ -206,6 +206,6 @@ class Restore {
 function corrupt(why: string): RaftError {
   return new RaftError(
     'RAFT_CORRUPTION',
-    `the snapshot of the key-value state can't be restored: ${why}. Nothing was changed; fetch it anew from a peer.`,
+    `the snapshot of the key-value state can't be restored: ${why}. Nothing was changed; fetch it again from a peer.`,
   )
 }

@@ -1,21 +1,21 @@
-// What is counted of a group of keys, so that the group can go away at once.
+// Totals for a group of keys, so that the whole group can be dropped at once.
 import type { ByteString } from './byte-string.js'
 import { markOf } from './entry-mark.js'
 import type { KvEntry, StoredValue } from './stored-value.js'
 
 // All nodes refuse a script's writes by these numbers alike: changing one needs a new version of the state machine.
-/** What a key costs in the heap beside its bytes: places in maps, the entry itself. Measured, for keys that expire. */
+/** The heap overhead of a key in addition to its bytes: map slots and the entry itself. Measured for keys that expire. */
 const KEY_BYTES = 180
-/** What a long value costs in the heap, where its bytes are not. */
+/** The heap overhead of a long value, whose bytes are outside the heap. */
 const LONG_VALUE_BYTES = 170
 
 export class Totals {
   keys = 0
   /** Sum of the marks of the entries, modulo 2^32. */
   marks = 0
-  /** About what they take of the memory. */
+  /** Approximate memory that they use. */
   bytes = 0
-  /** The part of it that lies in the heap. */
+  /** The part of that memory that is on the heap. */
   heapBytes = 0
 
   static of(key: ByteString, entry: KvEntry, mark: number = markOf(key, entry)): Totals {

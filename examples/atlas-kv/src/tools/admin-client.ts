@@ -1,5 +1,5 @@
-// Sends an operator's request to one node over HTTP, and turns a refusal into one line. An answer is looked at before it is
-// believed: something else may listen at that address.
+// Sends an operator's request to one node over HTTP, and turns a refusal into one line. Answers are validated before they are trusted:
+// something else may be listening at that address.
 import type { IncomingMessage } from 'node:http'
 import type { SigningKey } from '../access/access.js'
 import { signingKeyOf } from '../access/signing-key.js'
@@ -14,7 +14,7 @@ import { reasonOf } from '../node/start-error.js'
 import { askOverResp, NODES_QUESTION, type Question, STATUS_QUESTION } from '../resp/signed-requests.js'
 import { credentialsOf } from './credentials.js'
 
-/** A node says at once how things are, or when it has asked its leader for a second. */
+/** A node reports its status at once, or after asking its leader for up to a second. */
 export const LOOK_MS = 5_000
 /** For everything else. Long, because a change waits until the new node has caught up. */
 const CHANGE_MS = 150_000
@@ -108,7 +108,7 @@ export class AdminClient {
     throw this.refusal(status, text)
   }
 
-  /** What another member says at its own address, or why it says nothing, to stand behind its name. */
+  /** Another member's answer from its own address, or why there is none, phrased to follow its name. */
   async glance(member: Target, path: string, timeoutMs: number): Promise<Glance> {
     const request = { method: 'GET', path, signal: AbortSignal.timeout(timeoutMs) }
     try {
@@ -159,7 +159,7 @@ export class AdminClient {
     return this.#client.stream({ address: this.node, id: null }, { method: 'GET', path, signal }, use)
   }
 
-  /** Why an answer is none. */
+  /** Why a response is not a usable answer. */
   refusal(status: number, text: string): StartError {
     const { error } = (jsonIn(text) ?? {}) as {
       readonly error?: { readonly message?: unknown; readonly outcome?: unknown }
@@ -168,7 +168,7 @@ export class AdminClient {
       return new StartError(`${this.address} takes TLS only: add --tls-ca FILE, the authority of its certificate`)
     if (typeof error?.message !== 'string')
       return new StartError(
-        `what answers at ${this.address} is no node of Atlas KV (HTTP ${status}): name the HTTP port of a node with --addr`,
+        `what answers at ${this.address} is not an Atlas KV node (HTTP ${status}): name the HTTP port of a node with --addr`,
       )
     if (status === 401 && this.#key === null)
       return new StartError(

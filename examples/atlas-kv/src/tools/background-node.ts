@@ -1,5 +1,5 @@
-// A node of the quick start that outlives the program that starts it. A file beside its data holds its process id. Whether that
-// process is still the node is asked over RESP: after a restart of the machine the number may be that of any other program.
+// A quick-start node that outlives the program that starts it. A file next to its data holds its process id. RESP is used to check that the
+// process is still the node: after a reboot the id may belong to any other program.
 import { spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

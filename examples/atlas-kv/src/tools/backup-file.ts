@@ -1,5 +1,5 @@
-// Backups as files. A backup is fetched from a node, checked while it is written, and gets its name only when all of it
-// is durable. It is read back into a data directory. The library knows what it consists of.
+// Backup files. A backup is fetched from a node, verified as it is written, and gets its final name only once all of it
+// is durable. It is restored into a data directory. The library defines its format.
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises'
@@ -59,7 +59,7 @@ export async function fetchBackup(
   })
 }
 
-/** Reads a whole backup and changes nothing. Throws StartError when it is damaged, cut off, or none. */
+/** Reads a whole backup and changes nothing. Throws StartError if it is damaged, truncated, or not a backup. */
 export async function verifyBackup(file: string): Promise<BackupSummary> {
   const handle = await openToRead(file)
   try {
@@ -71,7 +71,7 @@ export async function verifyBackup(file: string): Promise<BackupSummary> {
   }
 }
 
-/** At the pace of who reads. */
+/** At the reader's pace. */
 async function passOn(body: AsyncIterable<Uint8Array>, to: Writable): Promise<BackupSummary> {
   let fail: (error: Error) => void = () => {}
   const failed = new Promise<never>((_resolve, reject) => {

@@ -1,4 +1,4 @@
-// A cluster as its members see it: what each says of itself, over HTTP or RESP, what the leader says of it, and a verdict.
+// A cluster as its members see it: each one's own status, over HTTP or RESP, the leader's view of it, and a verdict.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { RaftStatus } from 'helios-raft'
 import { type Address, addressOf } from '../config/values.js'
@@ -40,8 +40,8 @@ export interface ClusterState {
 }
 
 /**
- * What a member says; or why it says nothing, to stand behind its name. Null is for a program, which has no port to ask,
- * while the leader hears it.
+ * A member's status, or why there is none, phrased to follow its name. Null for an embedded node, which has no port to ask, as long as the
+ * leader hears from it.
  */
 type Answer = Told | string | null
 
@@ -99,17 +99,17 @@ async function statusOf(client: AdminClient, member: MemberRow): Promise<Answer>
     return isHeard ? null : 'is not heard of and has told no address for clients'
   }
   const address = addressIn(text)
-  if (address === null) return `has told an address that is none: ${text}`
+  if (address === null) return `has announced an invalid address: ${text}`
   const asked = { id, address }
   if (http === null) return await overResp(client, asked)
   const glance = await client.glance(asked, '/admin/status', ANSWER_MS)
   if ('problem' in glance) return glance.problem
   const answer = glance.answer as RaftStatus
-  // A node of an older release tells of no divergence.
+  // An older release doesn't report divergence.
   return { ...answer, isDiverged: (answer.divergence ?? null) !== null, status: answer }
 }
 
-/** What another node has told may be anything. */
+/** Data from another node may be anything. */
 function addressIn(text: string): Address | null {
   try {
     return addressOf(text, 'the address')

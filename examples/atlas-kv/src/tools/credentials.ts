@@ -1,4 +1,4 @@
-// What atlasctl shows of itself and whom it believes, read from the files that the flags name.
+// The credentials that atlasctl presents and the authority it trusts, read from the files that the flags name.
 import { readFile } from 'node:fs/promises'
 import { readSecretFile } from '../access/secret-file.js'
 import type { Login } from '../config/login-options.js'

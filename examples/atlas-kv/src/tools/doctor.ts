@@ -1,4 +1,4 @@
-// What is wrong with a cluster: what its members say of themselves, put together by `diagnose`, and who of them says nothing.
+// Finds what is wrong with a cluster from its members' statuses, combined by `diagnose`, and from which members don't answer.
 import { diagnose, type Finding, type RaftStatus } from 'helios-raft'
 import { StartError } from '../config/usage-error.js'
 import { type Address, formatAddress } from '../config/values.js'
@@ -12,7 +12,7 @@ import { ANSWER_MS, askMembers, type Inquiry } from './cluster-status.js'
 const MOST_WORRYING_BYTES = 5_000_000_000
 const MOST_WORRYING_INODES = 10_000
 const WORRYING_SHARE = 0.05
-/** How long a client that was turned away is worth a warning. */
+/** How long after a client was turned away a warning is still shown. */
 const CROWDED_MS = 60_000
 const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice']
 
@@ -94,15 +94,15 @@ function silenceAt(place: string, problem: string): Complaint {
   return { kind: 'unanswered', severity: 'warning', cause: `${place} ${problem}.`, mend, members: [] }
 }
 
-/** A member that never reached the others has told nobody where it can be asked. */
+/** A member that never reached the others hasn't announced where it can be asked. */
 function withHint(found: Finding, { nodes }: Inquiry['cluster']): Finding {
   const isUnknown = nodes.some(({ id, http, resp }) => found.members.includes(id) && http === null && resp === null)
   if (found.kind !== 'down' || !isUnknown) return found
-  const hint = 'Add its HTTP address to --addr, behind a comma, to hear what it says itself.'
+  const hint = 'Add its HTTP address to --addr, after a comma, to hear what it says itself.'
   return { ...found, mend: `${found.mend} ${hint}` }
 }
 
-/** A node of an older release tells of no refusals. */
+/** An older release doesn't report refusals. */
 function crowding(status: RaftStatus): readonly Complaint[] {
   const { count, sinceLastMs } = ((status as { readonly refusals?: unknown }).refusals ?? {}) as Partial<Refusals>
   if (typeof count !== 'number' || typeof sinceLastMs !== 'number' || sinceLastMs >= CROWDED_MS) return []
@@ -113,7 +113,7 @@ function crowding(status: RaftStatus): readonly Complaint[] {
   return [{ kind: 'crowded', severity: 'warning', cause, mend, members: [status.id] }]
 }
 
-/** A node whose disk is full stops, and can't say so any more: it is told before. */
+/** A node whose disk is full stops and can't report it, so the warning comes earlier. */
 function disk(status: RaftStatus): readonly Finding[] {
   const room = ((status as { readonly disk?: unknown }).disk ?? {}) as Partial<DiskRoom>
   const space = fewBytes(status.id, room)
@@ -125,7 +125,8 @@ function fewInodes(id: string, { freeInodes, inodes }: Partial<DiskRoom>): reado
   if (typeof freeInodes !== 'number' || typeof inodes !== 'number') return []
   if (freeInodes >= MOST_WORRYING_INODES || freeInodes >= WORRYING_SHARE * inodes) return []
   const cause = `The disk of '${id}' takes few more files: ${freeInodes} of ${inodes} inodes are free (df -i).`
-  const mend = 'Remove files there, however small: a node that can make no file stops, and the others go on without it.'
+  const mend =
+    'Remove files there, however small: a node that cannot create files stops, and the others continue without it.'
   return [{ kind: 'fullDisk', severity: 'warning', cause, mend, members: [id] }]
 }
 
@@ -134,7 +135,7 @@ function fewBytes(id: string, { freeBytes, sizeBytes }: Partial<DiskRoom>): read
   if (freeBytes >= MOST_WORRYING_BYTES || freeBytes >= WORRYING_SHARE * sizeBytes) return []
   const cause = `The disk of '${id}' is nearly full: ${megabytes(freeBytes)} of ${megabytes(sizeBytes)} MB are free.`
   const mend =
-    'Make room, or give it a larger disk: a node that can write no more stops, and the others go on without it.'
+    'Make room, or give it a larger disk: a node that can no longer write stops, and the others continue without it.'
   return [{ kind: 'fullDisk', severity: 'warning', cause, mend, members: [id] }]
 }
 
@@ -149,7 +150,7 @@ function problemOf(told: Inquiry['told'][number] | undefined): string | null {
   return isStrange ? 'does not answer like a node of Atlas KV' : null
 }
 
-/** Advice is for a cluster that is well. */
+/** Advice is given only for a healthy cluster. */
 export function isWrong({ severity }: Pick<Complaint, 'severity'>): boolean {
   return severity !== 'advice'
 }

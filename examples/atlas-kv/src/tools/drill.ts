@@ -1,6 +1,6 @@
-// `atlasctl drill`: whether a backup can be lived on. It restores it into a directory of its own, starts a server there on free ports of
-// loopback, takes a backup of that, and compares both, key by key. Nothing of it is left, and the cluster that was asked notices no more
-// than a backup.
+// `atlasctl drill`: checks that a backup is usable. It restores it into a separate directory, starts a server there on free loopback ports,
+// backs that up, and compares the two key by key. It cleans up afterwards, and the original cluster sees nothing more than a backup
+// request.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -78,7 +78,7 @@ async function serve(file: string, directory: string, again: string, signal: Abo
       `--http=${HOST}:${ports.http}`,
       `--data-dir=${dataDirectory}`,
     ],
-    // Settings of a server that stands in the same shell are for that one.
+    // Server settings in this shell's environment are meant for another server.
     env: Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(ATLAS|HELIOS)_/.test(name))),
     onLine: (line) => {
       lastLine = line

@@ -118,7 +118,7 @@ function timeOf(time: ExpiryTime): string {
   return 'inMs' in time ? `in ${time.inMs} ms` : `at ${dateText(time.atMs)}`
 }
 
-/** No calendar reaches as far as a number of ms. */
+/** A time in ms can be out of range for a date. */
 function dateText(ms: number): string {
   const date = new Date(ms)
   return Number.isNaN(date.getTime()) ? `${ms} ms` : date.toISOString()

@@ -7,7 +7,7 @@ import { entriesOf, withLog } from './log-reader.js'
 /**
  * @param write - takes whole lines; resolves with false when nobody reads them any more, which ends the dump without an
  * error
- * @param warn - takes a remark that is not an entry
+ * @param warn - receives notes that are not entries
  */
 export async function dumpLog(
   { directory, from, to, values }: DumpCommand,

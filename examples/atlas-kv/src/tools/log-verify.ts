@@ -44,7 +44,7 @@ async function verifyEntries(open: OpenLog): Promise<Findings> {
       progress.reached(intact - first + 1)
     }
   } catch (error) {
-    const place = intact < first ? 'at its first entry' : `behind entry ${intact}`
+    const place = intact < first ? 'at its first entry' : `after entry ${intact}`
     problems.push(`the log can't be read ${place}: ${errorText(error)}`)
   }
   const terms = [termRuns[0]?.term, termRuns.at(-1)?.term]
@@ -59,7 +59,7 @@ function problemOf(entry: LogEntry, before: LogEntry | null): string | null {
   if (entry.type === 'configuration' && decodeConfiguration(entry.data) === null) return 'holds no configuration'
   if (before === null) return null
   if (entry.index !== before.index + 1) return `follows entry ${before.index}`
-  if (entry.term < before.term) return `has term ${entry.term}, behind one of term ${before.term}`
+  if (entry.term < before.term) return `has term ${entry.term}, after one of term ${before.term}`
   return entry.timestamp < before.timestamp ? 'is older than the one before' : null
 }
 

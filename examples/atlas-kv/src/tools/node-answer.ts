@@ -1,11 +1,11 @@
-// Knows the answers of a node of Atlas KV from those of any other server, which may say 200 to everything.
+// Tells the answers of an Atlas KV node from those of any other server, which may return 200 for everything.
 import { StartError } from '../config/usage-error.js'
 import type { AdminClient, AdminRequest, NodesAnswer } from './admin-client.js'
 
 type AskOptions = Pick<AdminRequest, 'body' | 'signal'>
 type Fields = Readonly<Record<string, unknown>>
 
-/** What an order is answered with: the field that every node puts there. */
+/** For each request, the field that every node includes in its answer. */
 export interface Expected {
   readonly method: string
   readonly path: string
@@ -44,6 +44,6 @@ function isFields(value: unknown): value is Fields {
 
 function stranger({ address }: AdminClient, field: string): StartError {
   return new StartError(
-    `what answers at ${address} is no node of Atlas KV: its answer lacks "${field}"; name the HTTP port of a node with --addr`,
+    `what answers at ${address} is not an Atlas KV node: its answer lacks "${field}"; name the HTTP port of a node with --addr`,
   )
 }

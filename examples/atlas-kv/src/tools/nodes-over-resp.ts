@@ -14,7 +14,7 @@ export async function askForNodesAnyhow(client: AdminClient, resp?: Address): Pr
   } catch (error) {
     const cause = error instanceof Error ? error.cause : null
     const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
-    // The parser of HTTP complains of what is none.
+    // The HTTP parser rejects anything that isn't HTTP.
     const address = code.startsWith('HPE_') ? client.node : code === 'ECONNREFUSED' ? resp : undefined
     if (address === undefined) throw error
     const answer = await nodesOverResp(client, address)

@@ -10,7 +10,7 @@ import { askFor, askForNodes } from './node-answer.js'
 import { findingsText, membersText, statusText } from './status-text.js'
 
 /**
- * @param signal - stops waiting for the answer; a change that was asked for goes on, and the error says so
+ * @param signal - stops waiting for the answer; a requested change continues, and the error says so
  * @returns what to print, and whether all is well. Throws StartError
  */
 export async function runOperatorCommand(
@@ -36,7 +36,7 @@ function whatGoesOn(command: OperatorCommand): string {
       return 'nothing was changed'
     case 'members add':
       return (
-        `the cluster goes on to add ${command.id}; see npx atlasctl members list ${addr}, ` +
+        `the cluster is still adding ${command.id}; see npx atlasctl members list ${addr}, ` +
         `or call it off: npx atlasctl members remove ${command.id} ${addr}`
       )
     default:

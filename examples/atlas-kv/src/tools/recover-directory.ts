@@ -1,5 +1,4 @@
-// Makes a survivor of a lost quorum the only voter while it is stopped, or shows what it holds. The library does the
-// work.
+// Makes a stopped survivor of a lost quorum the only voter, or shows what it holds. The library does the work.
 import { recoverCluster } from 'helios-raft'
 import type { RecoverCommand } from '../config/recover-options.js'
 import { StartError } from '../config/usage-error.js'

@@ -31,7 +31,7 @@ export function membersText({ nodes }: NodesAnswer, form: OutputForm): string {
   return formatTable(['node', 'address', 'suffrage', 'role', 'lag', 'resp', 'http'], rows)
 }
 
-/** Two lines for each finding, the cause and the mend; one of them with `simple`. */
+/** Two lines for each finding, the cause and the fix; only one of them with `simple`. */
 export function findingsText(findings: readonly Complaint[], form: OutputForm): string {
   if (form === 'json') return jsonText({ healthy: !findings.some(isWrong), findings })
   if (findings.length === 0) return 'nothing is wrong'

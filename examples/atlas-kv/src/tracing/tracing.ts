@@ -9,7 +9,7 @@ const ENDPOINTS = ['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT', 'OTEL_EXPORTER_OTLP_END
 const PROTOCOLS = ['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', 'OTEL_EXPORTER_OTLP_PROTOCOL'] as const
 const PROTOCOL = 'http/protobuf'
 
-/** Null when nobody asks for traces. @param environment - of the process, which the SDK reads too. Throws UsageError. */
+/** Null if tracing isn't requested. @param environment - the process environment, which the SDK reads too. Throws UsageError. */
 export async function openTracing(environment: Environment, options: TracingOptions): Promise<Tracing | null> {
   if (!isWanted(environment)) return null
   const { OtlpTracing } = await import('./otlp-tracing.js')

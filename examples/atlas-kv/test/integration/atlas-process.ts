@@ -107,7 +107,7 @@ export interface Protection {
   readonly directory: string
   readonly password: string
   readonly ca: string
-  /** Whether clients go on without TLS where a node has none. @defaultValue false */
+  /** Whether clients fall back to plain connections if a node has no TLS. @defaultValue false */
   readonly takesPlain?: boolean
 }
 
@@ -153,7 +153,7 @@ interface AtlasStatus {
 export class AtlasCluster {
   readonly #nodes: AtlasNode[]
   readonly processes = new Map<string, AtlasProcess>()
-  /** For the next start of each node, beside that of the tests. */
+  /** For the next start of each node, in addition to that of the tests. */
   environment: NodeJS.ProcessEnv = {}
   readonly #directory = temporaryDirectory()
   #extra: readonly string[]

@@ -102,7 +102,7 @@ describe('helios-atlasd', () => {
     const first = await single(directory)
     await first.says('no peers configured: running as a single-node cluster')
     await first.says(/is the LEADER/)
-    // With the record of its founding the list is known, which says nothing of another node.
+    // The founding record gives the member list, which says nothing about another node.
     await poll(async () => existsSync(join(directory, 'founding.json')))
     await first.kill('SIGTERM')
     const other = ['--raft-node-id=node-9', '--raft-peers=node-2:127.0.0.1:1']

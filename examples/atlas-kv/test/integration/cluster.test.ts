@@ -1,5 +1,5 @@
 // Three real processes, real clients, real disks, and what is left when they are killed. More of what users do with such a
-// cluster is in the long tests beside this one.
+// cluster is in the long tests in this folder.
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { AtlasCluster, cleanUp, poll } from './atlas-process.js'

@@ -79,7 +79,7 @@ describe.each(['node-1', 'node-3'])('H112: of three listed nodes, %s wiped', (wi
     })
     await cluster.ready()
     expect(await get(cluster.node(wiped).resp, 'k19')).toBe('v19')
-    // It votes again: with it alone beside the survivor there is a leader.
+    // It votes again: it and the survivor are enough to elect a leader.
     await cluster.kill(third)
     await cluster.ready()
     await set(cluster.node(wiped).resp, 'last', 'one')

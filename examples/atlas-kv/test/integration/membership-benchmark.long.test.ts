@@ -65,7 +65,7 @@ class Drill {
     return this.members()[0]?.http ?? 0
   }
 
-  /** One step, with writes acknowledged before and after it to whoever writes. */
+  /** One step, with each writer getting acknowledgements before and after it. */
   async step(name: string, work: () => Promise<unknown>): Promise<void> {
     const { load, benchmarks } = this
     const { acknowledged, unknown } = load

@@ -31,7 +31,7 @@ describe('a member that is started again', () => {
     await cluster.join('node-4', cluster.node('node-1').http)
     await cluster.kill('node-4', 'SIGTERM')
     await cluster.kill('node-1', 'SIGTERM')
-    // As one that founds, with the others; and with one more peer than at the founding.
+    // As a founding member, with the others; and with one more peer than at bootstrap.
     for (const id of ['node-4', 'node-1']) cluster.startNode(id)
     await cluster.ready()
     const { nodes } = await admin(cluster, cluster.node('node-4').http, 'GET', '/nodes')
@@ -48,7 +48,7 @@ describe('a cluster of which every node has moved', () => {
     await cluster.move()
     cluster.startAll()
     await cluster.ready()
-    // A leader doesn't ask itself; whoever leads later has been found before.
+    // A leader doesn't ask itself; any later leader has already been found.
     await poll(async () => {
       const leader = await cluster.leader()
       const { nodes } = await admin(cluster, cluster.node(leader).http, 'GET', '/nodes')

@@ -105,7 +105,7 @@ it('a server tells of a password in the process list, and of one that it can not
   const [resp = 0, raft = 0] = await freePorts(2)
   const own = [`--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`, `--data-dir=${temporaryDirectory()}`]
   const server = new AtlasProcess('helios-atlasd.js', [...own, '--requirepass=first-pass'])
-  await server.says('--requirepass stands in the process list')
+  await server.says('--requirepass is visible in the process list')
   await server.says('Serving clients')
   await server.kill()
   const refused = new AtlasProcess('helios-atlasd.js', [...own, '--requirepass-file=/nonexistent/file'])

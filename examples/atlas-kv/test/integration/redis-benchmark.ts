@@ -38,7 +38,7 @@ export class RedisBenchmarks {
 
   constructor(ports: readonly number[]) {
     this.#loops = Promise.all(ports.map((port) => this.#loop(port)))
-    // Whoever waits is told by `end`.
+    // `end` reports it to the waiting caller.
     this.#loops.catch(() => undefined)
     open.add(this)
   }

@@ -1,4 +1,4 @@
-// Clients of a cluster that go on trying while their node is away, and that a test lets go of together.
+// Cluster clients that keep retrying while their node is down, and that a test closes together.
 import { Redis } from 'ioredis'
 import type { AtlasCluster } from './atlas-process.js'
 

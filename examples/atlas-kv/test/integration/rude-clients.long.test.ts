@@ -1,4 +1,4 @@
-// Clients that do everything at once that is slow for a server, and a cluster that goes on as if they weren't there.
+// Clients that do everything that is slow for a server at once, and a cluster that keeps working as if they weren't there.
 import { createConnection, type Socket } from 'node:net'
 import { afterEach, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'

@@ -84,7 +84,7 @@ async function movedCommands(): Promise<readonly string[]> {
   return texts
 }
 
-/** A number such that the ports with 1, 2 and 3 behind it were free a moment ago. */
+/** A number such that the ports formed by appending 1, 2 and 3 were free a moment ago. */
 async function freeTens(taken: Set<number>): Promise<number> {
   for (;;) {
     const tens = 2_000 + Math.floor(Math.random() * 1_000)

@@ -7,7 +7,7 @@ let writeMs = 0
 process.on('message', (order) => {
   if (typeof order?.writeMs === 'number') writeMs = order.writeMs
 })
-// Files only: what the server says goes on at once.
+// Files only: the server's output is not delayed.
 Object.assign(fs, {
   write: (descriptor, ...rest) => {
     if (writeMs === 0 || descriptor <= 2) write(descriptor, ...rest)

@@ -1,4 +1,4 @@
-// A server whose terminal stands still, as under Ctrl-S: it goes on serving, and ends when it is told to.
+// A server whose terminal has stalled, as under Ctrl-S: it keeps serving, and stops when asked to.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -28,7 +28,7 @@ it.runIf(process.platform === 'linux' && existsSync(SCRIPT))(
       await poll(async () => shown.includes('is the LEADER'))
       const client = await RespClient.connect(resp)
       terminal.stdin.write(CTRL_S)
-      // Each snapshot is a line in the log. Once twenty in a row show none, the terminal stands still.
+      // Each snapshot logs a line. Once twenty in a row show none, the terminal has stalled.
       let [before, silent] = ['', 0]
       await poll(async () => {
         expect(await client.call('SET', 'k', 'v')).toBe('OK')

@@ -1,4 +1,4 @@
-// A node that another cluster asks for and then forgets must not wait for it for ever.
+// A node that another cluster asks for and then forgets must not wait for it forever.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

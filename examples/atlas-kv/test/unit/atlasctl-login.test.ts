@@ -93,7 +93,7 @@ describe('atlasctl in a cluster with a password', () => {
     ['snapshot --requirepass-file @wrong', /refused: the password is wrong/],
     ['snapshot --requirepass-file @none', /cannot read --requirepass-file/],
     ['snapshot --user ann --requirepass-file @ann', /refused: this needs the right admin, and ann has the right read/],
-    ['snapshot --tls-ca @ca.crt --requirepass-file @password', /speaks no TLS there .* leave --tls-ca away/],
+    ['snapshot --tls-ca @ca.crt --requirepass-file @password', /speaks no TLS there .* omit --tls-ca/],
     ['snapshot --user ann', /--user "ann" needs a password/],
   ])('says of "%s" what is wrong', async (line, message) => {
     await expect(run(line, await atlas())).rejects.toThrow(message)
@@ -101,7 +101,7 @@ describe('atlasctl in a cluster with a password', () => {
 
   it.each([
     ['snapshot', /takes TLS only: add --tls-ca FILE/],
-    ['snapshot --tls-ca @other/ca.crt', /certificate is not by the authority of --tls-ca/],
+    ['snapshot --tls-ca @other/ca.crt', /certificate was not issued by the authority of --tls-ca/],
     ['snapshot --tls-ca @password', /holds no certificate in PEM/],
   ])('says of "%s" what is wrong with TLS', async (line, message) => {
     await expect(run(line, await atlas({ tls: true }))).rejects.toThrow(message)
@@ -172,7 +172,7 @@ describe('atlasctl on another HTTP server', () => {
     )
     for (const line of ['snapshot', 'members list', 'members remove x', 'transfer-leader', 'status']) {
       await expect(run(line, address), line).rejects.toThrow(
-        /is no node of Atlas KV: its answer lacks .* name the HTTP port of a node/,
+        /is not an Atlas KV node: its answer lacks .* name the HTTP port of a node/,
       )
     }
   })

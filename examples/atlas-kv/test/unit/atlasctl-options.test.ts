@@ -100,7 +100,7 @@ describe('the command line of atlasctl', () => {
     ['recover --members n1=h:1', /recover needs --data-dir DIR, that of the survivor/],
     ['recover --data-dir d', /recover needs --members ID=HOST:PORT, the survivor/],
     ['recover --data-dir d --members n1', /--members "n1" is not ID=HOST:PORT, such as node-1=10.0.0.1:7000/],
-    ['recover --data-dir d --members n1=h:1,n2=h:2', /names several: one survivor goes on/],
+    ['recover --data-dir d --members n1=h:1,n2=h:2', /names several: one survivor continues/],
     ['recover --data-dir d --members n1=:7000', /names no host/],
     ['recover --data-dir d --members n1=h:0x', /--members/],
     ['recover --data-dir d --members n/1=h:1', /--members/],
@@ -136,7 +136,7 @@ describe('the command line of atlasctl', () => {
     ['log verify d --from 3', /^--from belongs to log dump/],
     ['log dump d --from 0', /^--from is "0", but the index of an entry is needed, 1 or more/],
     ['log dump d --to 1e3', /^--to is "1e3"/],
-    ['log dump d --from 4 --to 3', /^--from 4 is behind --to 3/],
+    ['log dump d --from 4 --to 3', /^--from 4 is greater than --to 3/],
   ])('refuses %s', (line, message) => {
     expect(() => resolveAtlasctlOptions(line.split(' '))).toThrow(UsageError)
     expect(() => resolveAtlasctlOptions(line.split(' '))).toThrow(message)

@@ -70,7 +70,7 @@ it('HTTP, TLS and nonsense on the port for Redis clients', async () => {
   expect(lines).toEqual([
     { fields: { address: '127.0.0.1' }, message: expect.stringMatching(/speaks HTTP .* that of --http$/) },
     { fields: { address: '127.0.0.1' }, message: expect.stringMatching(/speaks TLS .* --tls-cert$/) },
-    { fields: { address: '127.0.0.1', reason: "expected '$', got ':'" }, message: expect.stringContaining('no RESP') },
+    { fields: { address: '127.0.0.1', reason: "expected '$', got ':'" }, message: expect.stringContaining('not RESP') },
   ])
 })
 
@@ -91,7 +91,7 @@ it('RESP, TLS and nonsense on the port for HTTP', async () => {
   expect(lines.map(({ message }) => message)).toEqual([
     expect.stringMatching(/speaks RESP .* that of --listen$/),
     expect.stringMatching(/speaks TLS .* --tls-cert$/),
-    expect.stringContaining('no HTTP'),
+    expect.stringContaining('not HTTP'),
   ])
 })
 

@@ -97,7 +97,7 @@ describe('resolveAtlasOptions', () => {
   it('reads the peers from ATLAS_RAFT_PEERS: a node without peers would found a cluster of its own', () => {
     const environment = { ATLAS_RAFT_PEERS: 'b:h:1', HELIOS_RAFT_PEERS: 'c:h:1' }
     expect(resolve('--raft-node-id a', environment).peers).toEqual([{ id: 'b', address: 'h:1' }])
-    expect(() => resolve('--raft-node-id a --raft-join h:1', environment)).toThrow(/^ATLAS_RAFT_PEERS founds/)
+    expect(() => resolve('--raft-node-id a --raft-join h:1', environment)).toThrow(/^ATLAS_RAFT_PEERS creates/)
   })
 
   it('knows which of the given settings speak of a cluster, and none of a node that is to be alone', () => {
@@ -160,7 +160,7 @@ describe('resolveAtlasOptions', () => {
     const { passwords, warnings } = resolve('--requirepass geheim --listen :1')
     expect(passwords.password).toBe('geheim')
     expect(warnings).toEqual([
-      '--requirepass stands in the process list, where everybody on this machine can read it: use --requirepass-file or ATLAS_REQUIREPASS',
+      '--requirepass is visible in the process list, where everybody on this machine can read it: use --requirepass-file or ATLAS_REQUIREPASS',
       '--listen :1 is open to all interfaces without encryption: passwords can be read on the way',
     ])
     for (const [flags, environment] of [
@@ -175,7 +175,7 @@ describe('resolveAtlasOptions', () => {
 
   it.each<[string[], Record<string, string>, string]>([
     [[], { ATLAS_REQUIREPASS: '' }, 'ATLAS_REQUIREPASS is set but empty'],
-    [['--requirepass', 'mein', 'geheim'], {}, 'unexpected argument behind --requirepass: put a value with spaces into'],
+    [['--requirepass', 'mein', 'geheim'], {}, 'unexpected argument after --requirepass: put a value with spaces in'],
     [['--requirepass', '-geheim'], {}, '--requirepass needs a value'],
     [['--requirepass', 'geheim '], {}, 'the password of --requirepass begins or ends with a space'],
     [['--requirepass', 'geheim\n2'], {}, 'holds a control character'],
@@ -236,7 +236,7 @@ describe('resolveAtlasOptions', () => {
     ['--raft-node-id n4 --raft-join :8080', 'but the address of another node is needed'],
     [
       '--raft-node-id n4 --raft-join h:1 --raft-peers n2:h:2',
-      '--raft-peers founds a cluster and --raft-join joins one',
+      '--raft-peers creates a cluster and --raft-join joins an existing one',
     ],
     ['--raft=false --raft-node-id n4 --raft-join h:1', '--raft=false runs a single node, but --raft-join'],
     ['--raft-node-id n4 --raft-join h:1 --raft-addr 0.0.0.0:7000 --insecure', "0.0.0.0:7000 can't be dialled"],

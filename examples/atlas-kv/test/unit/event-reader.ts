@@ -5,7 +5,7 @@ export interface SentEvent {
 }
 
 export class EventReader {
-  /** By which a client would go on. */
+  /** The id that a client would resume from. */
   lastId = ''
   /** Comments, which clients don't see. */
   readonly comments: string[] = []

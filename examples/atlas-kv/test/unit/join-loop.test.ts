@@ -139,7 +139,9 @@ describe('JoinLoop', () => {
       })
       const { loop, lines } = joinLoop([await listen(stranger), await listen(httpMember([], [[201, {}]]))])
       await loop.run()
-      expect(lines[1]).toMatch(/^Not joined yet (what answers there is no RESP server|the server sent a reply beyond)/)
+      expect(lines[1]).toMatch(
+        /^Not joined yet (what answers there is not a RESP server|the server sent a reply beyond)/,
+      )
       expect(lines.at(-1)).toBe('Joined the cluster')
     },
   )

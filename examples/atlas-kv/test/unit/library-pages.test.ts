@@ -1,4 +1,4 @@
-// Pages of the library that name flags and metrics of Atlas KV: these exist, and a flag sets the option that it stands beside.
+// Library pages that mention Atlas KV flags and metrics: these exist, and each flag sets the option it is listed with.
 import { describe, expect, it } from 'vitest'
 import { read } from '../../../../test/unit/docs/named-places.js'
 import { rows } from '../../../../test/unit/docs/tune-rows.js'

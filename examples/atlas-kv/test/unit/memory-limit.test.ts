@@ -1,4 +1,4 @@
-// What Atlas KV does when the data have the memory that there is for them: it refuses what adds to them, and goes on with the rest.
+// What Atlas KV does at its memory limit: it refuses commands that add data, and keeps serving the rest.
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import type { Member } from 'helios-raft'

@@ -135,7 +135,7 @@ describe('atlasctl and a node that hangs', () => {
 
 describe('atlasctl that is ended while it waits', () => {
   it.each([
-    ['members add node-4 h:2', /^interrupted by SIGINT: the cluster goes on to add node-4; .* members remove node-4 /],
+    ['members add node-4 h:2', /^interrupted by SIGINT: the cluster is still adding node-4; .* members remove node-4 /],
     ['members remove node-4', /^interrupted by SIGINT: what was asked for may still happen: see .* status /],
   ])('says of %s what goes on', async (line, told) => {
     const abort = new AbortController()

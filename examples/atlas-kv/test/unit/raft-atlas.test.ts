@@ -78,7 +78,7 @@ describe('RaftAtlas', () => {
   it('lets a key go when its time is over', async () => {
     const atlas = await alone()
     await atlas.set('k', 'v', { ttlMs: 1 })
-    // Log time is that of the entries: a later one is behind the expiry.
+    // Log time comes from the entries: a later one is past the expiry.
     const gone = new Promise<void>((resolve) => {
       const look = (): void => {
         if (atlas.machine.state.get('k') === null) resolve()

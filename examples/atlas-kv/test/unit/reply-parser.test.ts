@@ -24,12 +24,12 @@ describe('ReplyParser', () => {
   })
 
   it.each([
-    ['220 mail ready\r\n', /no RESP server: it sent "220 mail ready"/],
-    ['SSH-2.0-OpenSSH_9.6\n', /no RESP server/],
-    ['\0\0\0', /no RESP server/],
-    ['$+5\r\nhello\r\n', /no RESP server/],
-    ['$2\r\nhello\r\n', /no RESP server/],
-    [':1e3\r\n', /no RESP server/],
+    ['220 mail ready\r\n', /not a RESP server: it sent "220 mail ready"/],
+    ['SSH-2.0-OpenSSH_9.6\n', /not a RESP server/],
+    ['\0\0\0', /not a RESP server/],
+    ['$+5\r\nhello\r\n', /not a RESP server/],
+    ['$2\r\nhello\r\n', /not a RESP server/],
+    [':1e3\r\n', /not a RESP server/],
     ['*999999999\r\n', /beyond/],
     ['$999999999\r\n', /beyond/],
   ])('refuses %j', (text, message) => {
@@ -40,7 +40,7 @@ describe('ReplyParser', () => {
     const push = (text: string) => () => new ReplyParser().push(Buffer.from(text))
     expect(push('*1\r\n'.repeat(100_000))).toThrow(/beyond/)
     expect(push(`${'*60000\r\n'.repeat(2)}${'+\r\n'.repeat(65_537)}`)).toThrow(/beyond/)
-    expect(push(`+${'x'.repeat(70_000)}`)).toThrow(/no RESP server/)
+    expect(push(`+${'x'.repeat(70_000)}`)).toThrow(/not a RESP server/)
   })
 })
 
@@ -55,8 +55,8 @@ describe('RespClient', () => {
       servers.push(server)
       await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
       const client = await RespClient.connect((server.address() as AddressInfo).port)
-      await expect(client.call('PING')).rejects.toThrow(greets ? /no RESP server/ : /beyond/)
-      await expect(client.call('PING')).rejects.toThrow(greets ? /no RESP server/ : /beyond/)
+      await expect(client.call('PING')).rejects.toThrow(greets ? /not a RESP server/ : /beyond/)
+      await expect(client.call('PING')).rejects.toThrow(greets ? /not a RESP server/ : /beyond/)
     }
   })
 })

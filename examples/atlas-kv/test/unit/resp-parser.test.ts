@@ -184,7 +184,7 @@ describe('RespParser', () => {
         parser.push(Buffer.of(byte))
         parser.next()
       }
-      // The same behind commands that wait.
+      // The same after waiting commands.
       parser.push(commands)
       for (const byte of commands) parser.push(Buffer.of(byte))
       expect([parser.next(), parser.next(), parser.next()]).toEqual([expect.anything(), expect.anything(), null])

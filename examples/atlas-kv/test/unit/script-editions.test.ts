@@ -1,4 +1,4 @@
-// A script is run by the rules of the version that is in force at its place in the log, and one beside the log sees the present.
+// A script runs by the rules of the version in force at its log position, and one that runs outside the log sees the current time.
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { ReplyWriter } from '../../src/resp/reply-writer.js'
 import { writeResult } from '../../src/resp/step.js'

@@ -1,4 +1,4 @@
-// What scripts answer, beside a real redis-server, byte for byte. If none is installed, the test is skipped and says so.
+// Compares script replies with a real redis-server, byte for byte. If none is installed, the test is skipped and says so.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import {
   hasRedis,

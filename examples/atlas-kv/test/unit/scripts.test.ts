@@ -67,7 +67,7 @@ describe('the interpreter', () => {
     }
   })
 
-  // Nodes of two releases apply the same log. Whoever changes one of these needs a new version of the state machine: see lua-module.ts.
+  // Nodes of two releases apply the same log. Changing one of these needs a new state machine version: see lua-module.ts.
   it('is the one that all nodes of version 3 run', () => {
     const path = createRequire(import.meta.resolve('../../package.json')).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')
     const hash = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex').slice(0, 16)

@@ -1,4 +1,4 @@
-// The page with the settings of Atlas KV has the table that follows from its source. UPDATE_SETTINGS=1 writes it anew.
+// The table on the Atlas KV settings page matches the source. UPDATE_SETTINGS=1 regenerates it.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { variableOf } from '../../src/config/flags.js'

@@ -67,7 +67,7 @@ describe('atlasctl and a server that is no node', () => {
   it.each(['members list', 'members add n2 h:2', 'members remove n2', 'transfer-leader', 'snapshot', 'status'])(
     'that answers %s with another text says so',
     async (line) => {
-      await expect(printed(line, '{"hello":"world"}')).rejects.toThrow(/is no node of Atlas KV: its answer lacks "/)
+      await expect(printed(line, '{"hello":"world"}')).rejects.toThrow(/is not an Atlas KV node: its answer lacks "/)
     },
   )
 })

@@ -38,7 +38,9 @@ describe('the flags of TLS', () => {
     expect(optionsOf([listen, ...pair, '--tls-ca=ca.crt']).warnings).toEqual([])
     expect(optionsOf([listen], { ATLAS_RAFT_SECRET: 'a long secret text' }).warnings).toEqual([])
     expect(optionsOf([listen, '--raft-secret=a long secret text']).warnings).toEqual([
-      expect.stringMatching(/^--raft-secret stands in the process list.* use --raft-secret-file or ATLAS_RAFT_SECRET$/),
+      expect.stringMatching(
+        /^--raft-secret is visible in the process list.* use --raft-secret-file or ATLAS_RAFT_SECRET$/,
+      ),
     ])
     expect(optionsOf(['--raft-secret-file=s']).raftSecret).toEqual({ file: 's' })
     expect(() => optionsOf([], { ATLAS_RAFT_SECRET: '' })).toThrow(/is set but empty/)

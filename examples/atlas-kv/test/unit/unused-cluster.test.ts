@@ -180,7 +180,7 @@ describe('a cluster of one that is to join another', () => {
     writeFileSync(join(directory, 'raft', 'node-1.key'), 'secret')
     await leave()
     expect(left()).toEqual([true, 0, [self]])
-    expect(lines).toEqual([expect.stringContaining('something else lies in --raft-data-dir')])
+    expect(lines).toEqual([expect.stringContaining('there are other files in --raft-data-dir')])
   })
 
   it('leaves a directory whose name ends with a slash', async () => {

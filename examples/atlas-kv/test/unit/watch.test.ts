@@ -131,7 +131,7 @@ describe('GET /watch', () => {
     await node.propose(set('c'))
     expect((await events.next())?.id).toBe('3')
     for (const [path, reason] of [
-      ['/watch?from=2', /behind index 2, and none before/],
+      ['/watch?from=2', /after index 2, and none before/],
       ['/watch?from=9', /another one/],
     ] as const) {
       const gone = await ask(path)
@@ -184,7 +184,7 @@ describe('GET /watch', () => {
 describe('the events of a log', () => {
   type Item = { readonly type: string; readonly key: string; readonly keyEncoding?: string }
 
-  /** One log behind the other, because each is short. */
+  /** One log after the other, because each is short. */
   const arbLongLog = fc.array(arbLog, { minLength: 5, maxLength: 10 }).map((logs) => {
     let now = 0
     return logs.flatMap((log) => {

@@ -1,4 +1,4 @@
-// The settings of the library `cjson`, in Lua. They hold until the script ends: in Redis they stay for all later scripts, which nodes
+// The settings of the `cjson` library, in Lua. They last until the script ends. In Redis they persist for all later scripts, which nodes
 // that have restarted could not agree on.
 
 /** Before the code that reads them. */

@@ -1,4 +1,4 @@
-// The library `cjson` of Redis, in Lua. It gets what stands for null.
+// The `cjson` library of Redis, in Lua. It receives the value that represents null.
 import type { Edition } from '../edition.js'
 import { SETTERS, SETTINGS } from './cjson-settings.js'
 

@@ -1,4 +1,4 @@
-// The libraries that a script finds only if it names them, because each takes memory that is put back before every run.
+// Libraries that are loaded only if a script mentions them, because each uses memory that must be restored before every run.
 import type { Edition } from '../edition.js'
 import { cjson } from './cjson.js'
 import { CMSGPACK } from './cmsgpack.js'

@@ -10,7 +10,7 @@ import { DATABASES } from '../kv-state.js'
 /** The arguments of a command, its name first. */
 export type Arguments = readonly Buffer[]
 
-/** Refuses a command with this text; the connection goes on. */
+/** Refuses a command with this text; the connection stays open. */
 export class CommandError extends Error {}
 
 const NOT_INTEGER = 'ERR value is not an integer or out of range'

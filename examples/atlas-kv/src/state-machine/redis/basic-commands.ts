@@ -33,7 +33,7 @@ export const BASIC_COMMANDS: readonly DataCommand[] = [
     return increment(args, -by)
   }),
   write('mset', -3, [1, -1, 2], ['denyoom'], (args) => ({ type: 'setMany', pairs: pairsFrom(args, 'mset') })),
-  // They take everybody's data at once.
+  // They delete everyone's data at once.
   { ...write('flushdb', -1, [0, 0, 0], [], parseFlush), isForAdmins: true },
   {
     ...write('flushall', -1, [0, 0, 0], [], (args, { version }) => {

@@ -17,17 +17,17 @@ export interface DataCommand {
   parse(args: Arguments, place: DataPlace): PlainCommand | AnsweredCommand
 }
 
-/** What a command's meaning may depend on beside its arguments. */
+/** What a command's meaning may depend on besides its arguments. */
 export interface DataPlace {
-  /** That is selected. */
+  /** The selected database. */
   readonly database: number
-  /** Of the state machine, that is in force. */
+  /** The state machine version in force. */
   readonly version: number
   /** Longest value that may come of APPEND. */
   readonly maxValueBytes: number
 }
 
-/** Redis answers something else than what the data gives. */
+/** For commands where Redis's reply differs from the raw result. */
 export interface AnsweredCommand {
   readonly type: 'answered'
   readonly command: PlainCommand

@@ -15,7 +15,7 @@ import {
 } from './arguments.js'
 import { type DataCommand, type DataPlace, read, write } from './data-command.js'
 
-/** Keys of one answer of SCAN at most, so that it takes no long turn; COUNT is a wish. */
+/** Maximum keys in one SCAN reply, to keep the turn short; COUNT is only a hint. */
 const MAX_SCAN = 10_000
 const HASHES = 2 ** 32
 /** A pattern that matches nothing. */

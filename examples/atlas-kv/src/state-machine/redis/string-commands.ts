@@ -1,4 +1,4 @@
-// The commands about values beside GET, SET, MGET, MSET and the counters.
+// The value commands other than GET, SET, MGET, MSET and the counters.
 import { isDecimal } from '../decimal.js'
 import type { SetCommand, PlainCommand } from '../command.js'
 import type { Arguments } from './arguments.js'

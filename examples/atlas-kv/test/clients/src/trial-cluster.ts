@@ -8,7 +8,7 @@ import { DemoCluster } from '../../../dist/tools/demo-cluster.js'
 import { freeNodes, type LocalNode } from '../../../dist/tools/local-cluster.js'
 import { type LocalSecurity, secure } from '../../../dist/tools/local-security.js'
 
-/** A client that needs longer to go on has not recovered by itself. */
+/** A client that takes longer to resume has not recovered by itself. */
 const RECOVERY_MS = 30_000
 const POLL_MS = 10
 /** Writes that must be answered after a node has died. */
@@ -84,7 +84,7 @@ export class TrialCluster {
     }
   }
 
-  /** Kills the leader a few times while a client writes. Rejects if it doesn't go on. */
+  /** Kills the leader a few times while a client writes. Rejects if the client doesn't resume. */
   async killLeaders(writing: Progress): Promise<void> {
     for (let kills = 0; kills < LEADER_KILLS; kills++) {
       await moreWrites(writing, 'a leader')
@@ -92,7 +92,7 @@ export class TrialCluster {
     }
   }
 
-  /** Kills each node in turn while a client writes. Rejects if it doesn't go on, or if an answered write is gone. */
+  /** Kills each node in turn while a client writes. Rejects if the client doesn't resume, or if an acknowledged write is lost. */
   async killEach(writing: Writing): Promise<string> {
     const pauses: number[] = []
     for (const { id } of this.#cluster.nodes) {

@@ -72,7 +72,7 @@ const replies: FuzzTarget = {
   },
   isRefusal: (error) =>
     error instanceof Error &&
-    /^(what answers there is no RESP server|the server sent a reply beyond)/.test(error.message),
+    /^(what answers there is not a RESP server|the server sent a reply beyond)/.test(error.message),
 }
 
 function repliesIn(chunks: readonly Uint8Array[]): { readonly found: readonly string[]; readonly error: unknown } {

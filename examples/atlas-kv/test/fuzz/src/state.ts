@@ -93,7 +93,7 @@ const snapshots: FuzzTarget = {
   isRefusal: refusesBy('RAFT_CORRUPTION'),
 }
 
-/** The last record has the digest of all before it, behind the count. */
+/** The last record holds the count, followed by the digest of everything before it. */
 function sealSnapshot(input: Uint8Array): void {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
   for (let at = 0; at + 5 <= input.length; ) {

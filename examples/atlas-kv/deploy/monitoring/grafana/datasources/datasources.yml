@@ -6,7 +6,7 @@ datasources:
     url: http://prometheus:9090
     isDefault: true
     jsonData:
-      # As scrape_interval has it.
+      # Same as scrape_interval.
       timeInterval: 5s
   - name: Jaeger
     uid: jaeger

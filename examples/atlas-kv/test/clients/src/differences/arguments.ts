@@ -57,7 +57,7 @@ const KEYS = some(key, 3)
 const flush = some(fc.constantFrom('ASYNC', 'SYNC', 'BAD'), 2)
 const expire = (time: fc.Arbitrary<string>): Words => words(key, time, some(expireOption, 2))
 
-/** By the name of the command, in lower case: what comes behind it. */
+/** The arguments of each command, by its lower-case name. */
 export const ARGUMENTS: Readonly<Record<string, Words>> = {
   append: words(key, value),
   auth: oneOf('x', 'default x', 'a b c'),

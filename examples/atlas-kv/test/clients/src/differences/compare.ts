@@ -1,5 +1,5 @@
 // Sends the same commands to Atlas KV and to a real redis-server, and compares the bytes of their replies. Remaining times may differ by
-// the time in between. What is known to differ is told with its reason.
+// the time in between. Known differences are reported with their reason.
 import { oneLine } from '../../../../dist/log/one-line.js'
 import { isX86 } from './redis-server.js'
 
@@ -7,7 +7,7 @@ import { isX86 } from './redis-server.js'
 export type Ask = (args: readonly Buffer[]) => string | Promise<string>
 
 export interface Compared {
-  /** Null when the command was left out, because the two may go on differently after it. */
+  /** Null if the command was skipped, because the two may diverge after it. */
   readonly replies: { readonly atlas: string; readonly redis: string } | null
   /** Why they may differ; null where they may not. */
   readonly reason: string | null

@@ -1,4 +1,4 @@
-// A real redis-server for tests that compare with it, behind a socket file of its own.
+// A real redis-server for comparison tests, listening on its own socket file.
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createConnection, type Socket } from 'node:net'

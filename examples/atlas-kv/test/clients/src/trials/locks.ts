@@ -1,4 +1,4 @@
-// Locks: whoever has one is alone, also while the leader of the cluster dies.
+// Locks: there is only one holder at a time, even while the cluster's leader dies.
 import { Redis } from 'ioredis'
 import { Mutex } from 'redis-semaphore'
 import Redlock from 'redlock'
