@@ -1,4 +1,4 @@
-// What a replicated map costs beside a plain Map, and whether its memory stays bounded: `node benchmarks/cluster-map.mjs [KEYS]` on a built
+// What a replicated map costs compared with a plain Map, and whether its memory stays bounded: `node benchmarks/cluster-map.mjs [KEYS]` on a built
 // package, 100,000 keys by default. One process is the whole cluster, with everything in memory. First both maps are read in turns, in
 // processor time of this process: all keys in random order, then a hundred of them again and again. Then each key is changed
 // four times, under watchers that read all changes, watchers that read one now and then, and watchers that never read. The memory is that
@@ -75,7 +75,7 @@ async function follow(pauseMs) {
   let version = 0
   for await (const change of map.watch({ signal })) {
     if (change.type === 'reset') told.resets += 1
-    else if (version > 0 && change.version !== version + 1) throw new Error(`${change.version} behind ${version}`)
+    else if (version > 0 && change.version !== version + 1) throw new Error(`${change.version} after ${version}`)
     version = change.version
     if (pauseMs === 0) told.quick += 1
     else await new Promise((resolve) => setTimeout(resolve, pauseMs))

@@ -104,7 +104,7 @@ async function measure(checkout, layer, note) {
   await Promise.all(all.map((child) => once(child, 'message')))
   const askAll = (call) => Promise.all(all.map((child) => ask(child, call)))
   let leader
-  // Just after the founding there may be a moment without one.
+  // A new cluster may briefly have none.
   while (leader === undefined) leader = all[(await sleep(500).then(() => askAll('isLeader'))).indexOf(true)]
   const cpuUs = async () => (await askAll('cpuUs')).reduce((sum, one) => sum + one)
   const load = async (request) => {

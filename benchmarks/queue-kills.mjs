@@ -1,4 +1,4 @@
-// What `kill -9` costs a queue: jobs lost, jobs run twice, and the time until it goes on. README.md says how to run it.
+// What `kill -9` costs a queue: jobs lost, jobs run twice, and the time until it resumes. README.md says how to run it.
 // Process a adds and runs jobs and is never killed, b only runs them, and c only stores them: as the leader, or as Redis or PostgreSQL.
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'

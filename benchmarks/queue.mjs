@@ -1,4 +1,4 @@
-// `cluster.queue` beside BullMQ on this library, on Redis and on PostgreSQL; README.md says how to run it. In each round every system is
+// `cluster.queue` versus BullMQ on this library, on Redis and on PostgreSQL; README.md says how to run it. In each round every system is
 // started again, in another order, and measured by the same program (queue-load.mjs). The table has the medians of the rounds, and the
 // ratio to Redis with `appendfsync always` within each round.
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-// What traces cost, and metrics beside them: `node benchmarks/traces.mjs` on a built package. Three nodes in this process over memory stores take
+// What traces and metrics cost: `node benchmarks/traces.mjs` on a built package. Three nodes in this process over memory stores take
 // commands of 100 bytes, by turns with an instrument and without. It is the same cluster each time: two equal ones differ by more than metrics
 // cost. Spans that are recorded are thrown away at their end: sending them comes on top.
 import { NodeTracerProvider, ParentBasedSampler, TraceIdRatioBasedSampler } from '@opentelemetry/sdk-trace-node'
@@ -37,7 +37,7 @@ const shared = {
   bootstrap: IDS.map((id) => ({ id, address: id })),
   stateMachine: { apply: () => 0, async *snapshot() {}, async restore() {} },
   instrumentation: [switched],
-  // Whoever leads goes on leading, however busy the machine is.
+  // The leader stays leader, however busy the machine is.
   ...{ electionTimeoutMs: 3_000, heartbeatIntervalMs: 500 },
 }
 const nodes = IDS.map((id) => new RaftNode({ id, ...shared, transport: network.transport(id), ...memoryStorage() }))

@@ -1,6 +1,6 @@
 // What timeouts, batches and snapshots cost: `node benchmarks/tuning.mjs` on a built package. The figures of docs/how-to/tune.md are
 // from here. `failovers` runs real nodes in virtual time, so it prints the same on every machine; `batches` and `starts` need a quiet one.
-// A name behind the command measures that alone.
+// Pass a name as an argument to run only that measurement.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -97,7 +97,7 @@ async function batches(directory) {
   await Promise.all(nodes.map((node) => node.stop({ transferMs: 0 })))
 }
 
-/** How long a node takes to be ready with so many entries behind its snapshot. */
+/** How long a node takes to be ready with that many entries after its snapshot. */
 async function starts(directory) {
   const many = Array.from({ length: 10_000 }, () => COMMAND)
   for (const entries of [10_000, 100_000, 1_000_000]) {

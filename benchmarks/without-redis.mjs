@@ -1,4 +1,4 @@
-// Sessions, rate limits and Socket.IO on this library, beside the usual packages on Redis; README.md says how to run it. In each round
+// Sessions, rate limits and Socket.IO on this library, versus the usual packages on Redis; README.md says how to run it. In each round
 // every system is started again, in another order, with the same application (without-redis-app.mjs) and the same clients
 // (without-redis-load.mjs). The table has the medians of the rounds, and of the ratios within each round.
 import { execFileSync } from 'node:child_process'

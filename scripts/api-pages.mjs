@@ -19,7 +19,7 @@ if (!isCheck) {
   for (const name of changed) writeFileSync(join(FOLDER, name), pages.get(name))
   for (const name of gone) rmSync(join(FOLDER, name))
 } else if (changed.length + gone.length > 0) {
-  console.error('The API reference is not what the types and their comments say: `npm run api:docs` writes it anew.')
+  console.error('The API reference is not what the types and their comments say: `npm run api:docs` regenerates it.')
   process.exitCode = 1
 }
 

@@ -19,7 +19,7 @@ const COLUMNS = [{ name: 'the backend has all its methods' }, { name: 'the tests
 // What npm tells its scripts about this project must not reach the npm of another one.
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
 
-/** Returns the folder of BullMQ. The test that moves jobs out of Redis needs ioredis beside it. */
+/** Returns BullMQ's folder. The test that moves jobs out of Redis needs ioredis installed next to it. */
 function install(release, folder) {
   writeFileSync(join(folder, 'package.json'), '{ "private": true }\n')
   const args = [

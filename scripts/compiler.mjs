@@ -1,4 +1,4 @@
-// The TypeScript compiler of this project. It is the native one, which takes a quarter of the time. The package `typescript` beside
+// The TypeScript compiler of this project. It is the native one, which takes a quarter of the time. The `typescript` package next to
 // it is an older version in JavaScript, because the linter and the pages of the reference read the sources through that.
 import { statSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

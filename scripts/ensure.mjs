@@ -36,7 +36,7 @@ function passOn(signal) {
 }
 
 // npm runs its scripts in a shell and hands a signal to that, which ends by it and tells nobody: a program whose shell is
-// gone would go on without anyone who could stop it.
+// gone would keep running without anyone who could stop it.
 if (process.env.npm_lifecycle_event !== undefined) {
   const parent = process.ppid
   const watch = setInterval(() => {

@@ -7,7 +7,7 @@ import { rolldown } from 'rolldown'
 
 /** Below `dist`. */
 export const JOINED = 'joined'
-/** Tests are not in a hurry, and some of them read the files beside their own. */
+/** Tests don't need a fast start, and some of them read files next to their own. */
 const KEPT = ['./testing']
 const IMPORT = /^(?:import|export)\s(?:[\w$*{},\s]+\sfrom\s+)?['"](\.[^'"]+)['"]/gm
 const NEIGHBOUR = /new URL\('(\.[^']*)', import\.meta\.url\)/g
@@ -24,7 +24,7 @@ export function failOnWarning(level, log) {
 }
 
 /**
- * For the bundler, whose output lies in `folder`: a file that a module names by `new URL('./file.js', import.meta.url)` is still found from
+ * For the bundler, whose output is in `folder`: a file that a module names by `new URL('./file.js', import.meta.url)` is still found from
  * there. Other uses of `import.meta` would mean another place than they do in a clone, so they fail the build.
  */
 export function movedTo(folder) {

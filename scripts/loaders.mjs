@@ -1,4 +1,4 @@
-// `npm run loaders [-- --check | NAME...]`: packs the package, installs it into an empty folder beside test runners, compilers and bundlers,
+// `npm run loaders [-- --check | NAME...]`: packs the package, installs it into an empty folder with test runners, compilers and bundlers,
 // and has each of them open a cluster and write to it, from ES modules and from CommonJS. Writes the table into docs/reference/compatibility.md.
 // With `--check` it only compares. With names, such as Jest, it tries these and prints the table. Exit 1 at any `no`. Needs a built dist.
 import { execFileSync, spawnSync } from 'node:child_process'

@@ -14,7 +14,7 @@ import { LINK, packLibrary, unpack } from './packed-library.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const DEPENDENCIES_MAX = 4
-/** What may lie in the package; everything else got there by mistake. */
+/** What the package may contain; everything else got there by mistake. */
 const WANTED = [
   /^(package\.json|LICENSE|[A-Z]+\.md)$/,
   /^docs\/.+\.(md|svg)$/,

@@ -1,5 +1,5 @@
 // How large the package is, and how much of its JavaScript each entry loads. Past a limit `npm run package:check` fails, so that growth is
-// decided: whoever finds it worth its price raises the limit here.
+// decided: if it is worth the cost, raise the limit here.
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { filesOf } from './join-library.mjs'

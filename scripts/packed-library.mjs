@@ -19,7 +19,7 @@ function run(command, args, cwd) {
   return stdout
 }
 
-/** Packs what lies in `from`. */
+/** Packs the contents of `from`. */
 export function pack(from, directory) {
   const args = ['pack', '--json', '--ignore-scripts', '--pack-destination', directory]
   const [{ filename, files, size }] = JSON.parse(run('npm', args, from))

@@ -10,7 +10,7 @@ import { type Report, tableLines, where } from './report/report.js'
 const BEGIN = '<!-- results: npm run bench -- render -->'
 const END = '<!-- end of results -->'
 
-/** Reports of the other commands, beside those of `npm run bench -- NAME`. */
+/** Reports of commands other than `npm run bench -- NAME`. */
 const OTHERS: Readonly<Record<string, string>> = { store: 'npm run bench:store', peers: 'npm run bench:peers' }
 
 /** Returns the files that it wrote. @throws UsageError if there are no results, or the page has no place for them */
@@ -48,11 +48,11 @@ function commandOf(benchmark: string): string {
 /** The page with `text` between its marks. @throws UsageError if it has none */
 export function replaceResults(page: string, text: string): string {
   const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)]
-  if (begin < 0 || end < begin) throw new UsageError(`the page has no '${BEGIN}' with '${END}' behind it`)
+  if (begin < 0 || end < begin) throw new UsageError(`the page has no '${BEGIN}' with '${END}' after it`)
   return `${page.slice(0, begin + BEGIN.length)}\n\n${text.trim()}\n\n${page.slice(end)}`
 }
 
-/** A section of the page. Its charts are added to `charts`, by their paths beside the page. */
+/** A section of the page. Its charts are added to `charts`, keyed by their paths relative to the page. */
 export function reportLines(report: Report, folder: string, charts: Map<string, string>): readonly string[] {
   const { benchmark, conditions, notes, tables } = report
   const lines = ['', `### ${benchmark}`, '', `${commandOf(benchmark)}  `, where(conditions)]

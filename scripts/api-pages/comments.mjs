@@ -9,7 +9,7 @@ export function commentOf(symbol, checker) {
   const written = [ts.displayPartsToString(symbol.getDocumentationComment(checker)), ...tags].join('\n')
   // Numbers of hazards are for those who work on the library.
   const whole = written.replace(/ \(H\d+(, H\d+)*\)/g, '').replace(/\bdocs\/([\w/-]+)\.md\b/g, '[$1](../../$1.md)')
-  // A tag may stand behind a sentence, in the same line.
+  // A tag may follow a sentence on the same line.
   const [text, ...pieces] = whole.split(TAG)
   const comment = { text: text.trim(), params: new Map(), returns: '', throws: '', example: '', defaultValue: '' }
   for (let at = 0; at < pieces.length; at += 2) {

@@ -1,4 +1,4 @@
-// Types as they stand in the source, where each name leads to its heading.
+// Types as written in the source, with each name linked to its heading.
 import ts from 'typescript'
 import { resolved } from './exports.mjs'
 

@@ -1,11 +1,11 @@
 // The arrows of the architecture as a lint rule: which folder may import which, by value or as types only, and who may
-// use Node's own modules. It resolves each specifier against the file that it stands in, so that no spelling of a path
+// use Node's own modules. It resolves each specifier against the file that contains it, so that no spelling of a path
 // gets around it. The arrows are in ./arrows; everything that they don't allow is refused. Source:
 // docs/explanation/architecture.md.
 import { basename, dirname, relative, resolve, sep } from 'node:path'
 import { TREES } from './arrows/index.js'
 
-/** `node/inbox.ts` lies in `node`; `stores/shape.ts` in `stores/*.ts`, as `stores/memory/log.ts` does not. */
+/** `node/inbox.ts` is in zone `node`; `stores/shape.ts` is in `stores/*.ts`, but `stores/memory/log.ts` is not. */
 function liesIn(path, zone) {
   if (basename(zone) === '*.ts') return dirname(path) === dirname(zone)
   return path === zone || path.startsWith(`${zone}/`)
@@ -17,13 +17,13 @@ function pathIn(tree, root, file) {
   return path.startsWith('..') ? null : path
 }
 
-/** Why `specifier` may not stand in `file`, or null. */
+/** Why `file` may not import `specifier`, or null. */
 function refusal({ root, file, specifier, isTypeOnly }) {
   const tree = TREES.find((each) => pathIn(each, root, file) !== null)
-  if (tree === undefined) return `${file} lies in no tree: give it one in scripts/lint/arrows`
+  if (tree === undefined) return `${file} is in no tree: give it one in scripts/lint/arrows`
   const from = pathIn(tree, root, file)
   const arrow = tree.arrows.find(({ zone }) => liesIn(from, zone))
-  if (arrow === undefined) return `${from} lies in no layer: give it one in scripts/lint/arrows`
+  if (arrow === undefined) return `${from} is in no layer: give it one in scripts/lint/arrows`
   if (!specifier.startsWith('.')) return refusalOfPackage(arrow, specifier, isTypeOnly)
   if (arrow.compiled && pathIn({ root: 'dist' }, root, resolve(dirname(file), specifier)) !== null) return null
   const target = pathIn(tree, root, resolve(dirname(file), specifier).replace(/\.js$/, '.ts'))

@@ -1,4 +1,4 @@
-// The results as Markdown, and where they stand in the page.
+// The results as Markdown, and where they go in the page.
 import { readFileSync, writeFileSync } from 'node:fs'
 
 const PAGE = new URL('../../docs/reference/compatibility.md', import.meta.url)

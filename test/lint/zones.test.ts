@@ -146,7 +146,7 @@ const ELSEWHERE: readonly Case[] = [
     what: 'a folder without a layer',
     file: 'src/elsewhere/bad.ts',
     text: "import { a } from './b.js'",
-    by: 'helios/layers: elsewhere/bad.ts lies in no layer',
+    by: 'helios/layers: elsewhere/bad.ts is in no layer',
   },
   {
     what: 'an example that reaches into src',

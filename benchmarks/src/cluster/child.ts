@@ -54,7 +54,7 @@ export class Child<All extends { readonly [C in keyof All]: readonly [unknown, u
     })
   }
 
-  /** Stops the process where it is; nobody on the network is told. */
+  /** Freezes the process; its network peers are not notified. */
   pause(): void {
     this.#process.kill('SIGSTOP')
   }

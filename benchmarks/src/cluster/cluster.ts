@@ -11,7 +11,7 @@ import { profileSummary, readProfile, type Thread } from '../measure/profile.js'
 import { type Credentials, credentialsOf, type Protection } from './protection.js'
 import type { Store } from './stores.js'
 
-/** Running clusters. When this process is told to end, they end first, and their directories are removed. */
+/** Running clusters. On a termination signal they are stopped first, and their directories are removed. */
 const running = new Set<Cluster>()
 let lastNumber = 0
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -133,7 +133,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Takes a CPU profile of the leader, or of the named node, while `run` goes on. Resolves with what it says; the file is for a closer
+   * Takes a CPU profile of the leader, or of the named node, during `run`. Resolves with a summary; the file is for a closer
    * look.
    */
   async profile(

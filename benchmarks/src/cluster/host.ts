@@ -16,7 +16,7 @@ import { Profiler } from '../measure/profiler.js'
 import type { Store } from './stores.js'
 
 /**
- * These state machines neither keep nor change a command, so they can read it where it lies in the log, as those of the
+ * These state machines neither keep nor change a command, so they can read it in place in the log, as those of the
  * Go libraries do. `bytesCodec` would make a copy for each node.
  */
 const IN_PLACE: Codec<Uint8Array> = { encode: (command) => command, decode: (data) => data }

@@ -32,7 +32,7 @@ export interface Written {
   readonly learners: number
 }
 
-/** Few, so that whoever joins has little to fetch. */
+/** Few, so that a joining process has little to fetch. */
 const KEYS = 100
 const OPEN_MS = 60_000
 const LOOK_MS = 5
@@ -54,7 +54,7 @@ async function load({ callers, seconds, commandBytes }: Writes): Promise<Written
   if (role !== 'leader') throw new Error('another process has become the leader: the machine is too busy')
   const learners = configuration.members.filter(({ suffrage }) => suffrage === 'learner').length
   const lagMs = performance.now() - endedAt
-  // Whoever joins next needn't apply all these writes.
+  // The next process to join needn't apply all these writes.
   await cluster.node.takeSnapshot()
   return { load: measured, cpuUs: user + system, lagMs, learners }
 }

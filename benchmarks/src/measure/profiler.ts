@@ -47,7 +47,7 @@ export class Profiler {
   }
 }
 
-/** Takes a CPU profile of this process while `run` goes on. Resolves with what it says; the file is for a closer look. */
+/** Takes a CPU profile of this process during `run`. Resolves with a summary; the file is for a closer look. */
 export async function profileHere(file: string, run: () => unknown, thread: Partial<Thread>): Promise<string> {
   const profiler = new Profiler()
   mkdirSync(dirname(file), { recursive: true })

@@ -11,7 +11,7 @@ export const UNCOUNTED =
   'System calls are not counted: that needs `perf` (Debian package linux-perf) and the right to use it, as root has.'
 
 const EVENT = 'raw_syscalls:sys_enter'
-/** What `perf` has beside the usual three: commands for it, and its answers when they are done. */
+/** The descriptors that `perf` has besides the usual three: one for commands, and one for their acknowledgements. */
 const CONTROL = 'fd:3,4'
 
 /** Resolves with the number of calls that all threads of the processes made during `run`; null if `perf` can't count them. */

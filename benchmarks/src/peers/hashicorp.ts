@@ -1,4 +1,4 @@
-// hashicorp/raft, with the load in the leader's process, like ours. The first member founds the cluster and leads it.
+// hashicorp/raft, with the load in the leader's process, like ours. The first member bootstraps the cluster and leads it.
 import type { Workload } from './comparisons.js'
 import { goProgram } from './go-programs.js'
 import { freePorts, startPrograms } from './program-group.js'

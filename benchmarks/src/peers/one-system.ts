@@ -1,4 +1,4 @@
-// What is measured of one system, while the others stand still.
+// The measurements of one system, taken while the others are paused.
 import { mkdirSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -90,7 +90,7 @@ export async function warmUp(
 }
 
 /**
- * Load that isn't measured, until all of it is answered. To a system that goes on after a pause, its leader seems to have been silent,
+ * Load that isn't measured, until all of it is answered. To a system that resumes after a pause, its leader seems to have been silent,
  * so it may elect another one; and its code and data are no longer in the caches.
  */
 export async function settle(system: System, workload: Workload): Promise<void> {

@@ -84,7 +84,7 @@ export class Program {
     return this.#lastLines
   }
 
-  /** @param signal - that stops the process where it is, or lets it go on */
+  /** @param signal - pauses or resumes the process */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#child.kill(signal)
   }

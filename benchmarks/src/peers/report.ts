@@ -57,7 +57,7 @@ function systemTable(taken: readonly Taken[]): Table {
   return { title: 'What each system does', columns, rows }
 }
 
-/** Beside what the same load takes when the system is warm. */
+/** Compared with what the same load takes when the system is warm. */
 function freshTable(fresh: readonly Fresh[], taken: readonly Taken[]): Table {
   const rows = fresh.map(({ system, workload, perSecond, used }) => {
     const load = workloadName(workload)

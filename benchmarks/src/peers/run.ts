@@ -1,5 +1,5 @@
 // Every system is started once and gets its load until it is warm. Then each round measures what the machine can do at all,
-// and each system with each of its loads, while the others stand still. Every second round runs in reverse order, so that a drift
+// and each system with each of its loads, while the others are paused. Every second round runs in reverse order, so that a drift
 // of the machine affects all of them. A system that fails is left out from then on.
 import { type Anchors, measureAnchors } from '../measure/anchors.js'
 import { inTurns, type Progress } from '../measure/rounds.js'

@@ -15,7 +15,7 @@ export interface System extends AsyncDisposable {
   readonly pids: readonly number[]
   /** Of the leader of a system in Node. Without a file it begins a CPU profile; with a file it ends it and writes it there. */
   profile?(file: string | null): Promise<unknown>
-  /** Its processes stand still until `resume`. */
+  /** Pauses its processes until `resume`. */
   pause(): void
   resume(): void
   /** Resolves when the load has ended. */

@@ -1,4 +1,4 @@
-// The systems of a run, each started once. One of them runs at a time, and the others stand still: even idle ones have
+// The systems of a run, each started once. One of them runs at a time, and the others are paused: even idle ones have
 // timers, which take the processors and the caches from the one that is measured. They end together.
 import type { SystemName } from './comparisons.js'
 import { startSystem } from './registry.js'
@@ -15,14 +15,14 @@ export class Systems implements AsyncDisposable {
     this.#start = start
   }
 
-  /** It runs until `use` is done, and stands still from then on. */
+  /** It runs until `use` is done, and is then paused. */
   async start(name: SystemName, place: Place, use: (system: System) => Promise<void>): Promise<void> {
     const system = await this.#start(name, place)
     this.#started.set(name, system)
     await use(system).finally(() => pause(system))
   }
 
-  /** Lets a system go on until `use` is done. It may have to elect a leader first. */
+  /** Resumes a system until `use` is done. It may have to elect a leader first. */
   async resume(name: SystemName, use: (system: System) => Promise<void>): Promise<void> {
     const system = this.#started.get(name)
     if (system === undefined) throw new Error(`${name} is not started`)

@@ -10,7 +10,7 @@ import {
   type RestoredState,
 } from 'helios-raft/core'
 
-/** Entries between two snapshots, and entries kept behind a snapshot, as by default. */
+/** Entries between two snapshots, and entries kept in the log after compaction, as by default. */
 const SNAPSHOT_ENTRIES = 10_000
 /** Steps of the clock during an election, ms. */
 const STEP_MS = 10

@@ -1,4 +1,4 @@
-// How long a node that missed many writes takes to catch up by a snapshot while writes go on, and what the writers
+// How long a node that missed many writes takes to catch up by a snapshot while writes continue, and what the writers
 // notice: three processes over TCP, a state of many keys, the load in the leader's process.
 import { setTimeout as wait } from 'node:timers/promises'
 import { Cluster } from '../cluster/cluster.js'
@@ -46,7 +46,7 @@ export async function catchUpBenchmark(options: OptionsOf<'catch-up'>, progress:
     notes: [
       `Three processes on one machine, ${store} store, ${callers} proposers in the leader's, ${commandBytes} B a value.`,
       `One node missed ${missed.commitIndex - began} writes to ${keys} keys, and caught up in ${catchUpSeconds.toFixed(1)} s ${caughtUp.snapshotIndex > began ? 'by a snapshot' : 'by the log'}.`,
-      `Elections meanwhile: ${elections}. Memory: the leader ${mib(extra.leader)} more than before, the node ${mib(extra.node)} beside its state of ${mib(stateBytes)}.`,
+      `Elections meanwhile: ${elections}. Memory: the leader ${mib(extra.leader)} more than before, the node ${mib(extra.node)} on top of its state of ${mib(stateBytes)}.`,
     ],
     tables: [{ title: 'What writers notice', columns: COLUMNS, rows: rows({ before, during, after }) }],
   }

@@ -31,7 +31,7 @@ export const BENCHMARKS = {
     },
   },
   latency: {
-    question: 'how long does one proposer wait, beside a durable write and a round trip?',
+    question: 'how long does one proposer wait, compared with a durable write and a round trip?',
     defaults: { ...COMMON, ...ROUNDS, stores: DURABLE_STORES, commandBytes: 256 },
   },
   reads: {

@@ -1,5 +1,5 @@
 // How many proposals a second, and how long each takes, with each store: three nodes in processes of their own over
-// TCP, or in one process over memory. Beside it, what the disk and the loopback can do at all.
+// TCP, or in one process over memory. For comparison, the limits of the disk and of loopback.
 import { type Anchors, anchorTable, measureAnchors } from '../measure/anchors.js'
 import { Cluster, type Placement } from '../cluster/cluster.js'
 import type { OptionsOf } from './options.js'

@@ -61,7 +61,7 @@ function reasonOf(target: Target, figure: number, found: string | null): string 
   return found === null ? known.why : `${known.why}; ${found}`
 }
 
-/** `GOAL|FLOOR|MISS name figure floor goal`, and behind a `#` the reason if the goal is missed. */
+/** `GOAL|FLOOR|MISS name figure floor goal`, followed by `#` and the reason if the goal is missed. */
 export function targetLine({ verdict, name, figure, floor, goal, reason }: Judged): string {
   return [verdict, name, figure, floor, goal, ...(reason === null ? [] : ['#', reason])].join(' ')
 }

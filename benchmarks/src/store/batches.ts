@@ -1,4 +1,4 @@
-// How fast the stores make batches durable, beside a bare write of as many bytes.
+// How fast the stores make batches durable, compared with a bare write of the same size.
 import { join } from 'node:path'
 import { progress } from '../base/command-line.js'
 import { closedLoop, type Load } from '../measure/load.js'

@@ -1,4 +1,4 @@
-// Writes to a log store as a node does: one durable batch after the other, with compaction beside them. And a bare
+// Writes to a log store as a node does: one durable batch after the other, with concurrent compaction. And a bare
 // write of as many bytes, the most that the disk could do.
 import { constants } from 'node:fs'
 import { open, rm } from 'node:fs/promises'
@@ -14,7 +14,7 @@ export const LOG_STORES = {
 export type LogStoreName = keyof typeof LOG_STORES
 
 export const ENTRY_BYTES = 256
-/** What a record has beside its payload, in the smaller of the two formats. */
+/** The overhead of a record in addition to its payload, in the smaller of the two formats. */
 const HEADER_BYTES = 32
 const TRAILING_ENTRIES = 10_000
 const RECYCLED_BYTES = 16 * 1024 * 1024

@@ -1,8 +1,8 @@
 // Which folder may import which. Each tree of sources has a list of arrows, and everything that no arrow allows is
 // refused. An import never leads out of its tree, but for packages.
 //
-// The first arrow whose `zone` a file lies in holds for that file. `values` may be imported as they are, `types` only by
-// `import type`; a zone may always import itself. `packages` are the bare specifiers allowed beside `node:*`, which
+// The first arrow whose `zone` contains a file applies to that file. `values` may be imported as they are, `types` only by
+// `import type`; a zone may always import itself. `packages` are the bare specifiers allowed besides `node:*`, which
 // `builtins` allows. With `compiled` a zone may use everything in `dist`. Paths are relative to the tree; `node/*.ts` means
 // the files right in `node`, not in its folders.
 import { atlas } from './atlas.js'

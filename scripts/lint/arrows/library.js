@@ -1,4 +1,4 @@
-// The arrows of the library beside the node: core, interfaces, codec, stores, transports and the public root.
+// The arrows of the library apart from the node: core, interfaces, codec, stores, transports and the public root.
 import { BROWSER_SAFE, NODE_ONLY } from './builtins.js'
 
 /** What every room but the core may use. */
