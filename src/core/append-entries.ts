@@ -1,5 +1,5 @@
-// The follower's side of §5.3: AppendEntries and the heartbeat of the leader of this term. Nothing is acknowledged that
-// this very message did not verify, and nothing at or below commitIndex is ever dropped.
+// The follower's side of §5.3: AppendEntries and the heartbeat of the leader of this term. Only entries that this message verified are
+// acknowledged, and nothing at or below commitIndex is ever dropped.
 import { assert } from './assert.js'
 import { observeFreshness } from './read-index.js'
 import type { Core } from './core.js'
@@ -28,8 +28,8 @@ export function handleAppendEntries(core: Core, message: AppendEntries, context:
   const { prevLogIndex, prevLogTerm, entries } = message
   const { from } = context
   if (message.term < state.currentTerm) {
-    // Our term tells a leader of an earlier term that it was replaced (H10). Index 0 says nothing about its log: by now
-    // it may lead our term.
+    // Our term tells a leader of an earlier term that it was replaced (H10). Index 0 says nothing about its log: by now, it may lead our
+    // term.
     answer(core, from, message, { outcome: 'mismatch', index: 0 })
     return
   }
@@ -80,8 +80,8 @@ export function handleHeartbeat(core: Core, from: NodeId, message: Heartbeat): v
       observeFreshness(state, message.echoMs - message.quorumAgeMs, message.leaderCommit)
     }
   }
-  // The answer carries our term. With the round and the clock of an earlier term's heartbeat it could confirm reads
-  // that came later: the sender may have restarted, count its rounds from 1 again, and lead our term by now (H64).
+  // The answer carries our term. If it echoed the round and clock of an earlier term's heartbeat, it could confirm reads that came later:
+  // the sender may have restarted, be counting its rounds from 1 again, and be the leader of our term by now (H64).
   const confirmed = isOfThisTerm
     ? { round, echoMs: message.sentMs, leaseMs: promiseTo(core, message) }
     : { round: 0, echoMs: 0, leaseMs: 0 }
@@ -90,8 +90,7 @@ export function handleHeartbeat(core: Core, from: NodeId, message: Heartbeat): v
 }
 
 /**
- * A valid message of this term's leader: the only one, besides a granted vote request, that restarts the election timer
- * (H15).
+ * A valid message from this term's leader: apart from a granted vote request, the only message that restarts the election timer (H15).
  */
 export function followLeader(core: Core, leader: NodeId): void {
   const { state } = core
@@ -142,7 +141,7 @@ function sizeBytes(entries: readonly LogEntry[]): number {
   return bytes
 }
 
-/** Adds the entries to what is known of the log: a run for each term, nearly always only one, and the configurations. */
+/** Adds the entries to the log trail: a run for each term, nearly always only one, and the configurations. */
 function noteEntries(log: LogTrail, entries: readonly LogEntry[]): void {
   const { index: first, term } = entries[0] as LogEntry
   let run = { first, last: first - 1, term }

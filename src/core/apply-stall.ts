@@ -1,16 +1,16 @@
-// A state machine that hangs under a node, or takes very long over one entry. A leader with it goes on sending heartbeats
-// and committing, so that nobody replaces it, but answers none of the commands that it takes. So it offers its place to
-// one voter after the other, by TimeoutNow (thesis §3.10). A voter whose own state machine hangs declines: where one entry
-// hangs everywhere, the leader stays, and asks again after twice as long each time.
+// Handles a state machine that hangs, or takes very long to apply one entry. A leader in that state keeps sending heartbeats and
+// committing, so nobody replaces it, but it answers none of the commands that it accepts. So it offers leadership to each voter in turn,
+// with TimeoutNow (thesis §3.10). A voter whose own state machine hangs declines: if one entry hangs on every node, the leader stays, and
+// doubles its wait before each new offer.
 import type { Core } from './core.js'
 import type { ApplyStalledEvent } from './event.js'
 import { type CoreState, type CoreView, NO_APPLY_STALL } from './state.js'
 import { beginTransfer, bestOf } from './transfer.js'
 
-/** The state machine is sound when nothing took too long for that many times the limit. One entry in time may be chance. */
+/** The state machine counts as healthy once it has had no stall for this multiple of the limit. A single entry applied in time may be luck. */
 const SOUND_AFTER = 10
 
-/** Entries are committed, and nothing was applied for too long. */
+/** Entries are committed, and nothing has been applied for too long. */
 export function onApplyStalled(core: Core, { tookMs, limitMs }: ApplyStalledEvent): void {
   const { state } = core
   const { applyStall } = state
@@ -19,7 +19,7 @@ export function onApplyStalled(core: Core, { tookMs, limitMs }: ApplyStalledEven
   checkApplyStall(core)
 }
 
-/** Something was applied. When nothing took too long for a long time, the next stall counts as the first one. */
+/** Something was applied. After a long period without stalls, the next stall counts as the first one. */
 export function noteApplied(state: CoreState): void {
   const { applyStall } = state
   if (applyStall === NO_APPLY_STALL) return
@@ -62,8 +62,8 @@ export function isSlowToApply({ applyStall, now }: Pick<CoreView, 'applyStall' |
 }
 
 /**
- * Whether this node declines a TimeoutNow, because it would be no better a leader. Only an offer is made once. A leader
- * that has to go repeats itself, and the second one counts.
+ * Whether this node declines a TimeoutNow, because it would be no better a leader. An offer is made only once. A leader that must step down
+ * repeats the message, and the second one is obeyed.
  */
 export function declines({ state, options }: Core): boolean {
   if (!isSlowToApply(state)) return false
@@ -74,8 +74,8 @@ export function declines({ state, options }: Core): boolean {
 }
 
 /**
- * A new leader first learns who is there. And others that hang at the same entry, which they got later, must have noticed
- * before they are asked, or leadership would move for nothing.
+ * A new leader first learns who is there. Also, other nodes that hang on the same entry got it later. They must notice their stall before
+ * they are asked, or leadership would move for nothing.
  */
 function isTimeToAsk({ state, options, rules }: Core): boolean {
   const { since, askedAt, patienceMs } = state.applyStall

@@ -1,14 +1,13 @@
-// The only way in which the core throws: a broken invariant is a programmer's error and must stop the node before it
-// can lie to anybody.
+// The only way the core throws: a broken invariant is a programming error and must stop the node before it can send out anything false.
 
-/** A rule of the protocol was found broken inside this node. The driver turns it into RAFT_INVARIANT and stops. */
+/** A protocol invariant was violated inside this node. The driver turns it into RAFT_INVARIANT and stops. */
 export class InvariantViolation extends Error {
   override readonly name = 'InvariantViolation'
 }
 
 /**
- * Stays on in production. Each `%` of the message stands for one of `values`. The text is only made when the check
- * fails, because formatting numbers costs more than the step that they are checked in.
+ * Stays on in production. Each `%` of the message is replaced by one of `values`. The text is only built when the check fails, because
+ * formatting numbers costs more than the step that they are checked in.
  * @throws InvariantViolation when `condition` does not hold
  */
 export function assert(condition: boolean, message: string, ...values: readonly unknown[]): asserts condition {

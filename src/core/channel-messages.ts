@@ -1,21 +1,21 @@
-// The messages of channels, as plain data. They are among those between nodes, but the node takes them before its core.
+// The messages of channels, as plain data. They travel between nodes like other messages, but the node intercepts them before they reach the core.
 import type { Term } from './types.js'
 
 /**
- * Messages of the application on one channel, numbered from `first`. Without items it only tells that number, so that a loss after which
- * nothing came is noticed. Since version 5 of the protocol.
+ * Application messages on one channel, numbered from `first`. A batch without items only announces that number, so that the loss of the
+ * last messages is noticed. Since version 5 of the protocol.
  */
 export interface ChannelBatch {
   readonly type: 'channelBatch'
-  /** Always 0: no term matters to a channel. */
+  /** Always 0: channels don't use terms. */
   readonly term: Term
   readonly boot: number
-  /** With `boot` it names the count. It changes when the sender has forgotten the receiver, and counts from 1 again. */
+  /** Together with `boot`, identifies the numbering. It changes when the sender has forgotten the receiver, and counts from 1 again. */
   readonly link: number
-  /** Of all channels of this link so far, this batch included. */
+  /** Bytes sent on all channels of this link so far, including this batch. */
   readonly sentBytes: number
   readonly wantsReceipt: boolean
-  /** Of the channel. */
+  /** The channel's name. */
   readonly name: string
   /** The highest `last` of a receipt so far: a receiver that has restarted counts its losses from there. */
   readonly confirmed: number

@@ -1,18 +1,18 @@
-// Compares the two clocks of an event. The monotonic clock of a machine may stand still while it is suspended, and only
-// the wall clock shows the gap: whatever was measured across it is longer ago than it seems.
+// Compares the two clocks of an event. A machine's monotonic clock may stop while it is suspended, and only the wall clock shows the gap:
+// anything measured before it is older than it seems.
 import type { Core } from './core.js'
 import { noticeWallClock } from './log-time.js'
 import { RULES, type Rules } from './rules.js'
 import type { CoreState } from './state.js'
 
-/** Both clocks of a machine, ms. The first never goes back; the second is ms since 1970, and people may set it. */
+/** Both clocks of a machine, ms. The first never goes back; the second is ms since 1970, and can be adjusted. */
 interface Clocks {
   readonly now: number
   /** Read after `now`. */
   readonly wallTime: number
 }
 
-/** Takes both clocks of an event. After a jump, leases, confirmations and freshness from before it no longer count. */
+/** Records both clocks of an event. After a jump, leases, confirmations and freshness from before it no longer count. */
 export function noticeClocks(core: Core, clocks: Clocks): void {
   const { state, rules } = core
   if (hasJumped(state, clocks, rules)) {

@@ -1,6 +1,6 @@
-// When a leader tells its peers that more is committed (H30). A lone write is told at once, by a heartbeat, so that every node shows it
-// one message later. While callers are busy the next append takes the news along, which costs nothing. Safety never depends on it: news
-// that is lost comes with the next regular heartbeat.
+// When a leader tells its peers that more is committed (H30). A lone write is announced immediately, in a heartbeat, so that every node
+// shows it one message later. While callers are busy the next append carries the new commit index for free. Safety never depends on it: a
+// lost announcement is repeated with the next regular heartbeat.
 import type { Core } from './core.js'
 import { sendHeartbeat } from './heartbeat.js'
 import type { Progress } from './progress.js'
@@ -9,13 +9,13 @@ import type { CoreState } from './state.js'
 /** A burst of entries ends when all of them have been committed for this long, ms. A caller that writes in a loop is back sooner. */
 const BURST_GAP_MS = 0.5
 
-/** The first entries of a burst are told at once: one request of an application often makes a few writes in a row. */
+/** The first entries of a burst are announced immediately: one application request often makes a few writes in a row. */
 const FEW_ENTRIES = 4
 
-/** How long news of the later ones waits for an append, ms. */
+/** How long the announcement of later entries waits for an append, ms. */
 const NEWS_WAIT_MS = 1
 
-/** Before a node appends entries of its own. The new entries go to every peer, and take along the news that waits. */
+/** Called before a node appends entries of its own. The new entries go to every peer, and carry any pending announcement. */
 export function noteAppend(state: CoreState): void {
   const { lastIndex } = state.log
   if (state.commitIndex === lastIndex && state.now - state.committedAt >= BURST_GAP_MS) state.burstAfter = lastIndex
@@ -23,8 +23,8 @@ export function noteAppend(state: CoreState): void {
 }
 
 /**
- * Leader only: tells the peers that hold committed entries without knowing it. One to which something is on its way is told when it has
- * answered that, unless a forward or a read of its own waits for the news.
+ * Leader only: notifies the peers that hold committed entries without knowing it. A peer with a message in flight is notified once it has
+ * answered, unless one of its own forwards or reads is waiting for the commit.
  */
 export function announceCommit(core: Core): void {
   const { state } = core
@@ -38,7 +38,7 @@ export function announceCommit(core: Core): void {
   }
 }
 
-/** Leader only, with each tick: tells the news that no append took along in time. */
+/** Leader only, with each tick: sends announcements that no append carried in time. */
 export function announceLateNews(core: Core): void {
   if (core.state.now < core.state.newsDeadline) return
   announceCommit(core)

@@ -1,6 +1,5 @@
-// Log compaction (§7): when the log drops entries that a snapshot holds. The snapshot must be durable, the policy says
-// how many entries stay, and a leader also keeps what a live peer still needs. When to take a snapshot is up to the
-// driver.
+// Log compaction (§7): when the log drops entries that a snapshot covers. The snapshot must be durable, the policy says how many entries
+// stay, and a leader also keeps what a live peer still needs. When to take a snapshot is up to the driver.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import type { SnapshotTakenEvent } from './event.js'
@@ -11,8 +10,8 @@ import { firstBehindTransfer } from './snapshot-transfer.js'
 import type { LogIndex } from './types.js'
 
 /**
- * Most entries that are kept for peers beyond what the policy keeps, whatever their size: a peer that answers but never
- * catches up must not fill the disks of all. The driver limits their bytes.
+ * Maximum number of entries kept for peers beyond what the policy keeps, whatever their size: a peer that answers but never catches up must
+ * not fill everyone's disks. The driver limits their bytes.
  */
 export const MAX_ENTRIES_KEPT_FOR_PEERS = 1_048_576
 
@@ -48,9 +47,8 @@ export function compactLog(core: Core): void {
 }
 
 /**
- * The first index that a peer of this leader may still need: the one after what it is known to hold, or after the
- * snapshot that it is being sent (H58). A peer that was not heard within an election timeout is not waited for, or one
- * dead node would fill the disks of all.
+ * The first index that a peer of this leader may still need: the one after what it is known to hold, or after the snapshot that it is being
+ * sent (H58). A peer that was not heard from within an election timeout is not waited for, or one dead node would fill everyone's disks.
  */
 function firstNeeded({ state, options, rules }: Core): LogIndex {
   let first = Number.POSITIVE_INFINITY

@@ -1,15 +1,14 @@
-// The payload of a configuration entry (§6): the one kind of entry that the core must understand, so it has a format of
-// its own here, without help from outside. Texts are UTF-16 code units, numbers are big-endian, and flags say which
-// optional fields follow.
+// The payload of a configuration entry (§6): the one kind of entry that the core must understand, so it has its own self-contained format.
+// Texts are UTF-16 code units, numbers are big-endian, and flags say which optional fields follow.
 import { configurationProblem, MAX_MEMBERS } from './configuration.js'
 import type { Configuration, Member } from './types.js'
 
-/** Byte 0; never change what a number means. `VERSIONED` has the version of the state machine behind it. */
+/** Byte 0; never change what a number means. `VERSIONED` is followed by the state machine version. */
 const PLAIN = 1
 const VERSIONED = 2
 /** In UTF-16 code units. */
 const STORE_ID_LENGTH = 32
-/** More than any configuration takes that passes the checks: both lists are full, and each member has all the facts that it may. */
+/** Larger than any valid configuration, even with both lists full and every optional field set. */
 const MAX_BYTES = 2 * MAX_MEMBERS * 8 * 1024
 const HALF = 0x1_0000_0000
 const HAS_STORE = 1
@@ -48,7 +47,7 @@ export function decodeConfiguration(data: Uint8Array): Configuration | null {
   return stateVersion === 1 ? { members, votersOutgoing } : { members, votersOutgoing, stateVersion }
 }
 
-/** The configuration that `data` brings into force, or what is wrong with it, in words. */
+/** The configuration that `data` brings into force, or a description of what is wrong with it. */
 export function readConfiguration(
   data: Uint8Array,
 ): { readonly configuration: Configuration } | { readonly problem: string } {

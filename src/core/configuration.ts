@@ -2,7 +2,7 @@
 // one. How a change alters a configuration is in membership-change.ts.
 import type { Configuration, Member, MemberSpec, NodeId } from './types.js'
 
-/** Most members of a cluster; a bound on every per-peer map. */
+/** Maximum number of members in a cluster; a bound on every per-peer map. */
 export const MAX_MEMBERS = 64
 
 /** Longest address of a member, and longest metadata of a member (all names and values together), in UTF-16 code units. */
@@ -16,13 +16,13 @@ export function isNodeId(id: unknown): id is NodeId {
   return typeof id === 'string' && ID_PATTERN.test(id)
 }
 
-/** The configuration that a bootstrap list stands for, members sorted by id. */
+/** The configuration that a bootstrap list represents, members sorted by id. */
 export function bootstrapConfiguration(list: readonly MemberSpec[]): Configuration {
   const members = list.map((spec): Member => ({ ...spec, suffrage: spec.suffrage ?? 'voter' }))
   return { members: members.sort((a, b) => (a.id < b.id ? -1 : 1)), votersOutgoing: [] }
 }
 
-/** What is wrong with a configuration, in words; null when nothing is (H48). */
+/** Describes what is wrong with a configuration; null if it is valid (H48). */
 export function configurationProblem(configuration: Configuration): string | null {
   const { members, votersOutgoing } = configuration
   if (members.length > MAX_MEMBERS) return `there are ${members.length} members: at most ${MAX_MEMBERS} are allowed`

@@ -1,4 +1,4 @@
-// What every file of the core is handed: the state, the rules, and the Output of the event under way.
+// The context passed to every file of the core: the state, the rules, and the Output of the current event.
 import type { Output } from './output.js'
 import { findMember } from './configuration.js'
 import { isVoter, quorumOf } from './quorum.js'
@@ -20,10 +20,9 @@ export function currentConfiguration(state: CoreView): Configuration | null {
 }
 
 /**
- * Whether this node may campaign: as a voter of the configuration in force or, while that is uncommitted, of the one
- * before. A voter that the new configuration leaves out may hold the only log that can win, and then nobody else could
- * commit that configuration (H17, H44). No node campaigns while a snapshot replaces its log, nor while a log write
- * takes too long: its own vote would wait behind that.
+ * Whether this node may campaign: as a voter of the configuration in force or, while that is uncommitted, of the one before. A voter that
+ * the new configuration leaves out may hold the only log that can win, and then nobody else could commit that configuration (H17, H44). No
+ * node campaigns while a snapshot replaces its log, nor while a log write takes too long: its own vote would be queued after that write.
  */
 export function isPromotable(core: Core): boolean {
   const { state, options } = core
@@ -36,9 +35,9 @@ export function isPromotable(core: Core): boolean {
 }
 
 /**
- * Whether the configuration means this very node, and not an earlier one with the same id. A node that was added again
- * after its disk was wiped receives the whole log, with older configurations in which its id is a voter, or even the
- * only one: that voter had another store (H19).
+ * Whether the configuration refers to this node, and not an earlier one with the same id. A node that was added again after its disk was
+ * wiped receives the whole log, with older configurations in which its id is a voter, or even the only one: that voter had another store
+ * (H19).
  */
 function hasOwnStore({ options, rules }: Core, configuration: Configuration): boolean {
   const [expected, own] = [findMember(configuration, options.id)?.storeId, options.storeId]

@@ -1,5 +1,5 @@
-// Elections (§5.2, §5.4.1, thesis §9.6): PreVote, RequestVote and their answers. PreVote, CheckQuorum and stickiness
-// are one mechanism and always on: without any of them a node behind a bad link can depose leaders for ever (H9, H13).
+// Elections (§5.2, §5.4.1, thesis §9.6): PreVote, RequestVote and their answers. PreVote, CheckQuorum and stickiness are one mechanism and
+// always on: without any of them a node with a bad link can keep deposing leaders forever (H9, H13).
 import { declines } from './apply-stall.js'
 import { findMember } from './configuration.js'
 import { type Core, currentConfiguration, isPromotable } from './core.js'
@@ -13,7 +13,7 @@ import { isTermDurable, send } from './send.js'
 import { electionDueAt, quorumContactAt, resetElectionTimer } from './timers.js'
 import type { HardState, NodeId } from './types.js'
 
-/** Campaigns when the election timeout is over. A leader steps down when it heard no quorum within one. */
+/** Campaigns when the election timeout is over. A leader steps down when it hasn't heard from a quorum within one. */
 export function checkElectionTimers(core: Core): void {
   const { state, options } = core
   if (state.role === 'leader') {
@@ -35,8 +35,8 @@ function dropSilentLeader(core: Core): void {
 }
 
 /**
- * Asks for pre-votes, or begins the election at once where this node alone is a quorum. A node that lacks committed
- * entries asks too, which makes it drop its silent leader and reach the others, but it goes no further.
+ * Asks for pre-votes, or begins the election immediately if this node alone is a quorum. A node that lacks committed entries asks too,
+ * which makes it drop its silent leader and reach the others, but it goes no further.
  */
 function campaign(core: Core): void {
   const { state, rules } = core
@@ -63,9 +63,8 @@ function requestVotes(core: Core, leadershipTransfer: boolean): void {
 }
 
 /**
- * The leader of this term hands over: this node campaigns at once and without a pre-vote, which nodes that hear the
- * leader would refuse (thesis §3.10). Ignored when the message is of an earlier term, and on a node that may not
- * campaign.
+ * The leader of this term hands over: this node campaigns at once and without a pre-vote, which nodes that still hear from the leader would
+ * refuse (thesis §3.10). Ignored when the message is of an earlier term, and on a node that may not campaign.
  */
 export function handleTimeoutNow(core: Core, from: NodeId, message: TimeoutNow): void {
   const { state } = core
@@ -75,9 +74,8 @@ export function handleTimeoutNow(core: Core, from: NodeId, message: TimeoutNow):
 }
 
 /**
- * A node asks whether it could win an election. Nothing changes on the voter, whatever it answers (H11). A voter whose
- * own vote is still on its way to the disk refuses: the next election would overtake the one that it is about to answer
- * (H125).
+ * A node asks whether it could win an election. Nothing changes on the voter, whatever it answers (H11). A voter whose own vote is still on
+ * its way to the disk refuses: the next election would overtake the one that it is about to answer (H125).
  */
 export function handlePreVote(core: Core, from: NodeId, message: PreVote): void {
   const { state } = core
@@ -96,7 +94,7 @@ export function handlePreVoteResponse(core: Core, from: NodeId, message: PreVote
   if (rules.hasWon(state.quorum, state.votes) && isPromotable(core) && mayLead(core)) requestVotes(core, false)
 }
 
-/** Grants one vote a term, to a candidate whose log is up to date. The answer leaves when the vote is durable. */
+/** Grants one vote a term, to a candidate whose log is up to date. The answer is sent once the vote is durable. */
 export function handleRequestVote(core: Core, from: NodeId, message: RequestVote): void {
   const { state, output, rules } = core
   const isOfThisTerm = message.term === state.currentTerm
@@ -116,20 +114,19 @@ export function handleRequestVoteResponse(core: Core, from: NodeId, message: Req
   if (message.voteGranted && message.term === core.state.currentTerm) countVote(core, from)
 }
 
-/** This node's own vote counts when it is durable, as everybody else's does (H6, H7). */
+/** This node's own vote counts when it is durable, like every other vote (H6, H7). */
 export function countOwnVote(core: Core, durable: HardState): void {
   const { state, options } = core
   if (durable.currentTerm !== state.currentTerm || durable.votedFor !== options.id) return
-  // The requests leave only now, however long the disk took, so the others get a whole timeout to answer.
+  // The requests are only sent now, however long the disk took, so the others get a whole timeout to answer.
   if (state.role === 'candidate') resetElectionTimer(core)
   countVote(core, options.id)
 }
 
 /**
- * The leader's side ended the connection, as happens when its process is killed. This follower asks for pre-votes
- * early; a quorum must still agree. Followers ask one after the other, in the order of their ids: all see the
- * connection end at the same moment, and two that ask at once may split the vote, which costs an election timeout. A
- * follower that promised the leader a lease waits until that is over.
+ * The leader's side ended the connection, as happens when its process is killed. This follower asks for pre-votes early; a quorum must
+ * still agree. Followers ask one after the other, in id order: all see the connection end at the same moment, and two that ask at once may
+ * split the vote, which costs an election timeout. A follower that promised the leader a lease waits until that is over.
  */
 export function onLeaderConnectionReset(core: Core, peer: NodeId): void {
   const { state, options } = core
@@ -142,20 +139,23 @@ export function onLeaderConnectionReset(core: Core, peer: NodeId): void {
 }
 
 /**
- * Whether to ignore a vote request of a later term, its term included: taking that term would make this node leave its
- * leader. The request is heard if a leader itself asked for the election (thesis §4.2.3).
+ * Whether to ignore a vote request of a later term, its term included: taking that term would make this node leave its leader. The request
+ * is accepted if a leader itself asked for the election (thesis §4.2.3).
  */
 export function mustIgnore(core: Core, message: RequestVote): boolean {
   if (message.term <= core.state.currentTerm) return false
   return forbidsVote(core, message) || (isLed(core) && !core.rules.overrulesStickiness(message.leadershipTransfer))
 }
 
-/** Whether the candidate's log holds all that this one holds (§5.4.1), and all that this node knows to be committed. */
+/** Whether the candidate's log contains everything in this log (§5.4.1), and everything that this node knows to be committed. */
 function isEligible(core: Core, candidate: PreVote | RequestVote): boolean {
   return core.rules.isUpToDate(candidate, core.state.log) && holdsKnownCommit(core, candidate)
 }
 
-/** Leads, or heard its leader within the shortest election timeout: then this node helps nobody replace it (thesis §4.2.3). */
+/**
+ * Whether this node is the leader, or heard from its leader within the minimum election timeout. If so, it won't help replace that leader
+ * (thesis §4.2.3).
+ */
 function isLed({ state, options, rules }: Core): boolean {
   return state.role === 'leader' || rules.isSticky(state.now - state.leaderContactAt, options.electionTimeoutMs)
 }

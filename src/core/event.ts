@@ -23,7 +23,7 @@ export interface ReceiveEvent {
   readonly budgetBytes: number
 }
 
-/** Commands of a client of this node. They become consecutive entries of one term, or one forward to the leader. */
+/** Commands from a client of this node. They become consecutive entries of one term, or one forward to the leader. */
 export interface ProposeEvent {
   readonly type: 'propose'
   readonly now: number
@@ -40,7 +40,7 @@ export interface ProposeEvent {
 export interface PersistedEvent {
   readonly type: 'persisted'
   readonly now: number
-  /** Of the write; null when it held none. */
+  /** The hard state in the write; null if it had none. */
   readonly hardState: HardState | null
   /** Last entry of the write; 0 when it held none. */
   readonly index: LogIndex
@@ -50,7 +50,7 @@ export interface PersistedEvent {
   readonly leasePromiseMs?: number | undefined
 }
 
-/** The log write under way takes longer than `limitMs`. Sent once for each such write; `persisted` ends the stall. */
+/** The log write in progress is taking longer than `limitMs`. Sent once for each such write; `persisted` ends the stall. */
 export interface StorageStalledEvent {
   readonly type: 'storageStalled'
   readonly now: number
@@ -104,7 +104,7 @@ export interface PeerStatusEvent {
   readonly now: number
   readonly peer: NodeId
   readonly status: 'up' | 'closed' | 'reset'
-  /** The store id that the peer told; with `up`, if it is known. */
+  /** The store id that the peer reported; with `up`, if it is known. */
   readonly storeId?: string | undefined
 }
 
@@ -116,19 +116,19 @@ export interface OutboundDroppedEvent {
   readonly index: LogIndex
 }
 
-/** A snapshot of this node's own state became durable: the log may drop the entries that it holds (§7). */
+/** A snapshot of this node's own state became durable: the log may drop the entries that it covers (§7). */
 export interface SnapshotTakenEvent {
   readonly type: 'snapshotTaken'
   readonly now: number
   /** Applied here; the whole state up to it is in the snapshot. */
   readonly lastIncludedIndex: LogIndex
-  /** Entries up to here need not be kept: `lastIncludedIndex` less the trailing entries of the policy; 0 for none. */
+  /** Entries up to here need not be kept: `lastIncludedIndex` minus the trailing entries of the policy; 0 for none. */
   readonly compactableIndex: LogIndex
-  /** Entries up to here are not even kept for a peer that is catching up, because they are too many bytes. @defaultValue 0 */
+  /** Entries up to here are not even kept for a peer that is catching up, because they take too much space. @defaultValue 0 */
   readonly expendableIndex?: LogIndex | undefined
 }
 
-/** The driver gave up sending a snapshot: another try is due after a pause (H57). */
+/** The driver gave up sending a snapshot: another attempt is due after a pause (H57). */
 export interface SnapshotUnsentEvent {
   readonly type: 'snapshotUnsent'
   readonly now: number
@@ -163,7 +163,7 @@ export interface SnapshotInstalledEvent {
   readonly outcome: 'installed' | 'failed'
 }
 
-/** A client of this node wants another leader. The outcome comes in `Output.transfers` with the same id. */
+/** A client of this node wants to transfer leadership. The outcome comes in `Output.transfers` with the same id. */
 export interface TransferEvent {
   readonly type: 'transfer'
   readonly now: number
@@ -172,7 +172,7 @@ export interface TransferEvent {
   readonly to: NodeId | null
 }
 
-/** A client of this node wants other members (§6). The outcome comes in `Output.changes` with the same id. */
+/** A client of this node wants to change the membership (§6). The outcome comes in `Output.changes` with the same id. */
 export interface ChangeMembershipEvent {
   readonly type: 'changeMembership'
   readonly now: number
@@ -191,16 +191,16 @@ export interface CancelChangeEvent {
   readonly id: number
 }
 
-/** This node, whose store is empty, founds the cluster. No other node ever does. */
+/** This node, whose store is empty, creates the cluster. No other node ever does. */
 interface FoundEvent {
   readonly type: 'found'
   readonly now: number
   readonly wallTime: number
-  /** The first members of the cluster, this node included, with the store ids of all others. */
+  /** The initial members of the cluster, this node included, with the store ids of all others. */
   readonly members: readonly Member[]
 }
 
-/** New timings and bounds from here on. All of them are given, changed or not. The membership stays as it is. */
+/** New timings and bounds from here on. All values are included, changed or not. The membership stays as it is. */
 export interface ReconfigureEvent {
   readonly type: 'reconfigure'
   readonly now: number
@@ -236,7 +236,7 @@ export type CoreEvent =
   | FoundEvent
   | ReconfigureEvent
 
-/** The same event without what only the event loop can add: the times, and how much room is left. */
+/** The same event without the fields that only the event loop can add: the times and the remaining budget. */
 export type Timeless<Event extends CoreEvent> = Event extends CoreEvent
   ? Omit<Event, 'now' | 'wallTime' | 'budgetBytes'>
   : never

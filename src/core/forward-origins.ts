@@ -5,10 +5,10 @@ import type { ProposeResponse } from './messages.js'
 import type { ForwardOrigin } from './state.js'
 import type { NodeId } from './types.js'
 
-/** Requests of one origin that a leader remembers, and so the most that may be unanswered. Part of the protocol. */
+/** Number of requests per origin that a leader remembers, and therefore the maximum that may be unanswered. Part of the protocol. */
 export const FORWARD_WINDOW = 4_096
 
-/** Most origins that a leader remembers in one term; those that have left make room for members. Far more than a cluster has members. */
+/** Maximum number of origins that a leader remembers in one term; those that have left make room for members. Far more than a cluster has members. */
 export const MAX_FORWARD_ORIGINS = 4_096
 
 /** Null for an earlier boot of that node, whose answers nobody waits for any more, and when there are too many origins. */
@@ -24,7 +24,7 @@ export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOr
 
 /**
  * Nodes come and go, and a term may last for months. The one that left first is forgotten, and only for a member: so the table stays full,
- * and a late copy from the forgotten one gets no answer as long as that is no member.
+ * and a late copy from the forgotten one gets no answer as long as it isn't a member.
  */
 function makeRoom({ forwardOrigins, progress }: Core['state'], from: NodeId): boolean {
   if (!progress.has(from)) return false
@@ -50,7 +50,7 @@ export function forgetForwards({ state }: Core): void {
   state.forwardOrigins.clear()
 }
 
-/** `peer` is no longer a member, or went back in time: its answers are dropped, and late copies of its requests get none. */
+/** `peer` is no longer a member, or was rolled back: its answers are dropped, and late copies of its requests get none. */
 export function forgetAnswers({ state }: Pick<Core, 'state'>, peer: NodeId): void {
   const origin = state.forwardOrigins.get(peer)
   if (origin === undefined) return

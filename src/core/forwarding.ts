@@ -34,8 +34,8 @@ export function onPropose(core: Core, { id, entryType, commands }: Omit<ProposeE
 /** Another node forwards commands to this one. */
 export function handleProposeRequest(core: Core, from: NodeId, message: ProposeRequest, budgetBytes: number): void {
   const { state } = core
-  // A copy of it may have been accepted before a restart, in an earlier leadership, or in one that an old disk has
-  // forgotten (H131): to refuse this one could be a lie.
+  // A copy of it may have been accepted before a restart, in an earlier leadership, or in one that an old disk has forgotten (H131):
+  // refusing this one could give a false answer.
   if (message.term <= state.forgottenTerm || message.term !== state.ledTerm) return
   const origin = originOf(core, from, message.boot)
   if (origin === null) return
@@ -44,7 +44,7 @@ export function handleProposeRequest(core: Core, from: NodeId, message: ProposeR
     send(core, from, held)
     return
   }
-  // Below the window it is not known any more whether it was taken: silence is the only honest answer.
+  // Below the window we no longer know whether it was accepted, so any answer could be false.
   if (message.number <= Math.max(origin.silentUpTo, origin.highestSeen - FORWARD_WINDOW)) return
   const refusal = state.role === 'leader' ? refusalOf(core, origin, { message, budgetBytes }) : 'notLeader'
   const answer = answerTo(
@@ -67,7 +67,7 @@ export function handleProposeResponse(core: Core, message: ProposeResponse): voi
   )
 }
 
-/** Proposals wait during a transfer, and while the founder is alone: one disk is less than its list of members promises. */
+/** Proposals wait during a transfer, and while the founder is alone: one disk gives less durability than the member list promises. */
 function isHeldUp({ transfer, founding }: CoreState): boolean {
   return transfer !== null || founding !== null
 }
@@ -87,7 +87,7 @@ function appendCommands(core: Core, type: ProposedType, commands: readonly Uint8
   return first
 }
 
-/** Why a request is refused, or null. A lower number than one already accepted would put earlier commands behind later ones. */
+/** Why a request is refused, or null. A lower number than one already accepted would put earlier commands after later ones. */
 function refusalOf(
   { state, rules, options }: Core,
   origin: ForwardOrigin,

@@ -1,7 +1,6 @@
-// How a cluster begins: one member founds it. The founder's log begins with a configuration in which it is the only
-// voter, so it leads at once and brings the others in by an ordinary change of the membership. Until that is in force
-// it takes no proposals. A store without a configuration never votes and never campaigns, so that nobody else can found
-// the cluster.
+// How a cluster is bootstrapped: one member, the founder, creates it. The founder's log begins with a configuration in which it is the only
+// voter, so it becomes leader immediately and adds the others with an ordinary membership change. Until that is in force it accepts no
+// proposals. A store without a configuration never votes and never campaigns, so that nobody else can create the cluster.
 import { assert } from './assert.js'
 import { type Core, currentConfiguration } from './core.js'
 import { bringIntoForce } from './members.js'

@@ -1,6 +1,6 @@
-// InstallSnapshot RPC (§7, figure 13), both ends. Before anything of a snapshot is visible the receiver looks into its
-// log: what it holds already is never replaced (H54). No index moves while a snapshot is installed. Its content is
-// committed, so no leader, term or vote that comes in the meantime can make it wrong.
+// InstallSnapshot RPC (§7, figure 13), both ends. Before any part of a snapshot is visible, the receiver checks its log: entries that it
+// already has are never replaced (H54). No index moves while a snapshot is installed. Its content is committed, so no leader, term or vote
+// that comes in the meantime can make it wrong.
 import { followLeader } from './append-entries.js'
 import { assert } from './assert.js'
 import { configurationProblem } from './configuration.js'
@@ -18,7 +18,7 @@ import type { SnapshotSource } from './state.js'
 import { resetElectionTimer } from './timers.js'
 import type { NodeId, SnapshotMeta } from './types.js'
 
-/** InstallSnapshot RPC, receiver implementation (figure 13). Like AppendEntries, each chunk is a sign of life of the leader. */
+/** InstallSnapshot RPC, receiver implementation (figure 13). Like AppendEntries, each chunk shows that the leader is alive. */
 export function handleInstallSnapshot(core: Core, from: NodeId, message: InstallSnapshot): void {
   const { state, output } = core
   const { term, addedAt, transfer, meta } = message
@@ -34,14 +34,14 @@ export function handleInstallSnapshot(core: Core, from: NodeId, message: Install
   else output.chunks.push({ from, message })
 }
 
-/** The driver stored a chunk, or gave up the transfer: the leader is told. */
+/** The driver stored a chunk, or gave up the transfer: notifies the leader. */
 export function onSnapshotWritten(core: Core, { source, outcome, offset }: SnapshotWrittenEvent): void {
   answer(core, source, { outcome, offset })
 }
 
 /**
- * All of it is here: decides whether to install it. A node that campaigns can't decide: it keeps what it received, and
- * the next leader sends the snapshot again.
+ * The whole snapshot has arrived: decides whether to install it. A node that campaigns can't decide: it keeps what it received, and the
+ * next leader sends the snapshot again.
  */
 export function onSnapshotReceived(core: Core, { source, meta }: SnapshotReceivedEvent): void {
   const { state, output } = core
@@ -57,13 +57,13 @@ export function onSnapshotReceived(core: Core, { source, meta }: SnapshotReceive
   }
 }
 
-/** The log now begins after the snapshot. After a failure nothing was replaced, and the leader is told to start over. */
+/** The log now begins after the snapshot. After a failure nothing was replaced, and the leader is asked to start over. */
 export function onSnapshotInstalled(core: Core, { outcome }: SnapshotInstalledEvent): void {
   const { state } = core
   assert(state.installing !== null, 'a snapshot is being installed')
   const { source, meta } = state.installing
   state.installing = null
-  // The election timeout may have passed during the installation: begin it anew, as if the leader had just been heard.
+  // The election timeout may have passed during the installation: restart it, as if we had just heard from the leader.
   resetElectionTimer(core)
   if (outcome === 'failed') {
     answer(core, source, { outcome: 'refused' })
@@ -95,8 +95,8 @@ export function handleInstallSnapshotResponse(core: Core, from: NodeId, message:
 }
 
 /**
- * Whether this log already holds what the snapshot holds. A reset would then drop later entries that were acknowledged
- * and counted. But the snapshot proves that its entries are committed, so commitIndex may rise.
+ * Whether this log already contains everything that the snapshot covers. A reset would then drop later entries that were acknowledged and
+ * counted. But the snapshot proves that its entries are committed, so commitIndex may rise.
  */
 function isHeld(core: Core, meta: SnapshotMeta): boolean {
   const { state, rules } = core
@@ -108,8 +108,8 @@ function isHeld(core: Core, meta: SnapshotMeta): boolean {
 }
 
 /**
- * A cluster that has lost more disks than it bears may contradict what is committed here. To call its snapshot held would leave this node
- * with another history than its leader's, and answering reads from it.
+ * A cluster that has lost more disks than it can tolerate may contradict what is committed here. Treating its snapshot as already held
+ * would leave this node serving reads from a history that differs from its leader's.
  */
 function checkAgainstCommitted({ state }: Core, { lastIncludedIndex: index, lastIncludedTerm }: SnapshotMeta): void {
   const term = index <= state.commitIndex ? termAt(state.log, index) : null
@@ -126,7 +126,7 @@ function install(core: Core, meta: SnapshotMeta): void {
   resetTo(state.log, { index, term })
   state.log.configurations.push({ index: configurationIndex, configuration })
   adoptConfiguration(core)
-  // Writes that are still under way belong to the old log.
+  // Writes that are still in progress belong to the old log.
   state.epoch += 1
   state.persistedIndex = index
   state.snapshotIndex = index

@@ -1,5 +1,5 @@
-// What must hold between any two events (figure 3 and the comments beside CoreState), as code. `checkState` is constant
-// time and runs in production; `checkStep` compares before and after and is run by tests and the simulator.
+// What must hold between any two events (figure 3 and the comments on CoreState), as code. `checkState` is constant time and runs in
+// production; `checkStep` compares before and after and is run by tests and the simulator.
 import { assert } from './assert.js'
 import { lastTerm, termAt } from './log-trail.js'
 import type { Progress } from './progress.js'
@@ -46,11 +46,11 @@ export interface StateSummary {
   readonly lastIndex: LogIndex
   readonly baseIndex: LogIndex
   readonly commitTerm: Term | null
-  /** Of each replication session. */
+  /** For each replication session. */
   readonly matches: ReadonlyMap<NodeId, Pick<Progress, 'addedAt' | 'session' | 'matchIndex'>>
 }
 
-/** Keeps of a state what `checkStep` needs later. Take it before the core handles an event, which changes the state in place. */
+/** Captures the parts of a state that `checkStep` needs later. Take it before the core handles an event, which changes the state in place. */
 export function summarize(state: CoreView): StateSummary {
   const { currentTerm, votedFor, commitIndex, lastApplied, role, log } = state
   const matches = new Map(
@@ -61,7 +61,7 @@ export function summarize(state: CoreView): StateSummary {
   return { currentTerm, votedFor, commitIndex, lastApplied, role, lastIndex, baseIndex, commitTerm, matches }
 }
 
-/** What one event must not change, against the state before it. @throws InvariantViolation */
+/** Compares the state with the one before the event, to check what no event may change. @throws InvariantViolation */
 export function checkStep(before: StateSummary, state: CoreView): void {
   assert(state.currentTerm >= before.currentTerm, 'currentTerm never falls')
   const sameTerm = state.currentTerm === before.currentTerm

@@ -1,6 +1,6 @@
-// A network that carries small packets and loses large ones, as with a wrong MTU (H132). Heartbeats keep a leader in office whose entries
-// never arrive, so it hands over by itself, by TimeoutNow (thesis §3.10). Time alone proves nothing: a slow line or disk looks the same, and
-// under another leader it would have to start over. So a peer counts only once entries were really lost on their way to it.
+// Handles a network that delivers small packets but drops large ones, as with a wrong MTU (H132). Heartbeats would keep a leader in power even
+// though its entries never arrive, so it hands over on its own, with TimeoutNow (thesis §3.10). Time alone proves nothing: a slow link or disk
+// looks the same, and under another leader it would have to start over. So a peer counts only once entries were really lost on their way to it.
 import type { Core } from './core.js'
 import type { ProposeRequest, ProposeResponse, UnansweredForward } from './messages.js'
 import { heardAt, type Progress } from './progress.js'
@@ -15,19 +15,19 @@ import type { NodeId } from './types.js'
 /** A loss counts when the peer has acknowledged nothing for that many election timeouts. */
 const STUCK_TIMEOUTS = 2
 
-/** Where all links lose large messages, no leader is better. So each hand-over makes a node that many times as patient. */
+/** If all links lose large messages, no leader is better. So each hand-over multiplies a node's patience by this factor. */
 const PATIENCE_GROWTH = 4
 
-/** After so long without one it is as patient as at first, ms. */
+/** Patience is reset after this long without a hand-over, ms. */
 const FORGET_AFTER_MS = 10 * MAX_STALL_PATIENCE_MS
 
-/** Fewer bytes of commands fit into one packet on any network. */
+/** A smaller forward fits into one packet on any network. */
 const LARGE_FORWARD_BYTES = 256
 
-/** A test is larger than any packet, jumbo frames included, and doesn't hold up a slow line for long. */
+/** A test is larger than any packet, jumbo frames included, and doesn't hold up a slow link for long. */
 const MAX_TEST_BYTES = 16 * 1024
 
-/** Least time between two tests, ms. */
+/** Minimum time between two tests, ms. */
 const TEST_EVERY_MS = 5_000
 
 type PeerView = Pick<Progress, 'contactAt' | 'stuckSince' | 'lostAt'>
@@ -38,7 +38,7 @@ interface Context {
   readonly rules: Pick<Core['rules'], 'hasWon'>
 }
 
-/** Leader only, with each heartbeat round: notes who is stuck, and hands over if too many are for a commit. */
+/** Leader only, with each heartbeat round: records which peers are stuck, and hands over if too many are stuck to commit. */
 export function checkLargeMessages(core: Core): void {
   const { state, options, rules } = core
   for (const progress of state.progress.values()) {
@@ -70,7 +70,7 @@ export function commitsWithout(context: Context, peers: readonly NodeId[]): bool
   return rules.hasWon(state.quorum, new Set([options.id, ...reached]))
 }
 
-/** A forward leaves. If it is lost, the leader has nothing to replicate and can't notice. So one large forward at a time is watched. */
+/** A forward is being sent. If it is lost, the leader has nothing to replicate and can't notice. So one large forward at a time is watched. */
 export function watchForward({ state }: Core, { term, number, commands }: ProposeRequest): void {
   if (state.watchedForward?.term === term) return
   let sizeBytes = 0
@@ -83,7 +83,7 @@ export function noteForwardAnswered({ state }: Core, { number }: ProposeResponse
   if (state.watchedForward?.number === number) state.watchedForward = null
 }
 
-/** A heartbeat of the leader has arrived. It is told if the forward that is watched has had no answer for an election timeout. */
+/** A heartbeat of the leader has arrived. Notifies the leader if the watched forward has been unanswered for an election timeout. */
 export function reportUnansweredForward(core: Core, leader: NodeId): void {
   const { state, options, rules } = core
   const watched = state.watchedForward
@@ -101,7 +101,7 @@ export function handleUnansweredForward(core: Core, from: NodeId, { term, sizeBy
   const { state, options } = core
   const progress = state.progress.get(from)
   if (progress === undefined || term !== state.currentTerm || state.transfer !== null || state.founding !== null) return
-  // Where nobody could take over, a test would only hold up the small entries that still pass.
+  // If nobody could take over, a test would only hold up the small entries that still pass.
   if (progress.lostAt !== null || state.now - state.testedAt < TEST_EVERY_MS || successorOf(core) === null) return
   state.testedAt = state.now
   const { entryBytes = MAX_TEST_BYTES } = options
@@ -126,7 +126,7 @@ function successorOf(context: Context): NodeId | null {
   return bestOf(context, others.length > 0 ? others : equals)
 }
 
-/** How long the peer had been stuck at the latest loss, ms. 0 until it is heard again: a connection also ends when its process does. */
+/** How long the peer had been stuck at the latest loss, ms. 0 until it is heard from again: a connection also ends when its process does. */
 function lostAfterMs(state: CoreView, { stuckSince, lostAt, contactAt }: PeerView): number {
   if (stuckSince === null || lostAt === null || (contactAt ?? 0) < lostAt) return 0
   return lostAt - Math.max(stuckSince, state.quorumCheckSince)

@@ -1,14 +1,13 @@
-// Leases (thesis §6.4.1): a promise of each voter, not an opinion of the leader. A voter that promised elects nobody
-// else until its promise is over, and a leader with the promises of a quorum answers reads without a round. This file
-// holds both ends: the voter's promise, which outlives its restart, and the leader's lease, which counts from when it
-// *sent* the heartbeat that was answered.
+// Leases (thesis §6.4.1): a promise of each voter, not an opinion of the leader. A voter that promised elects nobody else until its promise
+// is over, and a leader with the promises of a quorum answers reads without a round. This file implements both sides: the voter's promise,
+// which outlives its restart, and the leader's lease, which counts from when it *sent* the heartbeat that was answered.
 import type { Core } from './core.js'
 import type { Heartbeat, RequestVote } from './messages.js'
 import type { Progress } from './progress.js'
 import { quorumValue } from './quorum.js'
 import type { CoreView } from './state.js'
 
-/** After a read by lease a leader goes on asking for promises for that long, ms. */
+/** After a read by lease a leader keeps asking for promises for this long, ms. */
 const LEASE_DEMAND_MS = 10_000
 
 /** Longest promise that a voter makes, ms. After its leader has died a cluster may be without one for that long. */
@@ -65,12 +64,12 @@ export function notePromise(
 }
 
 /**
- * When this node's lease ends, ms of the events' clock; -Infinity where it has none, Infinity for the only voter. Like every
- * majority it is one of the configuration in force, committed or not: a promise binds its voter whatever the configuration, and
- * majorities of two that follow each other meet.
+ * When this node's lease ends, ms of the events' clock; -Infinity where it has none, Infinity for the only voter. Like every majority it is
+ * one of the configuration in force, committed or not: a promise binds its voter whatever the configuration, and the majorities of two
+ * consecutive configurations overlap.
  */
 export function leaseEnd(state: CoreView): number {
-  // Before an entry of its own term is committed, a leader doesn't know how much is (H63).
+  // Until an entry of its own term is committed, a leader doesn't know how much is (H63).
   const knowsCommit = state.role === 'leader' && state.commitIndex >= state.termFirstIndex
   if (!knowsCommit || state.hasEndedLease) return Number.NEGATIVE_INFINITY
   return quorumValue(state.quorum, (id) => {
@@ -86,7 +85,7 @@ export function hasLease({ state }: Core): boolean {
   return state.now < leaseEnd(state)
 }
 
-/** A TimeoutNow leaves: others may be elected from now on, so this leader has no lease for the rest of its term (H117). */
+/** A TimeoutNow is being sent: others may be elected from now on, so this leader has no lease for the rest of its term (H117). */
 export function endLease({ state }: Core): void {
   state.hasEndedLease = true
 }

@@ -22,10 +22,10 @@ export interface LogTrail {
   readonly configurations: { readonly index: LogIndex; readonly configuration: Configuration }[]
 }
 
-/** The log as functions see it that only look. */
+/** A read-only view of the log. */
 export type LogView = DeepReadonly<LogTrail>
 
-/** Where each term begins in a log with these entries, as a core is told at its start. */
+/** Where each term begins in a log with these entries, in the form that a core needs at startup. */
 export function termRunsOf(entries: Iterable<Pick<LogEntry, 'index' | 'term'>>): TermRun[] {
   const runs: TermRun[] = []
   for (const { index, term } of entries) if (runs.at(-1)?.term !== term) runs.push({ first: index, term })
@@ -90,7 +90,7 @@ export function compactUpTo(log: LogTrail, index: LogIndex): void {
   const [first] = log.runs
   if (index === log.lastIndex) log.runs.length = 0
   else if (first !== undefined) {
-    // The run that holds `index` ends there, or goes on after it.
+    // The run that holds `index` ends there, or continues after it.
     if (log.runs[1]?.first === index + 1) log.runs.shift()
     else log.runs[0] = { first: index + 1, term: first.term }
   }
@@ -101,7 +101,7 @@ export function compactUpTo(log: LogTrail, index: LogIndex): void {
   log.baseTerm = term
 }
 
-/** Drops all entries: the log is empty and goes on after the position of a snapshot (§7). */
+/** Drops all entries: the log is empty and continues after the position of a snapshot (§7). */
 export function resetTo(log: LogTrail, { index, term }: { readonly index: LogIndex; readonly term: Term }): void {
   assert(index > log.baseIndex, 'the base of the log only rises: % is not behind %', index, log.baseIndex)
   log.runs.length = 0

@@ -1,5 +1,5 @@
-// The configuration in force (§6): on every node the newest one in its log, from the moment that it is appended. The
-// quorum changes with it, and so do a leader's peers.
+// The configuration in force (§6): on every node the newest one in its log, from the moment that it is appended. The quorum changes with
+// it, and so do a leader's peers.
 import { assert } from './assert.js'
 import { decodeConfiguration, encodeConfiguration } from './configuration-codec.js'
 import { findMember, peersOf } from './configuration.js'
@@ -15,7 +15,7 @@ import { withStateVersion } from './state-version.js'
 import type { LogTrail } from './log-trail.js'
 import type { Configuration, LogEntry, LogIndex, NodeId } from './types.js'
 
-/** Most peers whose store ids are remembered. More than a cluster has members. */
+/** Maximum number of peers whose store ids are remembered. More than a cluster has members. */
 const MAX_STORES = 1_024
 
 /** The log was appended to, truncated or replaced: the newest configuration in it is in force from now on (H43). */
@@ -32,8 +32,8 @@ export function adoptConfiguration(core: Core): void {
 }
 
 /**
- * A peer connected and told its store id. It needn't be a member yet: it may become one on the same connection. The id
- * is kept when a connection ends, because the end of an old connection may be seen after the beginning of the next.
+ * A peer connected and reported its store id. It needn't be a member yet: it may become one on the same connection. The id is kept when a
+ * connection ends, because the end of an old connection may be seen after the beginning of the next.
  */
 export function noteStore({ state }: Core, peer: NodeId, storeId: string): void {
   const { stores } = state
@@ -48,12 +48,11 @@ function forgetStranger(state: Core['state']): void {
 }
 
 /**
- * `current` with the store ids that its members had when they first acknowledged something in their session. What is
- * connected by now may be another store: one that was lost, or the one that took its place. Returns `current` itself if
- * nothing is new.
+ * `current` with the store ids that its members had when they first acknowledged something in their session. The store that is connected
+ * now may be a different one: one that was lost, or the one that took its place. Returns `current` itself if nothing is new.
  */
 export function boundToStores({ state }: Core, current: Configuration): Configuration {
-  // This runs after each event of a leader, and mostly there is nothing to do.
+  // This runs after each event of a leader, and usually there is nothing to do.
   if (hasAllStores(current)) return current
   return withStores(current, ({ id, addedAt = 0 }) => {
     const progress = state.progress.get(id)
@@ -73,7 +72,7 @@ export function noteConfiguration(log: LogTrail, { index, data }: LogEntry): voi
   log.configurations.push({ index, configuration })
 }
 
-/** Leader or founder only: appends a configuration to the own log; it is in force at once. Returns its index. */
+/** Leader or founder only: appends a configuration to its own log; it is in force at once. Returns its index. */
 export function bringIntoForce(core: Core, next: Configuration): LogIndex {
   const configuration = withStateVersion(next, currentConfiguration(core.state))
   const index = appendNext(core, 'configuration', [encodeConfiguration(configuration)])
@@ -92,7 +91,7 @@ export function appendConfiguration(core: Core, next: Configuration): void {
   const configuration = boundToStores(core, next)
   const before = state.log.lastIndex
   bringIntoForce(core, configuration)
-  // New voters have a whole election timeout to be heard.
+  // New voters have a whole election timeout to be heard from.
   state.quorumCheckSince = state.now
   for (const id of peersOf(configuration, core.options.id)) {
     const addedAt = findMember(configuration, id)?.addedAt ?? 0
@@ -105,8 +104,8 @@ export function appendConfiguration(core: Core, next: Configuration): void {
 }
 
 /**
- * Leader only, once the configuration in force is committed: nodes that it leaves out are told so when they have it.
- * The leader waits for that no longer than an election timeout (H45).
+ * Leader only, once the configuration in force is committed: nodes that it leaves out are notified once they have it. The leader waits for
+ * that no longer than an election timeout (H45).
  */
 export function forgetDeparted(core: Core): void {
   const { state, options } = core

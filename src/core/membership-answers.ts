@@ -1,5 +1,5 @@
-// Tells the outcome of a change of the membership to whoever asked for it: a client of this node, or another node that
-// forwarded the request. The last answer to each node is kept for copies of its request.
+// Reports the outcome of a membership change to the requester: a client of this node, or another node that forwarded the request. The last
+// answer to each node is kept for copies of its request.
 import type { Core } from './core.js'
 import type { MembershipRequest, MembershipResponse } from './messages.js'
 import type { ChangeOutcome } from './output.js'
@@ -25,7 +25,7 @@ type Fields = Omit<MembershipResponse, 'type' | 'term' | 'boot' | 'number'>
 
 const NOTHING: Fields = { outcome: 'done', problem: '', member: '', index: 0, lastIndex: 0, configuration: null }
 
-/** An answer to a request of another node, still without an outcome of its own. */
+/** An answer to another node's request, with the outcome not yet filled in. */
 export function answerTo(
   { state }: Core,
   { boot, number }: Pick<MembershipRequest, 'boot' | 'number'>,

@@ -1,7 +1,6 @@
-// Requests for changes of the membership, and the way of the answers back. The client may be one of the leader or of
-// another node, which forwards the request and repeats it until it is answered. The leader remembers the last request
-// of each node, so that a copy never acts a second time: a late copy of a `remove` would take out a node that was added
-// again since.
+// Membership change requests, and how their answers get back. The client may be on the leader or on another node, which forwards the
+// request and repeats it until it is answered. The leader remembers the last request of each node, so that a duplicate never takes effect
+// twice: a late duplicate of a `remove` would take out a node that was added again since.
 import { findMember } from './configuration.js'
 import { type Core, currentConfiguration } from './core.js'
 import type { ChangeMembershipEvent } from './event.js'
@@ -12,12 +11,12 @@ import type { ChangeOutcome } from './output.js'
 import { send } from './send.js'
 import type { NodeId } from './types.js'
 
-/** Most nodes whose last request a leader remembers in one term. More than a cluster has members. */
+/** Maximum number of nodes whose last request a leader remembers in one term. More than a cluster has members. */
 const MAX_CHANGE_ORIGINS = 256
 
 /**
- * The numbers up to this one belong to the requests by which a node joins. A leader remembers the last number of each node, so what
- * that node asks for as a member comes behind them.
+ * The numbers up to this one belong to the requests by which a node joins. A leader remembers the last number of each node, so the requests
+ * that it makes as a member use higher numbers.
  */
 export const LAST_JOIN_NUMBER: number = 2 ** 32
 
@@ -48,8 +47,8 @@ export function onCancelChange(core: Core, id: number): void {
 }
 
 /**
- * Repeats a forwarded request once in an election timeout, with the same number, because it or its answer may be lost.
- * This goes on while progress is reported: it shows the leader that somebody still waits.
+ * Repeats a forwarded request once per election timeout, with the same number, because it or its answer may be lost. This continues while
+ * progress is reported: it shows the leader that somebody is still waiting.
  */
 export function repeatForwardedChange(core: Core): void {
   const { state, options } = core
@@ -95,8 +94,8 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
 }
 
 /**
- * Nodes come and go, and a term may last for months. Whoever is no member any more, and was answered, has nothing to lose but that a copy of
- * its request, older than those of hundreds of others, would count as new. Returns whether there was one.
+ * Nodes come and go, and a term may last for months. Forgetting a former member that has had its answer is safe, except that a duplicate of
+ * its request, older than those of hundreds of other nodes, would count as new. Returns whether there was one.
  */
 function forgetFormerOrigin({ state }: Core): boolean {
   const configuration = currentConfiguration(state)
@@ -105,7 +104,7 @@ function forgetFormerOrigin({ state }: Core): boolean {
   return false
 }
 
-/** A node that wants to join knows nobody but this one. A member finds the leader by itself. */
+/** A node that wants to join knows only this node. A member finds the leader by itself. */
 function wayToLeader({ state }: Core, from: NodeId): Pick<MembershipResponse, 'member' | 'configuration'> {
   const configuration = currentConfiguration(state)
   if (findMember(configuration, from) !== null) return { member: '', configuration: null }

@@ -1,13 +1,12 @@
-// How a change of the membership alters a configuration (§6, thesis §4.3), as pure functions: which members are wanted,
-// and how many voters differ, which decides whether joint consensus is needed. When to take a step is decided
-// elsewhere.
+// How a membership change alters a configuration (§6, thesis §4.3), as pure functions: which members are wanted, and how many voters
+// differ, which decides whether joint consensus is needed. When to take a step is decided elsewhere.
 import { configurationProblem } from './configuration.js'
 import type { Configuration, LogIndex, Member, NodeId } from './types.js'
 
 /**
- * The change that a client wants. `add`: these members as well, with their suffrage. `update`: a new address, unless
- * empty, and new metadata, unless undefined. `promote`, `demote`, `remove`: only the ids count. `set`: these members
- * and nobody else. Asking for what is already so changes nothing.
+ * The change that a client wants. `add`: these members as well, with their suffrage. `update`: a new address, unless empty, and new
+ * metadata, unless undefined. `promote`, `demote`, `remove`: only the ids count. `set`: these members and nobody else. Requesting the
+ * current state changes nothing.
  */
 export interface MembershipChange {
   readonly type: 'add' | 'update' | 'promote' | 'demote' | 'remove' | 'set'
@@ -15,7 +14,7 @@ export interface MembershipChange {
   readonly members: readonly Member[]
 }
 
-/** The members that a change asks for, or why it is impossible, in words. */
+/** The members that a change asks for, or a description of why it is impossible. */
 type Wanted = { readonly members: readonly Member[] } | { readonly problem: string }
 
 /** The members of `current`, which is not joint, after `change`. */
@@ -42,7 +41,7 @@ export function wantedMembers(current: Configuration, { type, members: asked }: 
   return checked(members)
 }
 
-/** One member after the change: null if it is removed, a text if something is wrong, undefined if there is no such member. */
+/** One member after the change: null if it is removed, a string if something is wrong, undefined if there is no such member. */
 function applied(
   type: MembershipChange['type'],
   held: Member | null,
@@ -75,7 +74,7 @@ function merged(held: Member | null, asked: Member): Member {
   }
 }
 
-/** Names that begin with `helios.` are the library's, and a program that replaces its metadata knows nothing of them. '' removes one. */
+/** Names that begin with `helios.` belong to the library, and a program that replaces its metadata knows nothing about them. '' removes one. */
 function withOwnNames(given: NonNullable<Member['metadata']>, held: Member['metadata'] = {}): Member['metadata'] {
   const all = { ...held, ...given }
   for (const [name, text] of Object.entries(all)) {
@@ -90,7 +89,7 @@ function checked(unsorted: readonly Member[]): Wanted {
   return problem === null ? { members } : { problem }
 }
 
-/** Whether both lists say the same of the same members. Fields that the library sets are not compared. */
+/** Whether both lists describe the same members identically. Fields that the library sets are not compared. */
 export function isSameMembers(one: readonly Member[], other: readonly Member[]): boolean {
   return one.length === other.length && one.every((member) => isSame(member, find(other, member.id)))
 }
@@ -110,7 +109,7 @@ export function votersOf(members: readonly Member[]): readonly NodeId[] {
   return members.filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
 }
 
-/** The voters of `to` that are no voters in `from`. */
+/** The voters of `to` that are not voters in `from`. */
 export function joiningVoters(from: readonly Member[], to: readonly Member[]): readonly NodeId[] {
   const before = new Set(votersOf(from))
   return votersOf(to).filter((id) => !before.has(id))
@@ -138,7 +137,7 @@ export function nextConfiguration(
     const held = find(current.members, member.id)
     // A new member's replication session begins with this entry. A member without `addedAt` has been there from 0 on.
     if (held === null) return { ...member, addedAt: index }
-    // Its metadata are merged already. Merging them again would bring back a name that the change removes.
+    // Its metadata is already merged. Merging it again would bring back a name that the change removes.
     return merged({ ...held, metadata: member.metadata ?? held.metadata }, member)
   })
   return { members, votersOutgoing: isJoint ? current.members.filter(({ suffrage }) => suffrage === 'voter') : [] }
@@ -152,7 +151,7 @@ export function withStores(current: Configuration, storeOf: (member: Member) => 
   return { ...current, members }
 }
 
-/** How many voters differ: majorities of configurations that differ by one voter always meet (thesis §4.1). */
+/** How many voters differ: majorities of configurations that differ by one voter always overlap (thesis §4.1). */
 export function votersThatDiffer(one: readonly Member[], other: readonly Member[]): number {
   return joiningVoters(one, other).length + joiningVoters(other, one).length
 }

@@ -1,7 +1,6 @@
-// Changes of the membership, the leader's side (§6, thesis §4): new voters come in as learners, catch up, and then vote
-// by joint consensus or, if only one voter differs, in one step. One change at a time; each configuration is committed
-// before the next is appended. Whichever node leads when a joint configuration is committed goes on to the final one by
-// itself.
+// The leader's side of membership changes (§6, thesis §4): new voters come in as learners, catch up, and then vote by joint consensus or,
+// if only one voter differs, in one step. One change at a time; each configuration is committed before the next is appended. Whichever node
+// leads when a joint configuration is committed moves on to the final one automatically.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import { largestConfigurationBytes } from './configuration-codec.js'
@@ -24,7 +23,7 @@ import { nextStateVersion } from './state-version.js'
 import { hasHandedOver } from './transfer.js'
 import type { Configuration, Member, NodeId } from './types.js'
 
-/** Most rounds that a learner has to catch up; the log grows during each of them (thesis §4.2.1). */
+/** Maximum number of rounds for a learner to catch up; the log grows during each of them (thesis §4.2.1). */
 export const CATCH_UP_ROUNDS = 10
 
 /** A change gives up on a learner that has been silent for that many election timeouts. */
@@ -43,7 +42,7 @@ export function beginChange(
 ): void {
   const { state } = core
   const to = { id, origin, boot }
-  // A founder's own change comes first. Clients don't know of it, so they are told to ask again.
+  // A founder's own change comes first. Clients don't know about it, so they are asked to retry.
   if (state.founding !== null || state.change?.id === FOUNDING_CHANGE)
     return answerChange(core, to, { type: 'retry', id })
   if (state.transfer !== null)
@@ -71,14 +70,14 @@ export function supersedeChange(core: Core, origin: NodeId): void {
   if (change?.origin === origin) cancelChange(core, change.id, origin)
 }
 
-/** Nobody waits for that change any more. Once the new voters' configuration is appended it can't be called back. */
+/** Nobody waits for that change any more. Once the new voters' configuration is appended it can't be undone. */
 export function cancelChange(core: Core, id: number, origin: NodeId | null): void {
   const { change } = core.state
   if (change === null || change.id !== id || change.origin !== origin || change.phase === 'voting') return
   endChange(core, 'cancelled')
 }
 
-/** Ends the change that is under way, if there is one. Its learners stay learners. */
+/** Ends the change that is in progress, if there is one. Its learners stay learners. */
 export function endChange(core: Core, reason: ChangeEndReason, member: NodeId = ''): void {
   const { change } = core.state
   if (change === null) return
@@ -87,8 +86,8 @@ export function endChange(core: Core, reason: ChangeEndReason, member: NodeId = 
 }
 
 /**
- * Runs after each event of a leader: goes on with what waits for a commit, for a learner or for time. Returns whether
- * this leader, which is left out of the configuration, has nothing left to do and must step down.
+ * Runs after each event of a leader: continues any step that was waiting for a commit, a learner or a timeout. Returns whether this leader,
+ * which is left out of the configuration, has nothing left to do and must step down.
  */
 export function continueMembership(core: Core): boolean {
   const { state, options, rules } = core
@@ -118,8 +117,8 @@ export function continueMembership(core: Core): boolean {
 }
 
 /**
- * Leader only: all members change to the rules that they can apply by now, once this is committed. Not while a node that was left
- * out still gets the log: it may know only the rules before, and would not learn that it is out.
+ * Leader only: all members switch to the newest rules that they all support, once this is committed. Not while a node that was left out
+ * still gets the log: it may know only the earlier rules, and would not learn that it is out.
  */
 function raiseStateVersion(core: Core, current: Configuration): void {
   const stateVersion = nextStateVersion(core, current)
@@ -127,15 +126,13 @@ function raiseStateVersion(core: Core, current: Configuration): void {
 }
 
 /**
- * Drops a change whose node has fallen silent: that node may be stopped, or the message that it gave up is lost. The
- * change would block every other one for as long as a learner doesn't catch up. If the node is still there it is told
- * to ask again, as after a change of leader.
+ * Drops a change whose node has fallen silent: that node may be stopped, or the message that it gave up is lost. The change would block
+ * every other one for as long as a learner doesn't catch up. If the node is still there it is asked to retry, as after a change of leader.
  */
 function forsakeChange(core: Core): void {
   const { state, options } = core
   const { change } = state
-  // Changes that this node's own clients asked for end by their deadlines. After a stall of this node nobody can have
-  // been heard.
+  // Changes that this node's own clients asked for end by their deadlines. After this node has stalled, a peer's silence proves nothing.
   if (change === null || change.origin === null || change.phase === 'voting') return
   const silentMs = state.now - Math.max(change.askedAt, state.quorumCheckSince)
   if (silentMs < FORSAKEN_TIMEOUTS * options.electionTimeoutMs) return
@@ -149,7 +146,7 @@ function changeTo(members: readonly Member[]): Change {
   return { ...nobody, asked, force: false, phase: 'waiting', wanted: [], catchUps: [] }
 }
 
-/** Runs when a leader's heartbeat goes out: whoever asked for the change hears how far the learners are. */
+/** Runs when a leader's heartbeat goes out: reports the learners' progress to the node that requested the change. */
 export function reportCatchUp(core: Core): void {
   const { change, progress, log } = core.state
   if (change === null) return
@@ -189,7 +186,7 @@ function startChange(core: Core, change: Change, current: Configuration): void {
   appendConfiguration(core, withLearners)
 }
 
-/** Why a configuration on the way to `wanted` may fit no message; null if all do, or none is larger than the present one. */
+/** Why a configuration on the way to `wanted` might not fit in a message; null if all fit, or none is larger than the current one. */
 function sizeProblem(core: Core, current: Configuration, wanted: readonly Member[]): string | null {
   const { entryBytes = Number.POSITIVE_INFINITY } = core.options
   const steps = [withNewLearners(current, wanted, core.state.log.lastIndex + 1), stepTo(core, current, wanted)]
@@ -255,7 +252,7 @@ function finishChange(core: Core, change: Change): void {
   answerChange(core, change, { type: 'done', id: change.id, ...held })
 }
 
-/** Whether a majority of the future voters was heard within an election timeout. Those that are only joining count as heard. */
+/** Whether a majority of the future voters was heard from within an election timeout. Those that are only joining count as reachable. */
 function hasReachableQuorum(core: Core, { wanted, force }: Change, current: Configuration): boolean {
   if (force) return true
   const { state, options } = core

@@ -8,7 +8,7 @@ import type { Configuration, LogEntry, LogIndex, NodeId, ProposedType, SnapshotM
 export interface PreVote {
   readonly type: 'preVote'
   readonly term: Term
-  /** Tells one attempt from the next, so that a late grant does not count (H12). */
+  /** Distinguishes one attempt from the next, so that a late grant does not count (H12). */
   readonly round: number
   readonly lastLogIndex: LogIndex
   readonly lastLogTerm: Term
@@ -28,7 +28,7 @@ export interface RequestVote {
   readonly term: Term
   readonly lastLogIndex: LogIndex
   readonly lastLogTerm: Term
-  /** The leader asked for this election by TimeoutNow: a voter that still hears it answers all the same (thesis §4.2.3). */
+  /** The leader asked for this election by TimeoutNow: a voter that still hears from that leader answers anyway (thesis §4.2.3). */
   readonly leadershipTransfer: boolean
 }
 
@@ -50,8 +50,8 @@ export interface AppendEntries {
   readonly type: 'appendEntries'
   readonly term: Term
   /**
-   * With `term` it names the replication session; the receiver only echoes it. The index of the entry that added the
-   * receiver, or a number above every index once the receiver has denied what it acknowledged.
+   * Together with `term`, identifies the replication session; the receiver only echoes it. The index of the entry that added the receiver,
+   * or a number above every index once the receiver has denied what it acknowledged.
    */
   readonly addedAt: LogIndex
   readonly prevLogIndex: LogIndex
@@ -61,8 +61,8 @@ export interface AppendEntries {
 }
 
 /**
- * How far the log of a follower agrees with that of the leader, after an AppendEntries. The leader moves `matchIndex` by it, or goes
- * back.
+ * How far the log of a follower agrees with that of the leader, after an AppendEntries. The leader uses it to advance `matchIndex` or to
+ * backtrack.
  */
 export interface AppendEntriesResponse {
   readonly type: 'appendEntriesResponse'
@@ -70,7 +70,7 @@ export interface AppendEntriesResponse {
   readonly addedAt: LogIndex
   /** `busy`: the receiver took nothing and says nothing about its log, because it is over its limits or installs a snapshot. */
   readonly outcome: 'success' | 'mismatch' | 'busy'
-  /** `success`: the last index verified in that very message, durable. `mismatch`, `busy`: the `prevLogIndex` asked. */
+  /** `success`: the last index verified in that message, durable. `mismatch`, `busy`: the `prevLogIndex` asked. */
   readonly index: LogIndex
   /** `mismatch`: the largest index of the receiver, at or below `prevLogIndex`, whose term is at most `prevLogTerm`. */
   readonly hintIndex: LogIndex
@@ -95,9 +95,9 @@ export interface Heartbeat {
   readonly sentMs: number
   /** The newest `sentMs` that the leader got from this follower, by the follower's own clock; -1 for none. */
   readonly echoMs: number
-  /** `boot` of the answer that `echoMs` came with; 0 for none. A restarted clock starts anew. */
+  /** `boot` of the answer that `echoMs` came with; 0 for none. A restarted clock starts over. */
   readonly echoBoot: number
-  /** How long ago a quorum surely followed the leader, ms, finite, not negative, may have fractions. */
+  /** How long ago a quorum was last known to follow the leader, ms, finite, not negative, may have fractions. */
   readonly quorumAgeMs: number
   /** The leader asks for a promise to elect nobody else for that long, ms, may have fractions; 0 for none. */
   readonly leaseMs: number
@@ -129,13 +129,13 @@ export interface InstallSnapshot {
   readonly type: 'installSnapshot'
   readonly term: Term
   readonly addedAt: LogIndex
-  /** Rises with each transfer of the leader; with `term`, which has one leader, it names the transfer (H56). */
+  /** Rises with each transfer of the leader; with `term`, which has one leader, it identifies the transfer (H56). */
   readonly transfer: number
-  /** Of the snapshot that the chunk was read from. */
+  /** The meta of the snapshot that the chunk was read from. */
   readonly meta: SnapshotMeta
   /** SHA-256 of the whole content. */
   readonly digest: Uint8Array
-  /** Of the whole content. */
+  /** Size of the whole content. */
   readonly sizeBytes: number
   readonly offset: number
   readonly chunk: Uint8Array
@@ -162,7 +162,7 @@ export interface InstallSnapshotResponse {
 /** Commands that a node forwards to the leader of `term`. */
 export interface ProposeRequest {
   readonly type: 'proposeRequest'
-  /** Of the leader that it is meant for; a node that doesn't remember leading that term is silent. */
+  /** The term of the leader that it is meant for; a node that doesn't remember leading that term doesn't answer. */
   readonly term: Term
   /** Boot number of the origin: answers to an earlier boot are ignored. */
   readonly boot: number
@@ -173,22 +173,22 @@ export interface ProposeRequest {
   readonly commands: readonly Uint8Array[]
 }
 
-/** `transferring`: the leader is handing over, see TimeoutNow. `tooLarge`: no message to some member may carry it. */
+/** `transferring`: the leader is handing over, see TimeoutNow. `tooLarge`: it is too large for a message to some member. */
 export type ProposeRefusal = 'notLeader' | 'overloaded' | 'reordered' | 'transferring' | 'tooLarge'
 
 /**
- * Goes ahead of a ProposeRequest whose client is being traced, so that what the leader does for it joins that trace. The node takes it,
- * not its core. Nodes that don't know this message get none; one that is lost costs the leader's part of the trace.
+ * Precedes a ProposeRequest whose client is being traced, so that what the leader does for it joins that trace. The node handles it, not
+ * its core. Nodes that don't know this message get none; one that is lost costs the leader's part of the trace.
  */
 export interface TraceContext {
   readonly type: 'traceContext'
   readonly term: Term
   readonly boot: number
-  /** Of the ProposeRequest. */
+  /** The number of the ProposeRequest. */
   readonly number: number
   /** Which of its commands is the first of the client's, from 0. */
   readonly position: number
-  /** The span that the leader's are below, as a W3C `traceparent`. */
+  /** The parent of the leader's spans, as a W3C `traceparent`. */
   readonly parent: string
 }
 
@@ -199,7 +199,7 @@ export interface ProposeResponse {
   readonly boot: number
   readonly number: number
   readonly refusal: ProposeRefusal | null
-  /** Of the first command; 0 when refused. */
+  /** Index of the first command; 0 when refused. */
   readonly firstIndex: LogIndex
   /** Term of the entries; 0 when refused. */
   readonly entryTerm: Term
@@ -267,7 +267,7 @@ export interface DigestRequest {
   readonly type: 'digestRequest'
   readonly term: Term
   readonly index: LogIndex
-  /** Where a majority had another state than the receiver; 0 for nowhere. */
+  /** The index at which a majority had a different state from the receiver; 0 if none. */
   readonly outvotedAt: LogIndex
 }
 
@@ -279,7 +279,7 @@ export interface DigestResponse {
   readonly digest: string
 }
 
-/** A node forwards a change of the membership to the leader of `term`, again and again until it is answered. */
+/** A node forwards a membership change to the leader of `term`, repeatedly until it is answered. */
 export interface MembershipRequest {
   readonly type: 'membershipRequest'
   readonly term: Term
@@ -291,7 +291,7 @@ export interface MembershipRequest {
   readonly force: boolean
 }
 
-/** Why a change of the membership was not begun; `invalid` comes with a problem in words. */
+/** Why a membership change was not started; `invalid` comes with a description of the problem. */
 export type ChangeRefusal = 'notLeader' | 'pending' | 'transferring' | 'invalid'
 
 /**
@@ -301,26 +301,26 @@ export type ChangeRefusal = 'notLeader' | 'pending' | 'transferring' | 'invalid'
  */
 export type ChangeEndReason = 'unreachable' | 'tooSlow' | 'noQuorum' | 'cancelled' | 'steppedDown'
 
-/** What became of a change that was forwarded to the leader. There may be many with `progress` before the last one. */
+/** The outcome of a change that was forwarded to the leader. There may be many with `progress` before the last one. */
 export interface MembershipResponse {
   readonly type: 'membershipResponse'
   readonly term: Term
   readonly boot: number
   readonly number: number
-  /** `progress`: how far `member` is. `done`: the change is made, see `configuration`. The others say why it isn't. */
+  /** `progress`: how far `member` has caught up. `done`: the change is made, see `configuration`. The others say why it isn't. */
   readonly outcome: 'progress' | 'done' | ChangeRefusal | ChangeEndReason
-  /** `invalid`: what is wrong, in words; else empty. */
+  /** `invalid`: a description of the problem; otherwise empty. */
   readonly problem: string
   /**
-   * `progress`: the learner that it is about. After an end because of a learner: that learner. `notLeader`, to a node that is no
-   * member: who leads, if it is known and this release tells it. Else empty.
+   * `progress`: the learner that it is about. After an end because of a learner: that learner. `notLeader`, to a node that isn't a member:
+   * the leader, if it is known and this release reports it. Else empty.
    */
   readonly member: NodeId
-  /** Of the configuration, or how far `member` is. */
+  /** The index of the configuration, or how far `member` has caught up. */
   readonly index: LogIndex
-  /** `progress`: of the leader's log. */
+  /** `progress`: the last index of the leader's log. */
   readonly lastIndex: LogIndex
-  /** `done`: what was committed. `notLeader`, to a node that is no member: where the members are. Else null. */
+  /** `done`: what was committed. `notLeader`, to a node that isn't a member: where the members are. Else null. */
   readonly configuration: Configuration | null
 }
 
@@ -328,7 +328,7 @@ export interface MembershipResponse {
 export interface UnansweredForward {
   readonly type: 'unansweredForward'
   readonly term: Term
-  /** Of the commands of that forward. */
+  /** Size of the commands in that forward. */
   readonly sizeBytes: number
 }
 

@@ -1,7 +1,7 @@
-// A disk that went back in time has forgotten votes and acknowledgements, and its node can't know. Three rules let the
-// others make up for one such disk (H131). With whole disks they change the outcome of no election and no commit:
+// A disk that was rolled back has forgotten votes and acknowledgements, and its node can't know. Three rules let the others make up for one
+// such disk (H131). With intact disks they change the outcome of no election and no commit:
 // 1. Nobody is elected without what is known to be committed.
-// 2. An acknowledgement that was forgotten counts no more.
+// 2. An acknowledgement that was forgotten no longer counts.
 // 3. A node that knows the leader of a term gives no other vote in it.
 import type { Core } from './core.js'
 import { forgetAnswers } from './forward-origins.js'
@@ -20,11 +20,11 @@ export function noteKnownCommit({ state }: Core, leader: NodeId, message: Append
     state.knownCommitIndex = message.leaderCommit
     state.knownCommitFrom = leader
   }
-  // The index alone would let a log win that is long enough because of entries that a deposed leader left in it.
+  // The index alone would let a log win if it is long enough only because of entries that a deposed leader left in it.
   state.knownCommitTerm = Math.max(state.knownCommitTerm, committedTerm(message))
 }
 
-/** The latest term of which the message shows that an entry is committed; 0 for none. */
+/** The latest term in which the message shows an entry to be committed; 0 for none. */
 function committedTerm(message: AppendEntries | Heartbeat): Term {
   // A leader echoes clocks only once an entry of its own term is committed.
   if (message.type === 'heartbeat' && message.echoMs >= 0) return message.term
@@ -53,7 +53,7 @@ export function deniesMatch({ state, rules }: Core, peer: NodeId, answer: Heartb
   return rules.isMatchDenied(answer.index, progress.matchIndex) && isSameStore(state, peer, progress)
 }
 
-/** Another store than the one that acknowledged is a lost disk, which is never repaired in place (H19). */
+/** A store other than the one that acknowledged means a lost disk, which is never repaired in place (H19). */
 function isSameStore({ stores }: CoreView, peer: NodeId, { storeId }: Progress): boolean {
   return stores.get(peer) === storeId
 }
@@ -74,7 +74,7 @@ export function forgetMatch(core: Core, progress: Progress): void {
   needSnapshot(progress, state.log.baseIndex)
 }
 
-/** Only a refusal of entries proves a loss, and tells its extent. */
+/** Only a refusal of entries proves a loss, and shows its extent. */
 export function noteRefusal(core: Core, peer: NodeId, progress: Progress, { askedIndex, heldIndex }: Refusal): void {
   // No heartbeat names an entry that is compacted, so a peer that was down for long has had nothing to deny.
   const isLaterThanMatch = progress.state === 'snapshot' && askedIndex > progress.lastIndexAtMatch

@@ -1,6 +1,6 @@
-// What one event, or a batch of them, asks the driver to do. Durability is a field name: what stands in
-// `messagesAfterPersist` leaves only when this Output's `append` and `hardState` *and every write handed out before*
-// are durable (H111). This file holds the merge rule of each field, and nothing else decides how two Outputs become one.
+// What one event, or a batch of them, asks the driver to do. Durability is a field name: messages in `messagesAfterPersist` are sent only
+// when this Output's `append` and `hardState` *and every write handed out before* are durable (H111). This file has the merge rule for each
+// field; no other code merges Outputs.
 import { assert } from './assert.js'
 import type {
   AppendRange,
@@ -21,12 +21,12 @@ export interface Append {
   readonly epoch: number
 }
 
-/** What became of a propose event, or of a forward of this node (by its `number`). */
+/** The outcome of a propose event, or of a forward of this node (by its `number`). */
 export type ProposeResult =
   | { readonly type: 'appended'; readonly id: number; readonly firstIndex: LogIndex; readonly term: Term }
   | { readonly type: 'forwarded'; readonly id: number; readonly number: number; readonly term: Term }
   | { readonly type: 'noLeader'; readonly id: number }
-  /** Not taken while leadership is being handed over, or the cluster founded: propose again when that has ended. */
+  /** Not accepted while leadership is being handed over, or the cluster is being created: propose again when that has ended. */
   | { readonly type: 'transferring'; readonly id: number }
   | { readonly type: 'accepted'; readonly number: number; readonly firstIndex: LogIndex; readonly term: Term }
   | { readonly type: 'refused'; readonly number: number; readonly refusal: ProposeRefusal }
@@ -45,10 +45,10 @@ export type ReadOutcome =
 /** Why a transfer was not begun. */
 export type TransferRefusal = 'notLeader' | 'transferring' | 'self' | 'notVoter' | 'onlyVoter' | 'nobodyHeard'
 
-/** `steppedDown`: this node no longer leads, as was wanted if the target does. After the others it goes on leading. */
+/** `steppedDown`: this node no longer leads, as was wanted if the target does. With any other reason, it remains the leader. */
 export type TransferEndReason = 'steppedDown' | 'timeout' | 'unreachable' | 'notVoter'
 
-/** What became of a transfer event. `ended` follows `begun`, once; `wasTold`: a TimeoutNow left, the target may still win. */
+/** The outcome of a transfer event. `ended` follows `begun`, once; `wasTold`: a TimeoutNow was sent, so the target may still win. */
 export type TransferOutcome =
   | { readonly type: 'refused'; readonly id: number; readonly reason: TransferRefusal }
   | { readonly type: 'begun'; readonly id: number; readonly to: NodeId }
@@ -68,7 +68,7 @@ export interface SendSnapshot {
   readonly transfer: number
 }
 
-/** A peer's answer about a transfer that is under way. */
+/** A peer's answer about a transfer that is in progress. */
 export interface SnapshotAnswer extends Pick<InstallSnapshotResponse, 'transfer' | 'outcome' | 'offset'> {
   readonly from: NodeId
 }
@@ -80,13 +80,12 @@ export interface ReceivedChunk {
 }
 
 /**
- * `install`: commit the snapshot to the store, reset the log to it, restore the state machine, then send
- * `snapshotInstalled`. `discard`: the log already holds what it holds. `keep`: nothing can be decided now; the leader
- * sends it again.
+ * `install`: commit the snapshot to the store, reset the log to it, restore the state machine, then send `snapshotInstalled`. `discard`:
+ * the log already contains everything that it covers. `keep`: nothing can be decided now; the leader sends it again.
  */
 export type SnapshotDecision = 'install' | 'discard' | 'keep'
 
-/** What became of a changeMembership event of this node, wherever its leader is. */
+/** The outcome of a changeMembership event of this node, wherever its leader is. */
 export type ChangeOutcome =
   | { readonly type: 'refused'; readonly id: number; readonly reason: ChangeRefusal; readonly problem: string }
   | {
@@ -118,7 +117,7 @@ export interface RoleChange {
   readonly role: Role
   readonly previous: Role
   readonly term: Term
-  /** In words, for logs. */
+  /** A description, for logs. */
   readonly reason: string
 }
 
@@ -127,9 +126,9 @@ export class Output {
   hardState: HardState | undefined
   /** The longest lease promise of this node, ms, to be stored with its identity; comes back in PersistedEvent. */
   leasePromiseMs: number | undefined
-  /** May leave at once, in this order. */
+  /** May be sent immediately, in this order. */
   readonly messages: Envelope[] = []
-  /** Leave, in this order, when everything handed out so far is durable. */
+  /** Sent in this order, when everything handed out so far is durable. */
   readonly messagesAfterPersist: Envelope[] = []
   /** Entries up to here are committed; applying them waits for their own durability. */
   commitIndex: LogIndex | undefined
@@ -155,20 +154,20 @@ export class Output {
   repairs: Repair[] | undefined
   /** The configuration that came into force, with the index of its entry; a truncation brings an earlier one back. */
   configuration: { readonly index: LogIndex; readonly configuration: Configuration } | undefined
-  /** The cluster that this node founded now has its first members: the founding is over, and proposals are taken. */
+  /** The cluster that this node created now has its initial members: bootstrap is over, and proposals are accepted. */
   isFounded: boolean = false
   /** The leader as this node now knows it; undefined when that did not change. */
   leader: { readonly id: NodeId | null; readonly term: Term } | undefined
   /** By how much log time jumped to catch up with the wall clock of this leader, ms. */
   logTimeJumpMs: number | undefined
-  /** A tick is due at the latest at this time, ms of the event's clock. */
+  /** A tick is due by this time at the latest, ms of the event's clock. */
   deadline: number = Number.POSITIVE_INFINITY
   /**
    * Set by an event that changed term or role or truncated. Nothing merges across it: `step` gave that event an Output of
    * its own, and the driver hands it out before the next event.
    */
   endsBatch: boolean = false
-  /** Where in `messages` the last range and the heartbeat of each peer stand. */
+  /** The positions in `messages` of each peer's last range and heartbeat. */
   #lastRanges: Map<NodeId, number> | undefined
   #heartbeats: Map<NodeId, number> | undefined
 

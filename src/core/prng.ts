@@ -1,5 +1,5 @@
-// The core's only source of chance: a 32-bit generator (mulberry32) whose whole state is one number, so that a run can
-// be cloned and replayed. Never used for secrets.
+// The core's only source of randomness: a 32-bit generator (mulberry32) whose whole state is one number, so that a run can be cloned and
+// replayed. Never used for secrets.
 
 /** Advances `holder.prng` and returns a number in [0, 1). */
 export function nextRandom(holder: { prng: number }): number {

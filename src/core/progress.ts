@@ -5,7 +5,7 @@
 import { assert } from './assert.js'
 import type { LogIndex } from './types.js'
 
-/** Entries that a peer had acknowledged and then lacked: its disk went back in time. Never changed, only replaced. */
+/** Entries that a peer had acknowledged and then lacked: its disk was rolled back. Never changed, only replaced. */
 export interface LostEntries {
   /** The loss begins here, or earlier if the old log ends with entries that were replaced since. */
   readonly firstIndex: LogIndex
@@ -14,7 +14,7 @@ export interface LostEntries {
   readonly isRepaired: boolean
 }
 
-/** Asked about `askedIndex`, a peer said that its log meets the leader's at `heldIndex` at best. */
+/** Asked about `askedIndex`, a peer said that its log matches the leader's up to `heldIndex` at most. */
 export interface Refusal {
   readonly askedIndex: LogIndex
   readonly heldIndex: LogIndex
@@ -28,7 +28,7 @@ export interface Progress {
   matchIndex: LogIndex
   /** Index of the entry that added the peer. */
   readonly addedAt: LogIndex
-  /** Names the replication session together with the term. It is `addedAt` until the peer denies what it acknowledged. */
+  /** Identifies the replication session together with the term. It is `addedAt` until the peer denies what it acknowledged. */
   session: number
   /** Where the leader's log ended when matchIndex last rose: any question about a later index was asked after that. */
   lastIndexAtMatch: LogIndex
@@ -40,9 +40,9 @@ export interface Progress {
   readonly inflight: LogIndex[]
   /** When the peer last answered `busy`, ms: the window is one range after that, and doubles with each heartbeat interval. */
   busyAt: number
-  /** `snapshot`: number of the transfer under way; 0 for none. */
+  /** `snapshot`: number of the transfer in progress; 0 for none. */
   transfer: number
-  /** Of a transfer under way: its snapshot ends here or later, so the peer will need the entries after it. */
+  /** For a transfer in progress: its snapshot ends here or later, so the peer will need the entries after it. */
   transferIndex: LogIndex
   /** `snapshot`: no transfer begins before this time, ms (H57). */
   transferAt: number
@@ -50,13 +50,13 @@ export interface Progress {
   transferPauseMs: number
   /** `probe`: an append was sent and not answered yet. */
   probeSent: boolean
-  /** Since when an acknowledgement is awaited, ms: after a heartbeat interval something may be lost. */
+  /** When the wait for an acknowledgement began, ms: after a heartbeat interval something may be lost. */
   waitingSince: number
   /** Since when it has answered heartbeats and acknowledged none of the entries that it lacks, ms; else null. */
   stuckSince: number | null
-  /** When entries were last found lost on their way to it since then, ms; null if none were. */
+  /** When entries were last found to be lost on their way to it since then, ms; null if none were. */
   lostAt: number | null
-  /** When the peer was last heard in this term, ms; null for never. */
+  /** When the peer was last heard from in this term, ms; null if never. */
   contactAt: number | null
   /** Newest time at which we sent something that the peer answered in this term. */
   confirmedAt: number
@@ -67,17 +67,20 @@ export interface Progress {
   /** Newest `sentMs` that came from the peer, and from which of its boots; -1 and 0 for none. */
   peerSentMs: number
   peerBoot: number
-  /** The store id that the peer had when it first acknowledged something; undefined before that, and if it told none. */
+  /** The store id that the peer had when it first acknowledged something; undefined before that, and if it reported none. */
   storeId: string | undefined
   /** The peer waits to learn that this index is committed: a forward or a read of its own depends on it. */
   awaitsCommit: LogIndex
-  /** The highest commit index that the peer was told and can use. */
+  /** The highest commit index that was sent to the peer and that it can use. */
   toldCommit: LogIndex
   /** The newest version of the state machine that the peer can apply; 0 while it has not said so. */
   stateVersion: number
 }
 
-/** When the leader last heard from the peer, ms; `quorumCheckSince` if that is later: it began or woke from a stall then. */
+/**
+ * When the leader last heard from the peer, ms; `quorumCheckSince` if that is later: the time at which it became leader or recovered from a
+ * stall.
+ */
 export function heardAt(
   state: { readonly quorumCheckSince: number },
   progress: Pick<Progress, 'contactAt'> | undefined,
@@ -144,7 +147,7 @@ export function restartProbe(progress: Progress): void {
 }
 
 interface WindowOptions {
-  /** Ranges in flight at most. */
+  /** Maximum number of ranges in flight. */
   readonly inflightMessages: number
   readonly heartbeatIntervalMs: number
 }
@@ -157,7 +160,7 @@ export function maySend(progress: Progress, now: number, options: WindowOptions)
   return progress.inflight.length < Math.min(2 ** intervals, options.inflightMessages)
 }
 
-/** A range up to `last` was put out; `joined` when it became part of the range before. */
+/** A range up to `last` was sent; `joined` when it became part of the range before. */
 export function sentRange(progress: Progress, last: LogIndex, joined: boolean): void {
   assert(last >= progress.nextIndex, 'range up to % begins at %', last, progress.nextIndex)
   if (progress.state === 'probe') {
@@ -170,9 +173,9 @@ export function sentRange(progress: Progress, last: LogIndex, joined: boolean): 
 }
 
 /**
- * The peer holds everything up to `index`, durably. Returns whether that is news. In `probe` an answer that reaches
- * matchIndex proves that the logs meet there; an older one proves nothing about what is in flight. In `snapshot` the
- * caller checks whether the log still holds what comes next.
+ * The peer holds everything up to `index`, durably. Returns whether that is new information. In `probe` an answer that reaches matchIndex
+ * proves that the logs match there; an older one proves nothing about what is in flight. In `snapshot` the caller checks whether the log
+ * still holds what comes next.
  */
 export function acknowledge(progress: Progress, index: LogIndex): boolean {
   if (index < progress.matchIndex) return false

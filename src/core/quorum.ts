@@ -3,7 +3,7 @@
 import { assert } from './assert.js'
 import type { Configuration, NodeId } from './types.js'
 
-/** The voters whose majority decides. During a change of the membership the majorities of both lists must agree. */
+/** The voters whose majority decides. During a membership change the majorities of both lists must agree. */
 export interface Quorum {
   readonly incoming: readonly NodeId[]
   /** Not empty while the cluster is in joint consensus: both majorities must agree. */

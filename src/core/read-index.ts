@@ -11,7 +11,7 @@ import type { CoreState, CoreView, PendingRead } from './state.js'
 import { quorumConfirmedAt } from './timers.js'
 import type { LogIndex, NodeId } from './types.js'
 
-/** Most reads that wait at once; any others are told to try again. */
+/** Maximum number of pending reads; any others are asked to retry. */
 export const MAX_PENDING_READS = 16_384
 
 /** A read of this node: on the leader it waits for a round, unless it has a lease; on a follower the leader is asked. */
@@ -63,13 +63,13 @@ export function handleReadIndexResponse(core: Core, message: ReadIndexResponse):
 }
 
 /**
- * Leader only: gives the waiting reads a round, unless one is under way: then they wait for its end or the next
- * heartbeat. A read never joins a round that was already sent, which would be stale on asymmetric links (H121).
+ * Leader only: gives the waiting reads a round, unless one is in progress: then they wait for its end or the next heartbeat. A read never
+ * joins a round that was already sent, which would be stale on asymmetric links (H121).
  */
 export function startRound(core: Core): void {
   const { state, options } = core
   if (state.reads.length === 0 || state.reads[0]?.round !== null) return
-  // Before an entry of its own term is committed, a leader doesn't know how much is (H63).
+  // Until an entry of its own term is committed, a leader doesn't know how much is (H63).
   if (state.commitIndex < state.termFirstIndex) return
   numberWaitingReads(state)
   if (isSoleVoter(state.quorum, options.id)) finishConfirmedReads(core)
@@ -124,8 +124,8 @@ export function observeFreshness(state: CoreState, at: number, commitIndex: LogI
 }
 
 /**
- * This leader steps down, and what it has committed is as fresh as its last sure contact with a quorum: until then nobody
- * else can have committed anything. Called while it still knows its peers.
+ * This leader steps down, and what it has committed is as fresh as its last confirmed contact with a quorum: until then nobody else can
+ * have committed anything. Called while it still knows its peers.
  */
 export function keepLeaderFreshness(core: Core): void {
   const { state } = core
@@ -148,7 +148,7 @@ export function settleFreshness(state: CoreState): void {
   state.freshPending = null
 }
 
-/** A leader knows what was committed when a quorum last surely followed it, once an entry of its own term is committed. */
+/** A leader knows what was committed when a quorum last confirmed it, once an entry of its own term is committed. */
 function leaderFreshness(state: CoreView, now: number): number {
   if (state.lastApplied < state.commitIndex || state.commitIndex < state.termFirstIndex) return Number.POSITIVE_INFINITY
   return (

@@ -1,5 +1,5 @@
-// New timings and bounds for a running core; the membership stays as it is. Timers begin again, so that nobody is
-// judged by the new timings for a silence that the old ones allowed.
+// New timings and bounds for a running core; the membership stays as it is. Timers restart, so that nobody is judged by the new timings for
+// a silence that the old ones allowed.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import type { ReconfigureEvent } from './event.js'

@@ -1,5 +1,5 @@
-// How many voters hold an entry durably, as far as the leader knows. The question changes nothing and nobody keeps it,
-// so it may be lost and asked again at will.
+// How many voters hold an entry durably, as far as the leader knows. The question changes nothing and nobody keeps it, so it may be lost
+// and asked again freely.
 import type { Core } from './core.js'
 import type { ReplicasRequest, ReplicasResponse } from './messages.js'
 import { send } from './send.js'

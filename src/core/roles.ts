@@ -15,7 +15,7 @@ import { resetElectionTimer } from './timers.js'
 import { endTransfer } from './transfer.js'
 import type { NodeId, Role, Term } from './types.js'
 
-/** A higher term was seen, a leader of this term was heard, or the quorum was lost. The vote survives within a term (H2). */
+/** A higher term was seen, a leader of this term was heard from, or the quorum was lost. The vote survives within a term (H2). */
 export function becomeFollower(core: Core, term: Term, reason: string): void {
   const { state } = core
   assert(term >= state.currentTerm, 'term % is not behind %', term, state.currentTerm)
@@ -76,7 +76,7 @@ export function becomeLeader(core: Core): void {
   broadcastAppends(core)
 }
 
-/** Notes the leader that this node follows, and tells the driver when it is another one than before. */
+/** Notes the leader that this node follows, and notifies the driver when it changes. */
 export function setLeader(core: Core, leaderId: NodeId | null): void {
   const { state, output } = core
   if (state.leaderId === leaderId) return

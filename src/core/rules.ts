@@ -1,5 +1,5 @@
-// The decisions of figure 2, one function each, in one table: this is the page to check against the paper. They are
-// pure. A harness replaces one of them to prove that it would notice; nothing else ever does.
+// The decisions of figure 2, one function each, in one table: this is the file to check against the paper. They are pure. A harness
+// replaces one of them to prove that it would notice; nothing else ever does.
 import { hasEntry, lastTerm, type LogTrail, termAt } from './log-trail.js'
 import { hasQuorum, type Quorum, quorumValue } from './quorum.js'
 import type { LogEntry, LogIndex, NodeId, SnapshotMeta, Term } from './types.js'
@@ -26,9 +26,9 @@ export interface Rules {
   hasVoteFor(votedFor: NodeId | null, candidate: NodeId): boolean
   /** §5.2: an election is won with the votes of a majority; other nodes are ignored (H4, H31). */
   hasWon(quorum: Quorum, votes: ReadonlySet<NodeId>): boolean
-  /** §5.3: where the entries first differ from the log or go beyond it, as a position in `entries`; -1 where they don't. */
+  /** §5.3: where the entries first differ from the log or go beyond it, as a position in `entries`; -1 if they don't. */
   firstNewEntry(entries: readonly LogEntry[], log: LogTrail): number
-  /** §5.3: a follower commits no further than what this very message verified (H23). */
+  /** §5.3: a follower commits no further than what this message verified (H23). */
   followerCommit(leaderCommit: LogIndex, lastVerified: LogIndex): LogIndex
   /** §5.3: the largest index that a majority holds, by the matchIndex of each (H31, H32). */
   replicatedIndex(quorum: Quorum, matchIndexOf: (id: NodeId) => LogIndex): LogIndex
@@ -36,7 +36,7 @@ export interface Rules {
   countsForCommit(entryTerm: Term, currentTerm: Term): boolean
   /** §5.3: what a follower acknowledges: the last entry of the message, never the last one that it holds (H25). */
   acknowledgedIndex(prevLogIndex: LogIndex, entries: readonly LogEntry[]): LogIndex
-  /** Thesis §4.2.3: a node that heard its leader within the shortest election timeout helps nobody replace it. */
+  /** Thesis §4.2.3: a node that heard from its leader within the minimum election timeout won't help replace it. */
   isSticky(sinceLeaderContactMs: number, electionTimeoutMs: number): boolean
   /** Thesis §4.2.3: whether a voter answers in spite of that: only when its leader asked for the election itself. */
   overrulesStickiness(leadershipTransfer: boolean): boolean
@@ -66,36 +66,36 @@ export interface Rules {
   mayChangeMembers(commitIndex: LogIndex, termFirstIndex: LogIndex): boolean
   /** §6: the next configuration waits until the one in force is committed (H40, H42). */
   isConfigurationCommitted(configurationIndex: LogIndex, commitIndex: LogIndex): boolean
-  /** §6, thesis §4.1: majorities of two configurations meet by themselves only where at most one voter differs. */
+  /** §6, thesis §4.1: majorities of two configurations are guaranteed to overlap only if at most one voter differs. */
   needsJointConsensus(votersThatDiffer: number): boolean
   /** Thesis §4.2.1: a learner may vote when its last round of catching up took less than an election timeout (H46). */
   isFastEnough(roundMs: number, electionTimeoutMs: number): boolean
-  /** §7: a snapshot is not installed if the log already holds what it holds, or the entries after it would be lost (H54). */
+  /** §7: a snapshot is not installed if the log already contains everything that it covers, or the entries after it would be lost (H54). */
   holdsSnapshot(snapshot: SnapshotMeta, log: LogTrail, commitIndex: LogIndex): boolean
   /** §6: a leader whose committed configuration leaves it out of the voters steps down. */
   mustDepart(isVoter: boolean): boolean
   /** A configuration that names the node with another store means the node before its disk was lost (H19). */
   isOwnStore(expected: string, own: string): boolean
-  /** Thesis §6.4.1: a voter that promised a leader a lease helps nobody replace it before the promise is over (H117). */
+  /** Thesis §6.4.1: a voter that promised a leader a lease won't help replace it before the promise is over (H117). */
   isPromiseKept(now: number, promisedUntil: number): boolean
   /** A promise is made only when the store already holds one as long: otherwise a restart would forget it (H69). */
   isPromiseDurable(leaseMs: number, durableMs: number): boolean
   /** Thesis §6.4.1: a lease counts from when the leader sent what was answered, never from when the answer came (H68). */
   leaseBegins(sentMs: number, receivedMs: number): number
-  /** Whether that gain of the wall clock on the monotonic one means that the machine was suspended, or its clock set (H117). */
+  /** Whether this gain of the wall clock over the monotonic clock means that the machine was suspended, or its clock set (H117). */
   isClockJump(gainedMs: number): boolean
   /** Whether a wall clock that has gone without a jump for so long is worth following: one that jumped may come back (H127). */
   isWallClockTried(steadyMs: number): boolean
   /**
-   * The newest version of the state machine that all members can apply, by what each said, 0 for nothing yet. A quorum is not
+   * The newest version of the state machine that all members can apply, according to their answers; 0 while unknown. A quorum is not
    * enough: the others would have to stop.
    */
   commonStateVersion(versions: readonly number[]): number
-  /** §7: a leader keeps what a peer that it heard within an election timeout still needs. */
+  /** §7: a leader keeps what a peer that it heard from within an election timeout still needs. */
   isWaitedFor(sinceContactMs: number, electionTimeoutMs: number): boolean
 }
 
-/** The rules of Raft as every node follows them. Give a core others only to prove that a test notices a broken rule. */
+/** The rules of Raft that every node follows. Give a core different rules only to prove that a test notices a broken rule. */
 export const RULES: Rules = Object.freeze({
   isUpToDate(candidate: { lastLogIndex: LogIndex; lastLogTerm: Term }, log: LogTrail): boolean {
     const term = lastTerm(log)
@@ -114,7 +114,7 @@ export const RULES: Rules = Object.freeze({
   },
   hasWon: hasQuorum,
   firstNewEntry(entries: readonly LogEntry[], log: LogTrail): number {
-    // What lies below the base is committed and so the same.
+    // Everything below the base is committed, and therefore identical.
     return entries.findIndex((entry) => entry.index > log.baseIndex && termAt(log, entry.index) !== entry.term)
   },
   followerCommit(leaderCommit: LogIndex, lastVerified: LogIndex): LogIndex {

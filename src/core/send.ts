@@ -1,19 +1,19 @@
-// The one place that decides when a message may leave. Vote requests, grants and acknowledgements wait until everything
-// that was handed out is durable. A message that promises nothing may leave at once, but none before the (currentTerm,
-// votedFor) of its term is durable (H1, H26, H111).
+// The one place that decides when a message may be sent. Vote requests, grants and acknowledgements wait until everything that was handed
+// out is durable. A message that promises nothing may be sent immediately, but none before the (currentTerm, votedFor) of its term is
+// durable (H1, H26, H111).
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import type { AppendRange, OutboundMessage } from './messages.js'
 import type { CoreState } from './state.js'
 import type { NodeId } from './types.js'
 
-/** Puts a message into the slot that its promise demands. */
+/** Puts a message into the slot that its promise requires. */
 export function send(core: Core, to: NodeId, message: OutboundMessage): void {
   const slot = maySpeak(core.state) && !isPromise(message) ? 'messages' : 'messagesAfterPersist'
   core.output.push(slot, { to, message })
 }
 
-/** Leader only: a range leaves before its entries are durable here (thesis §10.2.1). Returns whether it joined the one before. */
+/** Leader only: a range is sent before its entries are durable here (thesis §10.2.1). Returns whether it joined the one before. */
 export function sendRange(core: Core, to: NodeId, range: AppendRange): boolean {
   assert(isTermDurable(core.state), 'term % is durable before it is led', range.term)
   return core.output.pushRange(to, range, core.options.appendEntries)
@@ -30,7 +30,7 @@ function maySpeak(state: CoreState): boolean {
   return state.persistedHardState.currentTerm === state.currentTerm && state.votedFor === state.leaderId
 }
 
-/** A candidate that claims an unpersisted log, crashes and returns shorter could win on an old grant: requests wait too. */
+/** A candidate that claims an unpersisted log, crashes and comes back with a shorter log could win on an old grant: requests wait too. */
 function isPromise(message: OutboundMessage): boolean {
   if (message.type === 'appendEntriesResponse') return message.outcome === 'success'
   if (message.type === 'installSnapshotResponse') return message.outcome === 'installed'

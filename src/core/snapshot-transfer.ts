@@ -26,7 +26,7 @@ export function continueSnapshot(core: Core, peer: NodeId, progress: Progress): 
   output.sendSnapshots.push({ to: peer, term, addedAt: progress.session, transfer: progress.transfer })
 }
 
-/** Gives up transfers to silent peers. When one is heard again, another transfer begins, of the snapshot that is newest then. */
+/** Gives up transfers to silent peers. When one responds again, a new transfer begins with the latest snapshot. */
 export function checkTransfersOfSnapshots(core: Core): void {
   const { state, options } = core
   for (const progress of state.progress.values()) {
@@ -43,9 +43,8 @@ export function onSnapshotUnsent(core: Core, { peer, transfer }: SnapshotUnsentE
 }
 
 /**
- * A transfer failed, here or on the peer. The next one begins after an election timeout, and the pause doubles with
- * each failure in a row: if the cause lasts, as a full disk does, the whole snapshot would be sent again and again
- * (H57).
+ * A transfer failed, here or on the peer. The next one begins after an election timeout, and the pause doubles with each failure in a row:
+ * if the cause persists, as with a full disk, the whole snapshot would be sent again and again (H57).
  */
 export function failTransfer(core: Core, progress: Progress): void {
   const { electionTimeoutMs } = core.options

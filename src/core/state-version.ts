@@ -1,16 +1,16 @@
-// Which rules the state machine applies. They change by a configuration entry, so at one index on every node, and snapshots carry
-// them. The leader raises them as soon as every member has said that its program can apply them: a quorum isn't enough, because
-// the others would have to stop. It asks them beside its heartbeats, and only while there is something to raise.
+// Which rules the state machine applies. They change by a configuration entry, so at one index on every node, and snapshots carry them. The
+// leader raises them as soon as every member has said that its program can apply them: a quorum isn't enough, because the others would have
+// to stop. It asks them along with its heartbeats, and only while there is something to raise.
 import { type Core, currentConfiguration } from './core.js'
 import type { StateVersionRequest, StateVersionResponse } from './messages.js'
 import { noteBoot, sessionWith } from './replication.js'
 import { send } from './send.js'
 import type { Configuration, NodeId } from './types.js'
 
-/** What holds where nobody speaks of versions. */
+/** The version in force when no version is declared. */
 const FIRST_STATE_VERSION = 1
 
-/** The newest rules that this node would take part in. */
+/** The newest rules that this node accepts. */
 function ownVersion({ options }: Core): number {
   return options.stateVersion ?? FIRST_STATE_VERSION
 }
@@ -20,7 +20,7 @@ export function stateVersionOf(configuration: Configuration | null): number {
   return configuration?.stateVersion ?? FIRST_STATE_VERSION
 }
 
-/** `next`, under the rules in force or its own, if those are newer: no change of the members takes them back. */
+/** `next`, under the rules in force or its own, if those are newer: no membership change reverts them. */
 export function withStateVersion(next: Configuration, current: Configuration | null): Configuration {
   const version = Math.max(stateVersionOf(next), stateVersionOf(current))
   return version === stateVersionOf(next) ? next : { ...next, stateVersion: version }
@@ -46,7 +46,7 @@ export function handleStateVersionRequest(core: Core, from: NodeId, message: Sta
   send(core, from, { type: 'stateVersionResponse', term, addedAt, boot: options.boot, version: ownVersion(core) })
 }
 
-/** An answer from before the peer's last start may be of another program. */
+/** An answer from before the peer's last start may be from a different program. */
 export function handleStateVersionResponse(core: Core, from: NodeId, message: StateVersionResponse): void {
   const progress = sessionWith(core, from, message)
   if (progress === null) return

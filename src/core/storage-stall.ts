@@ -1,7 +1,6 @@
-// A disk that hangs under a node (H87). A leader with such a disk goes on sending heartbeats, so that nobody replaces
-// it, but applies none of the commands that it takes. So it hands over by itself, by TimeoutNow (thesis §3.10), to a
-// voter that proved to be faster. Each time it waits twice as long, because no leader would stay where every disk is
-// slow (H125). A follower with such a disk doesn't campaign.
+// Handles a disk that hangs (H87). A leader with such a disk keeps sending heartbeats, so nobody replaces it, but applies none of the
+// commands that it accepts. So it hands over on its own, with TimeoutNow (thesis §3.10), to a voter that proved to be faster. Each time it
+// waits twice as long, because otherwise no leader would last when every disk is slow (H125). A follower with such a disk doesn't campaign.
 import type { Core } from './core.js'
 import type { StorageStalledEvent } from './event.js'
 import { heardAt } from './progress.js'
@@ -9,10 +8,10 @@ import { type CoreState, type CoreView, NO_STALL } from './state.js'
 import { beginTransfer, bestOf } from './transfer.js'
 import type { NodeId } from './types.js'
 
-/** The disk is sound when no write was late for that many times the patience. One write in time may be chance. */
+/** The disk counts as healthy once no write has been late for this multiple of the patience. A single write that finishes in time may be luck. */
 const SOUND_AFTER = 10
 
-/** The log write under way takes too long. */
+/** The log write in progress is taking too long. */
 export function onStorageStalled(core: Core, { tookMs, limitMs }: StorageStalledEvent): void {
   const { state } = core
   const { storageStall } = state
@@ -21,7 +20,7 @@ export function onStorageStalled(core: Core, { tookMs, limitMs }: StorageStalled
   checkStorageStall(core)
 }
 
-/** A log write ended. When none was late for a long time the disk is sound, and the next stall counts as the first one. */
+/** A log write ended. When none was late for a long time the disk is healthy, and the next stall counts as the first one. */
 export function noteWriteEnded(state: CoreState): void {
   const { storageStall } = state
   if (storageStall === NO_STALL) return
@@ -48,9 +47,9 @@ export function checkStorageStall(core: Core): void {
 }
 
 /**
- * The voter that could lead in this leader's place while its disk hangs; null for none. This node's vote in the next
- * term would not be durable before the disk answers, so the others must be a quorum without it. Otherwise there would
- * be no leader at all, in place of one that still answers reads.
+ * The voter that could lead in this leader's place while its disk hangs; null for none. This node's vote in the next term would not be
+ * durable before the disk answers, so the others must be a quorum without it. Otherwise there would be no leader at all, instead of one
+ * that still answers reads.
  */
 export function successorOf({ state, options, rules }: SuccessorContext): NodeId | null {
   const heard = [...state.progress].filter(

@@ -1,4 +1,4 @@
-// What replication notes of a peer that acknowledges no entries. `large-messages.ts` decides what follows from it.
+// What replication records about a peer that acknowledges no entries. `large-messages.ts` decides what follows from it.
 import type { Core } from './core.js'
 import type { Progress } from './progress.js'
 

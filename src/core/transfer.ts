@@ -1,6 +1,6 @@
-// Leadership transfer (thesis §3.10), the leader's side: it takes no more proposals, brings the target up to date,
-// tells it to campaign at once, and goes on leading when nothing came of that within an election timeout (H20). Never
-// decides who leads next: the target must still win an election. The target's side is in election.ts.
+// Leadership transfer (thesis §3.10), the leader's side: it stops accepting proposals, brings the target up to date, tells it to campaign
+// at once, and remains the leader if nothing comes of that within an election timeout (H20). Never decides who leads next: the target must
+// still win an election. The target's side is in election.ts.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import { endLease } from './lease.js'
@@ -11,7 +11,7 @@ import { send } from './send.js'
 import type { CoreOptions, CoreView, Transfer } from './state.js'
 import type { NodeId } from './types.js'
 
-/** A client of this node wants another leader: `to`, or the best one for null. The answer comes in `Output.transfers`. */
+/** A client of this node wants to transfer leadership: to `to`, or to the best voter if that is null. The answer comes in `Output.transfers`. */
 export function onTransfer(core: Core, id: number, to: NodeId | null): void {
   const { output } = core
   const target = targetOf(core, to)
@@ -23,8 +23,8 @@ export function onTransfer(core: Core, id: number, to: NodeId | null): void {
 }
 
 /**
- * Leader only: from here on no proposal is taken, until the transfer ends. `id` is 0 if no client asked for it. An `offer`
- * is made once, and may be declined.
+ * Leader only: from here on no proposal is accepted, until the transfer ends. `id` is 0 if no client asked for it. An `offer` is made once,
+ * and may be declined.
  */
 export function beginTransfer(core: Core, id: number, to: NodeId, kind: Transfer['kind'] = 'order'): void {
   const { state, output } = core
@@ -34,7 +34,7 @@ export function beginTransfer(core: Core, id: number, to: NodeId, kind: Transfer
   continueTransfer(core)
 }
 
-/** The target may have caught up, or the last TimeoutNow may be lost: it is told again once in a heartbeat interval. */
+/** The target may have caught up, or the last TimeoutNow may be lost: it is sent again once per heartbeat interval. */
 export function continueTransfer(core: Core): void {
   const { state, options, rules } = core
   const { transfer } = state
@@ -89,7 +89,7 @@ export function onTargetReset(core: Core, peer: NodeId): void {
   if (core.state.transfer?.to === peer) endTransfer(core, 'unreachable')
 }
 
-/** Ends the transfer, if there is one: proposals are taken again, here or by the next leader. */
+/** Ends the transfer, if there is one: proposals are accepted again, here or by the next leader. */
 export function endTransfer(core: Core, reason: TransferEndReason): void {
   const { state, output } = core
   if (state.transfer === null) return
@@ -114,7 +114,7 @@ function targetOf(core: Core, to: NodeId | null): { readonly id: NodeId } | { re
   return best === null ? { refusal: 'nobodyHeard' } : { id: best }
 }
 
-/** The most up-to-date node of those in `others` that were heard within an election timeout; of equals, the one heard last. */
+/** The most up-to-date node of those in `others` that were heard from within an election timeout; on a tie, the one heard from last. */
 export function bestOf(
   { state, options }: { readonly state: CoreView; readonly options: Pick<CoreOptions, 'electionTimeoutMs'> },
   others: readonly NodeId[],

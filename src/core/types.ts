@@ -1,5 +1,5 @@
-// The nouns of the paper as plain data: who is in the cluster, what is durable, what an entry is. Everything above
-// the core re-exports them from here; nothing here has behaviour.
+// The concepts of the paper as plain data: cluster members, durable state and log entries. Everything above the core re-exports them from
+// here; nothing here has behaviour.
 
 /** Name of a node, unique in its cluster: 1 to 64 of `A-Z a-z 0-9 . _ -`. */
 export type NodeId = string
@@ -13,30 +13,33 @@ export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader'
 /** A member of the cluster, as the configuration holds it. */
 export interface Member {
   readonly id: NodeId
-  /** Where peers dial it; a hint, never an identity. */
+  /** The address that peers dial. It is only a hint, never an identity. */
   readonly address: string
   /** Only voters count in majorities; a learner receives the log and serves reads. */
   readonly suffrage: 'voter' | 'learner'
-  /** The application's own facts, replicated with the configuration. At most 1 KiB in all. */
+  /** Application data, replicated with the configuration. At most 1 KiB in total. */
   readonly metadata?: Readonly<Record<string, string>> | undefined
-  /** Set by the library: the store that the member was added with; another one under this id is refused. */
+  /** Set by the library: the store that the member was added with; a different store with this id is refused. */
   readonly storeId?: string | undefined
-  /** Set by the library: index of the entry that added the member. With the term it names a replication session. */
+  /** Set by the library: index of the entry that added the member. Together with the term, it identifies a replication session. */
   readonly addedAt?: LogIndex | undefined
 }
 
-/** A member as an embedder writes it. @defaultValue suffrage: `voter` */
+/** A member as the application specifies it. @defaultValue suffrage: `voter` */
 export type MemberSpec = Pick<Member, 'id' | 'address' | 'metadata'> & {
   readonly suffrage?: Member['suffrage'] | undefined
 }
 
-/** Who votes. While `votersOutgoing` is not empty the cluster is in joint consensus: both majorities must agree (§6). */
+/**
+ * The members of the cluster, and which of them vote. While `votersOutgoing` is not empty the cluster is in joint consensus: both
+ * majorities must agree (§6).
+ */
 export interface Configuration {
   /** All members, learners included. */
   readonly members: readonly Member[]
-  /** The voters that a change under way replaces; empty otherwise. */
+  /** The voters that are being replaced by the change in progress; empty otherwise. */
   readonly votersOutgoing: readonly Member[]
-  /** Version of the rules by which the state machine applies what comes behind this configuration. @defaultValue 1 */
+  /** Version of the rules by which the state machine applies the entries after this configuration. @defaultValue 1 */
   readonly stateVersion?: number | undefined
 }
 
@@ -48,15 +51,15 @@ export interface HardState {
   readonly votedFor: NodeId | null
 }
 
-/** What clients propose: a command for the state machine as it is, or a step of a session (§8). */
+/** What clients propose: a plain state machine command, or a session step (§8). */
 export type ProposedType = 'command' | 'session'
 
-/** One entry of the replicated log. The core looks into the `data` of configurations only. */
+/** One entry of the replicated log. The core inspects `data` only for configuration entries. */
 export interface LogEntry {
   readonly index: LogIndex
   /** The term of the leader that appended it. */
   readonly term: Term
-  /** `noop` is the first entry of each leader, or tests the network with data that means nothing; `configuration` changes the members. */
+  /** `noop` is the first entry of each leader, or carries filler data to test the network; `configuration` changes the members. */
   readonly type: ProposedType | 'noop' | 'configuration'
   /** Leader's wall clock at append in ms since 1970, never decreasing along the log. */
   readonly timestamp: number
@@ -64,16 +67,16 @@ export interface LogEntry {
   readonly data: Uint8Array
 }
 
-/** Position and configuration that a snapshot stands for (§7). */
+/** The log position and configuration that a snapshot represents (§7). */
 export interface SnapshotMeta {
   /** The snapshot holds the effect of every entry up to this one. */
   readonly lastIncludedIndex: LogIndex
   /** The term of that entry. */
   readonly lastIncludedTerm: Term
-  /** Log time goes on from here when no entry is left. */
+  /** Log time continues from this value when the log has no entries left. */
   readonly lastIncludedTimestamp: number
   /** The members as of `lastIncludedIndex`. */
   readonly configuration: Configuration
-  /** The index of the entry that brought `configuration`. */
+  /** The index of the entry that introduced `configuration`. */
   readonly configurationIndex: LogIndex
 }

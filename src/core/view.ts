@@ -1,6 +1,6 @@
-// How the state of the core is given out: as it is, without a copy, under a type that forbids every write.
+// The core exposes its state without copying it, through a type that forbids all writes.
 
-/** A type whose fields, lists, maps and sets can be read and not written, all the way down. */
+/** A type whose fields, lists, maps and sets are read-only at every level. */
 export type DeepReadonly<T> =
   T extends ReadonlyMap<infer Key, infer Value>
     ? ReadonlyMap<Key, DeepReadonly<Value>>
