@@ -1,12 +1,12 @@
-// Attaches instruments to a node when it is made, and detaches them after it has stopped. What one throws while it is detached
-// is logged. Instruments never change what the node does.
+// Attaches instruments to a node when it is created, and detaches them after it has stopped. Errors thrown while detaching are logged.
+// Instruments never change what the node does.
 import { type CoreObserver, INTERNALS } from './rules/internals.js'
 import type { InstrumentFor } from './options/instrumentation.js'
 import type { Lifecycle } from './lifecycle.js'
 import { reportError } from './platform/last-resort.js'
 import type { ResolvedOptions } from './options/options.js'
 
-/** What an instrument of this library is given besides. */
+/** The extra arguments that this library's own instruments get. */
 type InnerParts = Pick<ResolvedOptions, 'id' | 'logger' | 'transport'>
 
 /** It may also watch the core. The symbol isn't part of the public API. */
@@ -14,7 +14,7 @@ interface WatchingInstrument<Node> extends InstrumentFor<Node> {
   readonly [INTERNALS]?: ((node: InnerParts) => CoreObserver | void) | undefined
 }
 
-/** Attaches the instruments in the options. @throws what an `attach` throws, and so does `new RaftNode` */
+/** Attaches the instruments in the options. @throws what an `attach` throws, which is then thrown by `new RaftNode` */
 export function attachInstruments<Node>(node: Node, options: ResolvedOptions, lifecycle: Lifecycle): void {
   const { id, logger, transport } = options
   for (const each of options.instrumentation as readonly WatchingInstrument<Node>[]) {

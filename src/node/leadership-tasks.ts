@@ -1,6 +1,6 @@
-// Tasks that the application runs while this node leads. A task begins when the first entry of the term is applied here. A
-// signal tells it when the leadership is over, and it never runs for two leaderships at once. Another leader may be at work
-// before the task hears of it (H38), so its proposals carry the term.
+// Tasks that the application runs while this node leads. A task begins when the first entry of the term is applied here. A signal tells it
+// when the leadership is over, and it never runs for two leaderships at once. Another leader may already be active before the task is
+// notified (H38), so its proposals carry the term.
 import type { NodeId, Term } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import type { Logger } from '../interfaces/logger.js'
@@ -8,7 +8,7 @@ import { microtask } from '../timers.js'
 import type { LeadershipTask } from './manual/running.js'
 import { reportError } from './platform/last-resort.js'
 
-/** Tasks of one node. */
+/** Maximum number of tasks per node. */
 const MAX_LEADERSHIP_TASKS = 1_024
 
 interface Registered {

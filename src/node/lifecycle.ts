@@ -1,5 +1,5 @@
-// The life of a node, from `new` to its end. Opens the stores, then the transport, and closes them in the opposite order,
-// whatever happens in between and whenever `stop` is called (H109). Owns the phase; the Driver owns everything that runs.
+// The lifecycle of a node, from `new` to its end. Opens the stores, then the transport, and closes them in the opposite order, whatever
+// happens in between and whenever `stop` is called (H109). Owns the phase; the Driver owns everything that runs.
 import type { Term } from '../core/types.js'
 import { RaftError, textOf } from '../errors.js'
 import type { Clock } from '../interfaces/clock.js'
@@ -23,11 +23,11 @@ import type { RunningOptions } from './wire/wire.js'
 
 type Phase = 'new' | 'starting' | 'running' | 'stopping' | 'stopped' | 'failed'
 
-/** The longest that a start waits to learn whether the node is a copy, ms: the old address of one that has moved may be silent. */
+/** How long a start waits at most to learn whether the node is a copy, ms: the old address of a node that has moved may not respond. */
 const MAX_COPY_WAIT_MS = 500
 
 interface LifecycleHooks extends Pick<DriverHooks, 'onLeading'> {
-  /** Returns whether anybody listens. Never throws. */
+  /** Returns whether there are any listeners. Never throws. */
   readonly emit: <Name extends keyof RaftNodeEvents>(event: Name, ...args: RaftNodeEvents[Name]) => boolean
 }
 
@@ -45,7 +45,7 @@ export class Lifecycle {
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
   #releasing: Promise<void> | undefined
-  /** The term that the application last heard this node lead. */
+  /** The last term for which the application was told that this node leads. */
   #termTold: Term | null = null
   #hasOpenStores = false
   #hasTransport = false
@@ -94,7 +94,7 @@ export class Lifecycle {
     return this.#options.settings.electionTimeoutMs
   }
 
-  /** Changes everything or nothing. Works before the start too. @throws RaftError RAFT_STOPPED, RAFT_INVALID_OPTION */
+  /** Changes everything or nothing. Also works before the start. @throws RaftError RAFT_STOPPED, RAFT_INVALID_OPTION */
   reconfigure(changes: SettingChanges): void {
     if (this.#phase === 'stopping' || this.#phase === 'stopped' || this.#phase === 'failed') throw this.notRunning()
     const { settings, transport } = this.#options
@@ -127,7 +127,7 @@ export class Lifecycle {
     return this.#stopping
   }
 
-  /** The error for a call while the node doesn't run. */
+  /** The error for a call while the node isn't running. */
   notRunning(): RaftError {
     const cause = this.#failure === null ? {} : { cause: this.#failure }
     return new RaftError('RAFT_STOPPED', this.#describeIdle(), cause)
@@ -184,7 +184,7 @@ export class Lifecycle {
     }
   }
 
-  /** A node that stops may lead once more, until its calls are answered. No task of the application begins for that. */
+  /** A stopping node may lead once more, until its calls are answered. No application task is started for that. */
   #termToTell(term: Term | null): Term | null {
     const mayBegin = this.#phase !== 'stopping'
     if (term !== this.#termTold) this.#termTold = mayBegin ? term : null
@@ -209,14 +209,14 @@ export class Lifecycle {
     this.#throwIfStopping()
   }
 
-  /** An answer that comes after the start ends the copy, too. */
+  /** An answer that arrives after the start still stops a node that is a copy. */
   #endCopy(error: RaftError | null): void {
     if (error === null || (this.#phase !== 'starting' && this.#phase !== 'running')) return
     this.#driver?.close(error)
     this.#onFailure(error)
   }
 
-  /** Listeners are told of the configuration before anything else happens. */
+  /** Listeners are notified of the configuration before anything else happens. */
   #announce(): void {
     const inForce = this.#driver?.configuration ?? null
     sayHowItStarts(this.#options, inForce?.configuration ?? null)
@@ -248,7 +248,7 @@ export class Lifecycle {
     const { id, logger } = this.#options
     const fields = { node: id, code: error.code }
     if (this.#phase === 'stopping' || this.#phase === 'stopped') {
-      // It stops anyway. Its calls are told, and nobody else would say it.
+      // It is stopping anyway. Only its calls get the error, so nothing else would report it.
       logger.error({ ...fields, reason: error.message }, 'Raft node failed while it stopped')
       return
     }
@@ -262,7 +262,7 @@ export class Lifecycle {
       const isHeard = this.#hooks.emit('fatal', error)
       if (!isHeard && logger instanceof LastResort) logger.reportError(fields, 'Raft node failed', error)
     }
-    // A listener may end the process, and the note of what is committed has to be taken back before that.
+    // A listener may end the process, and the commit note has to be withdrawn before that.
     if (error.code === 'RAFT_INVARIANT' && this.#reliesOnNote) void released.then(tell)
     else tell()
   }
@@ -283,7 +283,7 @@ export class Lifecycle {
     logger.info({ node: id }, 'Shutdown complete')
   }
 
-  /** Whether the start ends in time. One that hangs fails as soon as it goes on, and then closes what it opened. */
+  /** Whether the start ends in time. A start that hangs fails as soon as it resumes, and then closes what it opened. */
   async #startEnds(): Promise<boolean> {
     const { id, logger } = this.#options
     const ended = (this.#starting ?? Promise.resolve()).catch(() => undefined)
@@ -293,9 +293,8 @@ export class Lifecycle {
   }
 
   /**
-   * Ends the write under way, then stops the transport, then closes the stores; only once. Failures are logged. If the write
-   * hangs, the stores are closed in the background when it ends: to close them earlier would be worse than to leave them open
-   * (H109).
+   * Finishes the write in progress, then stops the transport, then closes the stores; only once. Failures are logged. If the write hangs,
+   * the stores are closed in the background when it ends: closing them earlier would be worse than leaving them open (H109).
    */
   #release(): Promise<void> {
     this.#releasing ??= this.#releaseOnce()
@@ -353,7 +352,7 @@ export class Lifecycle {
   }
 }
 
-/** Whether the promise, which never rejects, settles in time. Leaves no timer behind. */
+/** Whether the promise, which never rejects, settles in time. Leaks no timer. */
 function settlesWithin(
   promise: Promise<void>,
   { clock, limitMs }: { clock: Clock; limitMs: number },

@@ -1,8 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-// The public API of a node: checks arguments, encodes commands, and passes each call on to the parts behind it. Holds no state
-// of the protocol. Every promise that it returns settles, also when the node stops or fails. What each call does is in manual/, where
-// editors find it, too.
-// The reference above must stay in the declarations: without it they don't compile for users whose `lib` lacks AsyncDisposable.
+// The public API of a node: checks arguments, encodes commands, and delegates each call to the internal components. Holds no protocol
+// state. Every promise that it returns settles, even if the node stops or fails. Each method is documented in manual/, where editors also
+// find the documentation. The reference above must stay in the declarations: without it they don't compile for users whose `lib` lacks
+// AsyncDisposable.
 import { isNodeId } from '../core/configuration.js'
 import type { MembershipChange } from '../core/membership-change.js'
 import type { Configuration, LogIndex, Member, MemberSpec, NodeId } from '../core/types.js'
@@ -58,7 +58,7 @@ import type { RaftStatus } from './driver/status.js'
  * A member of a cluster. It keeps a state machine the same on every member: all of them apply the same commands in the same
  * order, and no acknowledged command is lost while a majority of the disks survives.
  *
- * A node runs once: `start`, then `stop`. To start again, make a new RaftNode over the same stores.
+ * A node runs once: `start`, then `stop`. To start again, create a new RaftNode with the same stores.
  */
 export class RaftNode<Command = AnyCommand, Result = unknown>
   extends GuardedEmitter<RaftNodeEvents>
@@ -69,7 +69,7 @@ export class RaftNode<Command = AnyCommand, Result = unknown>
   readonly #tasks: LeadershipTasks
   readonly #encode: (commands: readonly unknown[]) => Uint8Array[]
 
-  /** Checks the options; opens and contacts nothing. @throws RaftError RAFT_INVALID_OPTION */
+  /** Validates the options, without opening or connecting to anything. @throws RaftError RAFT_INVALID_OPTION */
   constructor(options: RaftNodeOptions<Command, Result>) {
     super()
     this.#options = resolveOptions(options)
@@ -278,7 +278,7 @@ export class RaftNode<Command = AnyCommand, Result = unknown>
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- for nodes of any command and result
 export type AnyRaftNode = RaftNode<any, any>
 
-/** Something that watches a node, such as `flightRecorder()` from `helios-raft/testing`. Called synchronously; must not throw. */
+/** An instrument that observes a node, such as `flightRecorder()` from `helios-raft/testing`. Called synchronously; must not throw. */
 export interface Instrumentation extends InstrumentFor<AnyRaftNode> {}
 
 /** Options of `new RaftNode`. */

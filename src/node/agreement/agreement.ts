@@ -1,6 +1,6 @@
-// The door of this room: whether all members have the same state, which they should after the same entries. From time to time the
-// leader asks each for a digest of its state at one index: the end of the log, which nobody can have passed under load, and which
-// everybody has reached when nothing happens. Whoever is past it, or doesn't get there soon, is asked again another time.
+// The entry point of this room. Checks that all members have the same state, as they should after applying the same entries. The leader
+// periodically asks each member for a digest of its state at one index: the end of the log, which no member can have passed under load, and which
+// every member has reached when the cluster is idle. A member that is past that index, or doesn't reach it soon, is asked again later.
 import type { Message } from '../../core/messages.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import type { ResolvedReadOptions } from '../options/call-options.js'
@@ -10,7 +10,7 @@ import type { Wire } from '../wire/wire.js'
 
 /** Election timeouts between two comparisons. */
 const PAUSE_TIMEOUTS = 20
-/** A longer digest is no digest. In characters. */
+/** Maximum length of a valid digest. In characters. */
 const MAX_DIGEST_LENGTH = 256
 
 /** What `agreement` needs besides the wire. */
@@ -29,19 +29,19 @@ interface Comparison {
 export class Agreement {
   readonly #wire: AgreementWire
   readonly #read: Read
-  /** Of the whole state as it is now; undefined when the state machine gives none. */
+  /** Digests the whole current state; undefined if the state machine has no digest. */
   readonly #digest: (() => unknown) | undefined
   #comparison: Comparison | null = null
   #agreedIndex: LogIndex = 0
-  /** What the last comparison found, by those that answered it. */
+  /** The result of the last comparison, among the members that answered. */
   #verdict: Divergence | null = null
-  /** The last index of which this life of the node told its digest: a verdict on another one is about a state that is gone. */
+  /** The last index for which this run of the node reported its digest: a verdict on any other index is about a state that is gone. */
   #answeredIndex: LogIndex = 0
   #nextAt = 0
   #isClosed = false
   /** What this leader found last, if the members differ. */
   divergence: Divergence | null = null
-  /** Where a leader found that a majority has another state than this node; 0 for nowhere. */
+  /** The index at which a leader found that a majority's state differs from this node's; 0 if none. */
   outvotedAt: LogIndex = 0
 
   constructor(wire: AgreementWire, read: Read) {
@@ -50,7 +50,7 @@ export class Agreement {
     this.#digest = wire.options.stateMachine.stateDigest
   }
 
-  /** At the end of a turn: a leader compares when it is time. */
+  /** At the end of a turn: a leader starts a comparison if one is due. */
   compareIfDue(): void {
     const { state, settings } = this.#wire
     if (state.now < this.#nextAt || this.#digest === undefined || this.#isClosed) return
@@ -90,7 +90,7 @@ export class Agreement {
     if (own !== null) comparison.digests.set(options.id, own)
   }
 
-  /** The index at which that member was found to be outvoted; 0 when it wasn't. */
+  /** The index at which that member was found to be outvoted; 0 if it wasn't. */
   #outvoted(member: NodeId): LogIndex {
     const verdict = this.#verdict
     if (verdict === null || !holdsMajority(verdict, this.#wire.state.quorum.incoming)) return 0
@@ -112,7 +112,7 @@ export class Agreement {
     if (comparison?.term === term && comparison.index === index) comparison.digests.set(from, digest)
   }
 
-  /** Null when the state is already behind that index, or doesn't reach it soon. */
+  /** Null when the state is already past that index, or doesn't reach it soon. */
   async #digestAt(minIndex: LogIndex): Promise<string | null> {
     if (this.#digest === undefined || this.#isClosed) return null
     const common = { signal: undefined, timeoutMs: 2 * this.#wire.settings.electionTimeoutMs, isOfNode: true }
@@ -133,7 +133,7 @@ export class Agreement {
     const own = this.#wire.options.id
     const isMissing = (id: NodeId): boolean => (id === own || state.progress.has(id)) && !digests.has(id)
     if (found === null) {
-      // Those that differed may not have answered. Who is no member any more needn't.
+      // Those that differed may not have answered. Former members don't need to.
       if (before?.groups.flat().some(isMissing) !== true) this.divergence = null
       if (![own, ...state.progress.keys()].some(isMissing)) this.#agreedIndex = index
     } else {

@@ -1,13 +1,13 @@
-// What digests of one index say: who has the same state as whom.
+// Compares the digests of one index to find out which members have the same state.
 import type { LogIndex, NodeId } from '../../core/types.js'
 
-/** Members whose states differ after the same entries. */
+/** Members whose states differ after applying the same entries. */
 export interface Divergence {
-  /** Where their digests differed. */
+  /** The index at which their digests differed. */
   readonly index: LogIndex
   /** The last index at which this leader saw them agree; 0 for none. */
   readonly agreedIndex: LogIndex
-  /** Members with the same state are in one group, the largest first. */
+  /** Members grouped by state, largest group first. */
   readonly groups: readonly (readonly NodeId[])[]
 }
 

@@ -1,5 +1,5 @@
-// The door of this room: the calls of clients that wait, except proposals. Makes the parts of the room and passes on to each of
-// them what the core says. Never changes the log.
+// The entry point of this room: pending client calls, except proposals. Creates the room's parts and passes the core's output on to them.
+// Never changes the log.
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { Output } from '../../core/output.js'
 import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
@@ -19,7 +19,7 @@ import { Transfers } from './transfers.js'
 export class Calls implements Room {
   /** Every call of the node that has not settled, including those of other rooms. */
   readonly pending: PendingCalls
-  /** Those that an `apply` made. */
+  /** The calls made by an `apply`. */
   readonly inner: InnerCalls
   readonly reads: Reads
   readonly agreement: Agreement
@@ -81,13 +81,13 @@ export class Calls implements Room {
     return this.#transfers.transfer(to, options)
   }
 
-  /** Resolves with the configuration that was committed. @throws RaftError when too many calls wait */
+  /** Resolves with the configuration that was committed. @throws RaftError when too many calls are pending */
   changeMembership(change: MembershipChange, options: ResolvedMembershipOptions): Promise<Configuration> {
     this.#ownAddress.giveWay()
     return this.#membership.change(change, options)
   }
 
-  /** The node begins to stop, and answers the calls of its clients: `onAnswered` is told of each. */
+  /** The node is stopping and finishing its clients' calls: `onAnswered` is called for each one. */
   refuseNew(onAnswered: () => void): void {
     this.pending.refuseNew(onAnswered)
     this.#ownAddress.giveWay()
@@ -98,13 +98,13 @@ export class Calls implements Room {
     return this.#conditions.watch(options, condition)
   }
 
-  /** Takes what became of transfers and of changes to the membership. */
+  /** Handles the outcomes of transfers and membership changes. */
   onChanges(output: Output): void {
     this.#transfers.onOutput(output)
     for (const outcome of output.changes) this.#membership.onOutcome(outcome)
   }
 
-  /** Takes the core's answers to reads and to questions about replicas. */
+  /** Handles the core's answers to reads and to questions about replicas. */
   onAnswers({ reads, replicas }: Output): void {
     for (const outcome of reads) this.reads.onOutcome(outcome)
     for (const answer of replicas) this.#replicas.onAnswer(answer)

@@ -5,7 +5,7 @@ import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
 
-/** Conditions that may be waited for at once. */
+/** Maximum number of pending conditions. */
 const MAX_CONDITIONS = 16_384
 
 /** What a call waits for. */
@@ -72,7 +72,7 @@ export class Conditions {
   settleMet(): void {
     const calls = this.#waiting
     if (calls.length === 0) return
-    // A condition is the user's code and may begin another wait.
+    // A condition is user code and may start another wait.
     this.#waiting = []
     for (const call of calls) if (!call.isSettled) call.settleIfMet()
     const waiting = calls.filter((call) => !call.isSettled)

@@ -1,6 +1,6 @@
-// Calls that an `apply` of this node made before it first waited for anything. One that it makes and forgets ends later, like any
-// other. One that it waits for can't: a command, for instance, is applied after the entry that waits for it. Nobody can tell the two
-// apart until the apply takes too long; then both end.
+// Calls that an `apply` on this node made before its first `await`. A call that it doesn't await finishes later, like any other. A call
+// that it awaits can never finish: a command, for example, is only applied after the entry that is waiting for it. The two cases can't be
+// told apart, so both are ended when the apply takes too long.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { EndReason } from '../rules/node-rules.js'
 import type { Wire } from '../wire/wire.js'
@@ -38,12 +38,12 @@ export class InnerCalls {
     if (this.#isOpen) this.#calls.add(call)
   }
 
-  /** Whether the apply that made this call is still under way. */
+  /** Whether the apply that made this call is still in progress. */
   has(call: InnerCall): boolean {
     return this.#calls.has(call) && this.#wire.appliedIndex < this.#index
   }
 
-  /** The apply takes too long. */
+  /** The apply is taking too long. */
   endAll(): void {
     for (const call of [...this.#calls]) if (!call.isSettled && this.has(call)) call.end('innerCall', undefined)
   }

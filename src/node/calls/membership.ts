@@ -1,6 +1,6 @@
-// Calls that change the membership: each waits until its configuration is committed, or learns why it can't be. The core makes
-// one change at a time and passes it on to the leader; here its outcomes become promises. A call that loses its leader is made
-// again: it asks for a state, not for a step, so asking twice does no harm.
+// Calls that change the membership: each waits until its configuration is committed, or learns why it can't be. The core makes one change
+// at a time and forwards it to the leader; here its outcomes become promises. A call that loses its leader is retried: it asks for a state,
+// not for a step, so asking twice does no harm.
 import { CATCH_UP_ROUNDS, SILENT_TIMEOUTS } from '../../core/membership.js'
 import { LAST_JOIN_NUMBER } from '../../core/membership-calls.js'
 import type { MembershipChange } from '../../core/membership-change.js'
@@ -17,7 +17,7 @@ import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-cal
 import type { ChangeEndReason, ChangeRefusal } from '../../core/messages.js'
 import type { CallsWire, RefusedHello } from '../wire/wire.js'
 
-/** Calls that may wait at once. The core makes one change at a time, and refuses the others. */
+/** Maximum number of pending calls. The core makes one change at a time, and refuses the others. */
 const MAX_PENDING_CHANGES = 1_024
 
 interface CallParts {
@@ -66,12 +66,12 @@ export class Membership {
     this.#lastId = wire.options.join.length === 0 ? 0 : LAST_JOIN_NUMBER
   }
 
-  /** No call waits, not for the next leader either. */
+  /** No call is pending, not even one that is waiting for the next leader. */
   get isIdle(): boolean {
     return this.#open.size + this.#waiting === 0
   }
 
-  /** Resolves with the configuration that was committed. @throws RaftError when too many calls wait */
+  /** Resolves with the configuration that was committed. @throws RaftError when too many calls are pending */
   change(change: MembershipChange, options: ResolvedMembershipOptions): Promise<Configuration> {
     if (this.#open.size + this.#waiting >= MAX_PENDING_CHANGES) throw refusalOf('pending', '')
     this.#checkStores(change)
@@ -118,8 +118,8 @@ export class Membership {
   }
 
   /**
-   * A member that lost its disk and starts anew has nothing of what it was added with. If we answered "already a member", its
-   * operator would wait forever.
+   * A member that lost its disk and starts from scratch no longer has the store that it was added with. If we answered "already a member",
+   * its operator would wait forever.
    */
   #checkStores({ type, members }: MembershipChange): void {
     const { state, configuration } = this.#wire
@@ -140,12 +140,12 @@ export class Membership {
   }
 
   /**
-   * A new member at the address of one that answers is a slip: it would wait there in vain. One that is silent may be gone for good, and
-   * its place taken by the new one.
+   * Adding a member at the address of one that is responding is a mistake: we would wait for it there in vain. A silent one may be gone for
+   * good, and the new one may have taken its place.
    */
   #checkAddresses({ type, members }: MembershipChange): void {
     const { configuration, options } = this.#wire
-    // To a transport that has no opinion on addresses they may mean nothing.
+    // If the transport doesn't validate addresses, they may be meaningless to it.
     if (type !== 'add' || options.transport.addressProblem === undefined) return
     for (const { id, address } of members) {
       if (findMember(configuration, id) !== null) continue
@@ -159,7 +159,7 @@ export class Membership {
     }
   }
 
-  /** Whether that member surely lives. Only the leader hears all of them. */
+  /** Whether that member is known to be alive. Only the leader hears from all of them. */
   #isHeard(id: NodeId): boolean {
     const { options, state, settings } = this.#wire
     if (id === options.id) return true
@@ -183,7 +183,7 @@ export class Membership {
     })
   }
 
-  /** Whoever removes a member twice is right, and whoever misspells its id is told the same: so this is only a warning. */
+  /** Removing a member twice is harmless, but a misspelt id looks the same, so this is only a warning. */
   #warnIfNoneRemoved(
     { change, madeAt }: CallParts,
     { index, configuration }: Extract<ChangeOutcome, { type: 'done' }>,
@@ -197,7 +197,7 @@ export class Membership {
 
   #release(call: ChangeCall): void {
     if (call.retry !== undefined) this.#waiting -= 1
-    // The call ended early, and the core still works on its change.
+    // The call ended early, and the core is still working on its change.
     if (this.#open.delete(call.id)) this.#wire.push({ type: 'cancelChange', id: call.id })
   }
 

@@ -1,5 +1,5 @@
-// Asks the leader, from time to time, to write down where this node is now, if the configuration says otherwise. The leader does so
-// when it has reached the node there and no longer at the old place.
+// Periodically asks the leader to record this node's current address, if the configuration has a different one. The leader does so when it
+// has reached the node at the new address and can no longer reach it at the old one.
 import { findMember } from '../../core/configuration.js'
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { Configuration, Member } from '../../core/types.js'
@@ -8,13 +8,13 @@ import type { Wire } from '../wire/wire.js'
 import type { Membership } from './membership.js'
 import type { PendingCalls } from './pending-call.js'
 
-/** Addresses that mean something else on each machine, and those of the Internet Protocol. */
+/** Addresses that mean something different on each machine, and IP addresses. */
 const LOCAL = /^(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\]):/
 const LITERAL = /^([\d.]+|\[.*\]):/
 
-/** How long the leader may take: it waits some seconds for an old place that doesn't answer. */
+/** How long the leader may take: it waits a few seconds for an old address that doesn't answer. */
 const TIMEOUT_MS = 20_000
-/** Pauses between two requests. They double where the leader refuses, because a list that is out of date may stay so. */
+/** Pauses between two requests. They double if the leader refuses, because a list that is out of date may stay so. */
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 300_000
 
@@ -25,7 +25,7 @@ export class OwnAddress {
   readonly #membership: Changes
   readonly #calls: PendingCalls
   #configuration: Configuration | null = null
-  /** This node as the configuration has it; null when that is right. */
+  /** This node as listed in the configuration; null if that is correct. */
   #wrong: Member | null = null
   #request: AbortController | null = null
   #nextAtMs = Number.NEGATIVE_INFINITY
@@ -41,7 +41,7 @@ export class OwnAddress {
   askIfMoved(): void {
     const { state, options } = this.#wire
     const { id, ownAddress, transport, clock } = options
-    // Leaders can't find out about addresses by other transports.
+    // With other transports, leaders can't verify addresses.
     if (ownAddress === null || transport.answersAt === undefined) return
     const { configuration } = this.#wire
     if (configuration !== this.#configuration) {
@@ -50,12 +50,12 @@ export class OwnAddress {
       this.#wrong = member !== null && isBetter(ownAddress, member.address) ? member : null
     }
     if (this.#wrong === null || this.#request !== null || state.role !== 'follower' || state.leaderId === null) return
-    // No client of this node is to be kept waiting by the request.
+    // The request must not delay any client of this node.
     if (clock.now() >= this.#nextAtMs && this.#membership.isIdle && !this.#calls.refusesNew)
       void this.#ask(this.#wrong, ownAddress)
   }
 
-  /** A client of this node wants to change the membership, and only one such request can be under way. Or the node stops. */
+  /** A client of this node wants to change the membership, and only one such request can be in progress. Or the node is stopping. */
   giveWay(): void {
     this.#request?.abort()
   }
@@ -65,7 +65,7 @@ export class OwnAddress {
     const request = new AbortController()
     this.#request = request
     try {
-      // No leader adds a member at two addresses: not by mistake either, where it has removed this node and we don't know yet.
+      // No leader adds a member at two addresses, so this can't re-add the node by mistake if it was removed and doesn't know yet.
       const change: MembershipChange = {
         type: 'add',
         members: [address, old].map((at) => ({ id, address: at, suffrage })),
@@ -80,8 +80,8 @@ export class OwnAddress {
       this.#pauseMs = FIRST_PAUSE_MS
     } catch (error) {
       this.#nextAtMs = options.clock.now() + this.#pauseMs
-      // The old place still answers, the leader doesn't find this node at the new one, or it knows no such request. Anything else is over
-      // in a moment: above all the request of another member, where all have moved at once.
+      // The old address still answers, the leader can't find this node at the new one, or the leader doesn't support this request. Any
+      // other failure is temporary, especially a conflict with another member's request when all have moved at once.
       if (isRaftError(error, 'RAFT_INVALID_CONFIGURATION')) {
         this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS)
       }
@@ -92,8 +92,8 @@ export class OwnAddress {
 }
 
 /**
- * Whether the address that this node was told may take the place of the one that the others know. A name outlives the machine that it
- * stands for today, so no number replaces it, not while nobody can look it up either.
+ * Whether the address that this node was given may replace the one that the others know. A host name outlives the machine that it points to
+ * today, so an IP address never replaces it, even while it can't be resolved.
  */
 function isBetter(told: string, known: string): boolean {
   if (told === known) return false

@@ -1,5 +1,5 @@
-// Calls that wait: each settles exactly once, by its result, its deadline, its AbortSignal or the end of the node, and leaves
-// neither a listener nor a timer behind (H101, H108).
+// Pending calls: each settles exactly once, by its result, its deadline, its AbortSignal or the node stopping, and leaks no listener or
+// timer (H101, H108).
 import { RaftError, type RaftErrorCode, textOf } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
@@ -9,7 +9,7 @@ import { unwatchAbort, watchAbort } from '../platform/abort-watch.js'
 import { ignore } from '../platform/promises.js'
 import type { InnerCalls } from './inner-calls.js'
 
-/** How late a deadline may be noticed, ms. Calls that end about the same time share a timer. */
+/** How late a deadline may be noticed, ms. Calls that end at about the same time share a timer. */
 const RESOLUTION_MS = 10
 
 /** The part of a call that its deadline and the end of the node use. */
@@ -20,8 +20,8 @@ interface EndedCall extends Pick<PendingCall<unknown>, 'end' | 'endError' | 'isA
 }
 
 /**
- * Calls whose deadlines lie in the interval that ends at `endsAt`, which is Infinity for calls without a deadline. They hold each
- * other in a list, in their order: a set would cost more than all else that is done to a call here.
+ * Calls whose deadlines fall in the interval that ends at `endsAt`, which is Infinity for calls without a deadline. They form a linked
+ * list, in order: a set would cost more than everything else that is done to a call here.
  */
 class Bucket {
   readonly endsAt: number
@@ -53,7 +53,7 @@ class Bucket {
     call.later = null
   }
 
-  /** Those that are in it now. */
+  /** The calls that are in it now. */
   toArray(): readonly EndedCall[] {
     const calls: EndedCall[] = []
     for (let call = this.#first; call !== null; call = call.later) calls.push(call)
@@ -66,10 +66,10 @@ class Bucket {
   }
 }
 
-/** One promise that a node gave out. Subclasses know what can be said about its outcome when it ends early. */
+/** One promise that a node returned. Subclasses know what can be said about its outcome when it ends early. */
 export abstract class PendingCall<T> {
   readonly promise: Promise<T>
-  /** From the call to its end; null where nobody traces. */
+  /** Covers the whole call; null if tracing is off. */
   readonly span: Span | null
   readonly #calls: PendingCalls
   readonly #signal: AbortSignal | undefined
@@ -99,12 +99,12 @@ export abstract class PendingCall<T> {
     return this.#isSettled
   }
 
-  /** Whether a stop waits for the answer, if there is time. Not for what may never come. */
+  /** Whether a stop waits for the answer, if there is time. Not for answers that may never come. */
   get isAwaited(): boolean {
     return true
   }
 
-  /** The error for a call that ends early: its code and outcome depend on how far the call came. */
+  /** The error for a call that ends early: its code and outcome depend on how far the call got. */
   abstract endError(reason: EndReason, cause: unknown): RaftError
 
   /** Called once, when the call has settled: frees what it held. */
@@ -161,11 +161,11 @@ export function earlyEnd(
   }
 }
 
-/** What a call that ended early says, and why the node failed, if that ended it: `cause` is that failure then. */
+/** The message of a call that ended early. If a node failure ended it, `cause` is that failure and the message includes it. */
 export function endText(text: string, reason: EndReason, cause: unknown): string {
   if (reason !== 'stopped' || cause === undefined) return text
   const failure = textOf(cause)
-  // The text may end with a sentence of the status.
+  // The text may end with a sentence from the status.
   return text.includes(failure) ? text : `${text.replace(/\.$/, '')}. Why the node stopped: ${failure}`
 }
 
@@ -176,7 +176,7 @@ export class PendingCalls {
   readonly #inner: InnerCalls | null
   readonly #explain: () => string | null
   readonly #isLeaderSilent: () => boolean
-  /** By `endsAt`. Empty ones are dropped, except `#latest`: most calls have the same timeout, and join the bucket of the last. */
+  /** Keyed by `endsAt`. Empty ones are dropped, except `#latest`: most calls have the same timeout, and join the bucket of the last. */
   readonly #buckets = new Map<number, Bucket>()
   #latest = new Bucket(Number.NaN)
   #armedFor = Number.POSITIVE_INFINITY
@@ -186,8 +186,8 @@ export class PendingCalls {
   #onRemoved: (() => void) | null = null
 
   /**
-   * @param explain - what the node waits for, in the words of its status
-   * @param isLeaderSilent - whether it knows a leader, and has not heard that for an election timeout
+   * @param explain - what the node waits for, as worded in its status
+   * @param isLeaderSilent - whether it knows a leader but hasn't heard from it for an election timeout
    */
   constructor(
     clock: Clock,
@@ -203,7 +203,7 @@ export class PendingCalls {
     this.#isLeaderSilent = isLeaderSilent
   }
 
-  /** What to append to the error of a call that no leader has answered; empty while one is heard. */
+  /** What to append to the error of a call that no leader has answered; empty while a leader is responding. */
   whyUnanswered(isLeaderless: boolean): string {
     return isLeaderless || this.#isLeaderSilent() ? `. ${this.#explain() ?? 'No leader is known.'}` : ''
   }
@@ -218,17 +218,17 @@ export class PendingCalls {
     return this.#isOver || this.#onRemoved !== null
   }
 
-  /** The node begins to stop. From now on `onRemoved` is told of each call that was awaited and has settled. */
+  /** The node is starting to stop. From now on, `onRemoved` is called for each awaited call that settles. */
   refuseNew(onRemoved: () => void): void {
     this.#onRemoved = onRemoved
   }
 
-  /** Whether a stop still waits for a call. */
+  /** Whether a stop is still waiting for a call. */
   get hasAwaited(): boolean {
     return this.#firstAwaited() !== null
   }
 
-  /** What one of the calls that a stop waits for will say when the node stops without an answer; null if there is none. */
+  /** The message that one of the awaited calls will get if the node stops without an answer; null if there is no such call. */
   describeAwaited(): string | null {
     return this.#firstAwaited()?.endError('stopped', undefined).message ?? null
   }

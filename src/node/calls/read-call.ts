@@ -1,5 +1,5 @@
-// One call of `read`: its query, the index that must be applied before it runs, and how it ends. A read never applies anything,
-// so the outcome of a failed one is always `rejected`.
+// One call to `read`: its query, the index that must be applied before it runs, and how it ends. A read never applies anything, so the
+// outcome of a failed one is always `rejected`.
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { ReadResult, ResolvedReadOptions } from '../options/call-options.js'
@@ -15,7 +15,7 @@ export interface ReadOwner {
   holdsLease(): boolean
   /** The call needs another read index. */
   askAgain(call: ReadCall): void
-  /** What reads wait for, in words. */
+  /** A description of what reads are waiting for. */
   describeWait(): string
   released(call: ReadCall): void
 }
@@ -28,7 +28,7 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
   needsIndex: LogIndex
   /** When `needsIndex` is applied, the state holds all that was committed at this time, ms; -Infinity when unknown. */
   freshAt: number = Number.NEGATIVE_INFINITY
-  /** A lease is enough, until one has ended before its query did. */
+  /** A lease is enough, unless one has already expired during the query. */
   takesLease: boolean
   /** Its read index came from this node's own lease, without a round. */
   isByOwnLease: boolean = false
@@ -48,14 +48,14 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
     return this.options.isOfNode !== true
   }
 
-  /** Runs the query now. While it needs the state to stay as it is, returns a promise, which never rejects. */
+  /** Runs the query now. If the query needs the state to stay unchanged for longer, returns a promise that never rejects. */
   run(index: LogIndex): Promise<void> | undefined {
     this.#isRunning = true
     let value: unknown
     let pending: Promise<unknown> | undefined
     try {
       value = this.#query()
-      // A promise of our own: the application's `then` may throw, never answer, or answer twice.
+      // A promise of our own: the application's `then` may throw, never call back, or call back twice.
       if (isThenable(value)) pending = Promise.resolve(value)
     } catch (error) {
       this.reject(error)

@@ -1,5 +1,5 @@
-// Whether this node would serve a linearizable read without catching up: it is a member, knows a leader, and has applied
-// what was committed when it first heard from that leader. A read of its own proves it, once in each leadership.
+// Whether this node would serve a linearizable read without catching up: it is a member, knows a leader, and has applied what was committed
+// when it first heard from that leader. A read of its own proves it, once per leadership.
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId, Term } from '../../core/types.js'
 import type { ReadCall } from './read-call.js'
@@ -67,7 +67,7 @@ export class Readiness {
     return leaderId === null || !this.#isServed() ? null : { term, leaderId }
   }
 
-  /** Whether this node is a member of a cluster that is founded. */
+  /** Whether this node is a member of a cluster that has finished bootstrapping. */
   #isServed(): boolean {
     const { configuration } = this.#wire
     if (configuration !== this.#configuration) {
@@ -77,7 +77,7 @@ export class Readiness {
     return this.#isMember && !this.#wire.isFounding
   }
 
-  /** Whether `known` is the leadership of this moment. */
+  /** Whether `known` is the current leadership. */
   #isOf(known: Leadership | null): boolean {
     const { leaderId, currentTerm } = this.#wire.state
     if (leaderId === null || !this.#isServed()) return known === null

@@ -1,6 +1,5 @@
-// Reads of this node's clients. All linearizable reads of a turn share one read index, which is asked for with a fresh id for
-// each attempt (H65). Then each read waits until that index is applied, and runs between two applies, never in the middle of
-// one (H67, H130).
+// Reads of this node's clients. All linearizable reads of a turn share one read index, which is requested with a fresh id for each attempt
+// (H65). Then each read waits until that index is applied, and runs between two applies, never in the middle of one (H67, H130).
 import { hasJumped } from '../../core/clocks.js'
 import { leaseEnd } from '../../core/lease.js'
 import { freshness } from '../../core/read-index.js'
@@ -14,7 +13,7 @@ import type { PendingCalls } from './pending-call.js'
 import { ReadCall, type ReadOwner } from './read-call.js'
 import type { CallsWire } from '../wire/wire.js'
 
-/** Reads that may wait at once. */
+/** Maximum number of pending reads. */
 const MAX_PENDING_READS = 65_536
 
 interface Attempt {
@@ -36,7 +35,7 @@ export class Reads implements ReadOwner {
   #dueAt: LogIndex = Number.POSITIVE_INFINITY
   #retryTimer: Timer | undefined
   #pendingCount = 0
-  /** Committed by the stores: no read sees less. */
+  /** The commit index recorded in the stores: no read sees less. */
   readonly #knownAtStart: LogIndex
 
   constructor(wire: CallsWire, calls: PendingCalls) {
@@ -77,7 +76,7 @@ export class Reads implements ReadOwner {
     })
   }
 
-  /** Takes the core's answer to an attempt. */
+  /** Handles the core's answer to an attempt. */
   onOutcome(outcome: ReadOutcome): void {
     const attempt = this.#attempts.get(outcome.id)
     if (attempt === undefined) return
@@ -90,7 +89,7 @@ export class Reads implements ReadOwner {
       return
     }
     for (const call of attempt.calls) if (!call.isSettled) this.#asking.push(call)
-    // In a new term the answer may be another one. Within the same term asking at once would be a busy loop.
+    // In a new term the answer may be different. Within the same term asking at once would be a busy loop.
     if (attempt.term < this.#wire.state.currentTerm) this.#wire.push({ type: 'reads' })
     else this.#retryLater()
   }
@@ -101,7 +100,7 @@ export class Reads implements ReadOwner {
   }
 
   /**
-   * Runs every read whose index is applied. Only called between two applies. Returns a promise for each query that goes on: the
+   * Runs every read whose index is applied. Only called between two applies. Returns a promise for each query that is still running: the
    * next apply waits for them.
    */
   runDue(appliedIndex: LogIndex): readonly Promise<unknown>[] {
@@ -169,7 +168,7 @@ export class Reads implements ReadOwner {
   }
 
   /**
-   * Index that a local read waits for: what the node knew at its start. A leader is always a moment behind with applying, so a read with a staleness limit first
+   * Index that a local read waits for: what the node knew at its start. A leader is always slightly behind in applying, so a read with a staleness limit first
    * waits for all that is committed now. Entries committed meanwhile don't count: the read is fresh enough without them.
    */
   #localIndex(call: ReadCall): LogIndex {
@@ -219,8 +218,8 @@ export class Reads implements ReadOwner {
 const KINDS: readonly ReadConsistency[] = ['linearizable', 'lease', 'local']
 
 /**
- * Counts the reads of clients by how fresh they have to be, and tells the instruments once in a turn: a call for each read would cost a
- * good part of what a read costs.
+ * Counts client reads by consistency level, and reports to the instruments once per turn: a call per read would add noticeably to the cost
+ * of a read.
  */
 export class ReadTally {
   readonly #meter: Meter

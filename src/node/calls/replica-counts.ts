@@ -1,5 +1,5 @@
-// Calls that wait until enough voters hold an entry durably. Only the leader knows, so it is asked again and again until the
-// answer is enough: an answer may be lost, and is always a moment old. A call whose time is up resolves with the last answer.
+// Calls that wait until enough voters hold an entry durably. Only the leader knows, so it is asked repeatedly until the count is high
+// enough: an answer may be lost, and is always slightly out of date. A call whose time is up resolves with the last answer.
 import type { ReplicaCount } from '../../core/output.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -9,7 +9,7 @@ import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
 import type { Wire } from '../wire/wire.js'
 
-/** Calls that may wait at once. */
+/** Maximum number of pending calls. */
 const MAX_PENDING_COUNTS = 16_384
 
 interface Wanted {
@@ -19,7 +19,7 @@ interface Wanted {
 
 class CountCall extends PendingCall<number> {
   readonly wanted: Wanted
-  /** How many voters held the entry by the last answer. */
+  /** How many voters held the entry according to the last answer. */
   count = 0
   readonly #release: (call: CountCall) => void
 
@@ -33,7 +33,7 @@ class CountCall extends PendingCall<number> {
     this.#release = parts.release
   }
 
-  /** A deadline is no failure: the last answer is the result. */
+  /** Reaching the deadline isn't a failure: the last answer is the result. */
   override end(reason: EndReason, cause: unknown): void {
     if (reason === 'timeout') this.resolve(this.count)
     else super.end(reason, cause)

@@ -1,5 +1,5 @@
-// Calls of `transferLeadership`: each waits until another node leads, or learns why none does. The core decides when a transfer
-// begins and ends; here its outcomes become promises. Holds no timer: each call has its own deadline.
+// Calls to `transferLeadership`: each waits until another node leads, or learns why none does. The core decides when a transfer begins and
+// ends; here its outcomes become promises. Holds no timer: each call has its own deadline.
 import type { Output, TransferOutcome, TransferRefusal } from '../../core/output.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -8,7 +8,7 @@ import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
 import type { CallsWire } from '../wire/wire.js'
 
-/** Calls that may wait at once. The core runs one transfer at a time, and refuses the others. */
+/** Maximum number of pending calls. The core runs one transfer at a time, and refuses the others. */
 const MAX_PENDING_TRANSFERS = 1_024
 
 class TransferCall extends PendingCall<void> {
@@ -83,7 +83,7 @@ export class Transfers {
     const { id: node, logger } = this.#wire.options
     const call = this.#open.get(outcome.id)
     if (outcome.type === 'refused') {
-      // The target leads already.
+      // The target is already the leader.
       if (outcome.reason === 'self') call?.resolve()
       else call?.reject(this.#refusal(outcome.reason, call.to))
       return

@@ -1,11 +1,11 @@
-// Which messages of channels have arrived from whom. Tells a new batch from one that is repeated or was overtaken, and counts the gap
+// Tracks which channel messages have arrived from each sender. Distinguishes a new batch from a duplicate or late one, and counts the gap
 // before it.
 import type { ChannelBatch } from '../../core/channel-messages.js'
 import type { NodeId } from '../../core/types.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { CHANNEL_LIMITS } from './limits.js'
 
-/** Links that are remembered, those heard last. Four times as many as a cluster has members. */
+/** Maximum number of links remembered; the most recently used are kept. Four times as many as a cluster has members. */
 const MAX_LINKS = 256
 
 export class Arrivals {

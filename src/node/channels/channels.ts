@@ -1,5 +1,5 @@
-// The door of this room: messages of the application, as bytes, between the members that are there now. They go around the core and
-// the log, and need neither a leader nor a majority. Until somebody sends or listens, it sends nothing and has no timer.
+// The entry point of this room: application messages, as bytes, between the members that are currently up. They bypass the core and the
+// log, and need neither a leader nor a majority. Until somebody sends or listens, it sends nothing and has no timer.
 import { CHANNELS_SINCE } from '../../codec/message-layout.js'
 import type { ChannelBatch, ChannelReceipt } from '../../core/channel-messages.js'
 import type { Message, ReadIndexRequest } from '../../core/messages.js'
@@ -16,17 +16,17 @@ import { CHANNEL_LIMITS } from './limits.js'
 import { Link } from './link.js'
 
 /**
- * Opens a connection, whose hello says whether the peer knows channels: followers have none to each other. Every release refuses this
- * read, since nobody leads term 0, and that answer shows that the way is open. No run of a node has boot 0.
+ * Opens a connection, whose hello says whether the peer knows channels: followers have none to each other. Every release refuses this read,
+ * since nobody leads term 0, and that answer shows that the connection works. No run of a node has boot 0.
  */
 const KNOCK: ReadIndexRequest = { type: 'readIndexRequest', term: 0, boot: 0, number: 0, byLease: false }
 
-/** Older peers that were warned of. More than a cluster has members. */
+/** Maximum number of older peers that we remember having warned about. More than a cluster has members. */
 const MAX_WARNED = 128
 
-/** Who listens to a channel. Called within the transport's own calls, so it runs no code of the application. */
+/** A listener on a channel. Called within the transport's own calls, so it runs no application code. */
 export interface Receiver {
-  /** @param missed - messages of that sender right before these */
+  /** @param missed - how many messages from that sender were lost right before these */
   take(from: NodeId, items: readonly Uint8Array[], missed: number): void
   /** The node has stopped, or failed with that error. */
   end(failure: unknown): void
@@ -39,11 +39,11 @@ export class Channels implements Room {
   readonly #arrivals = new Arrivals()
   readonly #receivers = new Map<string, Set<Receiver>>()
   readonly #names = new Set<string>()
-  /** To members, and to others while they are connected. */
+  /** Links to members, and to other nodes while they are connected. */
   readonly #links = new Map<NodeId, Link>()
   readonly #knocked = new Set<NodeId>()
   readonly #warned = new BoundedMap<NodeId, true>(MAX_WARNED)
-  /** They leave with the next turn: a transport is not called within its own call (H99). */
+  /** They are sent in the next turn: a transport is never called re-entrantly (H99). */
   #receipts: (readonly [NodeId, ChannelReceipt])[] = []
   #linkCount = 0
   #ticks = 0
@@ -58,8 +58,8 @@ export class Channels implements Room {
   }
 
   /**
-   * Takes ownership of `data`. What is sent in one turn of the event loop leaves together.
-   * @param to - null for all members, this node too
+   * Takes ownership of `data`. Everything sent in one turn of the event loop goes out together.
+   * @param to - null for all members, including this node
    * @throws RaftError RAFT_TOO_LARGE, RAFT_OVERLOADED
    */
   send(name: string, data: Uint8Array, to: NodeId | null): void {
@@ -74,9 +74,9 @@ export class Channels implements Room {
     this.#askForTick()
   }
 
-  /** Returns what ends it. */
+  /** Returns a function that stops listening. */
   listen(name: string, receiver: Receiver): () => void {
-    // Who has dialled this node in vain while it was away would pause before the next attempt.
+    // A peer that failed to dial this node while it was away would otherwise back off before its next attempt.
     if (this.#receivers.size === 0) for (const { id } of this.#members) this.#knockAt(id)
     const all = this.#receivers.get(name) ?? new Set()
     this.#receivers.set(name, all.add(receiver))
@@ -104,7 +104,7 @@ export class Channels implements Room {
     }
   }
 
-  /** What was sent just before a stop still leaves. */
+  /** What was sent just before a stop still goes out. */
   close(failure?: unknown): void {
     if (failure === undefined) this.#turn()
     this.#timer?.cancel()
@@ -208,7 +208,7 @@ export class Channels implements Room {
 
   /**
    * Only the hello of a connection that is up counts: since an earlier one the peer may have been upgraded, or rolled back. Forgets the
-   * link to a peer that knows no channels.
+   * link to a peer that doesn't support channels.
    */
   #isOpen(peer: NodeId): boolean {
     const version = this.#peers.protocolOf(peer)

@@ -1,7 +1,7 @@
-// The bounds of channels. docs/reference/channels.md says what happens beyond each.
+// Channel limits. docs/reference/channels.md says what happens when each is exceeded.
 
 interface ChannelLimits {
-  /** As a value of a map. */
+  /** The same limit as for a map value. */
   readonly messageBytes: number
   /** Channels on which one run of a node may send: both ends keep a count for each. */
   readonly names: number
@@ -9,10 +9,10 @@ interface ChannelLimits {
   readonly windowBytes: number
   /** Small messages travel together, up to this size. */
   readonly batchBytes: number
-  /** What waits for one peer, and for one listener, by `weightOf`. */
+  /** Maximum backlog for one peer or one listener, measured by `weightOf`. */
   readonly waitingBytes: number
   readonly tickMs: number
-  /** How long a message waits for a peer. Ticks don't add up while this process stands still, as time would (H105). */
+  /** How long a message waits for a peer. Unlike time, ticks don't accumulate while this process is paused (H105). */
   readonly waitingTicks: number
 }
 
@@ -26,7 +26,7 @@ export const CHANNEL_LIMITS: ChannelLimits = {
   waitingTicks: 30,
 }
 
-/** What a message that waits costs, bytes. Its objects count too, or tiny messages would be nearly free. */
+/** The cost of a queued message, bytes. Its objects count too, or tiny messages would be nearly free. */
 export function weightOf(data: Uint8Array): number {
   return data.length + 256
 }

@@ -1,12 +1,12 @@
-// What the channels of this node send to one peer: numbers it, lets a window of it be under way, and keeps a bounded rest waiting.
-// Nothing is sent twice. What is dropped here leaves a gap in the numbers, as a loss on the way does.
+// The channel messages from this node to one peer: numbers them, keeps a window of them in flight, and queues a bounded backlog. Nothing is
+// sent twice. A message dropped here leaves a gap in the numbers, just like one lost in transit.
 import type { ChannelBatch, ChannelReceipt } from '../../core/channel-messages.js'
 import { Queue } from '../platform/queue.js'
 import { CHANNEL_LIMITS, weightOf } from './limits.js'
 
-/** A receipt is asked for several times in a window, so that the window never waits for one. */
+/** A receipt is requested several times per window, so that the window never waits for one. */
 const RECEIPT_EVERY_BYTES = CHANNEL_LIMITS.windowBytes / 8
-/** What a batch takes beside its items and its name, and an item beside its data, bytes. */
+/** Overhead of a batch apart from its items and name, and of an item apart from its data, bytes. */
 const BATCH_OVERHEAD_BYTES = 64
 const ITEM_OVERHEAD_BYTES = 4
 
@@ -20,7 +20,7 @@ export interface Posted {
 
 /** The messages of one channel, counted from 1. */
 interface Count {
-  /** The last one that has left or was dropped. */
+  /** The last one that was sent or dropped. */
   gone: number
   /** The peer has everything up to here, or knows that it missed it. */
   confirmed: number
@@ -58,7 +58,7 @@ export class Link {
     while ((this.#waiting.first?.tick ?? tick) < tick) this.#shift()
   }
 
-  /** Sends what waits, as far as the window allows. @param maxBytes - what name and items of a batch may take */
+  /** Sends queued messages, as far as the window allows. @param maxBytes - limit for the name and items of a batch */
   pump(maxBytes: number): void {
     while (this.#sentBytes - this.#confirmedBytes < CHANNEL_LIMITS.windowBytes) {
       const name = this.#waiting.first?.name
@@ -78,9 +78,9 @@ export class Link {
     }
   }
 
-  /** Tells the last numbers that the peer has not confirmed, so that it notices a loss after which nothing came. */
+  /** Announces the last numbers that the peer hasn't confirmed, so that it notices if the last messages were lost. */
   ask(): void {
-    // Questions must not pile up in front of a peer that answers none.
+    // Requests must not pile up for a peer that never answers.
     const asked = this.#unconfirmed().slice(0, this.#isAnswering ? undefined : 1)
     if (asked.length > 0) this.#isAnswering = false
     for (const [name, { gone }] of asked) this.#send(name, gone + 1, [])

@@ -1,4 +1,4 @@
-// What only several nodes together can tell: who is down, who is looked for in the wrong place, who can't be heard, who lags.
+// Problems that only show when several statuses are compared: members that are down, dialled at the wrong address, unreachable or lagging.
 import type { Member, NodeId } from '../../core/types.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-words.js'
 import type { PeerStatus } from '../driver/peer-status.js'
@@ -10,17 +10,17 @@ import { duration, type Finding, finding, isElsewhere, named, wrongAddress } fro
 import { isUnderRepair, standstillAmong } from './old-disks.js'
 import { isCaredFor, mayStayAway, sparesAmong, successionText } from './votes.js'
 
-/** An older release does not say whether a peer is silent: without a word for so long it is, ms. */
+/** An older release doesn't report whether a peer is silent: we assume so after this long without contact, ms. */
 const SILENT_MS = 5_000
-/** Whoever lacks entries for so long does not catch up by itself soon, ms. */
+/** A peer that has been missing entries for this long won't catch up soon on its own, ms. */
 const BEHIND_MS = 30_000
-/** Within one region a message and its answer take less, ms. */
+/** Within one region, a round trip takes less than this, ms. */
 const DISTANT_MS = 10
 
 export function evenVoters(evidence: Evidence): readonly Finding[] {
   const { configuration } = evidence
   const voters = membersWithVote(configuration.members)
-  // In the middle of a change the number is about to be another.
+  // In the middle of a change the number is about to change.
   if (voters.length === 0 || voters.length % 2 === 1 || configuration.votersOutgoing.length > 0) return []
   if (isCaredFor(evidence) && sparesAmong(evidence).length > 0) return []
   const cause =
@@ -33,7 +33,7 @@ export function evenVoters(evidence: Evidence): readonly Finding[] {
   return [finding('evenVoters', 'advice', { cause, mend, members: voters })]
 }
 
-/** What the leader knows of each other member, held against what that one says. */
+/** Compares what the leader knows about each other member with what that member reports. */
 export function troublesOfPeers(evidence: Evidence): readonly Finding[] {
   const { leader, members, nodes, strangers } = evidence
   if (leader === null) return []
@@ -48,7 +48,7 @@ export function troublesOfPeers(evidence: Evidence): readonly Finding[] {
   })
 }
 
-/** Links that carry heartbeats and no entries, as the leader sees them or a former leader remembers them. */
+/** Links that carry heartbeats but no entries, as the leader sees them or a former leader remembers them. */
 export function largeMessagesAmong({ nodes, leader }: Evidence): readonly Finding[] {
   return [...nodes.values()].flatMap(({ id, largeMessagesLostTo: peers = [] }) => {
     if (peers.length === 0) return []
@@ -62,7 +62,7 @@ export function largeMessagesAmong({ nodes, leader }: Evidence): readonly Findin
   })
 }
 
-/** Ways that each write has to go, and that make it slow. */
+/** Long-distance links that every write has to cross, and that slow it down. */
 export function distantVoters({ leader, members }: Evidence): readonly Finding[] {
   if (leader === null) return []
   return leader.peers.flatMap(({ id, roundTripMs }) => {
@@ -84,7 +84,7 @@ interface SilentPeer {
   readonly leader: RaftStatus
   readonly peer: PeerStatus
   readonly member: Member
-  /** What it says itself. */
+  /** The member's own status. */
   readonly own: RaftStatus | undefined
 }
 
@@ -135,7 +135,7 @@ function down(evidence: Evidence, silent: SilentPeer): Finding {
   })
 }
 
-/** A sentence to append; none where no vote is missed, or the leader is of an older release. */
+/** A sentence to append; empty if no vote is missing, or the leader runs an older release. */
 function marginText({ leader: { lossesBorne: more }, member }: SilentPeer): string {
   if (member.suffrage !== 'voter' || typeof more !== 'number') return ''
   return ` Meanwhile ${['no other voter', 'one more voter'][more] ?? `${more} more voters`} may fail.`
@@ -156,11 +156,11 @@ function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): Findin
   })
 }
 
-/** Nobody leads with a quorum, as far as the nodes say. */
+/** According to the nodes, there is no leader with a quorum. */
 export function leaderless(evidence: Evidence): readonly Finding[] {
   const { leader, nodes, members, configuration } = evidence
   const running = [...nodes.values()].filter(isRunning)
-  // Whoever follows a leader that was not asked is well.
+  // A node that follows a leader whose status we don't have is fine.
   if (leader !== null || members.length === 0 || running.some(({ quorumOk }) => quorumOk)) return []
   const isThere = (id: NodeId): boolean => running.some((status) => status.id === id || status.connected?.includes(id))
   const outgoing = configuration.votersOutgoing.map(({ id }) => id)

@@ -1,4 +1,4 @@
-// What is wrong with a cluster, by what several of its nodes say of themselves: causes, and what to do about each. Pure.
+// Works out what is wrong with a cluster from the statuses of several nodes, and what to do about each cause. All functions are pure.
 import type { RaftStatus } from '../driver/status.js'
 import { distantVoters, evenVoters, largeMessagesAmong, leaderless, troublesOfPeers } from './company.js'
 import { evidenceOf } from './evidence.js'
@@ -9,9 +9,9 @@ import { clocksAmong, failedAmong, slowDisksAmong, strangersAmong, waitingAmong 
 const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice']
 
 /**
- * Says what is wrong with a cluster, the worst first; nothing for a healthy one.
- * @param statuses - what `status()` said on the nodes that answer, at about the same time. A member that is not among them and that
- *   nobody hears counts as down. The status of one node is enough to begin with, and that of the leader says most
+ * Lists the problems of a cluster, most severe first. The list is empty for a healthy cluster.
+ * @param statuses - the results of `status()` from the nodes that respond, taken at about the same time. A member that is not among them
+ *   and that no node hears from counts as down. One node's status is enough to start with; the leader's is the most informative
  * @example
  * import { diagnose } from 'helios-raft'
  *

@@ -1,4 +1,4 @@
-// The statuses of several nodes put in order: which of them belong together, who leads them, and who their members are.
+// Organises the statuses of several nodes: which belong to the same cluster, who leads it, and who its members are.
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { RaftStatus } from '../driver/status.js'
 
@@ -7,16 +7,16 @@ export interface Evidence {
   readonly nodes: ReadonlyMap<NodeId, RaftStatus>
   /** Nodes of other clusters. */
   readonly strangers: readonly RaftStatus[]
-  /** The one that knows most of the cluster: its leader, where that is among them. */
+  /** The node that knows the most about the cluster: its leader, if that is among them. */
   readonly witness: RaftStatus
   /** Null unless it is among them and has a quorum. */
   readonly leader: RaftStatus | null
-  /** By the newest configuration that the witness knows. */
+  /** According to the newest configuration that the witness knows. */
   readonly members: readonly Member[]
   readonly configuration: Configuration
 }
 
-/** Null when nobody says anything. */
+/** Null if there are no statuses. */
 export function evidenceOf(statuses: readonly RaftStatus[]): Evidence | null {
   const witness = [...statuses].sort((a, b) => weightOf(b, statuses) - weightOf(a, statuses) || later(b, a))[0]
   if (witness === undefined) return null
@@ -36,7 +36,7 @@ export function isRunning(status: RaftStatus | undefined): status is RaftStatus 
   return status !== undefined && status.role !== 'stopped' && status.role !== 'failed'
 }
 
-/** Whoever has a majority of the nodes with it is believed, and there a leader with a quorum first. */
+/** We believe the cluster that most nodes belong to and, within it, prefer a leader with a quorum. */
 function weightOf(status: RaftStatus, statuses: readonly RaftStatus[]): number {
   const company = statuses.filter((other) => other.clusterId !== '' && isTogether(other, status)).length
   return 4 * company + (isLeading(status) ? 2 : 0) + (isRunning(status) ? 1 : 0)

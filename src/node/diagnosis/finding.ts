@@ -1,11 +1,11 @@
-// What `diagnose` finds, and the words that its sentences share.
+// The findings of `diagnose`, and the wording that they share.
 import type { Member, NodeId } from '../../core/types.js'
 import { oneLine } from '../../values.js'
 import type { RaftStatus } from '../driver/status.js'
 
 /** Something that is wrong with a cluster, or could be better. */
 export interface Finding {
-  /** Names the cause for programs. Later releases may know more of them. */
+  /** A machine-readable name for the cause. Later releases may add more kinds. */
   readonly kind:
     | 'down'
     | 'wrongAddress'
@@ -25,17 +25,20 @@ export interface Finding {
     | 'lostEntries'
     | 'diverged'
     | 'waiting'
-  /** `error`: the cluster, or a node, can't do its work. `warning`: it can, and bears less than it should. `advice`: nothing is wrong now. */
+  /**
+   * `error`: the cluster, or a node, can't do its work. `warning`: it works, but tolerates fewer failures than it should. `advice`: nothing
+   * is wrong now.
+   */
   readonly severity: 'error' | 'warning' | 'advice'
-  /** One sentence, for people. */
+  /** The cause, as one human-readable sentence. */
   readonly cause: string
-  /** What to do about it, for people. */
+  /** Human-readable advice on how to fix it. */
   readonly mend: string
-  /** Ids of the nodes that it is about. */
+  /** Ids of the nodes concerned. */
   readonly members: readonly NodeId[]
 }
 
-/** Ids and addresses come from other nodes, and may hold anything. */
+/** Ids and addresses come from other nodes, and may contain anything. */
 export function finding(
   kind: Finding['kind'],
   severity: Finding['severity'],
@@ -44,12 +47,12 @@ export function finding(
   return { kind, severity, cause: oneLine(cause), mend: oneLine(mend), members }
 }
 
-/** Whether a node says that it is at another address than the one by which the members know it. */
+/** Whether a node reports a different address from the one that the members have for it. */
 export function isElsewhere({ address }: RaftStatus, member: Member): boolean {
   return typeof address === 'string' && address !== member.address
 }
 
-/** @param truth - what that node says of itself */
+/** @param truth - that node's own status */
 export function wrongAddress({ id, address }: Member, truth: string): Finding {
   return finding('wrongAddress', 'error', {
     cause: `The address of '${id}' is wrong: the members look for it at ${address}, and ${truth}.`,

@@ -1,4 +1,4 @@
-// What a disk that went back in time leaves to be seen (H131): a member that is repaired, or voters that elect nobody.
+// The symptoms of a disk that was rolled back (H131): a member being repaired, or voters that elect nobody.
 import type { PeerStatus } from '../driver/peer-status.js'
 import { entriesText, forgottenText, OLD_DISK, standstillAdvice } from '../driver/old-disk-words.js'
 import type { RaftStatus } from '../driver/status.js'
@@ -8,7 +8,7 @@ import { type Finding, finding, named } from './finding.js'
 const CHECK_THE_DISK =
   'If nobody restored its machine or its directory, replace its disk: it loses writes that it has confirmed.'
 
-/** Most repairs are over before anybody looks, so one that is over stays as advice. */
+/** Most repairs are over before anybody looks, so a finished one is still reported as advice. */
 export function lostEntriesAmong({ leader }: Evidence): readonly Finding[] {
   if (leader === null) return []
   return leader.peers.flatMap(({ id, lostEntries: lost }) => {
@@ -36,7 +36,7 @@ export function isUnderRepair({ lostEntries }: PeerStatus): boolean {
 
 interface StandstillFinding {
   readonly found: Finding
-  /** No log among those that run is long enough, so nothing else that is put right brings a leader. */
+  /** No running node has a long enough log, so no other fix will produce a leader. */
   readonly isCertain: boolean
 }
 

@@ -1,11 +1,11 @@
-// What a node has by itself, whoever leads: it has failed, its disk is slow, its clock is off, it belongs elsewhere.
+// Problems of a single node, regardless of who leads: it has failed, its disk is slow, its clock is off, or it belongs to another cluster.
 import type { Evidence } from './evidence.js'
 import { duration, type Finding, finding, isElsewhere, named, wrongAddress } from './finding.js'
 import { isCaredFor, mayStayAway } from './votes.js'
 
-/** A sound disk takes a few ms for a write, and a busy one some tens. */
+/** A healthy disk takes a few ms per write, and a busy one tens of ms. */
 const SLOW_WRITE_MS = 500
-/** The statuses may have been asked for one after the other. */
+/** The statuses may have been fetched one after the other. */
 const CLOCK_MS = 5_000
 
 export function strangersAmong(evidence: Evidence): readonly Finding[] {
@@ -62,7 +62,7 @@ export function slowDisksAmong({ nodes }: Evidence): readonly Finding[] {
   })
 }
 
-/** Of two clocks nobody can say which one is off. */
+/** With only two clocks, we can't tell which one is off. */
 export function clocksAmong({ nodes }: Evidence): readonly Finding[] {
   const clocks = [...nodes.values()].flatMap(({ id, wallTimeMs }) =>
     wallTimeMs === undefined ? [] : { id, wallTimeMs },
@@ -90,7 +90,7 @@ export function clocksAmong({ nodes }: Evidence): readonly Finding[] {
   })
 }
 
-/** What a node says of itself in words, where nothing else explains it. */
+/** A node's own explanation, used when no other finding covers it. */
 export function waitingAmong(evidence: Evidence, isExplained: (id: string) => boolean): readonly Finding[] {
   const isCared = isCaredFor(evidence)
   return [...evidence.nodes.values()].flatMap(({ id, role, explanation, divergence, configuration }) => {

@@ -1,4 +1,4 @@
-// Who votes and why, and what the cluster does about that by itself. Under `openCluster` the leader moves votes to spares and forgets
+// Who votes and why, and what the cluster does about that automatically. Under `openCluster` the leader moves votes to spares and forgets
 // those that stay away, so nobody should be told to do that by hand. The marks of the members show whether it is such a cluster.
 import type { Member, NodeId } from '../../core/types.js'
 import { marksOf } from '../rules/marks.js'
@@ -22,12 +22,12 @@ export function voteWords(member: Member): readonly string[] {
   ]
 }
 
-/** Whether the leader sees to the votes. While there is none, the node that knows most stands for it. */
+/** Whether the leader manages the votes. While there is no leader, the best-informed node represents it. */
 export function isCaredFor({ witness, members }: Evidence): boolean {
   return marksOf(members.find(({ id }) => id === (witness.leader ?? witness).id)) !== null
 }
 
-/** Whether nobody misses this member: it has no vote, the leader forgets it if it stays away, and it asks again if it returns. */
+/** Whether this member's absence is harmless: it has no vote, the leader forgets it if it stays away, and it asks again if it returns. */
 export function mayStayAway(id: NodeId, evidence: Evidence): boolean {
   const { members, votersOutgoing } = evidence.configuration
   const member = members.find((each) => each.id === id)
@@ -35,13 +35,13 @@ export function mayStayAway(id: NodeId, evidence: Evidence): boolean {
   return isCaredFor(evidence) && !hasVote && marksOf(member) !== null
 }
 
-/** Those that would get a vote, without those that the leader is known not to hear. */
+/** The members that could get a vote, except those that the leader is known not to hear from. */
 export function sparesAmong(evidence: Evidence): readonly NodeId[] {
   const spares = evidence.members.filter((member) => member.suffrage === 'learner' && marksOf(member)?.votes === 'may')
   return spares.map(({ id }) => id).filter((id) => !isSilent(id, evidence))
 }
 
-/** What becomes of the vote of a voter that is down, in a cluster that is cared for. */
+/** What happens to the vote of a voter that is down, in a cluster whose leader manages the votes. */
 export function successionText(id: NodeId, evidence: Evidence): string {
   const spares = sparesAmong(evidence)
   const missing = evidence.members.filter((each) => each.suffrage === 'voter' && isSilent(each.id, evidence))

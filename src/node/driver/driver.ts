@@ -1,5 +1,5 @@
-// A node that runs: passes each call to its room, and carries each Output of the core out in the order that durability demands.
-// `Wiring` makes and joins the rooms. Owns no rule of the protocol.
+// A running node: passes each call to its room, and carries out each Output of the core in the order that durability requires. `Wiring`
+// creates and connects the rooms. Contains no protocol rules.
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { Output } from '../../core/output.js'
 import type { Configuration, LogIndex, Member, NodeId, Term } from '../../core/types.js'
@@ -63,7 +63,7 @@ export class Driver {
     return this.#wiring.state.log.configurations.at(-1) ?? null
   }
 
-  /** This node knows its cluster and is no member of it: removed, or not added yet. */
+  /** This node knows its cluster but isn't a member of it: removed, or not added yet. */
   get isOutside(): boolean {
     return isOutside(this.#wiring.state, this.#wiring.options.id)
   }
@@ -109,7 +109,7 @@ export class Driver {
     return this.#wiring.calls.countReplicas(index, count, options)
   }
 
-  /** Resolves when another node leads. @throws RaftError when it can't be begun */
+  /** Resolves when another node leads. @throws RaftError when it can't be started */
   transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
     return this.#wiring.calls.transfer(to, options)
   }
@@ -136,12 +136,12 @@ export class Driver {
     return this.#wiring.snapshots.backup(options)
   }
 
-  /** Before a stop, within `timeoutMs`: the calls that wait are answered, and another voter takes over. Never rejects. */
+  /** Before a stop, within `timeoutMs`: pending calls are answered, and another voter takes over. Never rejects. */
   handOver(timeoutMs: number): Promise<void> {
     return handOver(this.#wiring, this.#wiring.calls, timeoutMs)
   }
 
-  /** Changes the settings. @throws RaftError RAFT_INVALID_OPTION, and nothing was changed then */
+  /** Changes the settings. @throws RaftError RAFT_INVALID_OPTION, in which case nothing was changed */
   reconfigure(values: SettingValues): void {
     reconfigure(this.#wiring, values)
   }
@@ -149,7 +149,7 @@ export class Driver {
   status(): RaftStatus {
     const { state, options, settings, clock, calls, notices, log, proposals, snapshots, peers } = this.#wiring
     return runningStatus(state, {
-      // An object that begins with a spread takes V8 twenty times as long to make.
+      // An object that begins with a spread takes V8 twenty times as long to create.
       options,
       ...{ settings, now: clock.now(), wallTimeMs: clock.wallTime() },
       ...{ isReady: calls.isReady, agreement: calls.agreement, standstill: notices.standstill },
@@ -162,12 +162,12 @@ export class Driver {
     })
   }
 
-  /** Takes nothing more in, sends and writes nothing more, and ends every call. Idempotent. */
+  /** Stops receiving, sending and writing, and ends every call. Idempotent. */
   close(cause?: unknown): void {
     this.#wiring.close(cause)
   }
 
-  /** When the writes and the reads that were under way are over: the stores may be closed. Never rejects. */
+  /** Resolves when all writes and reads in progress have finished, so the stores may be closed. Never rejects. */
   idle(): Promise<void> {
     return this.#wiring.idle()
   }
@@ -175,12 +175,12 @@ export class Driver {
   #handOut(output: Output): void {
     const { state, proposals, calls, notices, narrator, log, peers, snapshots } = this.#wiring
 
-    // Tell. Proposals first, before any code of the application runs: a call that ends from here on may be in a log (H36).
+    // Notify. Proposals first, before any application code runs: a call that ends from here on may be in a log (H36).
     proposals.onOutput(output)
     if (output.transfers.length > 0 || output.changes.length > 0) calls.onChanges(output)
     notices.onOutput(output)
 
-    // Send and write. These messages leave at once, while the disk works; the log holds back those that need the write (H111).
+    // Send and write. These messages are sent immediately, while the disk works; the log holds back those that need the write (H111).
     if (output.append !== undefined) log.append(output.append.entries)
     if (output.leasePromiseMs !== undefined) peers.promise(output.leasePromiseMs)
     peers.send(output.messages)
@@ -202,7 +202,7 @@ export class Driver {
     proposals.onTerm(state.currentTerm)
   }
 
-  /** The core is done for this turn. Code of the application runs now, and may call anything (H99). */
+  /** The core is done for this turn. Application code runs now, and may call anything (H99). */
   #afterTurn(): void {
     const { log, peers, calls, notices, proposals, snapshots } = this.#wiring
     log.advance()
@@ -217,7 +217,7 @@ export class Driver {
     calls.settleConditions()
   }
 
-  /** Written after the entry that founds the cluster: after a crash in between the founder goes on. */
+  /** Written after the entry that creates the cluster: after a crash in between, the founder resumes. */
   #onFounded(): void {
     const { state, peers, narrator, proposals } = this.#wiring
     peers.founded()
@@ -225,7 +225,7 @@ export class Driver {
     proposals.release()
   }
 
-  /** A snapshot of the leader took the place of log and state. */
+  /** A snapshot from the leader replaced the log and the state. */
   #onInstalled(meta: SnapshotMeta): void {
     const { snapshots, proposals, narrator, notices } = this.#wiring
     snapshots.installed(meta)

@@ -1,12 +1,12 @@
-// What instruments are told about elections: how long they take, and their spans.
+// Election metrics and spans for the instruments.
 import type { RoleChange } from '../../core/output.js'
 import type { NodeId } from '../../core/types.js'
 import type { FixedOptions } from '../options/options.js'
 import { NO_PARENT, type Span, type Spans } from '../options/spans.js'
 
 /**
- * Times elections: from when a node knew no leader any more until it won. Only the winner tells, so that each election counts once, and
- * a node that was cut off for an hour isn't an election of an hour.
+ * Times elections: from when a node lost its leader until it won. Only the winner reports, so that each election counts once, and a node
+ * that was cut off for an hour doesn't look like an hour-long election.
  */
 export class ElectionMeter {
   readonly #options: FixedOptions
@@ -29,7 +29,7 @@ export class ElectionMeter {
   }
 }
 
-/** Elections and changes of role as spans. An election takes from the moment in which a node asks for votes until it leads or follows. */
+/** Elections and changes of role as spans. An election lasts from the moment that a node asks for votes until it leads or follows. */
 export class RoleSpans {
   readonly #spans: Spans
   #election: Span | null = null
@@ -41,7 +41,7 @@ export class RoleSpans {
   onRole({ role, previous, term, reason }: RoleChange): void {
     const isElection = role === 'preCandidate' || role === 'candidate'
     if (isElection && this.#election === null) {
-      // Who asks for pre-votes asks about the next term.
+      // A pre-candidate asks about the next term.
       const attributes = { 'raft.term': role === 'candidate' ? term : term + 1, 'raft.reason': reason }
       this.#election = this.#spans.begin('raft.election', attributes, NO_PARENT)
     }

@@ -1,6 +1,6 @@
-// The inbox, and the only owner of the core. Steps events in the order in which they came, and hands the Outputs out once in a turn
-// of the event loop, so that events that arrive together cost one write and one message to each peer. Never steps while it steps:
-// what a callback asks for waits in the inbox (H99).
+// The inbox, and the only owner of the core. Steps events in arrival order, and hands out the Outputs once per turn of the event loop, so
+// that events that arrive together cost one write and one message to each peer. Steps are never nested: whatever a callback requests waits
+// in the inbox (H99).
 import type { CoreEvent } from '../../core/event.js'
 import type { Message } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
@@ -14,12 +14,12 @@ import { turnScheduler } from '../platform/system-clock.js'
 import { TickTimer } from '../platform/tick-timer.js'
 import type { InboxItem, Room, Wire } from '../wire/wire.js'
 
-/** Messages that may wait for the next turn. Further ones are lost, which Raft tolerates. */
+/** Maximum number of messages that may wait for the next turn. Further ones are dropped, which Raft tolerates. */
 const MAX_INBOX_MESSAGES = 65_536
 
 /** What the driver does with a turn. If either throws, the node fails. */
 export interface Turns {
-  /** Carries an Output out. */
+  /** Carries out an Output. */
   readonly handOut: (output: Output) => void
   /** Called at the end of each turn, for everything outside the core. */
   readonly afterTurn: () => void
@@ -41,16 +41,16 @@ export class EventLoop implements Room {
   readonly #timer: TickTimer
   #inbox: InboxItem[] = []
   #messageCount = 0
-  /** What needs to be in the inbox only once, and is there. */
+  /** Flags for items that are already in the inbox and need to be there only once. */
   #hasProposals = false
   #hasReads = false
   #hasTick = false
   #output = new Output()
-  /** When the next tick is due, by the last step. */
+  /** When the next tick is due, according to the last step. */
   #deadline = Number.POSITIVE_INFINITY
-  /** Payload that messages of this turn brought, and that no Output has handed out yet. */
+  /** Payload received in this turn that no Output has handed out yet. */
   #unaccountedBytes = 0
-  /** Clocks of the turn under way. */
+  /** Clock readings for the current turn. */
   #now = 0
   #wallTime = 0
   #hasTurn = false
@@ -71,7 +71,7 @@ export class EventLoop implements Room {
     return this.#isDraining
   }
 
-  /** Begins to take what is in the inbox. */
+  /** Starts processing the inbox. */
   begin(): void {
     this.#isRunning = true
     this.push({ type: 'tick' })
@@ -80,7 +80,7 @@ export class EventLoop implements Room {
   /** The loop uses no store. */
   async idle(): Promise<void> {}
 
-  /** Nothing is stepped any more, not even the rest of a turn that is under way. */
+  /** Nothing is stepped any more, not even the rest of a turn that is in progress. */
   close(): void {
     this.#isRunning = false
     this.#timer.cancel()
@@ -114,7 +114,7 @@ export class EventLoop implements Room {
     this.#scheduleTurn(this.#turn)
   }
 
-  /** One function for all turns: a new one for each would be cold each time. */
+  /** One function for all turns: a new closure per turn would never get optimised. */
   readonly #turn = (): void => {
     this.#hasTurn = false
     if (!this.#isRunning || this.#isInTurn) return
@@ -216,8 +216,8 @@ export class EventLoop implements Room {
 
   #step(event: CoreEvent): void {
     const { core, observer } = this.#context
-    // Hands the Output out before the step, while the state is the one that it was made in: a part that carries it out must not see
-    // a later term, role or log (H128).
+    // Hands the Output out before the step, while the state is still the one that produced it: a part that carries it out must not see a
+    // later term, role or log (H128).
     if (!this.#output.isEmpty && core.standsAlone(event)) this.#flush()
     if (!this.#isRunning) return
     const output = this.#stepCore(event)

@@ -1,19 +1,19 @@
-// What a node does before it stops: it answers the calls that it has taken, and a leader lets another voter take over. Gives up
-// when that can't be done in time, and never rejects, because a stop goes on behind it.
+// What a node does before it stops: it finishes the calls that it has accepted, and a leader lets another voter take over. Gives up when
+// that can't be done in time, and never rejects, because the stop continues afterwards.
 import { isRaftError, textOf } from '../../errors.js'
 import type { Calls } from '../calls/calls.js'
 import type { Wire } from '../wire/wire.js'
 
-/** @param timeoutMs - for everything */
+/** @param timeoutMs - for all steps together */
 export async function handOver(wire: Wire, calls: Calls, timeoutMs: number): Promise<void> {
   const { options } = wire
   const farewell = new Farewell(wire, calls, wire.clock.now() + timeoutMs)
   // Conditions are checked at the end of a turn.
   calls.refuseNew(() => wire.wake())
-  // Another leader that stops may hand over to this node while it waits.
+  // Another leader that is stopping may hand over to this node while it waits.
   do {
     if (farewell.leads) {
-      // A moment is usually enough, and saves the calls the change of leader. What hangs doesn't hold up the hand-over.
+      // A moment is usually enough, and spares the calls a change of leader. A call that hangs doesn't delay the hand-over.
       await farewell.answer(options.settings.heartbeatIntervalMs)
       if (!(await farewell.giveAway())) break
     }
@@ -42,10 +42,10 @@ class Farewell {
     return state.role === 'leader' && state.quorum.incoming.some((voter) => voter !== options.id)
   }
 
-  /** Waits until no call is left, until `orIf` holds, or until the time is over. */
+  /** Waits until no call is left, until `orIf` is true, or until the time is up. */
   async answer(atMostMs: number, orIf: () => boolean = () => false): Promise<void> {
     const check = () => (!this.#calls.pending.hasAwaited || orIf() ? true : undefined)
-    // When the time is over, or the node fails, its calls are told so.
+    // When the time is up, or the node fails, its calls get that error.
     await this.#until(check, 'the calls of this node to be answered', atMostMs).catch(() => undefined)
   }
 
@@ -55,7 +55,7 @@ class Farewell {
     const { id, logger } = options
     try {
       while (state.role === 'leader') {
-        // A transfer that is under way already will do, unless it fails.
+        // A transfer that is already in progress will do, unless it fails.
         const isFree = () => (state.transfer === null ? true : undefined)
         await this.#until(isFree, 'the transfer of leadership that is under way')
         if (state.role === 'leader') await this.#calls.transfer(null, this.#left()).catch(passTransferring)
@@ -79,7 +79,7 @@ class Farewell {
   }
 }
 
-/** Another transfer began a moment before: that is no failure. */
+/** Another transfer began a moment before: that is not a failure. */
 function passTransferring(error: unknown): void {
   if (!isRaftError(error, 'RAFT_TRANSFERRING')) throw error
 }

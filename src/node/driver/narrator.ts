@@ -1,5 +1,4 @@
-// The log lines of a running node, in the words of the documentation, with the facts as fields.
-// Decides nothing.
+// The log lines of a running node, worded as in the documentation, with the facts as fields. Decides nothing.
 import type { Output, Repair, RoleChange } from '../../core/output.js'
 import { peersWithoutEntries } from '../../core/large-messages.js'
 import type { Envelope } from '../../core/messages.js'
@@ -25,7 +24,7 @@ import type { LogNews, PeerNews, RunningOptions, SnapshotNews, Wire } from '../w
 
 /** How far the wall clock may lag behind log time before that is worth a line, ms. */
 const CLOCK_LAG_MS = 1_000
-/** Peers whose return is worth a line, those lost last: most processes that end never come back under their name. */
+/** Maximum number of lost peers whose return is logged; the most recent are kept. Most processes that exit never return under the same name. */
 const MAX_UNREACHABLE = 1_024
 
 export class Narrator implements LogNews, PeerNews, SnapshotNews {
@@ -39,7 +38,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
   /** A node begins as a follower, and no change of role says so. */
   #hasSaidRole = false
   #lastIndex: LogIndex
-  /** Of the heartbeat round after which lost messages were last looked for. */
+  /** The heartbeat round after which we last checked for lost messages. */
   #lookedBefore = 0
 
   constructor(wire: Wire) {
@@ -51,7 +50,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
     this.#work = new WorkLines(options.id, options.logger, this.#throttle)
     this.#clock = clock
     this.#pauses = new PauseWatch(options.settings, (pausedMs) => {
-      // A node that stops has no turns any more.
+      // A stopping node has no more turns.
       if (!wire.isClosed) this.#onPause(pausedMs)
     })
   }
@@ -60,7 +59,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
     return this.#pauses.awakeMs(nowMs)
   }
 
-  /** The others have hung up on a process that stood still, and it is about to connect again. */
+  /** The others have hung up on a process that was paused, and it is about to reconnect. */
   get #hasJustWoken(): boolean {
     return this.awakeMs(this.#clock.now()) < this.#options.settings.electionTimeoutMs
   }
@@ -81,7 +80,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
   onOutput(output: Output, state: CoreView): void {
     const { append, hardState, logTimeJumpMs } = output
     const { id } = this.#options
-    // The cause comes before the lines about what follows from it.
+    // Log the cause before its consequences.
     this.#pauses.onTurn(state.now)
     this.#sayWhomItRefuses(output.messages)
     this.#sayWhomItRefuses(output.messagesAfterPersist)
@@ -146,7 +145,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
     } else {
       this.#unreachable.set(peer, true)
       this.#work.onPeerLost(peer)
-      // Under `openCluster` processes end all day, and the leader warns of one that ended without a word.
+      // Under `openCluster` processes exit all the time, and the leader warns about one that exited without notice.
       const level = marksOf(this.#options.joinAs) === null ? 'warn' : 'info'
       if (this.#hasJustWoken) this.#logger.debug({ node, peer, status }, 'Peer unreachable')
       else if (this.#throttle.allows(`unreachable ${peer}`))
@@ -207,7 +206,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
     this.#logger.warn({ node: this.#options.id, tookMs: Math.round(tookMs) }, 'Slow fsync')
   }
 
-  /** The write under way takes too long. */
+  /** The write in progress is taking too long. */
   onStall(tookMs: number, state: CoreView): void {
     if (!this.#throttle.allows('stall')) return
     const { id, settings } = this.#options
@@ -217,7 +216,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
     } else this.#logger.warn(fields, 'Slow fsync, still under way')
   }
 
-  /** Nothing was applied for too long. */
+  /** Nothing has been applied for too long. */
   onApplyStall(stall: string): void {
     if (!this.#throttle.allows('apply')) return
     this.#logger.warn({ node: this.#options.id, reason: stall }, 'Slow apply, still under way')
@@ -236,7 +235,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
     this.#logger.info({ node: this.#options.id, index, term, sizeBytes }, 'Snapshot created')
   }
 
-  /** A snapshot that the leader sent took the place of log and state. */
+  /** A snapshot from the leader replaced the log and the state. */
   onInstalled({ lastIncludedIndex: index, lastIncludedTerm: term }: SnapshotMeta): void {
     this.#lastIndex = index
     this.#logger.info({ node: this.#options.id, index, term }, 'Snapshot installed')

@@ -1,26 +1,26 @@
-// What a node tells its listeners. Each event comes at the end of a turn, when nothing is half done; a listener may
-// call any method of the node.
+// The events that a node emits. Each event is emitted at the end of a turn, when the node's state is consistent, so a listener may call any
+// method of the node.
 import type { Configuration, LogIndex, Member, Role, Term } from '../../core/types.js'
 import type { RaftError } from '../../errors.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../agreement/divergence.js'
 
-/** Events of a RaftNode and what each brings. */
+/** The events of a RaftNode and their arguments. */
 export interface RaftNodeEvents {
-  /** The node changed its role; `reason` is for people. */
+  /** The node changed its role; `reason` is human-readable. */
   role: [change: { role: Role; previous: Role; term: Term; reason: string }]
-  /** This node follows another leader now, or leads itself; null when no leader is known. */
+  /** This node now follows a different leader, or has become the leader; null when no leader is known. */
   leader: [leader: Member | null, term: Term]
   /**
-   * A configuration, and its index in the log: at the start the one in force, if there is one. After that each one that is
-   * committed or comes with a snapshot of the leader.
+   * A configuration and its index in the log. Emitted at startup for the configuration in force, if there is one. After that, emitted for
+   * each one that is committed or arrives in a snapshot from the leader.
    */
   configuration: [configuration: Configuration, index: LogIndex]
   /** Once per batch, with its last index. */
   applied: [index: LogIndex]
-  /** A snapshot of the state is durable, and the log may forget what it holds; `local`: this node took it. */
+  /** A snapshot is durable, so the log may discard the entries that it covers. `local` means that this node took it. */
   snapshot: [meta: SnapshotMeta, origin: 'local' | 'leader']
-  /** On the leader: after the same entries members have different states, or other members differ now than before. */
+  /** On the leader: members have different states after applying the same entries, or the set of members that differ has changed. */
   diverged: [divergence: Divergence]
   /** The node has stopped by itself: nothing more is persisted or sent. */
   fatal: [error: RaftError]

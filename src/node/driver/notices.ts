@@ -1,6 +1,6 @@
-// What the listeners of a node are told, and when: at the end of a turn, when nothing is half done and they may call anything.
-// The log lines about the same news are written at once. Each configuration is told once, when it is committed and not before
-// (H45); the one that a node starts with is told by the caller.
+// The events for a node's listeners. They are emitted at the end of a turn, when the state is consistent and listeners may call anything.
+// The corresponding log lines are written immediately. Each configuration is announced once, when it is committed and not before (H45); the
+// caller announces the one that a node starts with.
 import type { LogView } from '../../core/log-trail.js'
 import type { Output, RoleChange } from '../../core/output.js'
 import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
@@ -15,7 +15,7 @@ import type { Wire } from '../wire/wire.js'
 
 type Held = { readonly index: LogIndex; readonly configuration: Configuration }
 
-/** Tells the listeners. Never throws. */
+/** Calls the listeners. Never throws. */
 export type Emit = <Name extends keyof RaftNodeEvents>(event: Name, ...args: RaftNodeEvents[Name]) => void
 
 export class Notices {
@@ -47,7 +47,7 @@ export class Notices {
     return this.#standstill.leaderlessSince
   }
 
-  /** At the end of a turn: tells everything that has waited. What is added meanwhile waits for the next turn. */
+  /** At the end of a turn: emits all queued events. Events added in the meantime wait for the next turn. */
   tell(): void {
     // First, because a listener may ask for the status.
     this.#standstill.update(this.#wire.state)
@@ -92,7 +92,7 @@ export class Notices {
     this.#add(() => this.#emit('diverged', structuredClone(divergence)))
   }
 
-  /** Makes news of a configuration that was committed since the last call. */
+  /** Queues an event for a configuration that was committed since the last call. */
   noteConfiguration(): void {
     const { state } = this.#wire
     const held = this.#configurations.next(state.log, state.commitIndex)
@@ -135,13 +135,13 @@ class ConfigurationNews {
     this.#told = inForce
   }
 
-  /** The newest committed one, when it has not been told yet. */
+  /** The newest committed one, when it has not been announced yet. */
   next(log: LogView, commitIndex: LogIndex): Held | null {
-    // Called with each Output, and nearly always the newest configuration was told long ago.
+    // Called with each Output, and nearly always the newest configuration was announced long ago.
     if (log.configurations.at(-1) === this.#told) return null
     const held = log.configurations.findLast(({ index }) => index <= commitIndex) ?? null
     if (held === null || held === this.#told || held.index === this.#told?.index) return null
-    // What was in force at the start may not be committed yet: what lies before it is no news.
+    // The configuration in force at the start may not be committed yet; earlier ones are not announced.
     if (this.#told !== null && this.#told.index > held.index && log.configurations.includes(this.#told)) return null
     this.#told = held
     return held

@@ -1,9 +1,10 @@
-// The words about old disks (H131) that the log, the status and `diagnose` share. Loads nothing of the core, so neither does the page.
+// The wording about rolled-back disks (H131) shared by the log, the status and `diagnose`. Imports nothing from the core, so the status
+// page doesn't either.
 import type { LostEntries } from '../../core/progress.js'
 import type { NodeId } from '../../core/types.js'
 import type { Standstill } from './standstill.js'
 
-/** The node can't tell an old disk elsewhere from being cut off while the others go on, so each word must hold for both. */
+/** The node can't distinguish a rolled-back disk elsewhere from being cut off while the others continue, so the text must be true for both. */
 export function standstillText({ commitIndex, toldBy }: Standstill): string {
   return (
     `Entries up to ${commitIndex} were committed, and this node lacks some of them: it waits for a leader that has them. ` +
@@ -11,7 +12,7 @@ export function standstillText({ commitIndex, toldBy }: Standstill): string {
   )
 }
 
-/** What ends a standstill, as sentences. `toldBy` had the entries. */
+/** Advice on how to end a standstill. `toldBy` had the entries. */
 export function standstillAdvice(toldBy: NodeId): string {
   return (
     `Start or reconnect '${toldBy}', or another voter that has them. Only if all of those are lost for good, accept the loss ` +

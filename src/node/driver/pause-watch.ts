@@ -1,7 +1,7 @@
-// Notices that the process stood still: its machine slept, it was suspended, or one turn took seconds (H105). Whatever was timed across
-// that says nothing about a disk or a peer. The core has its own rule for its timers; this one is for what people are told.
+// Detects that the process was paused: its machine slept, it was suspended, or one turn took seconds (H105). Any time measured across a
+// pause says nothing about a disk or a peer. The core has its own rule for its timers; this one is for log lines and status.
 
-/** A turn that comes this much too late is worth telling, ms. */
+/** A turn that comes this much too late is worth reporting, ms. */
 export const LONG_PAUSE_MS: number = 2_000
 
 export class PauseWatch {
@@ -17,7 +17,7 @@ export class PauseWatch {
     this.#onPause = onPause
   }
 
-  /** A core asks for a turn twice in an election timeout, or more often. */
+  /** A core asks for a turn at least twice per election timeout. */
   onTurn(nowMs: number): void {
     this.awakeMs(nowMs)
     this.#expectTurn(Math.max(nowMs, this.#wokeAt))

@@ -1,4 +1,4 @@
-// What a leader says about each of its peers: how far it is, whether it is heard, and what it has lost.
+// The leader's view of each peer: its replication progress, whether it responds, and what it has lost.
 import { findMember } from '../../core/configuration.js'
 import { currentConfiguration } from '../../core/core.js'
 import { peersWithoutEntries } from '../../core/large-messages.js'
@@ -13,45 +13,48 @@ import type { PeerFacts } from '../peers/peers.js'
 export interface PeerStatus {
   /** Id of the peer. */
   readonly id: NodeId
-  /** `snapshot`: it needs entries that the leader's log does not hold any more. */
+  /** `snapshot`: it needs entries that the leader's log no longer contains. */
   readonly state: 'probe' | 'replicate' | 'snapshot'
   /** The next entry that the leader sends it. */
   readonly nextIndex: LogIndex
   /** The peer has everything up to here on disk. */
   readonly matchIndex: LogIndex
-  /** AppendEntries that are not answered yet. */
+  /** Number of unanswered AppendEntries messages. */
   readonly inflight: number
-  /** Time since the peer was last heard in this term, ms; null for never. */
+  /** Time since the peer was last heard from in this term, ms; null if never. */
   readonly lastContactMs: number | null
   /**
-   * The newest version of the state machine that the peer takes part in, asked while the leader's program knows a newer one than
-   * the one in force; null if it hasn't said so.
+   * The newest state machine version that the peer accepts; null if it hasn't reported one. The leader asks only while its own program
+   * supports a newer version than the one in force.
    */
   readonly stateVersion: number | null
-  /** Whether it was not heard for two election timeouts, counted from when this node began to lead. */
+  /** Whether the peer has been silent for two election timeouts, counting from when this node became leader. */
   readonly silent?: boolean | undefined
-  /** For how long it has lacked an entry that is committed, at least, ms; 0 while it keeps up. */
+  /** A lower bound on how long the peer has been missing a committed entry, ms; 0 while it keeps up. */
   readonly behindMs?: number | undefined
   /** Why this node refuses to talk to it; null if it doesn't. */
   readonly refusal?: string | null | undefined
-  /** Whether a node of its id comes with an empty store: the one that the member was added with is lost. Remove it, then add it anew. */
+  /**
+   * Whether a node with this id connects with an empty store, which means that the member's original store is lost. Remove the member, then
+   * add it again.
+   */
   readonly lostStore?: boolean | undefined
-  /** The shortest time in which it answered a heartbeat within the last seconds, ms; null when it answered none. */
+  /** Its shortest heartbeat round trip in the last few seconds, ms; null if it answered no heartbeat. */
   readonly roundTripMs?: number | null | undefined
-  /** About how much it isn't known to have, bytes: payload of entries, and the snapshot where the log no longer reaches back. */
+  /** Roughly how many bytes it may be missing: entry payloads, plus the snapshot if the log no longer goes back far enough. */
   readonly lagBytes?: number | undefined
-  /** What it had acknowledged and then lacked, because its disk went back in time: the latest such loss in this leadership; null for none. */
+  /** Entries that it acknowledged and then lost because its disk was rolled back: the latest such loss under this leader; null if none. */
   readonly lostEntries?: LostEntries | null | undefined
 }
 
-/** Without a word for so many election timeouts a peer counts as silent. */
+/** A peer counts as silent after this many election timeouts without contact. */
 const SILENT_TIMEOUTS = 2
 /** A peer that is refused tries again within that time, ms. */
 const REFUSED_FOR_MS = 30_000
-/** For how long a node that handed over because of lost entries says so, ms. Where all links lose them, only former leaders know. */
+/** How long a node that handed over because of lost entries keeps reporting it, ms. If all links lose them, only former leaders know. */
 const REMEMBERED_MS = 60_000
 
-/** What beside the core's state goes into the status of a peer. */
+/** The inputs to a peer's status, other than the core's state. */
 export interface PeerStatusFacts extends PeerFacts, LogFacts {
   readonly settings: Pick<SettingValues, 'electionTimeoutMs'>
   readonly now: number
@@ -70,7 +73,7 @@ export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerS
     lastContactMs: progress.contactAt === null ? null : Math.max(0, now - progress.contactAt),
     stateVersion: progress.stateVersion === 0 ? null : progress.stateVersion,
     silent: now - heardAt(state, progress) >= SILENT_TIMEOUTS * settings.electionTimeoutMs,
-    // What was committed before it was added is not older for it than that, and a new leader doesn't know yet what it holds.
+    // A peer can't have been behind since before it was added, and a new leader doesn't know yet what the peer has.
     behindMs: Math.min(
       committedForMs(Math.max(progress.matchIndex + 1, progress.addedAt)),
       Math.max(0, now - state.quorumCheckSince),
@@ -93,7 +96,7 @@ export function largeMessagesLostTo(state: CoreView, electionTimeoutMs: number):
   return [...new Set([...peersWithoutEntries(state, electionTimeoutMs), ...open])]
 }
 
-/** Whoever is refused with an empty store under the id of a member that had another one is that member, without its disk. */
+/** A node that is refused for having an empty store, under the id of a member that had a different store, is that member without its disk. */
 function hasLostStore(member: Member | null, refusal: ReturnType<PeerFacts['refusalOf']>): boolean {
   return member?.storeId !== undefined && refusal !== null && refusal.isEmpty && refusal.storeId !== member.storeId
 }

@@ -1,12 +1,12 @@
-// How changed settings reach the rooms of a node that runs. Most parts read a setting when they need it; here are the parts that
-// must be told, and the peers whose limits are checked first.
+// How changed settings reach the rooms of a running node. Most parts read a setting when they need it; here are the parts that must be
+// notified, and the peers whose limits are checked first.
 import { refuse } from '../../option-checks.js'
 import { excessOf, type ResolvedLimits } from '../options/limits.js'
 import { coreSettings, type SettingValues } from '../options/settings.js'
 import type { Peers } from '../peers/peers.js'
 import type { Wiring } from './wiring.js'
 
-/** @throws RaftError RAFT_INVALID_OPTION when a peer could not take what they allow; nothing was changed then */
+/** @throws RaftError RAFT_INVALID_OPTION when a peer can't accept messages as large as they allow; nothing is changed in that case */
 export function reconfigure(wiring: Wiring, values: SettingValues): void {
   const { settings, peers, log, snapshots, narrator, loop } = wiring
   const { stateMachine } = wiring.options

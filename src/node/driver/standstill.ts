@@ -1,20 +1,20 @@
-// A voter without a leader that lacks entries of which it knows that they are committed. It neither leads nor votes for a log without
-// them (H131), so the cluster may stand still although a majority runs. Only notices that.
+// Detects a voter that has no leader and is missing entries that it knows to be committed. It neither leads nor votes for a log without
+// them (H131), so the cluster may stall even though a majority is running. This file only detects the condition.
 import { mayLead } from '../../core/old-disk.js'
 import { isVoter } from '../../core/quorum.js'
 import { RULES } from '../../core/rules.js'
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 
-/** What a voter without a leader waits for: a candidate that has the committed entries which it lacks itself. */
+/** What a voter without a leader is waiting for: a candidate that has the committed entries that the voter is missing. */
 export interface Standstill {
   /** Entries up to here are committed. */
   readonly commitIndex: LogIndex
-  /** The leader that said so, and had them. */
+  /** The leader that reported them as committed, and had them. */
   readonly toldBy: NodeId
 }
 
-/** Without a leader for so many election timeouts. A follower that lags is in the same state during any election. */
+/** Reported after being without a leader for this many election timeouts. A follower that lags is in the same state during any election. */
 const LEADERLESS_TIMEOUTS = 3
 
 interface StandstillOptions {
@@ -29,7 +29,7 @@ export class StandstillWatch {
   #leaderlessSince: number | null = null
   #current: Standstill | null = null
 
-  /** @param onBegin - called once for each time without a leader */
+  /** @param onBegin - called once for each period without a leader */
   constructor(options: StandstillOptions, onBegin: (standstill: Standstill) => void) {
     this.#options = options
     this.#onBegin = onBegin
@@ -45,7 +45,7 @@ export class StandstillWatch {
     return this.#leaderlessSince
   }
 
-  /** To be called in each turn. A voter without a leader has one at each election timeout. */
+  /** To be called in each turn. A voter without a leader has a turn at each election timeout. */
   update(state: CoreView): void {
     if (state.leaderId !== null) {
       this.#leaderlessSince = null

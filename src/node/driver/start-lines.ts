@@ -1,15 +1,15 @@
-// The log lines with which a node starts: where it is, and where its options disagree with the configuration that it holds.
+// The lines that a node logs at startup: its address, and any disagreement between its options and its stored configuration.
 import type { Configuration, Member } from '../../core/types.js'
 import { portOf } from '../options/member-spec.js'
 import type { FixedOptions } from '../options/options.js'
 import { marksOf } from '../rules/marks.js'
 
-/** @param inForce - by the stores of the node; null for none */
+/** @param inForce - according to the node's stores; null for none */
 export function sayHowItStarts(options: FixedOptions, inForce: Configuration | null): void {
   const { id, bootstrap, logger } = options
   const members = (inForce ?? bootstrap)?.members
   const own = members?.find((member) => member.id === id)
-  // One that joins sees to that itself, and warns if it fails.
+  // A joining node updates its address itself, and warns if that fails.
   const level = options.join.length === 0 ? 'warn' : 'info'
   if (members === undefined) logger[level]({ node: id }, 'No configuration: waiting to be added to a cluster')
   else logger.info({ members: members.length }, `Node ${id} started on ${placeOf(options, own)}`)
@@ -47,7 +47,7 @@ function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, di
 function warnOfOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Configuration): void {
   if (bootstrap === null) return
   const [listed, held] = [idsOf(bootstrap.members), idsOf(members)]
-  // Under `openCluster` members come and go by themselves, and the list names only those that began.
+  // Under `openCluster` members come and go automatically, and the list names only the initial ones.
   if (listed === held || bootstrap.members.some((member) => marksOf(member) !== null)) return
   logger.warn(
     { node: id },

@@ -1,4 +1,4 @@
-// What a node says about itself: its state at one moment and, when it can't serve, what it waits for in words.
+// The status of a node: its state at one moment and, when it can't serve, a description of what it is waiting for.
 import { findMember } from '../../core/configuration.js'
 import { currentConfiguration } from '../../core/core.js'
 import { commitsWithout, peersWithoutEntries } from '../../core/large-messages.js'
@@ -21,23 +21,23 @@ import { standstillText } from './old-disk-words.js'
 import { largeMessagesLostTo, type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
 import type { Standstill } from './standstill.js'
 
-/** A node at one moment. Indexes are those of the log; times are ms. */
+/** The state of a node at one moment. Indexes are log indexes; times are in ms. */
 export interface RaftStatus {
   /** Id of the node. */
   readonly id: NodeId
-  /** Empty while it isn't known. */
+  /** Empty until it is known. */
   readonly clusterId: string
-  /** Random, made when the cluster was founded: tells apart clusters with the same `clusterId`. Empty while it isn't known. */
+  /** A random id generated when the cluster was created. It distinguishes clusters with the same `clusterId`. Empty until it is known. */
   readonly foundingId: string
-  /** `stopped` also before the start. */
+  /** The role is also `stopped` before the node starts. */
   readonly role: Role | 'stopped' | 'failed'
-  /** By the newest configuration that this node knows; `none` for a node that isn't in it. */
+  /** According to the newest configuration that this node knows; `none` for a node that isn't in it. */
   readonly suffrage: Member['suffrage'] | 'none'
   /** Whether `ready()` would resolve at once: use it for a readiness probe. */
   readonly ready: boolean
-  /** On the leader: a quorum answered within an election timeout. Elsewhere: a leader was heard within one. */
+  /** On the leader: a quorum answered within an election timeout. On other nodes: a leader was heard from within an election timeout. */
   readonly quorumOk: boolean
-  /** Time since the leader was heard, ms; 0 on the leader itself, null for never. */
+  /** Time since the leader was last heard from, ms; 0 on the leader itself, null if never. */
   readonly leaderContactMs: number | null
   /** The leader that this node knows; null for none. */
   readonly leader: Member | null
@@ -51,68 +51,68 @@ export interface RaftStatus {
   readonly lastIndex: LogIndex
   /** Its log is durable up to here. */
   readonly persistedIndex: LogIndex
-  /** It knows that a majority has everything up to here. */
+  /** As far as this node knows, a majority has all entries up to here. */
   readonly commitIndex: LogIndex
-  /** Its state machine has everything up to here. */
+  /** Its state machine has applied all entries up to here. */
   readonly lastApplied: LogIndex
-  /** Its newest snapshot has everything up to here; 0 for none. */
+  /** Its newest snapshot covers all entries up to here; 0 for none. */
   readonly snapshotIndex: LogIndex
-  /** About how much disk the log takes; null if its store doesn't know. */
+  /** Approximate size of the log on disk; null if the store doesn't report it. */
   readonly logBytes: number | null
   /** Size of the newest snapshot; 0 for none. */
   readonly snapshotBytes: number
   /** The members, as far as this node knows. */
   readonly configuration: Configuration
-  /** On a leader that reads by lease: how long it may keep doing so without hearing from its voters, ms; else 0. */
+  /** On a leader that serves lease reads: how long it may continue without hearing from its voters, ms; otherwise 0. */
   readonly leaseRemainingMs: number
   /** Calls of `propose` and `proposeMany` that have not settled. */
   readonly pendingProposals: number
-  /** Payload that was proposed here and isn't appended yet; on the leader also entries that it hasn't applied. */
+  /** Payload bytes proposed here but not appended yet; on the leader, this includes entries that it hasn't applied. */
   readonly uncommittedBytes: number
   /** The leader's view of its peers; empty on other nodes. */
   readonly peers: readonly PeerStatus[]
-  /** On the leader: who has another state than others after the same entries; null if nobody, as far as is known. */
+  /** On the leader: the members whose states differ after applying the same entries; null if no difference is known. */
   readonly divergence: Divergence | null
-  /** What this node waits for, in words, when there is no leader or it can't serve; else null. */
+  /** A description of what this node is waiting for, when there is no leader or it can't serve; otherwise null. */
   readonly explanation: string | null
-  // Older releases don't tell what follows.
-  /** Where the others reach this node, as it was told; null when it wasn't. */
+  // Older releases don't report the following fields.
+  /** The address at which other nodes reach this one, as given in its options; null if none was given. */
   readonly address?: string | null | undefined
   /** Its wall clock, ms since 1970. */
   readonly wallTimeMs?: number | undefined
-  /** How long the slowest write of the log took within the last minute, ms. One that is under way counts, too. */
+  /** The duration of the slowest log write in the last minute, ms. A write that is still in progress counts too. */
   readonly slowestWriteMs?: number | undefined
-  /** On the leader, how long an entry lately took from its log to a majority: the median of the last seconds, ms; null elsewhere. */
+  /** On the leader: the median time from appending an entry until a majority has it, over the last few seconds, ms; otherwise null. */
   readonly commitMs?: number | null | undefined
   /** Nodes that it has a connection to. */
   readonly connected?: readonly NodeId[] | undefined
-  /** Set on a voter that has had no leader for three election timeouts, and lacks entries that it knows to be committed; else null. */
+  /** Set on a voter that has had no leader for three election timeouts, and is missing entries that it knows to be committed; otherwise null. */
   readonly standstill?: Standstill | null | undefined
   /**
-   * On the leader: how many more of the voters that answered within an election timeout may fail before nothing can be written; -1
-   * while they are no majority. During a change of the voters the worse of the old and the new ones counts. Null elsewhere.
+   * On the leader: how many more of the voters that answered within an election timeout may fail before writes become impossible; -1 while they are
+   * not a majority. While the voters are changing, this is the lower of the values for the old and the new voters. Null on other nodes.
    */
   readonly lossesBorne?: number | null | undefined
   /**
-   * The members that answer the heartbeats of this leader while its entries get lost on their way to them, as with a wrong MTU. A node that
-   * handed over because of that names them for another minute.
+   * The members that answer this leader's heartbeats but don't receive its entries, as happens with a wrong MTU. A node that handed over
+   * leadership for this reason keeps listing them for another minute.
    */
   readonly largeMessagesLostTo?: readonly NodeId[] | undefined
-  /** What ended a node whose `role` is `failed`. */
+  /** Why the node stopped, if its `role` is `failed`. */
   readonly failure?: StatusFailure | undefined
 }
 
-/** What ended a node. */
+/** Why a node failed. */
 export interface StatusFailure {
-  /** That of the error which `fatal` brought. */
+  /** The code of the error that was emitted with `fatal`. */
   readonly code: RaftErrorCode
-  /** The code of the system, such as ENOSPC; null where it gave none. */
+  /** The system error code, such as ENOSPC; null if there is none. */
   readonly systemCode: string | null
 }
 
 const NO_CONFIGURATION: Configuration = Object.freeze({ members: Object.freeze([]), votersOutgoing: Object.freeze([]) })
 
-/** What beside the core's state goes into a status. */
+/** The inputs to a status, other than the core's state. */
 interface StatusFacts extends PeerStatusFacts {
   readonly options: Pick<FixedOptions, 'id' | 'ownAddress' | 'joinAs'>
   readonly wallTimeMs: number
@@ -121,12 +121,12 @@ interface StatusFacts extends PeerStatusFacts {
   readonly agreement: { readonly divergence: Divergence | null; readonly outvotedAt: LogIndex }
   readonly pendingProposals: number
   readonly uncommittedBytes: number
-  /** Left out where nobody has watched how long there is no leader. */
+  /** Omitted if nothing tracks how long there has been no leader. */
   readonly standstill?: Standstill | null
   readonly leaderlessSince?: number | null
 }
 
-/** The status of a node that runs. */
+/** The status of a running node. */
 export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
   const { options, now } = facts
   const configuration = currentConfiguration(state)
@@ -135,7 +135,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     id: options.id,
     clusterId: facts.clusterId,
     foundingId: facts.foundingId,
-    // Whoever founds the cluster is not elected by it yet.
+    // The founder hasn't been elected by the cluster yet.
     role: facts.hidesLeader && state.role === 'leader' ? 'candidate' : state.role,
     suffrage: findMember(configuration, options.id)?.suffrage ?? 'none',
     ready: facts.isReady && facts.applyStall === null,
@@ -170,7 +170,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
   }
 }
 
-/** The status of a node that does not run: before its start, after its stop, or because it failed. */
+/** The status of a node that isn't running: before its start, after its stop, or because it failed. */
 export function idleStatus(
   options: FixedOptions,
   end: { role: 'stopped' | 'failed'; explanation: string; failure: RaftError | null },
@@ -207,18 +207,18 @@ export function idleStatus(
   }
 }
 
-/** The node knows its cluster and is no member of it. */
+/** The node knows its cluster but isn't a member of it. */
 export function isOutside(state: CoreView, id: NodeId): boolean {
   const held = state.log.configurations.at(-1)
   return state.role !== 'leader' && held !== undefined && findMember(held.configuration, id) === null
 }
 
-/** The leader that a node knows, as the configuration has it. */
+/** The leader that a node knows, as listed in the configuration. */
 export function leaderOf(state: CoreView): Member | null {
   return state.leaderId === null ? null : memberOf(state, state.leaderId)
 }
 
-/** A leader by its id; one that the configuration does not hold has no address. */
+/** A leader by its id; one that the configuration doesn't list has no address. */
 export function memberOf(state: CoreView, id: NodeId): Member {
   const configuration = currentConfiguration(state)
   return findMember(configuration, id) ?? { id, address: '', suffrage: 'voter' }
@@ -239,7 +239,7 @@ function isRecent(at: number | null, { settings, now }: StatusFacts): boolean {
   return at !== null && now - at < settings.electionTimeoutMs
 }
 
-/** Names and addresses of members are in it, which other nodes have told. */
+/** The text contains member names and addresses that came from other nodes. */
 function explanationOf(state: CoreView, facts: StatusFacts, configuration: Configuration | null): string | null {
   const explanation = explain(state, facts, configuration)
   return explanation === null ? null : oneLine(explanation)

@@ -1,5 +1,5 @@
-// The rooms of a running node: makes them, joins them as the one implementation of `Wire`, and ends them together. Each method says
-// which room answers. The order in which an Output reaches the rooms is the Driver's.
+// The rooms of a running node: creates them, connects them as the one implementation of `Wire`, and closes them together. Each method says
+// which room handles it. The Driver decides the order in which an Output reaches the rooms.
 import { currentConfiguration } from '../../core/core.js'
 import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
 import { RaftCore } from '../../core/raft-core.js'
@@ -40,7 +40,7 @@ import { Narrator } from './narrator.js'
 import { type Emit, Notices } from './notices.js'
 import { leaderOf } from './status.js'
 
-/** What a driver tells its owner. */
+/** Callbacks from a driver to its owner. */
 export interface DriverHooks {
   readonly emit: Emit
   /** After each turn: the term that this node leads and whose first entry it has applied; null for none. Never throws. */
@@ -50,7 +50,7 @@ export interface DriverHooks {
 }
 
 interface WiringHooks extends DriverHooks, Turns {
-  /** What this node waits for, as `status()` has it. */
+  /** What this node waits for, as `status()` reports it. */
   readonly explain: () => string | null
 }
 
@@ -104,7 +104,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
     internals.observe?.(this.state, null, null)
   }
 
-  /** Takes nothing more in, sends and writes nothing more, and ends every call. Idempotent. */
+  /** Stops receiving, sending and writing, and ends every call. Idempotent. */
   close(cause?: unknown): void {
     if (this.#isClosed) return
     this.#isClosed = true
@@ -114,7 +114,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
     this.calls.pending.endAll(cause)
   }
 
-  /** When the writes and the reads that were under way are over: the stores may be closed. Never rejects. */
+  /** Resolves when all writes and reads in progress have finished, so the stores may be closed. Never rejects. */
   async idle(): Promise<void> {
     if (!this.rules.awaitsWrites()) return
     await Promise.all(this.#rooms.map((room) => room.idle()))
@@ -211,7 +211,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
     this.noteWantedVersion()
   }
 
-  /** After the state has changed, by entries or by a snapshot of the leader. */
+  /** After the state has changed, by entries or by a snapshot from the leader. */
   noteWantedVersion(): void {
     const { wantedVersion } = this.options.stateMachine
     if (wantedVersion === this.#wantedVersion) return
@@ -241,7 +241,7 @@ export class Wiring implements Wire, CallsWire, AgreementWire, LogWire, PeersWir
   }
 }
 
-/** `Internals` brings the parts that a harness replaced. */
+/** `Internals` provides the parts that a harness replaced. */
 function makeCore(
   options: RunningOptions,
   { restored, identity }: Recovered,

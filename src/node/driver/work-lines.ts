@@ -1,16 +1,16 @@
-// Log lines about what a node does all the time: it replicates, applies, sends and hears heartbeats. Each look tells what is new since the
-// last one, and looks are apart, so that a busy node writes no more lines than an idle one, and hardly pays for those that nobody sees.
+// Log lines about a node's routine work: replicating, applying, and sending and receiving heartbeats. Each check logs what is new since the last
+// one. Checks are spaced out, so that a busy node writes no more lines than an idle one, and lines that nobody sees cost almost nothing.
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { LogThrottle } from '../platform/logger.js'
 
-/** Between two looks, ms. */
+/** Interval between checks, ms. */
 const LOOK_MS = 100
-/** Between two lines about heartbeats, ms: they say the same again and again. */
+/** Interval between lines about heartbeats, ms: they are repetitive. */
 const HEARTBEAT_MS = 1_000
 
-/** What the log was last told of a peer. */
+/** What was last logged about a peer. */
 interface Told {
   readonly matchIndex: LogIndex
   /** Whether it has had all that was committed, since it was last away. */
@@ -23,11 +23,11 @@ export class WorkLines {
   readonly #throttle: LogThrottle
   #nextLookAt = Number.NEGATIVE_INFINITY
   #nextHeartbeatAt = Number.NEGATIVE_INFINITY
-  /** At the last look. */
+  /** At the last check. */
   #commitIndex: LogIndex = 0
   #lastApplied: LogIndex | null = null
   #contactAt = Number.NEGATIVE_INFINITY
-  /** Of the term that this node leads. */
+  /** For the term that this node leads. */
   readonly #peers = new Map<NodeId, Told>()
 
   constructor(node: NodeId, logger: Logger, throttle: LogThrottle) {
@@ -36,7 +36,7 @@ export class WorkLines {
     this.#throttle = throttle
   }
 
-  /** This node leads another term than before, or none. */
+  /** This node now leads a different term, or none. */
   onRole(): void {
     this.#peers.clear()
   }

@@ -1,6 +1,6 @@
-// Applies committed, durable entries to the state machine, in order and one at a time (H76), and runs reads between two
-// of them (H130). Yields to the event loop within a time budget, so that heartbeats go on under load (H16). No entry is
-// ever skipped: an error in the state machine stops the node (H75).
+// Applies committed, durable entries to the state machine, in order and one at a time (H76), and runs reads between two of them (H130).
+// Yields to the event loop within a time budget, so that heartbeats continue under load (H16). No entry is ever skipped: an error in the
+// state machine stops the node (H75).
 import type { LogEntry, LogIndex, Term } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { ApplyWatch } from './apply-watch.js'
@@ -14,14 +14,14 @@ import type { LogBudget } from './log-budget.js'
 
 /** How long one slice of work may block the event loop, ms. */
 export const SLICE_MS = 8
-/** Payload of entries that are read from the store at once, bytes. */
+/** Maximum payload read from the store at once, bytes. */
 const PAGE_BYTES: number = 1024 * 1024
 
 interface ApplierContext {
   readonly cache: EntryCache
   readonly reader: LogReader
   readonly budget: Pick<LogBudget, 'applied'>
-  /** Told of entries that wait while nothing is applied. */
+  /** Notified of entries that are waiting while nothing is applied. */
   readonly watch: Pick<ApplyWatch, 'waits' | 'ended'>
 }
 
@@ -44,12 +44,12 @@ export class Applier {
   #page: readonly LogEntry[] = []
   #isInSlice = false
   #sliceEndsAt = 0
-  /** The entry that the watch was told of; 0 for none. */
+  /** The entry that the watch was notified of; 0 for none. */
   #watchedIndex: LogIndex = 0
   readonly #work: Mutable<ApplierWork> = { isApplying: false, isFetching: false, isHeld: false, queryCount: 0 }
   #isClosed = false
 
-  /** @param appliedTimestamp - of the last entry that the state machine holds already */
+  /** @param appliedTimestamp - of the last entry that the state machine has already applied */
   constructor(wire: LogWire, context: ApplierContext, appliedTimestamp: number) {
     const { lastApplied } = wire.state
     this.#wire = wire
@@ -95,7 +95,7 @@ export class Applier {
     this.#runSlice()
   }
 
-  /** Resolves when nothing reads or changes the state any more. Nothing starts to until `resume` or `jump`. */
+  /** Resolves when nothing reads or changes the state any more. Nothing accesses it again until `resume` or `jump`. */
   pause(): Promise<void> {
     this.#isPaused = true
     this.#tellWatch()
@@ -105,13 +105,13 @@ export class Applier {
     })
   }
 
-  /** Goes on with the same state: no snapshot has replaced it. */
+  /** Continues with the same state: no snapshot has replaced it. */
   resume(): void {
     this.#isPaused = false
     this.#wire.wake()
   }
 
-  /** The state machine now holds the snapshot of `index`. Goes on with the entries after it. */
+  /** The state machine now holds the snapshot of `index`. Continues with the entries after it. */
   jump(index: LogIndex, timestamp: number): void {
     this.#appliedIndex = index
     this.#appliedTerm = null
@@ -135,8 +135,8 @@ export class Applier {
       if (done !== undefined) this.#applied(done.entry, done.result)
       this.#runReads()
       this.#checkpoint()
-      // The clock is read for each entry, though that may cost as much as a small one: nothing tells beforehand that the next ones are slow,
-      // and a few of them in a row would keep a leader from its heartbeats for longer than its followers wait.
+      // The clock is read for every entry, although that may cost as much as applying a small one: we can't know in advance that the next
+      // entries are slow, and a few slow ones in a row would delay a leader's heartbeats for longer than its followers wait.
       while (this.#mayApply() && this.#wire.clock.now() < this.#sliceEndsAt && this.#step());
     } catch (error) {
       this.#fail(error)
@@ -153,7 +153,7 @@ export class Applier {
     if (this.#mayApply() || (this.#mayQuery() && this.#isReadDue())) this.#wire.wake()
   }
 
-  /** An entry that waits for a snapshot of the leader, which replaces the state, isn't late. */
+  /** An entry that waits for a snapshot from the leader, which replaces the state, isn't late. */
   #tellWatch(): void {
     const waits = this.#work.isApplying || (this.#appliedIndex < this.#target && !this.#isPaused)
     const index = waits && !this.#isClosed ? this.#appliedIndex + 1 : 0

@@ -1,5 +1,5 @@
-// Notices that an entry waits to be applied for too long, while it still waits, and says what for. Looks at the end of each turn of the
-// node, so it needs no timer and costs nothing while entries are applied in time. What follows is decided by the core.
+// Detects an entry that has been waiting too long to be applied, while it is still waiting, and describes the cause. Checks at the end of
+// each turn of the node, so it needs no timer and costs nothing while entries are applied in time. The core decides what to do about it.
 import type { LogIndex } from '../../core/types.js'
 import { AwakeWait } from '../platform/awake-wait.js'
 import type { ApplierWork } from '../rules/node-rules.js'
@@ -21,12 +21,15 @@ export class ApplyWatch {
     this.#wire = wire
   }
 
-  /** What has taken too long until now, in words; null if nothing does. */
+  /** A description of what is taking too long; null if nothing is. */
   get stall(): string | null {
     return this.#wait?.isReported === true ? this.#describe(this.#wait) : null
   }
 
-  /** What has taken an election timeout until now, in words; null if nothing does. A call that ends earlier than a stall is told this. */
+  /**
+   * A description of what has been running for an election timeout; null if nothing has. A call that ends before a stall is declared gets
+   * this text.
+   */
   get delay(): string | null {
     const { clock, settings } = this.#wire
     if (this.#wait === null || this.#wait.time.tookMs(clock.now()) < settings.electionTimeoutMs) return null
@@ -43,7 +46,7 @@ export class ApplyWatch {
     this.#replace(null)
   }
 
-  /** At the end of each turn, and there is one in half an election timeout. */
+  /** Called at the end of each turn, which is at least every half election timeout. */
   reportIfStalled(): void {
     const wait = this.#wait
     if (wait === null || wait.isReported) return
@@ -70,7 +73,7 @@ export class ApplyWatch {
   #replace(wait: Wait | null): void {
     const wasReported = this.#wait?.isReported === true
     this.#wait = wait
-    // The core hears of what was applied only when no apply is under way, and the next one may have begun already.
+    // The core hears of what was applied only when no apply is in progress, and the next one may have begun already.
     if (wasReported) this.#wire.push({ type: 'applied', index: this.#wire.appliedIndex })
   }
 }

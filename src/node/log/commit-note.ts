@@ -1,5 +1,5 @@
-// Tells the log store now and then how far the log is committed, so that the next start applies as much without a leader. It names
-// what is applied, which is committed and durable here, and which the state machine is known to get through. Nothing waits for it.
+// Periodically records the commit index in the log store, so that the next start can apply that far without a leader. It records the
+// applied index: those entries are committed and durable here, and the state machine is known to handle them. Nothing waits for it.
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
@@ -8,7 +8,7 @@ import type { LogWire } from '../wire/wire.js'
 import type { Applier } from './applier.js'
 import type { LogReader } from './log-reader.js'
 
-/** Least time between two notes, ms. */
+/** Minimum time between two notes, ms. */
 export const COMMIT_NOTE_MS = 1_000
 
 export class CommitNote {
@@ -35,8 +35,8 @@ export class CommitNote {
   }
 
   /**
-   * The node ends, by `failure` if there is one. After a broken invariant the note is taken back: a cluster that has lost more disks than it
-   * bears may contradict what this node knew to be committed, and every later start would end in the same way.
+   * The node is stopping, because of `failure` if there is one. After a broken invariant the note is withdrawn: a cluster that has lost more
+   * disks than it can tolerate may contradict what this node knew to be committed, and every later start would end in the same way.
    */
   end(failure: unknown): void {
     if (failure === undefined) this.#noteApplied()

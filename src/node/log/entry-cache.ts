@@ -1,6 +1,6 @@
-// The newest entries in memory: all that are not durable yet, which exist nowhere else, a bounded number of older ones for
-// applying and for followers that keep up, and few of those that nobody waits for: the garbage collector would copy and
-// mark them again and again. Truncation drops entries here as it does in the store.
+// The newest entries, in memory: all that aren't durable yet and so exist nowhere else, and a bounded number of older ones for applying and
+// for followers that keep up. Few entries are kept that nobody needs, because the garbage collector would copy and mark them over and over.
+// Truncation drops entries here as it does in the store.
 import type { CoreView } from '../../core/state.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { Queue } from '../platform/queue.js'
@@ -9,7 +9,7 @@ import { Queue } from '../platform/queue.js'
 const ENTRY_CACHE_BYTES: number = 16 * 1024 * 1024
 /** The same for entries that are applied here and held by every peer that keeps up, bytes. */
 const SETTLED_BYTES = 256 * 1024
-/** About what an entry costs in memory besides its payload, bytes. */
+/** Approximate memory overhead of an entry, bytes. */
 const ENTRY_COST_BYTES = 128
 
 export class EntryCache {
@@ -78,7 +78,7 @@ export class EntryCache {
     this.#clear(index + 1)
   }
 
-  /** Forgets the oldest durable entries: those beyond the limit, and nobody waits for the ones up to `settledIndex`. */
+  /** Forgets the oldest durable entries: those beyond the limit; entries up to `settledIndex`, which nobody needs, have a lower limit. */
   trim(persistedIndex: LogIndex, settledIndex: LogIndex): void {
     this.#shrink(this.#settledBytes, Math.min(persistedIndex, settledIndex))
     this.#shrink(this.#limitBytes, persistedIndex)
@@ -103,9 +103,9 @@ function costOf(entry: LogEntry | undefined): number {
 }
 
 /**
- * The last entry that is applied here and, on the leader, held by each peer that gets its entries from memory; 0 while a peer catches
- * up with entries from the store. Such a peer would hardly ever meet the few that are kept of those that others hold, so the memory
- * fills up to its bound until it does. A peer that doesn't answer, or is sent a snapshot, is not waited for.
+ * The last entry that is applied here and, on the leader, held by each peer that gets its entries from memory; 0 while a peer catches up
+ * with entries from the store. Such a peer would rarely reach the few settled entries that are kept, so the cache fills up to its limit
+ * until it does. A peer that doesn't answer, or is sent a snapshot, is not waited for.
  */
 export function settledIndex(state: CoreView, appliedIndex: LogIndex, firstCached: LogIndex): LogIndex {
   if (state.role !== 'leader') return appliedIndex
@@ -118,7 +118,7 @@ export function settledIndex(state: CoreView, appliedIndex: LogIndex, firstCache
   return settled
 }
 
-/** How many entries `payloadFrom` looks at, at most: a peer may lack a million, and a status is asked for often. */
+/** Maximum number of entries that `payloadFrom` looks at: a peer may lack a million, and a status is requested often. */
 const LOOKS = 128
 
 interface StoredLog {
@@ -128,7 +128,7 @@ interface StoredLog {
   readonly sizeBytes: number | null
 }
 
-/** Payload of the entries from `first` on, bytes. Those that aren't in memory count as much as the average on the disk. */
+/** Payload of the entries from `first` on, bytes. Those that aren't in memory are assumed to have the average size of those on disk. */
 export function payloadFrom(first: LogIndex, cache: Pick<EntryCache, 'firstIndex' | 'get'>, log: StoredLog): number {
   const isCached = cache.get(log.lastIndex) !== undefined
   const cached = isCached ? Math.max(first, cache.firstIndex) : log.lastIndex + 1

@@ -1,7 +1,7 @@
-// How much a node has taken in and not finished yet (H33). Clients may still propose what `limits.uncommittedBytes` leaves
-// beside the proposals that wait and, on a leader, the entries that aren't applied. For what a follower may still receive, only
-// the work counts that this node finishes by itself: writing and applying. Entries that are durable but not committed don't count
-// there: they may need the very entries that would be refused to become committed.
+// How much a node has taken in and not finished yet (H33). Clients may still propose whatever is left of `limits.uncommittedBytes` after
+// the waiting proposals and, on a leader, the entries that aren't applied. What a follower may still receive depends only on the work that
+// it can finish on its own: writing and applying. Entries that are durable but not committed don't count there: committing them may require
+// the very entries that would be refused.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { ResolvedLimits } from '../options/limits.js'
 import { Queue } from '../platform/queue.js'
@@ -21,7 +21,7 @@ interface Stage {
   bytes: number
 }
 
-/** Read anew each time, because the limit can change. */
+/** Read each time, because the limit can change. */
 interface BudgetSettings {
   readonly limits: Pick<ResolvedLimits, 'uncommittedBytes'>
 }
@@ -52,25 +52,25 @@ export class LogBudget {
     return Math.max(0, this.#lastIndex - this.#appliedIndex)
   }
 
-  /** Less than half of the limits is in use, so producers may go on. */
+  /** Less than half of the limits is in use, so producers may continue. */
   isHalfFree(isLeader: boolean): boolean {
     const isFewEntries = !isLeader || this.unappliedEntries < MAX_UNAPPLIED_ENTRIES / 2
     return isFewEntries && this.usedBytes(isLeader) < this.#settings.limits.uncommittedBytes / 2
   }
 
-  /** Bytes that may still be proposed, beside `extraBytes`. When nothing is under way, a command of any size is taken (H34). */
+  /** Bytes that may still be proposed, in addition to `extraBytes`. When nothing is in progress, a command of any size is taken (H34). */
   proposableBytes(isLeader: boolean, extraBytes = 0): number {
     // Negative, so that even an empty command is refused.
     if (isLeader && this.unappliedEntries >= MAX_UNAPPLIED_ENTRIES) return -1
     return this.#remaining(this.usedBytes(isLeader) + extraBytes)
   }
 
-  /** Bytes of entries that may still be received from a leader, beside `extraBytes`. */
+  /** Bytes of entries that may still be received from a leader, in addition to `extraBytes`. */
   receivableBytes(extraBytes = 0): number {
     return this.#remaining(this.#logBytes - this.#persisted.bytes + this.#committed.bytes + extraBytes)
   }
 
-  /** A proposal waits to be appended, or was sent on to the leader. */
+  /** A proposal waits to be appended, or was forwarded to the leader. */
   addWaiting(bytes: number): void {
     this.#waitingBytes += bytes
   }

@@ -1,6 +1,6 @@
-// Reads old entries from the log store, for every part that needs them, compacts it, and notes what is committed. A store need not
-// support two of these at once, so they run one after another. At most one read of each peer, one of the applier, one compaction and two
-// notes wait.
+// Reads old entries from the log store, for every part that needs them, compacts it, and notes what is committed. A store doesn't have to
+// support two of these concurrently, so they run one after another. At most one read of each peer, one of the applier, one compaction and
+// two notes wait.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { LogPosition, LogStore } from '../../interfaces/log-store.js'
@@ -18,7 +18,7 @@ export class LogReader {
 
   /**
    * Entries from `first` to `last`, as many as fit `maxBytes`; [] when the store does not hold `first`.
-   * @throws RaftError RAFT_CORRUPTION when the store returns other entries than it was asked for; else what the store throws
+   * @throws RaftError RAFT_CORRUPTION when the store returns entries other than those requested; otherwise what the store throws
    */
   read(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {
     const reading = this.#last.then(async () => {
@@ -37,7 +37,7 @@ export class LogReader {
     return reading
   }
 
-  /** Forgets entries up to `index`. If a compaction already waits, it takes this over. @throws what the store throws */
+  /** Forgets entries up to `index`. If a compaction is already waiting, this one is merged into it. @throws what the store throws */
   async compact(index: LogIndex): Promise<void> {
     const waits = this.#compactTo > 0
     this.#compactTo = Math.max(this.#compactTo, index)

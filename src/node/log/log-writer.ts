@@ -1,6 +1,6 @@
-// Writes the log, one write at a time: what is handed over during a write goes into the next one, so that many proposals
-// share one fsync. Owns the rule that answers leave when every write handed over so far is durable, even the answers of an
-// Output that writes nothing (H111). A failed write is never repeated (H78).
+// Writes the log, one write at a time: what is handed over during a write goes into the next one, so that many proposals share one fsync.
+// Enforces the rule that answers are sent only when every write handed over so far is durable, even the answers of an Output that writes
+// nothing (H111). A failed write is never repeated (H78).
 import type { Envelope } from '../../core/messages.js'
 import type { Output } from '../../core/output.js'
 import type { HardState, LogEntry } from '../../core/types.js'
@@ -10,18 +10,18 @@ import type { Internals, WriterPosition } from '../rules/internals.js'
 import type { LogWire } from '../wire/wire.js'
 import type { StorageWatch } from './storage-watch.js'
 
-/** Answers that may wait for one write. More are dropped, which Raft tolerates, so that a disk that hangs can't fill the memory. */
+/** Maximum number of answers that may wait for one write. More are dropped, which Raft tolerates, so that a disk that hangs can't fill the memory. */
 export const MAX_WAITING_ANSWERS = 16_384
 
 type Watch = Pick<StorageWatch, 'began' | 'ended'>
 
 /**
- * A write that has reached this size takes nothing more, bytes. A node that catches up receives more than that at once. A store
- * that encoded it all in one turn would delay heartbeats (H16), and its disk a vote. A single larger run is not divided.
+ * A write that has reached this size accepts nothing more, bytes. A node that catches up receives more than that at once. A store that
+ * encoded it all in one turn would delay heartbeats (H16), and writing it would delay a vote. A single larger run is not split.
  */
 const MAX_BATCH_BYTES = 1024 * 1024
 
-/** About what an entry costs a store besides its payload, bytes. */
+/** Approximate storage overhead of an entry, bytes. */
 const ENTRY_COST_BYTES = 256
 
 /** Everything in one write, merged from one or more Outputs. */
@@ -79,7 +79,7 @@ export class LogWriter {
   #waiting: Batch[] = []
   /** When the running write began. */
   #beganAt = 0
-  /** What comes of a write is being told. The next one begins afterwards, so that reports come in order. */
+  /** The result of a write is being reported. The next one begins afterwards, so that reports come in order. */
   #isReporting = false
   #idleWaiters: (() => void)[] = []
   #isClosed = false
@@ -90,7 +90,7 @@ export class LogWriter {
     this.#answersWait = answersWait ?? (({ writes, hasEarlierWrites }) => writes || hasEarlierWrites)
   }
 
-  /** Takes what an Output wants written, and the messages that wait for it. The write begins now unless another is under way. */
+  /** Takes what an Output wants written, and the messages that wait for it. The write begins now unless another is in progress. */
   write(output: Pick<Output, 'append' | 'hardState' | 'messagesAfterPersist'>): void {
     if (this.#isClosed) return
     const writes = output.append !== undefined || output.hardState !== undefined
@@ -108,7 +108,7 @@ export class LogWriter {
     if (this.#waiting.length > 0) this.#beginIfFree()
   }
 
-  /** The store belongs to another cluster from now on, or the node made a promise. No answer leaves before that is durable. */
+  /** The store now belongs to a different cluster, or the node made a promise. No answer is sent before that is durable. */
   writeIdentity(identity: StoreIdentity): void {
     if (this.#isClosed) return
     this.#open().identity = identity
@@ -116,8 +116,8 @@ export class LogWriter {
   }
 
   /**
-   * Replaces the whole log by a position, after the write under way. Resolves when that is durable, or when the writer was
-   * closed or has failed. Never rejects.
+   * Replaces the whole log by a position, after the write in progress. Resolves when that is durable, or when the writer was closed or has
+   * failed. Never rejects.
    */
   async reset(position: NonNullable<LogWrite['resetTo']>): Promise<void> {
     if (this.#isClosed) return
@@ -151,7 +151,7 @@ export class LogWriter {
     if (this.#running === null && !this.#isReporting) this.#begin()
   }
 
-  /** Writes the next batch, if there is one. Without an async function: each promise of a round costs more than it looks. */
+  /** Writes the next batch, if there is one. Not an async function: each extra promise per write costs more than you would expect. */
   #begin(): void {
     const batch = this.#waiting.shift()
     if (batch === undefined) {

@@ -1,5 +1,5 @@
-// The door of this room: entries go from an Output to the disk, and from there into the state machine, in order. Makes the parts
-// of the room. Doesn't decide what is committed, and doesn't know who proposed it.
+// The entry point of this room: entries go from an Output to disk, and from there into the state machine, in order. Creates the room's
+// parts. Doesn't decide what is committed, and doesn't know who proposed it.
 import type { Output } from '../../core/output.js'
 import type { LogEntry, LogIndex, SnapshotMeta } from '../../core/types.js'
 import type { LogWrite, StoreIdentity } from '../../interfaces/log-store.js'
@@ -19,17 +19,17 @@ import type { LogWire, Room } from '../wire/wire.js'
 /** What `status()` says about the log. */
 export interface LogFacts {
   readonly appliedIndex: LogIndex
-  /** What keeps entries from being applied for too long, in words; null for nothing. */
+  /** A description of what has blocked applying for too long; null if nothing has. */
   readonly applyStall: string | null
-  /** About how much disk the log takes; null if its store doesn't know. */
+  /** Approximate size of the log on disk; null if the store doesn't report it. */
   readonly logBytes: number | null
   /** How long the slowest write of the last minute took, ms. */
   readonly slowestWriteMs: number
-  /** For how long an entry has been committed at least, ms; 0 for one that isn't. */
+  /** A lower bound on how long an entry has been committed, ms; 0 if it isn't committed. */
   readonly committedForMs: (index: LogIndex) => number
-  /** On the leader, how long an entry lately took from its log to a majority, ms; else null. */
+  /** On the leader, the recent time from appending an entry until a majority has it, ms; otherwise null. */
   readonly commitMs: number | null
-  /** About how much payload the entries from this one on hold, bytes. */
+  /** Approximate payload of the entries from this index on, bytes. */
   readonly payloadFrom: (index: LogIndex) => number
 }
 
@@ -49,7 +49,7 @@ export class NodeLog implements Room {
   readonly #commits = new CommitTimes()
   readonly #commitPace = new CommitPace()
 
-  /** @param appliedTimestamp - of the last entry that the state machine holds already */
+  /** @param appliedTimestamp - of the last entry that the state machine has already applied */
   constructor(wire: LogWire, appliedTimestamp: number, answersWait: Internals['answersWait']) {
     this.#wire = wire
     const { logStore } = wire.options
@@ -96,12 +96,12 @@ export class NodeLog implements Room {
     return this.#applier.appliedBytes
   }
 
-  /** What keeps entries from being applied for too long, in words; null for nothing. */
+  /** A description of what has blocked applying for too long; null if nothing has. */
   get applyStall(): string | null {
     return this.#applyWatch.stall
   }
 
-  /** The same as soon as it has taken an election timeout: for errors of calls that end while they wait for it. */
+  /** The same, but already after one election timeout: for the errors of calls that end while they wait for it. */
   get applyDelay(): string | null {
     return this.#applyWatch.delay
   }
@@ -116,15 +116,15 @@ export class NodeLog implements Room {
   }
 
   /**
-   * Writes what the Output asks for; the messages that wait for it leave when it is durable.
-   * @throws RaftError RAFT_VERSION when this program could never apply it: a node that acknowledged it would be counted on, and stop
+   * Writes what the Output asks for; the messages that wait for it are sent once it is durable.
+   * @throws RaftError RAFT_VERSION when this program could never apply it: a node that acknowledged it would be relied on, and would then stop
    */
   write(output: Output): void {
     if (output.configuration !== undefined) this.#wire.options.stateMachine.checkVersion(output.configuration)
     this.#writer.write(output)
   }
 
-  /** From now on no answer leaves before this is durable. */
+  /** From now on no answer is sent before this is durable. */
   writeIdentity(identity: StoreIdentity): void {
     this.#writer.writeIdentity(identity)
   }
@@ -156,12 +156,12 @@ export class NodeLog implements Room {
     }
   }
 
-  /** Resolves when nothing reads or changes the state any more. Nothing starts to until `resume` or `beginBehind`. */
+  /** Resolves when nothing reads or changes the state any more. Nothing accesses it again until `resume` or `beginBehind`. */
   pause(): Promise<void> {
     return this.#applier.pause()
   }
 
-  /** Goes on with the same state: no snapshot has replaced it. */
+  /** Continues with the same state: no snapshot has replaced it. */
   resume(): void {
     this.#applier.resume()
   }
@@ -171,14 +171,14 @@ export class NodeLog implements Room {
     return this.#writer.reset(position)
   }
 
-  /** Log and state now begin after this snapshot. Drops whatever is older, and goes on applying. */
+  /** Log and state now begin after this snapshot. Drops whatever is older, and continues applying. */
   beginBehind({ lastIncludedIndex: index, lastIncludedTimestamp }: SnapshotMeta): void {
     this.cache.reset(index)
     this.budget.reset(index)
     this.#applier.jump(index, lastIncludedTimestamp)
   }
 
-  /** The new limits also apply to the write under way. */
+  /** The new limits also apply to the write in progress. */
   onReconfigured(): void {
     this.#watch.onReconfigured()
   }

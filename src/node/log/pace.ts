@@ -4,7 +4,7 @@ import type { LogIndex } from '../../core/types.js'
 /** The slowest write is forgotten after one to two of these, ms. */
 const PERIOD_MS = 30_000
 
-/** How long the slowest write of the last minute took: one number that shows a slow disk to whoever looks only now and then. */
+/** The duration of the slowest write in the last minute: a single number that reveals a slow disk even if you check only occasionally. */
 export class WritePace {
   #beganAt: number | null = null
   #periodEndsAt = Number.NEGATIVE_INFINITY
@@ -23,7 +23,7 @@ export class WritePace {
     this.#slowestMs = Math.max(this.#slowestMs, tookMs)
   }
 
-  /** The one under way counts, too, ms. */
+  /** The write in progress counts too, ms. */
   slowestMs(nowMs: number): number {
     this.#turn(nowMs)
     const underWayMs = this.#beganAt === null ? 0 : nowMs - this.#beganAt
@@ -38,15 +38,15 @@ export class WritePace {
   }
 }
 
-/** Between the beginnings of two measurements, ms. */
+/** Interval between the starts of two measurements, ms. */
 const MEASURE_EVERY_MS = 50
 /** Older measurements say nothing about the present, ms. */
 const WINDOW_MS = 10_000
 const MOST_MEASUREMENTS = 64
 
 /**
- * How long entries take from the leader's log to a majority: one number that shows how fast writes are to whoever looks only now
- * and then. Follows one entry at a time, so that it costs nothing per entry.
+ * The time from appending an entry on the leader until a majority has it: a single number that shows write latency even if you check only
+ * occasionally. Follows one entry at a time, so that it costs nothing per entry.
  */
 export class CommitPace {
   #followed: { readonly index: LogIndex; readonly atMs: number } | null = null
@@ -67,14 +67,14 @@ export class CommitPace {
     this.#followed = null
   }
 
-  /** This node doesn't lead: when an entry is committed, it hears later. */
+  /** This node doesn't lead: when an entry is committed, it only finds out later. */
   reset(): void {
     if (this.#followed === null && this.#samples.length === 0) return
     this.#followed = null
     this.#samples = []
   }
 
-  /** The median of the last seconds, ms; null when nothing was committed. */
+  /** The median of the last few seconds, ms; null when nothing was committed. */
   typicalMs(nowMs: number): number | null {
     const recent = this.#samples.filter(({ atMs }) => nowMs - atMs < WINDOW_MS).map(({ tookMs }) => tookMs)
     return recent.sort((a, b) => a - b)[Math.floor(recent.length / 2)] ?? null
@@ -83,12 +83,12 @@ export class CommitPace {
 
 /** Between two samples, ms. */
 const SAMPLE_EVERY_MS = 1_000
-/** When there are more, every other one is forgotten: what is long ago is then known less exactly. */
+/** When there are more, every other one is dropped, so older times become less precise. */
 const MOST_SAMPLES = 128
 
 /**
- * Since when entries have been committed, as far as this node saw it: how far behind a peer is, in time. Looks at most once a second,
- * and remembers the distant past less exactly, so that it costs nothing per entry and holds little.
+ * When entries were committed, as seen by this node. Used to tell how far behind a peer is, in time. Samples at most once a second, and
+ * remembers the distant past less precisely, so that it costs nothing per entry and uses little memory.
  */
 export class CommitTimes {
   /** Up to `index` everything was committed at `atMs`. Both rise. */
@@ -102,7 +102,7 @@ export class CommitTimes {
     if (this.#samples.length > MOST_SAMPLES) this.#samples = this.#samples.filter((_, number) => number % 2 === 0)
   }
 
-  /** For how long the entry has been committed at least, ms; 0 for one that isn't. */
+  /** A lower bound on how long the entry has been committed, ms; 0 if it isn't committed. */
   ageMs(index: LogIndex, nowMs: number): number {
     const sample = this.#samples.find((each) => each.index >= index)
     return sample === undefined ? 0 : Math.max(0, nowMs - sample.atMs)

@@ -1,5 +1,5 @@
-// Times the writes of the log, and notices one that takes too long while it is still under way (H87). All writes share one timer,
-// and on a healthy disk it never reports anything. What follows from a stall is decided by the core.
+// Times log writes, and notices one that takes too long while it is still in progress (H87). All writes share one timer, and on a healthy
+// disk it never reports anything. The core decides what to do about a stall.
 import { TickTimer } from '../platform/tick-timer.js'
 import type { LogWire } from '../wire/wire.js'
 import { WritePace } from './pace.js'
@@ -7,9 +7,9 @@ import { WritePace } from './pace.js'
 export class StorageWatch {
   readonly #wire: LogWire
   readonly #pace = new WritePace()
-  /** When the process stood still, the timer fires late and lets other events go first: the write may have ended meanwhile. */
+  /** If the process was paused, the timer fires late and lets other events go first: the write may have ended meanwhile. */
   readonly #timer: TickTimer
-  /** When the write under way began. Null while nothing is being written, and after a stall was reported. */
+  /** When the write in progress began. Null while nothing is being written, and after a stall was reported. */
   #beganAt: number | null = null
 
   constructor(wire: LogWire) {
@@ -38,7 +38,7 @@ export class StorageWatch {
     return this.#pace.slowestMs(nowMs)
   }
 
-  /** The new limit also applies to the write under way. */
+  /** The new limit also applies to the write in progress. */
   onReconfigured(): void {
     if (this.#beganAt !== null) this.began(this.#beganAt)
   }
@@ -54,7 +54,7 @@ export class StorageWatch {
     const nowMs = clock.now()
     const tookMs = nowMs - this.#beganAt
     const awakeMs = narrator.awakeMs(nowMs)
-    // The write stood still with the process.
+    // The write was paused along with the process.
     if (awakeMs < tookMs && awakeMs < settings.storageStallMs) return this.began(nowMs - awakeMs)
     this.#beganAt = null
     const limitMs = settings.storageStallMs

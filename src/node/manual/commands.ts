@@ -1,4 +1,4 @@
-// What `RaftNode` offers to clients of the state machine: see running.ts.
+// The methods of `RaftNode` for clients of the state machine: see running.ts.
 import type { LogIndex } from '../../core/types.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type {
@@ -14,14 +14,14 @@ import type { Session } from '../sessions/session.js'
 /** Write and read */
 export interface Commands<Command, Result> {
   /**
-   * Puts a command into the log, and resolves once a majority has it on disk and this node has applied it. Works on any node: a follower
-   * passes the command on to the leader, unless `forwardProposals` is false. The commands of one node are applied in the order of the
-   * calls, as long as none fails.
+   * Appends a command to the log, and resolves once a majority has it on disk and this node has applied it. Works on any node: a follower
+   * forwards the command to the leader, unless `forwardProposals` is false. Commands proposed on one node are applied in call order, as
+   * long as none fails.
    * @param command - anything that the codec can encode. It is encoded before this returns, so you may change it afterwards
-   * @returns the place of the command in the log, and what `apply` of the state machine returned for it
+   * @returns the command's position in the log, and what the state machine's `apply` returned for it
    * @throws RaftError RAFT_NO_LEADER, RAFT_TIMEOUT, RAFT_LEADERSHIP_LOST, RAFT_OVERLOADED (await `writable`, then try again),
-   *   RAFT_NOT_LEADER, RAFT_TOO_LARGE, RAFT_ABORTED, RAFT_STOPPED, RAFT_NOT_MEMBER, RAFT_INVALID_OPTION. If the `outcome` of the error is
-   *   `rejected`, the command is never applied; if it is `unknown`, it may be
+   *   RAFT_NOT_LEADER, RAFT_TOO_LARGE, RAFT_ABORTED, RAFT_STOPPED, RAFT_NOT_MEMBER, RAFT_INVALID_OPTION. If the error's `outcome` is
+   *   `rejected`, the command will never be applied; if it is `unknown`, it may be
    * @example
    * const { result, index } = await node.propose(5)
    * console.log(result, index === node.status().lastApplied) // 5 true
@@ -29,10 +29,10 @@ export interface Commands<Command, Result> {
   propose(command: Command, options?: ProposeOptions): Promise<Proposed<Result>>
 
   /**
-   * Puts several commands into the log with one write to disk. They stand one behind another, and nothing comes between them. That is
-   * faster than many calls of `propose`, but it is no transaction: if this rejects with the outcome `unknown`, none, the first few or all
-   * of them may be applied.
-   * @returns one result for each command, in their order
+   * Appends several commands to the log in a single disk write. They are consecutive, with no other entries between them. This is faster
+   * than many calls to `propose`, but it is not a transaction: if this rejects with the outcome `unknown`, none, the first few or all of
+   * them may be applied.
+   * @returns one result for each command, in order
    * @throws RaftError as `propose`
    * @example
    * const proposed = await node.proposeMany([1, 2, 3])
@@ -41,10 +41,10 @@ export interface Commands<Command, Result> {
   proposeMany(commands: readonly Command[], options?: ProposeOptions): Promise<readonly Proposed<Result>[]>
 
   /**
-   * Runs `query` on the state machine of this node once its state is fresh enough. By default it sees every write that was
-   * acknowledged anywhere before the call; `consistency` and `maxStalenessMs` allow cheaper reads. Works on any node.
-   * @param query - reads the state, and returns what you want to know. No command is applied meanwhile; if it returns a promise, the next
-   *   command waits for that, until the deadline. With `consistency: 'lease'` it may run twice
+   * Runs `query` on this node's state machine once its state is fresh enough. By default it sees every write that was acknowledged anywhere
+   * before the call; `consistency` and `maxStalenessMs` allow cheaper reads. Works on any node.
+   * @param query - reads the state, and returns what you want to know. No command is applied while it runs; if it returns a promise, the
+   *   next command waits until that settles or the deadline passes. With `consistency: 'lease'` it may run twice
    * @throws RaftError RAFT_NO_LEADER, RAFT_TIMEOUT, RAFT_STALE (only with `maxStalenessMs`), RAFT_OVERLOADED, RAFT_ABORTED, RAFT_STOPPED,
    *   RAFT_NOT_MEMBER, RAFT_INVALID_OPTION; also what `query` throws
    * @example
@@ -55,14 +55,14 @@ export interface Commands<Command, Result> {
   read<T>(query: () => T, options?: ReadOptions): Promise<ReadResult<Awaited<T>>>
 
   /**
-   * Opens a session, in which a command that is sent again never runs twice. If a session with the `id` of the options is open, you get that
-   * one, whichever client or node opened it. A session ends when nobody has used it for `ttlMs`.
+   * Opens a session, in which a retried command never runs twice. If a session with the given `id` is already open, you get that session,
+   * regardless of which client or node opened it. A session expires after it has been unused for `ttlMs`.
    *
-   * Each command takes about 30 bytes and the length of the id more than with `propose`. The cluster keeps its result until it is
-   * acknowledged, which the session does by itself. After a call whose outcome is unknown it waits for your retry, and the cluster keeps
-   * all later results, up to 1,024. If you never retry, pass `forgetAbandonedCalls: true`.
+   * Compared with `propose`, each command takes about 30 more bytes, plus the length of the id. The cluster keeps each result until it is
+   * acknowledged, which the session does automatically. After a call whose outcome is unknown, the session waits for your retry, and the
+   * cluster keeps all later results, up to 1,024. If you never retry, pass `forgetAbandonedCalls: true`.
    * @throws RaftError as `propose`; RAFT_OVERLOADED also when the cluster has no room for another session; RAFT_SESSION_EXPIRED when the
-   *   session of `openedAt` has ended
+   *   session identified by `openedAt` has ended
    * @example
    * const session = await node.openSession()
    * const first = await session.propose(5, { sequence: 1 })
@@ -72,8 +72,8 @@ export interface Commands<Command, Result> {
   openSession(options?: SessionOptions): Promise<Session<Command, Result>>
 
   /**
-   * Resolves when this node has room for more commands: less than half of `limits.uncommittedBytes` is in use. Await it between two calls
-   * of `propose` when you write faster than the cluster can. Without `timeoutMs` it waits for as long as that takes.
+   * Resolves when this node has room for more commands: less than half of `limits.uncommittedBytes` is in use. Await it between calls to
+   * `propose` when you produce commands faster than the cluster can commit them. Without `timeoutMs` it waits indefinitely.
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED
    * @example
    * const writes = []
@@ -87,9 +87,10 @@ export interface Commands<Command, Result> {
   writable(options?: CallOptions): Promise<void>
 
   /**
-   * Waits until at least `count` voters have an entry on disk: more than the majority that `propose` waits for. Works on any node.
-   * @param index - of an entry that was acknowledged: `index` of what `propose` resolved with
-   * @returns how many voters have it. When the deadline passes first, that is fewer than `count`
+   * Waits until at least `count` voters have an entry on disk. Use it when you need more than the majority that `propose` waits for. Works
+   * on any node.
+   * @param index - the index of an acknowledged entry: the `index` that `propose` resolved with
+   * @returns how many voters have it. If the deadline passes first, this is less than `count`
    * @throws RaftError RAFT_OVERLOADED, RAFT_ABORTED, RAFT_STOPPED, RAFT_NOT_MEMBER, RAFT_INVALID_OPTION
    * @example
    * const { index } = await node.propose(5)
@@ -101,12 +102,12 @@ export interface Commands<Command, Result> {
 /** Snapshots and backups */
 export interface Snapshots {
   /**
-   * Takes a snapshot of the state now, whatever the snapshot policy says, and resolves when it is on disk. It covers at least everything
-   * that this node had applied before the call; if the latest snapshot does already, you get that one. Commands go on being applied
-   * meanwhile. Without `timeoutMs` it waits for as long as that takes.
-   * @returns the position in the log that the snapshot stands for, and the members at that point
-   * @throws RaftError RAFT_STATE_MACHINE or RAFT_STORAGE (it failed, and the node goes on), RAFT_TIMEOUT, RAFT_ABORTED, RAFT_OVERLOADED,
-   *   RAFT_STOPPED
+   * Takes a snapshot of the state now, regardless of the snapshot policy, and resolves when it is on disk. It covers at least everything
+   * that this node had applied before the call; if the latest snapshot already does, you get that one. Commands continue to be applied in
+   * the meantime. Without `timeoutMs` it waits indefinitely.
+   * @returns the position in the log that the snapshot covers, and the members at that point
+   * @throws RaftError RAFT_STATE_MACHINE or RAFT_STORAGE (the snapshot failed, but the node keeps running), RAFT_TIMEOUT, RAFT_ABORTED,
+   *   RAFT_OVERLOADED, RAFT_STOPPED
    * @example
    * const { index } = await node.propose(5)
    * const { lastIncludedIndex } = await node.takeSnapshot()
@@ -115,13 +116,13 @@ export interface Snapshots {
   takeSnapshot(options?: CallOptions): Promise<SnapshotMeta>
 
   /**
-   * Streams a backup of the state, for `restoreBackup`. It has everything that was acknowledged before you asked for the first chunk.
-   * Works on any node. Each loop over the result makes a new backup. If the backup fails, the next chunk rejects.
+   * Streams a backup of the state, for `restoreBackup`. It contains everything that was acknowledged before you requested the first chunk.
+   * Works on any node. Each iteration over the result creates a new backup. If the backup fails, the next chunk rejects.
    *
-   * You set the pace: the node goes on, and holds only one chunk and one snapshot for you. `timeoutMs` and `signal` cover the whole stream;
-   * without `timeoutMs` it may take as long as it likes.
+   * You set the pace: the node keeps running, and holds only one chunk and one snapshot for you. `timeoutMs` and `signal` cover the whole
+   * stream; without `timeoutMs` there is no time limit.
    * @throws RaftError RAFT_NO_LEADER, RAFT_TIMEOUT, RAFT_ABORTED, RAFT_OVERLOADED, RAFT_STOPPED, RAFT_INVALID_OPTION; RAFT_STATE_MACHINE,
-   *   RAFT_STORAGE or RAFT_CORRUPTION (no snapshot could be taken or read, and the node goes on)
+   *   RAFT_STORAGE or RAFT_CORRUPTION (no snapshot could be taken or read, but the node keeps running)
    * @example
    * import { writeFile } from 'node:fs/promises'
    *

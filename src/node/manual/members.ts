@@ -1,4 +1,4 @@
-// What `RaftNode` offers to whoever changes the cluster: see running.ts.
+// The methods of `RaftNode` for changing the membership: see running.ts.
 import type { Configuration, MemberSpec, NodeId } from '../../core/types.js'
 import type { CallOptions, MembershipOptions } from '../options/call-options.js'
 import type { MemberUpdate } from '../options/member-spec.js'
@@ -12,11 +12,11 @@ import type { MemberUpdate } from '../options/member-spec.js'
 export interface Members {
   /**
    * Adds a member. It joins as a learner, which has no vote, and becomes a voter when it has caught up with the log. Start the new node
-   * without `bootstrap`, before this call or soon after it. If it never answers or is too slow, or if the call ends first, it stays a learner:
-   * `promote` it later.
+   * without `bootstrap`, before this call or soon after it. If it never responds or is too slow, or if the call ends first, it stays a
+   * learner: `promote` it later.
    * @param member - its id, the address at which the others reach it, and `suffrage: 'learner'` if it should never vote
    * @throws RaftError RAFT_CONFIGURATION_PENDING (another change is under way), RAFT_INVALID_CONFIGURATION (no voter would be left, an id
-   *   is listed twice, an address is wrong, or too few voters could be reached), RAFT_IDENTITY (the id is a member with another store),
+   *   is listed twice, an address is wrong, or too few voters could be reached), RAFT_IDENTITY (the id is a member with a different store),
    *   RAFT_TIMEOUT (the deadline passed, or the member didn't catch up), RAFT_ABORTED (also when somebody removed the member meanwhile),
    *   RAFT_TRANSFERRING, RAFT_INVALID_OPTION, RAFT_NOT_MEMBER, RAFT_STOPPED
    * @example
@@ -46,7 +46,7 @@ export interface Members {
   promote(id: NodeId, options?: CallOptions): Promise<Configuration>
 
   /**
-   * Takes the vote from a member: it becomes a learner, which still receives the log and serves reads. A leader hands over afterwards.
+   * Removes a member's vote: it becomes a learner, which still receives the log and serves reads. A demoted leader then hands over leadership.
    * @throws RaftError as `addMember`
    * @example
    * const { members } = await node.demote('c')
@@ -65,7 +65,7 @@ export interface Members {
   removeMember(id: NodeId, options?: MembershipOptions): Promise<Configuration>
 
   /**
-   * Makes exactly these nodes the members, in one step: it can replace a dead node by a new one without a moment in which a vote is missing.
+   * Sets the members to exactly these nodes in one step, so you can replace a dead node with a new one without ever being short of a vote.
    * New voters catch up with the log first.
    * @throws RaftError as `addMember`
    * @example
@@ -76,9 +76,9 @@ export interface Members {
   changeMembership(members: readonly MemberSpec[], options?: MembershipOptions): Promise<Configuration>
 
   /**
-   * Asks to be added again, as `join` does at the first start: for a node that was removed, or may have been while it was away. It keeps its
-   * data. It asks at the addresses of `join` and of the members that it knows, for the place that `joinAs` names, until it is a member. Returns
-   * at once, and does nothing on a member that hears its leader.
+   * Asks to be added to the cluster again, as `join` does on first start. Use it on a node that was removed, or may have been while it was
+   * away. It keeps its data. Until it is a member, it contacts the addresses in `join` and those of the members that it knows, and requests the
+   * settings in `joinAs`. Returns immediately, and does nothing on a member that hears from its leader.
    * @throws RaftError RAFT_STOPPED
    * @example
    * const d = newNode('d')
@@ -91,13 +91,13 @@ export interface Members {
   rejoin(): void
 
   /**
-   * Hands leadership over to another voter, and resolves when that one leads. Call it on the leader. First the other node is brought up to
-   * date; proposals wait meanwhile, each within its own deadline. If this takes longer than an election timeout, the leader gives up and
-   * leads on.
-   * @param to - id of the voter; left out, the node with the longest log takes over, of those that were heard lately
-   * @throws RaftError RAFT_NOT_LEADER, RAFT_TRANSFERRING (another transfer is under way), RAFT_TIMEOUT (it was given up; if the outcome is
-   *   `unknown`, `to` may still win), RAFT_LEADERSHIP_LOST (a third node won), RAFT_INVALID_OPTION (`to` isn't a voter, or this node
-   *   is the only one), RAFT_ABORTED, RAFT_STOPPED
+   * Hands leadership over to another voter, and resolves when that voter has become the leader. Call it on the leader. First the other node
+   * is brought up to date; meanwhile proposals wait, each subject to its own deadline. If this takes longer than an election timeout, the
+   * leader gives up and remains the leader.
+   * @param to - id of the voter; if omitted, the node with the longest log among those heard from recently takes over
+   * @throws RaftError RAFT_NOT_LEADER, RAFT_TRANSFERRING (another transfer is in progress), RAFT_TIMEOUT (the transfer was abandoned; if
+   *   the outcome is `unknown`, `to` may still win), RAFT_LEADERSHIP_LOST (a third node won), RAFT_INVALID_OPTION (`to` isn't a voter, or
+   *   this node is the only one), RAFT_ABORTED, RAFT_STOPPED
    * @example
    * await node.transferLeadership('b')
    * console.log(node.isLeader, node.leader.id) // false b

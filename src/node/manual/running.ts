@@ -1,14 +1,14 @@
-// What `RaftNode` offers to whoever runs it. The class implements this, and its page in docs/reference/api is written from here: each
-// example there is run by a test, with the `cluster.mjs` of that page.
+// The methods of `RaftNode` for starting, monitoring and stopping it. The class implements this interface, and its page in
+// docs/reference/api is generated from it. A test runs each example on that page with the page's `cluster.mjs`.
 import type { Member, NodeId, Term } from '../../core/types.js'
 import type { RaftNodeEvents } from '../driver/node-events.js'
 import type { RaftStatus } from '../driver/status.js'
 import type { CallOptions, StopOptions } from '../options/call-options.js'
 import type { SettingChanges } from '../options/settings.js'
 
-/** What a task of `onLeadership` is given. */
+/** The argument passed to an `onLeadership` task. */
 export interface Leadership {
-  /** The term in which this node leads: give it to `propose` as `ifTerm`. */
+  /** The term in which this node leads: pass it to `propose` as `ifTerm`. */
   readonly term: Term
   /** Aborts when this node no longer leads in that term, or is stopped. */
   readonly signal: AbortSignal
@@ -22,16 +22,16 @@ export interface Running {
   /** The id that the node was given. */
   readonly id: NodeId
 
-  /** Whether this node believes that it leads. Another node may lead a later term already, so don't rely on it for safety. */
+  /** Whether this node believes that it is the leader. Another node may already be the leader of a later term, so don't rely on it for safety. */
   readonly isLeader: boolean
 
   /** The leader that this node knows, possibly itself; null if it knows none. */
   readonly leader: Member | null
 
   /**
-   * Opens the stores and begins to listen. It doesn't wait for an election: `ready` does. If it rejects, everything that it opened is
+   * Opens the stores and starts listening. It doesn't wait for an election: `ready` does. If it rejects, everything that it opened is
    * closed again, and you need a new RaftNode for the next attempt.
-   * @throws RaftError RAFT_IDENTITY (the stores belong to another node or cluster), RAFT_LOCKED (another process uses them),
+   * @throws RaftError RAFT_IDENTITY (the stores belong to another node or cluster), RAFT_LOCKED (another process is using them),
    *   RAFT_CORRUPTION, RAFT_STORAGE, RAFT_VERSION (a later release wrote them), RAFT_STATE_MACHINE (it can't restore its snapshot),
    *   RAFT_INVALID_OPTION (the transport can't listen), RAFT_STOPPED
    * @example
@@ -42,15 +42,15 @@ export interface Running {
   start(): Promise<void>
 
   /**
-   * Stops the node for good. First it answers the calls that it has, and a leader hands over, for at most `transferMs`. Calls that are
-   * left then end with RAFT_STOPPED. Last it closes the transport and the stores. You may call it at any time, and more than once: the
-   * options of the first call count.
+   * Stops the node permanently. First it finishes its pending calls and, if it is the leader, hands over leadership. This takes at most
+   * `transferMs`. Any calls still pending after that reject with RAFT_STOPPED. Finally it closes the transport and the stores. You may call
+   * it at any time, and more than once: only the first call's options apply.
    *
-   * It doesn't wait for an `apply` that is under way, nor for `ready`, `writable` and `waitFor`. It waits for a disk that hangs for at most
-   * 2 × `electionTimeoutMs`; after that the promise resolves, but the stores stay locked until the write ends.
+   * It doesn't wait for an `apply` that is in progress, or for `ready`, `writable` or `waitFor`. If the disk hangs, it waits at most 2 ×
+   * `electionTimeoutMs`; the promise then resolves, but the stores stay locked until the write ends.
    *
    * `await using node = new RaftNode(...)` calls it at the end of the block.
-   * @throws RaftError RAFT_INVALID_OPTION; the node runs on then
+   * @throws RaftError RAFT_INVALID_OPTION; in that case the node keeps running
    * @example
    * await node.stop()
    * console.log(node.status().role) // stopped
@@ -59,7 +59,7 @@ export interface Running {
 
   /**
    * Resolves once this node can serve: it is a member, knows a leader, and has applied everything that was committed when it first heard
-   * that leader. Without `timeoutMs` it waits for as long as that takes.
+   * from that leader. Without `timeoutMs` it waits indefinitely.
    * @throws RaftError RAFT_TIMEOUT (the message says what is missing), RAFT_ABORTED, RAFT_STOPPED
    * @example
    * await node.ready({ timeoutMs: 10_000 })
@@ -68,8 +68,8 @@ export interface Running {
   ready(options?: CallOptions): Promise<void>
 
   /**
-   * The state of this node right now, as plain data: its role, the leader, the members, how far its log is. It works before the start and
-   * after the stop, too.
+   * The current state of this node as plain data: its role, the leader, the members and its log positions. It also works before `start` and
+   * after `stop`.
    * @example
    * const { role, configuration, explanation } = node.status()
    * console.log(role, configuration.members.length, explanation) // leader 3 null
@@ -77,10 +77,10 @@ export interface Running {
   status(): RaftStatus
 
   /**
-   * Resolves with the first status for which `condition` returns true. Without `timeoutMs` it waits for as long as that takes. While
-   * it waits, each turn of the node computes the status, which can double the cost of a write: to follow a node for good, use `on`.
-   * @param condition - is called at once, and after each change. It can miss a state that comes and goes within one turn of the node. If
-   *   it throws, this call rejects with that error
+   * Resolves with the first status for which `condition` returns true. Without `timeoutMs` it waits indefinitely. While it waits, the node
+   * computes its status on every turn, which can double the cost of a write. To monitor a node permanently, use `on`.
+   * @param condition - called immediately, and again after each change. It can miss a state that comes and goes within one turn of the
+   *   node. If it throws, this call rejects with that error
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED, RAFT_INVALID_OPTION
    * @example
    * const { index } = await node.propose(5)
@@ -90,10 +90,10 @@ export interface Running {
   waitFor(condition: (status: RaftStatus) => boolean, options?: CallOptions): Promise<RaftStatus>
 
   /**
-   * Calls `listener` at each event of this name. If the listener throws or rejects, that is logged, and neither the node nor another
-   * listener suffers. Listeners may call any method of the node.
+   * Calls `listener` each time the named event is emitted. If the listener throws or rejects, the error is logged; the node and other
+   * listeners are not affected. Listeners may call any method of the node.
    * @param event - `role`, `leader`, `configuration`, `applied`, `snapshot`, `diverged` or `fatal`
-   * @param listener - gets what `RaftNodeEvents` lists for the event
+   * @param listener - receives the arguments that `RaftNodeEvents` lists for the event
    * @example
    * const applied = new Promise((resolve) => node.once('applied', resolve))
    * node.on('fatal', (error) => console.error(`this node has stopped: ${error.message}`))
@@ -105,16 +105,16 @@ export interface Running {
   /** Like `on`, for the next event only. */
   once<Name extends keyof RaftNodeEvents>(event: Name, listener: (...args: RaftNodeEvents[Name]) => void): this
 
-  /** Takes away a listener that `on` or `once` added; without `listener`, all of that event. */
+  /** Removes a listener added by `on` or `once`. Without `listener`, removes all listeners for the event. */
   off<Name extends keyof RaftNodeEvents>(event: Name, listener?: (...args: RaftNodeEvents[Name]) => void): this
 
   /**
-   * Runs `task` each time this node begins to lead, as soon as it has applied everything that was committed before. May be called before
-   * the start.
+   * Runs `task` each time this node becomes the leader, as soon as it has applied everything that was committed before. May be called
+   * before `start`.
    *
-   * The task gets the term and a signal that aborts when the leadership is over or the node stops. Another leader may be at work by then, so
-   * propose with `ifTerm`: such a command is never appended in a later term. A task never runs twice at once: the next leadership waits until it has settled.
-   * If it rejects, that is logged, and the task isn't run again in that term.
+   * The task receives the term and a signal that aborts when the node loses leadership or stops. Another leader may already be active by then, so propose
+   * with `ifTerm`: such a command is never appended in a later term. A task never runs concurrently with itself: its next run waits until the previous one
+   * has settled. If it rejects, the error is logged, and the task isn't run again in that term.
    * @returns a function that ends the task: its signal aborts, and it doesn't run again
    * @throws RaftError RAFT_INVALID_OPTION, RAFT_OVERLOADED (more than 1,024 tasks)
    * @example
@@ -129,11 +129,11 @@ export interface Running {
   onLeadership(task: LeadershipTask): () => void
 
   /**
-   * Changes timings, limits or the snapshot policy of this node, at once. A key that is left out keeps its value. Either all changes are in
-   * force when this returns, or it throws and none is. Works before the start, too.
+   * Changes this node's timings, limits or snapshot policy, with immediate effect. Omitted keys keep their values. Either all changes have
+   * taken effect when this returns, or it throws and none has. Also works before `start`.
    *
-   * Nothing is stored: a new RaftNode begins with its options. Timings have to fit those of the other nodes, so change the nodes one by
-   * one, in the order that the guide to changing a running node gives.
+   * Changes are not persisted: a new RaftNode starts with its own options. Timings must be compatible with those of the other nodes, so
+   * change the nodes one at a time, in the order described in the guide to changing a running node.
    * @throws RaftError RAFT_INVALID_OPTION, RAFT_STOPPED
    * @example
    * node.reconfigure({ snapshot: { everyEntries: 50_000 }, limits: { commandBytes: 65_536 } })

@@ -1,11 +1,11 @@
-// Where members may be, besides what the configuration says: what this node was told at its start, and where it asks to join.
+// Member addresses from outside the configuration: those that this node was given at startup, and those where it asks to join.
 import { findMember, isNodeId } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { Transport } from '../../interfaces/transport.js'
 import { refuse, show } from '../../option-checks.js'
 import { checkAddress, checkDialable, isUnspecified } from './member-spec.js'
 
-/** By id. @throws RaftError RAFT_INVALID_OPTION */
+/** Keyed by id. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveAddresses(
   given: Readonly<Record<NodeId, string>> | undefined,
   transport: Pick<Transport, 'addressProblem'>,
@@ -26,7 +26,7 @@ export function resolveAddresses(
   return new Map(addresses)
 }
 
-/** Where the others reach this node, as it was told; null when it wasn't. */
+/** The address at which other nodes reach this one, as given in its options; null if none was given. */
 export function ownAddressIn(
   id: NodeId,
   addresses: ReadonlyMap<NodeId, string>,
@@ -36,7 +36,7 @@ export function ownAddressIn(
   return own === null || isUnspecified(own) ? null : own
 }
 
-/** Where to ask for a place in a cluster that runs already; empty if none is given. @throws RaftError RAFT_INVALID_OPTION */
+/** Where to ask to join a running cluster; empty if none is given. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveJoin(
   join: string | readonly string[] | undefined,
   transport: Pick<Transport, 'addressProblem' | 'whoIsAt'>,

@@ -5,11 +5,11 @@ import type { Span } from './spans.js'
 
 /** Options of every call that waits. */
 export interface CallOptions {
-  /** Ends the call with RAFT_ABORTED; the error's `outcome` tells whether a command may still be applied. */
+  /** Rejects the call with RAFT_ABORTED; the error's `outcome` says whether a command may still be applied. */
   signal?: AbortSignal | undefined
   /**
-   * Deadline of the whole call, ms; `Infinity` for none.
-   * @defaultValue 5,000; none for `ready`, `writable`, `waitFor`, `takeSnapshot`, `backup` and changes of the membership
+   * Deadline for the whole call, ms; `Infinity` for none.
+   * @defaultValue 5,000; none for `ready`, `writable`, `waitFor`, `takeSnapshot`, `backup` and membership changes
    */
   timeoutMs?: number | undefined
 }
@@ -17,7 +17,7 @@ export interface CallOptions {
 /** Options of `propose` and `proposeMany`. */
 export interface ProposeOptions extends CallOptions {
   /**
-   * Appends the command only in this term, otherwise RAFT_LEADERSHIP_LOST (`rejected`). A task of `onLeadership` passes its
+   * Appends the command only in this term, and otherwise rejects with RAFT_LEADERSHIP_LOST (`rejected`). An `onLeadership` task passes its
    * own term, so that its commands are never appended in a later one.
    * @defaultValue any term
    */
@@ -27,7 +27,7 @@ export interface ProposeOptions extends CallOptions {
 /** Options of `propose` and `proposeMany` of a session. */
 export interface SessionProposeOptions extends ProposeOptions {
   /**
-   * Sequence of the first command. To retry a call whose outcome is unknown, pass the `sequence` of its error.
+   * Sequence number of the first command. To retry a call whose outcome is unknown, pass the `sequence` of its error.
    * @defaultValue one more than the highest so far
    */
   sequence?: number | undefined
@@ -43,15 +43,15 @@ export interface SessionOptions extends CallOptions {
    */
   openedAt?: LogIndex | undefined
   /**
-   * The session expires after this much log time without a command or an `openSession`, ms. Set when it is opened; ignored when
-   * it is resumed. @defaultValue 3,600,000, an hour
+   * The session expires after this much log time without a command or an `openSession` call, ms. Set when it is opened; ignored when it is
+   * resumed. @defaultValue 3,600,000, an hour
    */
   ttlMs?: number | undefined
   /**
-   * For a client that never retries with `sequence`. The session also acknowledges a call that ends with `outcome: 'unknown'`, so
-   * the cluster doesn't keep that answer and all later ones. Its commands run before those of later calls, or never. A retry still
-   * never runs them twice, but may be refused with RAFT_SESSION_EXPIRED. Applies only to the `Session` object that this call
-   * returns. @defaultValue false
+   * For a client that never retries with `sequence`. The session also acknowledges a call that ends with `outcome: 'unknown'`, so the
+   * cluster doesn't keep that answer and all later ones. Its commands run before those of later calls, or never. A retry still never runs
+   * them twice, but may be rejected with RAFT_SESSION_EXPIRED. Applies only to the `Session` object that this call returns. @defaultValue
+   * false
    */
   forgetAbandonedCalls?: boolean | undefined
 }
@@ -59,9 +59,9 @@ export interface SessionOptions extends CallOptions {
 /**
  * - `linearizable`: sees every write acknowledged before the call. Costs a round of heartbeats (ReadIndex, thesis §6.4), which
  *   all waiting reads share.
- * - `lease`: the same without a round while the leader holds a lease. It may be stale if the clocks of two nodes
+ * - `lease`: the same guarantee, without a heartbeat round while the leader holds a lease. It may be stale if the clocks of two nodes
  *   differ in speed by more than `maxClockDriftRatio`.
- * - `local`: this node's state as it is, however old.
+ * - `local`: this node's current state, however stale.
  */
 export type ReadConsistency = 'linearizable' | 'lease' | 'local'
 
@@ -75,9 +75,9 @@ export interface ReadOptions extends CallOptions {
   maxStalenessMs?: number | undefined
 }
 
-/** The place of a command in the log, and what the state machine returned for it. */
+/** The position of a command in the log, and what the state machine returned for it. */
 export interface Proposed<Result> {
-  /** Its place in the log: give it to `read` as `minIndex` to see the effect on another node. */
+  /** Its position in the log. Pass it to `read` as `minIndex` to see the command's effect on another node. */
   readonly index: LogIndex
   /** The term of the leader that appended it. */
   readonly term: Term
@@ -104,7 +104,10 @@ export interface ResolvedCallOptions {
 
 /** Options of `stop`. */
 export interface StopOptions {
-  /** How long the node may take to answer its calls and, as the leader, to hand over, ms; 0 to stop at once. @defaultValue 2 × electionTimeoutMs */
+  /**
+   * How long the node may take to finish its calls and, if it is the leader, hand over, ms; 0 to stop immediately. @defaultValue 2 ×
+   * electionTimeoutMs
+   */
   transferMs?: number | undefined
 }
 
@@ -156,7 +159,7 @@ export function resolveCallOptions(
 
 export interface ResolvedProposeOptions extends ResolvedCallOptions {
   readonly ifTerm?: Term | undefined
-  /** What the proposal is part of. @defaultValue what runs when it is made */
+  /** The parent span of the proposal. @defaultValue the span that is active at the call */
   readonly span?: Span | undefined
 }
 
@@ -230,7 +233,7 @@ export interface ResolvedReadOptions extends ResolvedCallOptions {
   readonly minIndex: LogIndex
   /** Infinity if any age will do. */
   readonly maxStalenessMs: number
-  /** The node itself reads, and no client waits: a stop needn't either. @defaultValue false */
+  /** The node's own read: no client is waiting, so a stop doesn't wait for it either. @defaultValue false */
   readonly isOfNode?: boolean | undefined
 }
 
@@ -258,7 +261,7 @@ export function resolveReadOptions(options: ReadOptions | undefined): ResolvedRe
   if (options.maxStalenessMs !== undefined && consistency !== 'local') {
     refuse(`maxStalenessMs is only for 'local' reads: a '${consistency}' read is never stale`)
   }
-  // Field by field: a copy by `...` would take longer than all the rest of this function.
+  // Field by field: a copy with `...` would take longer than the rest of this function.
   const { signal, timeoutMs } = resolveCommon(options, DEFAULT_CALL_TIMEOUT_MS)
   return { signal, timeoutMs, consistency, minIndex, maxStalenessMs }
 }

@@ -5,33 +5,33 @@ import { refuse, show } from '../../option-checks.js'
 /** What `span` returns. */
 export interface InstrumentedSpan {
   /**
-   * Names the span in the `carrier` of those below it, on this node and on others: a W3C `traceparent`. Leave it out for a span that isn't
-   * recorded: then the node makes none below it.
+   * A W3C `traceparent` that is passed as the `carrier` of this span's children, on this node and on others. Omit it for a span that isn't
+   * recorded; the node then creates no child spans.
    */
   readonly carrier?: string | undefined
-  /** It is over; with an error when it failed. */
+  /** Ends the span, with an error if the operation failed. */
   end(error?: unknown): void
 }
 
-/** Something that watches a node of the class `Node`: see `Instrumentation`. */
+/** An instrument that observes a node of class `Node`: see `Instrumentation`. */
 export interface InstrumentFor<Node> {
-  /** Named in log lines. */
+  /** The name used in log lines. */
   readonly name: string
-  /** Called once, at the end of the node's constructor. The function that it may return is called once, after `stop`. */
+  /** Called once, at the end of the node's constructor. If it returns a function, that function is called once, after `stop`. */
   attach?(node: Node): (() => void) | void
   /**
-   * Something happened `delta` times. One of the labels is `node`, the id of the node; docs/reference/metrics.md has the names and the
-   * others. If this throws, the instrument is told nothing more.
+   * Increments a counter by `delta`. One of the labels is `node`, the id of the node; docs/reference/metrics.md lists the metric names and
+   * the other labels. If this throws, the instrument is not called again.
    */
   count?(name: string, delta: number, labels: Readonly<Record<string, string>>): void
-  /** The same for something that was measured. Times are seconds. */
+  /** Like `count`, but records a measured value. Times are in seconds. */
   observe?(name: string, value: number, labels: Readonly<Record<string, string>>): void
-  /** Whether `span` is told of single messages too. There are many. @defaultValue false */
+  /** Whether `span` is also called for individual messages. This produces many spans. @defaultValue false */
   readonly perMessage?: boolean | undefined
   /**
-   * Something begins that takes a while, such as a proposal; docs/reference/spans.md has the names and the attributes. `carrier` names the
-   * span that it is below. It is undefined for a client's call, which is below whatever runs at this moment, and empty for what the node
-   * does by itself. If this throws, the instrument is told nothing more.
+   * Starts a span for an operation such as a proposal; docs/reference/spans.md lists the names and attributes. `carrier` identifies the
+   * parent span. It is undefined for a client call, whose parent is the currently active span, and empty for work that the node starts
+   * itself. If this throws, the instrument is not called again.
    */
   span?(name: string, attributes: Readonly<Record<string, string | number>>, carrier?: string): InstrumentedSpan
 }

@@ -1,24 +1,24 @@
-// The limits of a node: defaults and checks. The messages that they allow must fit this node's transport and every other node:
-// a durable entry that fits no message would block the log forever.
+// The limits of a node: defaults and checks. The messages that they allow must fit this node's transport and that of every other node: a
+// durable entry that doesn't fit in a message would block the log forever.
 import { entryOverheadBytes, MAX_ENTRIES_PER_MESSAGE } from '../../codec/entries-field.js'
 import { messageOverheadBytes } from '../../codec/message-codec.js'
 import { checkKeys, refuse, show } from '../../option-checks.js'
 
-/** Bounds of all queues and buffers that grow with load. Sizes are bytes of payload, without headers. */
+/** Limits for all queues and buffers that grow with load. Sizes are payload bytes, excluding headers. */
 export interface Limits {
-  /** Proposed or received here and not applied yet. Beyond it `propose` rejects with RAFT_OVERLOADED. @defaultValue 64 MiB */
+  /** Bytes proposed or received here and not applied yet. Above this limit, `propose` rejects with RAFT_OVERLOADED. @defaultValue 64 MiB */
   uncommittedBytes?: number | undefined
-  /** Largest encoded command. A larger one is refused with RAFT_TOO_LARGE. @defaultValue 1 MiB */
+  /** Largest encoded command. A larger one is rejected with RAFT_TOO_LARGE. @defaultValue 1 MiB */
   commandBytes?: number | undefined
-  /** Entries in one AppendEntries message, bytes. A larger entry is sent by itself. @defaultValue 1 MiB */
+  /** Total size of the entries in one AppendEntries message, bytes. A larger entry is sent by itself. @defaultValue 1 MiB */
   appendBytes?: number | undefined
   /** Number of entries in one AppendEntries message, at most 65,536. @defaultValue 1024 */
   appendEntries?: number | undefined
   /** Unanswered AppendEntries messages to one follower. @defaultValue 256 */
   inflightMessages?: number | undefined
-  /** Entries in unanswered messages to one follower, bytes. @defaultValue 8 MiB */
+  /** Total size of the entries in unanswered messages to one follower, bytes. @defaultValue 8 MiB */
   inflightBytes?: number | undefined
-  /** Part of a snapshot in one message. At most four are in flight to a follower. @defaultValue 1 MiB */
+  /** Size of the snapshot chunk in one message. At most four are in flight to a follower. @defaultValue 1 MiB */
   snapshotChunkBytes?: number | undefined
 }
 
@@ -37,10 +37,10 @@ export const DEFAULT_LIMITS: ResolvedLimits = Object.freeze({
   snapshotChunkBytes: MIB,
 })
 
-/** Every transport takes an entry of this size: the lowest limit of a frame is 4 KiB. */
+/** Every transport accepts an entry of this size: the smallest frame limit is 4 KiB. */
 const LEAST_ENTRY_BYTES: number = 3 * 1024
 
-/** Every member takes an entry of this size, bytes: a node with these limits refuses a peer whose transport takes less. */
+/** Every member accepts an entry of this size, bytes: a node with these limits refuses a peer whose transport accepts less. */
 export function surelyTakenBytes({ commandBytes, snapshotChunkBytes }: ResolvedLimits): number {
   return Math.max(commandBytes, snapshotChunkBytes, LEAST_ENTRY_BYTES)
 }

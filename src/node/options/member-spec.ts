@@ -9,7 +9,7 @@ const FIELDS = ['id', 'address', 'suffrage', 'metadata']
 /** Members that were read from a configuration have these fields too. They are ignored. */
 const SET_BY_LIBRARY = ['storeId', 'addedAt']
 
-/** @param where - begins the message of an error. @throws RaftError RAFT_INVALID_OPTION */
+/** @param where - prefix for error messages. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveMember(spec: MemberSpec, where: string): Member {
   if (typeof spec !== 'object' || spec === null)
     refuse(`${where}: ${show(spec)} is not a member: use an object with id and address`)
@@ -32,7 +32,7 @@ export function resolveMembers(list: readonly MemberSpec[], where: string): read
   return (list as readonly MemberSpec[]).map((spec) => resolveMember(spec, where))
 }
 
-/** The place that a node asks for by `join`. */
+/** The suffrage and metadata that a node requests with `join`. */
 export type JoinAs = Pick<MemberSpec, 'suffrage' | 'metadata'>
 
 /** @throws RaftError RAFT_INVALID_OPTION */
@@ -42,7 +42,7 @@ export function resolveJoinAs(id: NodeId, given: JoinAs = {}): Pick<Member, 'suf
   return Object.freeze({ suffrage, metadata })
 }
 
-/** A member of which only the id matters. @throws RaftError RAFT_INVALID_OPTION */
+/** A member for which only the id matters. @throws RaftError RAFT_INVALID_OPTION */
 export function namedMember(id: NodeId, where: string): Member {
   if (!isNodeId(id)) refuse(`${where}: ${show(id)} is not a node id (1 to 64 of A-Z a-z 0-9 . _ -)`)
   return { id, address: '', suffrage: 'voter' }
@@ -52,7 +52,10 @@ export function namedMember(id: NodeId, where: string): Member {
 export interface MemberUpdate {
   /** The new address that its peers dial. @defaultValue unchanged */
   address?: string | undefined
-  /** Replaces its metadata. Names that begin with `helios.` are the library's: they stay, unless they are given as ''. @defaultValue unchanged */
+  /**
+   * Replaces its metadata. Names that begin with `helios.` belong to the library: they are kept unless you set them to ''. @defaultValue
+   * unchanged
+   */
   metadata?: Readonly<Record<string, string>> | undefined
 }
 
@@ -70,7 +73,7 @@ export function resolveUpdate(id: NodeId, changes: MemberUpdate): Member {
 
 /**
  * Checks that every address can be dialled, as far as the transport can tell, and leads to one member only.
- * @param held - what its members share already is no slip: a new one may have taken the address of one that is gone
+ * @param held - addresses that its members already share are not a mistake: a new one may have taken the address of one that is gone
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function checkDialable(
@@ -78,7 +81,7 @@ export function checkDialable(
   transport: Pick<Transport, 'addressProblem'>,
   held: Configuration | null = null,
 ): void {
-  // To a transport that has no opinion on addresses they may mean nothing.
+  // If the transport doesn't validate addresses, they may be meaningless to it.
   if (transport.addressProblem === undefined) return
   const owners = new Map<string, NodeId>()
   for (const { id, address } of members) {
@@ -95,8 +98,8 @@ export function checkDialable(
 }
 
 /**
- * Whether the address names no machine: a node that listens on all interfaces was given it, or gave it to others. Whoever dials it
- * reaches his own machine.
+ * Whether the address names no machine: a node that listens on all interfaces was given it, or gave it to others. Anyone who dials it
+ * reaches their own machine.
  */
 export function isUnspecified(address: string): boolean {
   return /^(0\.0\.0\.0|\[::\]|::|\*|):\d+$/.test(address)

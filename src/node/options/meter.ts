@@ -1,5 +1,5 @@
-// Carries what a node counts and measures to the instruments that take it. One that throws is told nothing more: measuring must never
-// change what the node does.
+// Passes a node's counts and measurements to the instruments that accept them. An instrument that throws is not called again: measuring
+// must never change what the node does.
 import type { NodeId } from '../../core/types.js'
 import type { Logger } from '../../interfaces/logger.js'
 import { reportError } from '../platform/last-resort.js'
@@ -19,7 +19,7 @@ export function meterOf(
   instrumentation: readonly InstrumentFor<never>[],
   { id, logger }: { readonly id: NodeId; readonly logger: Logger },
 ): Meter | null {
-  // An instrument from before there were these two may have a number of that name.
+  // An instrument written before these two methods existed may have a number with that name.
   const takers = new Set(instrumentation.filter((each) => METHODS.some((method) => typeof each[method] === 'function')))
   if (takers.size === 0) return null
   const tell = (how: Method, name: string, value: number, labels: object = {}): void => {

@@ -40,38 +40,38 @@ export interface NodeOptions<Command = AnyCommand, Result = unknown, Node = neve
   id: NodeId
   /** The application's state, which the log is applied to. */
   stateMachine: StateMachine<Command, Result>
-  /** Spread `walStorage({ directory })` or `memoryStorage()` into the options: it brings both stores. */
+  /** Spread `walStorage({ directory })` or `memoryStorage()` into the options: it provides both stores. */
   logStore: LogStore
-  /** Comes with the log store. */
+  /** Provided together with the log store. */
   snapshotStore: SnapshotStore
   /** Connects this node to the others, for example a `TcpTransport`. */
   transport: Transport
   /**
-   * First members of a new cluster, this node included; the same list on each of them. Ignored once the store knows its cluster.
+   * The initial members of a new cluster, including this node. Use the same list on each of them. Ignored once the store knows its cluster.
    * @defaultValue none: the node waits to be added to a cluster
    */
   bootstrap?: readonly MemberSpec[] | undefined
   /**
-   * Where members may be by now, this node included, by id: `{ 'node-2': '10.0.0.9:7000' }`. Tried beside the addresses that the
-   * cluster knows, for members that have moved. @defaultValue those in `bootstrap`
+   * Current addresses of members by id, which may include this node: `{ 'node-2': '10.0.0.9:7000' }`. They are tried in addition to the
+   * addresses that the cluster knows, for members that have moved. @defaultValue those in `bootstrap`
    */
   addresses?: Readonly<Record<NodeId, string>> | undefined
   /**
-   * The address of any member of a running cluster, or several: a node that belongs to no cluster asks there to be added, again and
-   * again until it has its place. A name is asked at all its addresses. Ignored once the store knows its cluster. With `bootstrap` it asks only if the cluster was founded without
-   * its store: that was lost, and the member that it was has been removed. @defaultValue none
+   * One or more addresses of members of a running cluster. A node that doesn't belong to a cluster keeps asking there until it is added. If a host name resolves to several
+   * addresses, all of them are tried. Ignored once the store knows its cluster. With `bootstrap`, the node asks only if the cluster was created without its current store, as when
+   * its old store was lost and its old membership was removed. @defaultValue none
    */
   join?: string | readonly string[] | undefined
   /** The `suffrage` and `metadata` that `join` and `rejoin()` ask for. @defaultValue a voter without metadata */
   joinAs?: JoinAs | undefined
   /**
-   * 1 to 64 of `A-Z a-z 0-9 . _ -`. Nodes refuse peers of another cluster. Once stored it can't change: `start`
-   * rejects another one with RAFT_IDENTITY. @defaultValue a digest of the bootstrap list
+   * 1 to 64 of `A-Z a-z 0-9 . _ -`. Nodes refuse peers from another cluster. Once stored, it can't change: `start` rejects a different id
+   * with RAFT_IDENTITY. @defaultValue a digest of the bootstrap list
    */
   clusterId?: string | undefined
   /** Encodes commands; use `bytesCodec` if they are plain Uint8Arrays. @defaultValue msgpackCodec */
   codec?: Codec<NoInfer<Command>> | undefined
-  /** Encodes the results that sessions keep, also in snapshots. The same on every node. @defaultValue msgpackCodec */
+  /** Encodes the results that sessions keep, also in snapshots. Must be the same on every node. @defaultValue msgpackCodec */
   resultCodec?: Codec<NoInfer<Result>> | undefined
   /**
    * How much faster one node's clock may run than another's, as a ratio from 0 to 1. Leases are shortened by it; nothing else
@@ -79,30 +79,30 @@ export interface NodeOptions<Command = AnyCommand, Result = unknown, Node = neve
    */
   maxClockDriftRatio?: number | undefined
   /**
-   * A follower sends proposals to the leader, and to the next leader if the first one answers that it appended nothing.
-   * With `false` it rejects them with RAFT_NOT_LEADER. @defaultValue true
+   * A follower sends proposals to the leader, and to the next leader if the first one answers that it appended nothing. With `false`, it
+   * rejects them with RAFT_NOT_LEADER. @defaultValue true
    */
   forwardProposals?: boolean | undefined
   /**
-   * What this node does when a majority has another state after the same entries, as `stateMachine.digest` tells. `report`: it goes
-   * on, with log lines, the event `diverged` and `status().explanation`. `stop`: it stops as well; the majority may be the one that
-   * is wrong. @defaultValue 'report'
+   * What this node does when a majority has a different state after the same entries, according to `stateMachine.digest`. `report`: it
+   * keeps running, and reports this in log lines, the `diverged` event and `status().explanation`. `stop`: it also stops, although the
+   * majority may be the side that is wrong. @defaultValue 'report'
    */
   onDivergence?: 'report' | 'stop' | undefined
   /** For tests. @defaultValue the clocks and timers of the platform */
   clock?: Clock | undefined
-  /** Seed of the random election timeouts, a whole number. Nodes of one seed still differ. @defaultValue random */
+  /** Seed for the random election timeouts, an integer. Nodes with the same seed still get different timeouts. @defaultValue random */
   seed?: number | undefined
   /**
-   * Takes the node's log lines, for example `consoleLogger()`. @defaultValue only errors that nobody would hear of otherwise, on
-   * stderr; `consoleLogger('silent')` drops them too
+   * Receives the node's log lines, for example `consoleLogger()`. @defaultValue only errors that would otherwise go unnoticed, on stderr;
+   * `consoleLogger('silent')` drops them too
    */
   logger?: Logger | undefined
   /** Instruments that watch this node, such as `flightRecorder()`. @defaultValue none */
   instrumentation?: readonly InstrumentFor<Node>[] | undefined
 }
 
-/** Timings for one data centre (the paper's 150-300 ms) and for several. Spread one into the options, the same on every node. */
+/** Timings for one data centre (the paper's 150-300 ms) and for several. Spread one into the options, and use the same one on every node. */
 export const presets: {
   readonly lan: { readonly electionTimeoutMs: 150; readonly heartbeatIntervalMs: 50 }
   readonly wan: { readonly electionTimeoutMs: 1000; readonly heartbeatIntervalMs: 200 }
@@ -135,9 +135,9 @@ export interface ResolvedOptions<Command = unknown, Result = unknown> extends Se
   readonly transport: Transport
   readonly bootstrap: Configuration | null
   readonly addresses: ReadonlyMap<NodeId, string>
-  /** Where the others reach this node, as it was told; null when it wasn't. */
+  /** The address at which other nodes reach this one, as given in its options; null if none was given. */
   readonly ownAddress: string | null
-  /** Where to ask for a place in a cluster; empty to ask nobody. */
+  /** Where to ask to join a cluster; empty to ask nobody. */
   readonly join: readonly string[]
   readonly joinAs: ReturnType<typeof resolveJoinAs>
   readonly healing: Healing
@@ -151,11 +151,11 @@ export interface ResolvedOptions<Command = unknown, Result = unknown> extends Se
   readonly seed: number
   readonly logger: Logger
   readonly instrumentation: readonly InstrumentFor<never>[]
-  /** To the instruments; null when none counts or observes. */
+  /** Reports to the instruments; null if none counts or observes. */
   readonly meter: Meter | null
-  /** To the instruments; null when none takes spans. */
+  /** Reports to the instruments; null if none accepts spans. */
   readonly spans: Spans | null
-  /** To those that ask for single messages. */
+  /** Reports to the instruments that want individual messages. */
   readonly messageSpans: Spans | null
 }
 
@@ -190,7 +190,7 @@ const OPTION_KEYS: readonly string[] = [
   'instrumentation',
 ]
 
-/** Methods that each plug-in must have, so that the constructor refuses a wrong one, not its first use. */
+/** Methods that each plug-in must have, so that the constructor rejects an invalid one, instead of failing on first use. */
 const METHODS = {
   stateMachine: ['apply', 'snapshot', 'restore'],
   logStore: ['open', 'write', 'read', 'compact', 'close'],
@@ -308,7 +308,7 @@ function resolveBootstrap(
   const configuration = bootstrapConfiguration(members)
   const problem = configurationProblem(configuration)
   if (problem !== null) refuse(`bootstrap: ${problem}`)
-  // The largest configuration on the way: the founder, so far the only voter, brings in the whole list.
+  // The largest configuration on the way: the founder, so far the only voter, adds the whole list.
   const first = configuration.members.slice(0, 1)
   const neededBytes = largestConfigurationBytes({ members: configuration.members, votersOutgoing: first })
   const takenBytes = surelyTakenBytes(limits)

@@ -6,7 +6,7 @@ import { type Limits, type ResolvedLimits, resolveLimits, surelyTakenBytes } fro
 import { type ResolvedSnapshotPolicy, resolveSnapshotPolicy, type SnapshotPolicy } from './snapshot-policy.js'
 
 // Not an interface, which couldn't be assigned to the Record<string, unknown> of a log line.
-/** The options that `node.reconfigure` can change. One that is left out, or undefined, keeps its value. */
+/** The options that `node.reconfigure` can change. An option that is omitted or undefined keeps its value. */
 export type SettingChanges = {
   /**
    * A node campaigns after this long without a leader, ms. Each timeout is drawn from [t, 2t). At least 3 × heartbeatIntervalMs.
@@ -16,17 +16,17 @@ export type SettingChanges = {
   /** How often a leader sends heartbeats, ms. @defaultValue 100 */
   heartbeatIntervalMs?: number | undefined
   /**
-   * If a write of the log takes longer than this, ms, a leader hands over to a voter with a faster disk, and a follower doesn't
+   * If a log write takes longer than this, ms, a leader hands over to a voter with a faster disk, and a follower doesn't
    * campaign. @defaultValue 2 × electionTimeoutMs
    */
   storageStallMs?: number | undefined
   /** When the node takes snapshots of its state, and how much of the log it keeps afterwards. */
   snapshot?: SnapshotPolicy | undefined
-  /** Bounds of queues, buffers and messages. */
+  /** Limits for queues, buffers and messages. */
   limits?: Limits | undefined
   /**
-   * The newest version of the state machine that the cluster may change to while this node is a member, to hold back a newer one
-   * that every program can apply. Takes nothing back that is in force. @defaultValue `stateMachine.version`
+   * The newest state machine version that the cluster may switch to while this node is a member. Use it to hold back a newer version that
+   * every program already supports. It never reverts a version that is already in force. @defaultValue `stateMachine.version`
    */
   maxVersion?: number | undefined
 }
@@ -86,8 +86,8 @@ export class Settings implements SettingValues {
   }
 
   /**
-   * How long an entry may take to be applied before the node counts as stuck, ms. Ten times as long as an election: another leader
-   * must be worth it.
+   * How long an entry may take to be applied before the node counts as stuck, ms. Ten election timeouts, so that a change of leader is
+   * worth its cost.
    */
   get applyStallMs(): number {
     return 10 * this.#values.electionTimeoutMs
@@ -131,7 +131,7 @@ export function changedValues(
   }
 }
 
-/** The settings that the core uses. @param wantedVersion - that the state machine asks for */
+/** The settings that the core uses. @param wantedVersion - the version that the state machine requests */
 export function coreSettings(values: SettingValues, wantedVersion: number): Omit<ReconfigureEvent, 'type' | 'now'> {
   const { electionTimeoutMs, heartbeatIntervalMs, limits, maxVersion } = values
   const stateVersion = Math.min(wantedVersion, maxVersion)

@@ -2,10 +2,10 @@
 import { checkKeys, refuse, show } from '../../option-checks.js'
 
 /**
- * A snapshot is taken when the first threshold is reached, if anything was applied since the last one. A threshold that you set
- * is used as is. The defaults also wait until the log since the last snapshot is as large as that snapshot (§7: "significantly
- * larger"). Within 10 s of its beginning the default of `everyEntries` is ten times as high, so that a small state that changes
- * fast isn't written again and again.
+ * A snapshot is taken when the first threshold is reached, if anything was applied since the last one. A threshold that you set is used as
+ * is. The defaults also wait until the log since the last snapshot is as large as that snapshot (§7: "significantly larger"). Within 10 s
+ * of the start of the last snapshot, the default for `everyEntries` is ten times higher, so that a small, fast-changing state isn't written
+ * over and over.
  */
 export interface SnapshotPolicy {
   /** Entries applied since the last snapshot; `Infinity` turns it off. @defaultValue 10,000, more for a large state */
@@ -20,8 +20,8 @@ export interface SnapshotPolicy {
   /** Entries that the log keeps after a snapshot, for followers that lag a little; `Infinity` keeps all. @defaultValue 10,000 */
   trailingEntries?: number | undefined
   /**
-   * Most payload of those entries, bytes; `Infinity` for no limit.
-   * @defaultValue 64 MiB, or the size of the snapshot if that is more; no limit where `trailingEntries` is above its default
+   * Maximum payload of those entries, bytes; `Infinity` for no limit.
+   * @defaultValue 64 MiB, or the size of the snapshot if that is more; no limit if `trailingEntries` is above its default
    */
   trailingBytes?: number | undefined
 }
@@ -41,7 +41,7 @@ export interface ResolvedSnapshotPolicy extends SnapshotThresholds {
   readonly isGiven: { readonly everyEntries: boolean; readonly everyBytes: boolean; readonly trailingBytes: boolean }
 }
 
-/** To replay an entry at a restart takes as long as to restore this many bytes of a snapshot, on top of its payload. */
+/** Replaying an entry on restart takes as long as restoring this many bytes of a snapshot, on top of its payload. */
 export const ENTRY_COST_BYTES = 256
 
 /** Thresholds that aren't given. */
@@ -53,7 +53,7 @@ export const SNAPSHOT_DEFAULTS: SnapshotThresholds = Object.freeze({
   trailingBytes: 64 * 1024 * 1024,
 })
 
-/** Until the last snapshot began `ms` ago, the default of `everyEntries` is multiplied by `times`. */
+/** For `ms` after the last snapshot began, the default of `everyEntries` is multiplied by `times`. */
 const SOON = { ms: 10_000, times: 10 }
 
 /** Longest interval that a timer of the platform can wait for, jitter included, ms (H107). */
@@ -87,7 +87,7 @@ export function resolveSnapshotPolicy(
   return Object.freeze({ everyEntries, everyBytes, everyMs, trailingEntries, trailingBytes, isGiven })
 }
 
-/** Most payload that the log keeps after a snapshot of that size. Who asks for more entries than the default gets them all. */
+/** Maximum payload that the log keeps after a snapshot of that size. A user who asks for more entries than the default gets them all. */
 export function trailingBytesOf(policy: ResolvedSnapshotPolicy, snapshotBytes: number): number {
   if (policy.isGiven.trailingBytes) return policy.trailingBytes
   if (policy.trailingEntries > SNAPSHOT_DEFAULTS.trailingEntries) return Number.POSITIVE_INFINITY
@@ -113,8 +113,8 @@ export function isDueAtOnce(
 }
 
 /**
- * Whether the policy asks for a snapshot by entries or bytes. With the defaults a node writes about as much for its snapshots as
- * for its log at most, however large the state is.
+ * Whether the policy asks for a snapshot by entries or bytes. With the defaults, a node writes at most about as much for its snapshots as
+ * for its log, however large the state is.
  */
 export function isDueBySize(policy: ResolvedSnapshotPolicy, since: SinceSnapshot): boolean {
   if (isDueAtOnce(policy, since)) return true

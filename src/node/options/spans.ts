@@ -1,5 +1,5 @@
-// Carries the spans of a node to the instruments that take them: what began, below what, and when it ended. An instrument that throws
-// is told nothing more: tracing must never change what the node does.
+// Passes a node's spans to the instruments that accept them: what started, under which parent, and when it ended. An instrument that throws
+// is not called again: tracing must never change what the node does.
 import type { NodeId } from '../../core/types.js'
 import type { Logger } from '../../interfaces/logger.js'
 import { reportError } from '../platform/last-resort.js'
@@ -7,12 +7,12 @@ import type { InstrumentedSpan, InstrumentFor } from './instrumentation.js'
 
 type Attributes = Readonly<Record<string, string | number>>
 
-/** The parent of what this node begins by itself: none, whatever client's call the node is at work for. */
+/** The parent of work that this node starts itself: none, regardless of which client call is being handled. */
 export const NO_PARENT = ''
 
 /** Something that has begun and hasn't ended. */
 export interface Span {
-  /** Names it to other nodes; undefined when nobody records it, so that it needs no spans below it. */
+  /** Identifies the span to other nodes; undefined if it isn't recorded, so that no child spans are needed. */
   readonly carrier: string | undefined
   /** With an error when it failed. Later calls do nothing. */
   end(error?: unknown): void
@@ -20,8 +20,8 @@ export interface Span {
 
 export interface Spans {
   /**
-   * @param parent - a span of this node, or the carrier of one from another node; undefined for what runs where this is called: the span of
-   *   the client, if it has one
+   * @param parent - a span of this node, or the carrier of one from another node; undefined for the currently active span: the client's, if
+   *   it has one
    */
   begin(name: string, attributes: Attributes, parent?: Span | string): Span
 }
@@ -33,7 +33,7 @@ export function spansOf(
   instrumentation: readonly InstrumentFor<never>[],
   { id, logger }: { readonly id: NodeId; readonly logger: Logger },
 ): Spans | null {
-  // An instrument from before there were spans may have something else of that name.
+  // An instrument written before spans existed may have something else with that name.
   const takers = new Set(instrumentation.filter((each): each is Taker => typeof each.span === 'function'))
   if (takers.size === 0) return null
   const drop = (taker: Taker, error: unknown): void => {
@@ -50,7 +50,7 @@ export function spansOf(
   }
 }
 
-/** One span as each of the instruments has it. */
+/** One span, as held by each of the instruments. */
 class SharedSpan implements Span {
   carrier: string | undefined
   readonly #drop: (taker: Taker, error: unknown) => void
@@ -63,7 +63,7 @@ class SharedSpan implements Span {
   begin(taker: Taker, what: { name: string; attributes: Attributes; parent: Span | string | undefined }): void {
     const { name, attributes, parent } = what
     const carrier = parent instanceof SharedSpan ? parent.#carrierOf(taker) : (parent as string | undefined)
-    // The instrument doesn't record the span above.
+    // The instrument doesn't record the parent span.
     if (parent instanceof SharedSpan && carrier === undefined) return
     try {
       const span = taker.span(name, attributes, carrier)

@@ -1,5 +1,5 @@
-// Where each member may be. Addresses are hints, and the hello proves who is there: a transport is given every place that may be
-// right, so that a cluster finds itself again when all of its members have moved (H47).
+// Where each member may be. Addresses are hints, and the hello proves who is there: a transport is given every address that may be right,
+// so that a cluster reconnects even if all of its members have moved (H47).
 import type { Message } from '../../core/messages.js'
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { Destination } from '../../interfaces/transport.js'
@@ -7,7 +7,7 @@ import { isUnspecified, portOf } from '../options/member-spec.js'
 import { isAnswer } from './identity.js'
 import type { Wire } from '../wire/wire.js'
 
-/** How long the first place is tried without an answer before the next one is named first, ms. */
+/** How long the first address is tried without an answer before the next one is listed first, ms. */
 const TURN_MS = 2_000
 
 interface Entry {
@@ -21,10 +21,10 @@ export class AddressBook {
   /** The number of this run of the node, as the core sends it and a leader echoes it. */
   readonly #boot: number
   readonly #entries = new Map<NodeId, Entry>()
-  /** Addresses that were warned of. */
+  /** Addresses that were warned about. */
   readonly #reported = new Set<string>()
   #configuration: Configuration | null = null
-  /** Some member may be at more than one place. */
+  /** Some member may have more than one address. */
   #hasChoice = false
 
   constructor(wire: Wire, boot: number) {
@@ -32,7 +32,7 @@ export class AddressBook {
     this.#boot = boot
   }
 
-  /** Where a message for `id` goes. Who is no member is answered on the connection by which it spoke. */
+  /** Where a message for `id` goes. A non-member is answered on the connection that it used. */
   destination(id: NodeId): Destination {
     const { configuration } = this.#wire
     if (configuration !== this.#configuration) this.#read(configuration)
@@ -42,13 +42,13 @@ export class AddressBook {
     return entry.to
   }
 
-  /** Everywhere where that member may be, the likeliest first. */
+  /** All possible addresses of that member, most likely first. */
   placesOf({ id, address: configured }: Pick<Member, 'id' | 'address'>): Destination {
     const { addresses, bootstrap } = this.#wire.options
     const told = [addresses.get(id), bootstrap?.members.find((member) => member.id === id)?.address]
     const all = [...new Set([configured, ...told.filter((address) => address !== undefined)])]
     const named = all.filter((address) => !isUnspecified(address))
-    // Where nothing better is known it may be another node of this machine, but never this node's own port.
+    // If nothing better is known, it may be another node on this machine, but never this node's own port.
     const places = named.length > 0 ? named : all.filter((address) => portOf(address) !== this.#ownPort)
     const [address, ...otherAddresses] = places
     if (address === undefined) return { id }
@@ -56,8 +56,8 @@ export class AddressBook {
   }
 
   /**
-   * Looks whether the message shows that its sender is reached where it is tried. That it speaks is no sign: with a connection for each
-   * direction a member that knows our place is heard, and waits in vain for an answer.
+   * Checks whether the message shows that its sender is reachable at the address being tried. Just hearing from it proves nothing: with one
+   * connection per direction, we hear a member that knows our address while it waits in vain for an answer.
    */
   heard(peer: NodeId, message: Message): void {
     const entry = this.#entries.get(peer)
@@ -66,13 +66,13 @@ export class AddressBook {
     if (isAnswer(message) || (isEcho && message.echoMs >= entry.triedSince)) entry.triedSince = null
   }
 
-  /** A node that follows a leader answers, and few answer it. */
+  /** A follower mostly answers messages, and rarely gets answers itself. */
   get #isFollowing(): boolean {
     const { role, leaderId } = this.#wire.state
     return role === 'follower' && leaderId !== null
   }
 
-  /** A transport that knows only `address` comes to each place in turn. */
+  /** A transport that knows only `address` tries each address in turn. */
   #tryNext(entry: Entry): void {
     const { id, address, otherAddresses = [] } = entry.to
     const [next, ...others] = otherAddresses

@@ -1,8 +1,8 @@
-// A member that has moved asks for its new address as if it were added twice, there and at the old place. A leader that has reached
-// it there, and no longer at the old place, makes an ordinary change of the address of it. Otherwise the core refuses the request as
-// it stands, and so does a leader of an earlier release: nobody is a member at two addresses, also not who was removed meanwhile.
-// A node that asks to be added has to be reached where it says that it is. The connection by which it asks would carry the log as well, and
-// make a voter of it that no other member finds: with the leader its cluster would lose the majority.
+// A member that has moved requests its new address by asking to be added twice: at the new address and at the old one. A leader that can
+// reach it at the new address, and no longer at the old one, turns this into an ordinary address change. Otherwise the core refuses the
+// request as it stands, and so does a leader of an earlier release: no node can be a member at two addresses, not even one that was removed
+// in the meantime. A node that asks to be added must be reachable at the address that it gives. Otherwise its own connection would carry
+// the log and make it a voter that no other member can find, and losing the leader would cost the cluster its majority.
 import { findMember } from '../../core/configuration.js'
 import type { MembershipRequest, Message } from '../../core/messages.js'
 import type { Member, NodeId } from '../../core/types.js'
@@ -10,14 +10,14 @@ import type { Wire } from '../wire/wire.js'
 
 export class AddressClaims {
   readonly #wire: Wire
-  /** The request of each node that is being looked into. */
+  /** The request of each node that is being checked. */
   readonly #open = new Map<NodeId, string>()
 
   constructor(wire: Wire) {
     this.#wire = wire
   }
 
-  /** Whether the message is such a request. It is received when the answer is known. */
+  /** Whether the message is such a request. It is passed on once the answer is known. */
   intercepts(from: NodeId, message: Message): boolean {
     const { options, state, configuration } = this.#wire
     if (message.type !== 'membershipRequest' || state.role !== 'leader' || options.transport.answersAt === undefined)
@@ -37,18 +37,18 @@ export class AddressClaims {
   #interceptsNewcomer(from: NodeId, message: MembershipRequest): boolean {
     const { state } = this.#wire
     const [asked, ...others] = message.change?.type === 'add' ? message.change.members : []
-    // To a request of another term the core says who leads.
+    // The core answers a request from another term by naming the leader.
     if (asked?.id !== from || others.length > 0 || message.term !== state.currentTerm) return false
     const isNew = this.#begin(from, message, async () => {
       if (await this.#answersAt(from, asked.address)) this.#wire.push({ type: 'receive', from, message })
       else this.#answer(from, message, 'unreachable')
     })
-    // It would take a long silence for a leader that is gone.
+    // The member would mistake a long silence for a dead leader.
     if (!isNew) this.#answer(from, message, 'progress')
     return true
   }
 
-  /** Returns false for a copy: a request is repeated until it is answered. */
+  /** Returns false for a duplicate: a request is repeated until it is answered. */
   #begin(from: NodeId, { boot, number }: MembershipRequest, verify: () => Promise<void>): boolean {
     const request = `${boot} ${number}`
     if (this.#open.get(from) === request) return false
@@ -73,7 +73,7 @@ export class AddressClaims {
     return isThere && !isStillThere
   }
 
-  /** @param unknown - what counts if the transport throws, which the contract forbids */
+  /** @param unknown - the result if the transport throws, which the contract forbids */
   async #answersAt(id: NodeId, address: string, unknown: boolean = false): Promise<boolean> {
     try {
       return (await this.#wire.options.transport.answersAt?.(id, address)) ?? unknown
@@ -83,7 +83,7 @@ export class AddressClaims {
   }
 }
 
-/** The member itself as it wants to be in the configuration, named first; null for any other request. */
+/** The member itself as it wants to be in the configuration, listed first; null for any other request. */
 function claimIn(from: NodeId, { change }: MembershipRequest): Member | null {
   const [asked, known, ...others] = change?.type === 'add' ? change.members : []
   return asked?.id === from && known?.id === from && others.length === 0 ? asked : null

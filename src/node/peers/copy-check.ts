@@ -1,6 +1,6 @@
-// Finds out at the start whether this node is a copy of one that runs: it asks who is at its own address in the configuration (H19).
-// A transport refuses a peer with the id of its own node, and doesn't say why. So two runs on one store greet each other under names
-// that no node can have, and nothing that is said under those names reaches the node.
+// Finds out at the start whether this node is a copy of a running node: it asks who is at its own address in the configuration (H19). A
+// transport refuses a peer with the id of its own node, and doesn't say why. So two runs on one store greet each other under names that no
+// node can have, and nothing sent under those names reaches the node.
 import { decodeHello, type Hello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
@@ -15,10 +15,10 @@ type Options = Pick<FixedOptions, 'id' | 'transport' | 'logger'>
 export class CopyCheck {
   readonly #options: Options
   readonly #node: TransportLocal
-  /** What the transport is told of this very run, and of another one on the same store. No id has a space. */
+  /** The names given to the transport for this run, and for another run on the same store. No id has a space. */
   readonly #itself: NodeId
   readonly #otherRun: NodeId
-  /** `late`: the node runs, and its question is still open. */
+  /** `late`: the node is running, and its question is still open. */
   #question: 'none' | 'awaited' | 'late' = 'none'
   #lastWarnedOf: string | null = null
 
@@ -55,8 +55,8 @@ export class CopyCheck {
   }
 
   /**
-   * Once the transport has started. Resolves with the error that ends this node if it is a copy, else with null; never rejects.
-   * Returns null where there is nobody to ask.
+   * Once the transport has started. Resolves with the error that ends this node if it is a copy, else with null; never rejects. Returns
+   * null if there is nobody to ask.
    */
   ask(configuration: Configuration | null): Promise<RaftError | null> | null {
     const { id, transport } = this.#options
@@ -73,7 +73,7 @@ export class CopyCheck {
     })
   }
 
-  /** The node goes on without the answer. It may dial other addresses now, and must not take itself for a member there. */
+  /** The node continues without the answer. It may dial other addresses now, and must not mistake itself for a member there. */
   stopWaiting(): void {
     if (this.#question === 'awaited') this.#question = 'late'
   }
@@ -88,7 +88,7 @@ export class CopyCheck {
     try {
       return (await this.#options.transport.whoIsAt?.(address)) ?? null
     } catch {
-      // Nobody is there, or somebody else: this node has moved.
+      // Nobody is there, or a different node is: this node has moved.
       return null
     }
   }
@@ -100,7 +100,7 @@ export class CopyCheck {
       this.#warnOf(runOf(said))
       return this.#otherRun
     }
-    // Not RAFT_IDENTITY: a program may take that for a call from another cluster, and act on it.
+    // Not RAFT_IDENTITY: a program may mistake that for a call from another cluster, and act on it.
     if (this.#question === 'late')
       throw new RaftError('RAFT_TIMEOUT', 'this node has reached itself, which does no harm')
     return this.#question === 'awaited' ? this.#itself : this.#node.accept(bytes)
@@ -114,7 +114,7 @@ export class CopyCheck {
   }
 }
 
-/** A copy of which another cluster was made by `recoverCluster` is no longer the same member. */
+/** A copy that `recoverCluster` has turned into another cluster is no longer the same member. */
 function isSameStore(one: Hello, other: Hello): boolean {
   return one.nodeId === other.nodeId && one.storeId === other.storeId && one.nonce === other.nonce
 }

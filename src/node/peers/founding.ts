@@ -1,5 +1,5 @@
-// Waits for a cluster to be founded: every listed node says hello to the others until all are there with empty stores. Then one of
-// them, the founder, founds it, and the others wait to be brought in. Ends when this node has a configuration, whoever it is from.
+// Waits for a cluster to be created: every listed node says hello to the others until all are there with empty stores. Then one of them,
+// the founder, creates it, and the others wait to be added. Ends when this node has a configuration, from any source.
 import { findMember } from '../../core/configuration.js'
 import { votersOf } from '../../core/membership-change.js'
 import type { Message } from '../../core/messages.js'
@@ -19,7 +19,7 @@ type Places = Pick<AddressBook, 'placesOf'>
 
 /** Means nothing to the peer that receives it, but makes the transport dial. */
 const KNOCK: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
-/** Between two looks at the addresses of `join`, ms. */
+/** Interval between checks of the addresses of `join`, ms. */
 const LOOK_MS = 2_000
 
 const UNDER_WAY =
@@ -32,7 +32,7 @@ export class Founding {
   readonly #connected = new Set<NodeId>()
   #timer: Timer | undefined
   #hasFounded = false
-  /** Nothing is founded before the addresses of `join` have had their first chance to answer. */
+  /** No cluster is created before the addresses of `join` have had their first chance to answer. */
   #mayFound = false
   #nextLookAt = Number.NEGATIVE_INFINITY
   #isClosed = true
@@ -61,7 +61,7 @@ export class Founding {
     if (!this.#isClosed) this.#foundOrWait()
   }
 
-  /** Which nodes this one waits for, in words; null when it does not wait for a founding. */
+  /** A description of the nodes that this one is waiting for; null if it isn't waiting for a cluster to be created. */
   get explanation(): string | null {
     const list = this.#waitsBy
     if (this.isUnderWay) return this.#explainUnderWay()
@@ -83,7 +83,7 @@ export class Founding {
     return `Waiting for ${waitedFor} to found the cluster (${list.length - missing.length} of ${list.length} members present)`
   }
 
-  /** Slow disks and busy machines take their time. A lost disk is named only where a member has come with an empty one. */
+  /** Slow disks and busy machines can take a while. A lost disk is mentioned only if a member has connected with an empty one. */
   #explainUnderWay(): string {
     const listed = this.#wire.options.bootstrap?.members ?? []
     const wiped = listed.find(({ id }) => this.#wire.refusalOf(id, Number.POSITIVE_INFINITY)?.isEmpty === true)
@@ -91,14 +91,14 @@ export class Founding {
     return `${UNDER_WAY}. Nothing is accepted yet: if '${wiped.id}' lost its disk meanwhile, wipe them all and start again`
   }
 
-  /** This node started with an empty log, and nothing was committed yet but its members. */
+  /** This node started with an empty log, and only the membership has been committed so far. */
   get isFirstStart(): boolean {
     return this.#isFirstStart
   }
 
   /**
-   * The founder is alone in the committed configuration. The cluster is not what its list says yet, so nobody is told of a leader,
-   * which an operator might stop.
+   * The founder is alone in the committed configuration. The cluster doesn't match its list yet, so no leader is announced: an operator
+   * might stop it.
    */
   get isUnderWay(): boolean {
     const { state } = this.#wire
@@ -114,12 +114,12 @@ export class Founding {
     return !this.#isOver
   }
 
-  /** Whether nobody is told of a leader: the cluster is being founded, or this node does not know its members yet. */
+  /** Whether the leader is hidden: the cluster is being created, or this node does not know its members yet. */
   get hidesLeader(): boolean {
     return this.isUnderWay || this.#wire.state.log.configurations.length === 0
   }
 
-  /** What listeners are told: nothing while the leader is hidden, and afterwards all that they have missed. */
+  /** The events for listeners: nothing while the leader is hidden, and afterwards everything that they missed. */
   newsOf({ roles, leader }: Output): Pick<Output, 'roles' | 'leader'> {
     const { state } = this.#wire
     const wasHidden = this.#wasHidden
@@ -163,7 +163,7 @@ export class Founding {
   }
 
   /**
-   * The cluster may live on without any listed node, and then nobody calls here. A hello from an address of `join` shows that. So does
+   * The cluster may live on without any listed node, and then nobody dials this node. A hello from an address of `join` shows that. So does
    * a refusal there: this node is still a member, with the disk that it has lost.
    */
   async #lookAround(list: readonly Member[]): Promise<void> {
@@ -207,12 +207,12 @@ export class Founding {
   }
 }
 
-/** Whether `whoIsAt` failed because the node there refuses this one. Only the code is told to strangers. */
+/** Whether `whoIsAt` failed because the node there refuses this one. Strangers are only given the error code. */
 export function isRefusal(error: unknown): boolean {
   return textOf(error).includes('RAFT_IDENTITY')
 }
 
-/** What to do about a node that holds nothing and may nevertheless be a member. */
+/** What to do about a node that has no data but may still be a member. */
 export function addAgain({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): string {
   if (marksOf(joinAs) !== null)
     return `If '${id}' was a member with another disk, the leader makes room for it by itself`
@@ -220,8 +220,8 @@ export function addAgain({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): s
 }
 
 /**
- * Whether the founding was over before this start: a configuration after the first was in force, or the only voter had nobody to
- * bring in. What another list says now changes nothing.
+ * Whether bootstrap had finished before this start: a configuration after the first was in force, or the only voter had nobody to add. A
+ * different list has no effect after that.
  */
 function wasOver(id: NodeId, { log, founding }: CoreView): boolean {
   const held = log.configurations.at(-1)

@@ -1,5 +1,5 @@
-// Who this node is, and which peers it believes: the identity that its store holds or begins with, the hello that tells it to
-// others, and the checks of a peer's hello before any message is taken (H47, H49, H113).
+// This node's identity, and which peers it trusts: the identity that its store holds or starts with, the hello that announces it to others,
+// and the checks on a peer's hello before any message is accepted (H47, H49, H113).
 import { decodeHello, encodeHello, type Hello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Message } from '../../core/messages.js'
@@ -21,11 +21,11 @@ const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object
 /** What a peer's newest hello said. */
 export interface Heard extends Run {
   readonly clusterId: string
-  /** The founding that it belongs to; '' for none. */
+  /** The founding nonce of the cluster that it belongs to; '' for none. */
   readonly nonce: string
-  /** The founding that it will make; '' when it is not a founder. */
+  /** The nonce of the cluster that it will create; '' if it isn't a founder. */
   readonly offeredNonce: string
-  /** It was started with a bootstrap list, and belongs to no founding yet. */
+  /** It was started with a bootstrap list, and belongs to no cluster yet. */
   readonly hasList: boolean
   /** The largest message that it accepts. */
   readonly maxMessageBytes: number
@@ -33,15 +33,15 @@ export interface Heard extends Run {
   readonly maxVersion: number
 }
 
-/** Peers that a node remembers, those heard last. More than a cluster has members. */
+/** Maximum number of peers remembered; the most recently heard are kept. More than a cluster has members. */
 const MAX_REMEMBERED_PEERS = 1_024
 
-/** The hello of a node, and its judgement of other nodes' hellos. */
+/** The hello of a node, and its checks on other nodes' hellos. */
 export class Identity {
   readonly #wire: Wire
   readonly #rivals: Rivals
   readonly #run: Uint8Array
-  /** The founding that the hello named when the node started. Connections of that time still say so. */
+  /** The founding nonce that the hello carried when the node started. Connections from that time still use it. */
   readonly #offeredNonce: string
   #identity: StoreIdentity
   #hello: Uint8Array<ArrayBuffer>
@@ -56,34 +56,34 @@ export class Identity {
     this.#hello = helloOf(wire.options, identity, this.#run)
   }
 
-  /** Has to learn who is connected and who speaks. */
+  /** Must be told who is connected and who sends messages. */
   get rivals(): Pick<Rivals, 'onPeerStatus' | 'heard'> {
     return this.#rivals
   }
 
-  /** This node belongs to a founding, and can never adopt another one. */
+  /** This node belongs to a cluster, and can never adopt another one. */
   get isFounded(): boolean {
     return nonceOf(this.#identity) !== ''
   }
 
-  /** The founding that this node belongs to or is making: a founder keeps its list until that is in force. */
+  /** The founding nonce of the cluster that this node belongs to or is creating: a founder keeps its list until that is in force. */
   get foundingId(): string {
     return this.#wire.configuration === null ? nonceOf(this.#identity) : this.#identity.nonce
   }
 
-  /** Peers that belong to a founding of this cluster, whether they are listed or not. */
+  /** Peers that already belong to a cluster with this id, whether they are listed or not. */
   get foundedPeers(): readonly NodeId[] {
     const belongs = ({ clusterId, nonce }: Heard): boolean =>
       clusterId === this.#identity.clusterId && !this.#wire.rules.isEmptyStore(nonce)
     return [...this.#heard].filter(([, each]) => belongs(each)).map(([id]) => id)
   }
 
-  /** What the newest hello of that peer said; null when it never said one. */
+  /** What the newest hello of that peer said; null when it never sent one. */
   heardOf(peer: NodeId): Heard | null {
     return this.#heard.get(peer) ?? null
   }
 
-  /** The cluster that this node founded holds its first members. Returns the identity to store from now on. */
+  /** The cluster that this node created now has its initial members. Returns the identity to store from now on. */
   founded(): StoreIdentity {
     return this.#become({ bootstrapDigest: '' })
   }
@@ -94,8 +94,8 @@ export class Identity {
   }
 
   /**
-   * A node without a cluster joins that of the leader that speaks to it. Returns its identity from now on, which must be durable
-   * before anything is acknowledged; null when the leader has not said which cluster that is.
+   * A node without a cluster joins that of the leader that contacts it. Returns its identity from now on, which must be durable before
+   * anything is acknowledged; null when the leader has not said which cluster that is.
    */
   adoptFrom(leader: NodeId): StoreIdentity | null {
     const said = this.#heard.get(leader)
@@ -105,8 +105,8 @@ export class Identity {
   }
 
   /**
-   * The founding of a leader that had none when it said hello. If another peer belongs to one, the leader has joined that since: a
-   * founder that lost its disk offers one that it will never make. Otherwise the leader makes what it offered, or the founder did.
+   * The founding nonce of a leader that had none when it said hello. If another peer has one, the leader has adopted it since: a founder
+   * that lost its disk offers a nonce that it will never use. Otherwise it is the nonce that the leader offered, or that the founder did.
    */
   #nonceUnderWay({ clusterId, offeredNonce }: Heard): string {
     const made = new Set<string>()
@@ -119,9 +119,9 @@ export class Identity {
   }
 
   /**
-   * Whether a peer that connected before one of us had a cluster belongs to another cluster. A peer that offered a founding of its own
-   * may have made it by now: it then leads another cluster of the same name, unless it is the member that we know (H49).
-   * @param counts - its message is a vote or an acknowledgement, or asks for its own place
+   * Whether a peer that connected before one of us had a cluster belongs to another cluster. A peer that offered its own nonce may have
+   * created that cluster by now: it then leads another cluster of the same name, unless it is the member that we know (H49).
+   * @param counts - its message is a vote or an acknowledgement, or a request to be added
    */
   isStranger(peer: NodeId, counts: boolean): boolean {
     const said = this.#heard.get(peer)
@@ -135,8 +135,8 @@ export class Identity {
   }
 
   /**
-   * Whether the leader hears no more than answers of this node: it offered a founding of its own, and was added to another one since.
-   * So it is with the founder of a cluster that lost its disk. It ends when the configuration names this store.
+   * Whether the leader accepts only answers from this node: it offered its own nonce, and has since been added to a cluster with a
+   * different one. This happens to the founder of a cluster after it loses its disk. It ends when the configuration names this store.
    */
   get isTakenForStranger(): boolean {
     if (!differ(this.#offeredNonce, this.foundingId)) return false
@@ -144,9 +144,9 @@ export class Identity {
   }
 
   /**
-   * Whether the peer has another store than the member of that id in the configuration in force. So it is with a member that was
-   * removed and added again, for a node with an older configuration, and with its old store, should that come back. Such a peer may be
-   * heard, but its votes and acknowledgements don't count as the member's.
+   * Whether the peer has a different store from the member with that id in the configuration in force. This happens when a member was
+   * removed and added again: on a node with an older configuration, or if the member's old store comes back. Such a peer may send messages,
+   * but its votes and acknowledgements don't count as the member's.
    */
   hasOtherStore(peer: NodeId): boolean {
     const [expected, said] = [findMember(this.#wire.configuration, peer)?.storeId, this.#heard.get(peer)]
@@ -154,8 +154,8 @@ export class Identity {
   }
 
   /**
-   * Whether the peer is that member without its disk, and was let in all the same: it connected before this node knew the member's store.
-   * It is never refused, and none of its answers counts.
+   * Whether the peer is that member without its disk, and was let in anyway: it connected before this node knew the member's store. It is
+   * never refused, and none of its answers counts.
    */
   hasLaterStore(peer: NodeId): boolean {
     const [storeId, said] = [findMember(this.#wire.configuration, peer)?.storeId, this.#heard.get(peer)]
@@ -171,7 +171,7 @@ export class Identity {
     return this.#identity.storeId
   }
 
-  /** A copy: a transport may do with it what it likes. */
+  /** A copy: a transport may modify it. */
   get hello(): Uint8Array<ArrayBuffer> {
     return this.#hello.slice()
   }
@@ -217,7 +217,7 @@ export class Identity {
     return peer.nodeId
   }
 
-  /** While neither node has a cluster their lists must be equal, afterwards their foundings (H113, H120). */
+  /** While neither node has a cluster their lists must be equal, and afterwards their founding nonces (H113, H120). */
   #checkFounding(peer: Hello): void {
     const { id } = this.#wire.options
     const own = this.#identity
@@ -243,7 +243,7 @@ export class Identity {
     }
   }
 
-  /** A member comes with the store that it was added with, or one that replaced it, and never with an earlier one (H19). */
+  /** A member connects with the store that it was added with, or one that replaced it, and never with an earlier one (H19). */
   #checkStore(peer: Hello): void {
     const storeId = findMember(this.#wire.configuration, peer.nodeId)?.storeId
     const heard = this.#heard.get(peer.nodeId)

@@ -18,15 +18,15 @@ import type { MessageSpans } from './message-spans.js'
 import { AnswerTimes } from './round-trip.js'
 import { nonceOf } from './store-identity.js'
 
-/** How far a peer's term may be ahead of ours: a damaged or hostile peer could otherwise use up all terms for good. */
+/** How far a peer's term may be ahead of ours: a damaged or hostile peer could otherwise use up all terms permanently. */
 const MAX_TERM_LEAD: number = 2 ** 32
 /** The highest first term of a node without entries, which may have a lot to catch up. */
 const MAX_FIRST_TERM: number = 2 ** 52
 
-/** Ids whose last refusal is remembered, those refused last. More than a cluster has members. */
+/** Maximum number of ids whose last refusal is remembered; the most recent are kept. More than a cluster has members. */
 const MAX_REMEMBERED_REFUSALS = 128
 
-/** The parts that hear of a message before the core does. */
+/** The parts that see a message before the core does. */
 interface InboundContext {
   readonly identity: Identity
   readonly addresses: Pick<AddressBook, 'heard'>
@@ -34,7 +34,7 @@ interface InboundContext {
   readonly joining: Pick<Joining, 'intercepts'>
   readonly claims: Pick<AddressClaims, 'intercepts'>
   readonly log: Pick<NodeLog, 'writeIdentity'>
-  /** Null where nobody traces single messages. */
+  /** Null unless individual messages are traced. */
   readonly traced: MessageSpans | null
 }
 
@@ -56,13 +56,13 @@ export class Inbound {
     return this.#lastRefusal
   }
 
-  /** The last refusal of a node that calls itself `peer`; null when it is older than `withinMs`, or one of that id was accepted since. */
+  /** The last refusal of a node that calls itself `peer`; null when it is older than `withinMs`, or a node with that id was accepted since. */
   refusalOf(peer: NodeId, withinMs: number): RefusedHello | null {
     const refusal = this.#refusals.get(peer)
     return refusal === undefined || this.#wire.clock.now() - refusal.at > withinMs ? null : refusal
   }
 
-  /** The shortest time in which a peer lately answered a heartbeat, ms; null for none. */
+  /** A peer's shortest recent heartbeat round trip, ms; null for none. */
   roundTripMs(peer: NodeId): number | null {
     return this.#answerTimes.shortestMs(peer, this.#wire.clock.now())
   }
@@ -120,7 +120,7 @@ export class Inbound {
     else if (!this.#isIntercepted(from, message)) this.#wire.push({ type: 'receive', from, message })
   }
 
-  /** Whether another part takes the message, for good or to pass it on later. */
+  /** Whether another part takes the message, either to consume it or to pass it on later. */
   #isIntercepted(from: NodeId, message: Message): boolean {
     const { joining, claims } = this.#context
     return joining.intercepts(message) || this.#wire.intercepts(from, message) || claims.intercepts(from, message)
@@ -171,11 +171,11 @@ function isOfLeader({ type }: Message): boolean {
 }
 
 function mostPlausibleTerm({ currentTerm, log }: CoreView): Term {
-  // The lead is allowed to an empty log too: at the limit for first terms the cluster could otherwise never elect a leader again.
+  // An empty log is allowed the same lead: at the limit for first terms the cluster could otherwise never elect a leader again.
   return Math.max(currentTerm + MAX_TERM_LEAD, log.lastIndex === 0 ? MAX_FIRST_TERM : 0)
 }
 
-/** A founder that lost its disk offers a founding that it will never make. It must be heard when it asks to be added, or it stays out. */
+/** A founder that lost its disk offers a nonce that it will never use. Its request to be added must be accepted, or it could never rejoin. */
 function asksForPlace(from: NodeId, message: Message): boolean {
   const change = message.type === 'membershipRequest' ? message.change : null
   return change?.type === 'add' && change.members.every(({ id }) => id === from)

@@ -1,7 +1,7 @@
-// Brings a node into a cluster of which it knows only an address: finds out who is there, and asks the leader to be added, by the same
-// request with which members pass a change of the membership on. Every release serves that request; only newer ones tell a node that is
-// no member who leads. The node asks again until it has the place that it asks for. A store that knows its cluster asks nobody
-// unless the program says `rejoin`: it may have been removed on purpose.
+// Joins a node to a cluster when it knows only an address: finds out who is there, and asks the leader to add it, with the same request
+// that members use to forward a membership change. Every release serves that request; only newer ones tell a non-member who the leader is.
+// The node keeps asking until it has the membership that it wants. A node whose store knows its cluster asks nobody unless the program
+// calls `rejoin`: it may have been removed on purpose.
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { MembershipRequest, MembershipResponse, Message } from '../../core/messages.js'
 import type { Member, NodeId, Term } from '../../core/types.js'
@@ -15,11 +15,11 @@ import type { Identity } from './identity.js'
 
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
-/** A founder brings the others in within this time. */
+/** A founder adds the others within this time. */
 const FOUNDING_MS = 2_000
-/** Election timeouts without a word after which a request is given up. The leader gives up a silent learner after ten. */
+/** Election timeouts without an answer after which a request is abandoned. The leader gives up on a silent learner after ten. */
 const PATIENCE_TIMEOUTS = 15
-/** Members that are asked, each after the one before has named it, before everything begins anew. */
+/** Maximum number of redirects from member to member before starting over. */
 const MAX_HOPS = 5
 
 type Place = Pick<Member, 'id' | 'address'>
@@ -37,7 +37,7 @@ interface Setback {
   readonly toldBy: 'nobody' | 'member' | 'leader' | 'busy'
 }
 
-/** Null when this node has its place. */
+/** Null when this node has been added. */
 type Outcome = Setback | null
 
 export class Joining {
@@ -59,7 +59,7 @@ export class Joining {
     this.#boot = boot
   }
 
-  /** What this node is told by those whom it asks, in words; null when it asks nobody, or has become a member. */
+  /** A description of the answers that this node is getting; null if it isn't asking, or has become a member. */
   get explanation(): string | null {
     const { state } = this.#wire
     if (!this.#isUnderWay || state.log.configurations.length > 0 || this.#isAmongFounders) return null
@@ -75,7 +75,7 @@ export class Joining {
     void this.#founding().then(() => this.#run())
   }
 
-  /** Asks although the store knows its cluster, until a leader has added this node or is heard by it as a member. */
+  /** Asks although the store knows its cluster, until a leader has added this node or contacts it as a member. */
   rejoin(nextNumber: () => number): void {
     if (this.#isUnderWay || this.#wire.isClosed || this.#wire.configuration === null) return
     this.#numberAsMember = nextNumber
@@ -100,7 +100,7 @@ export class Joining {
     this.#timers.clear()
   }
 
-  /** Whether the log shows that this node came in as a learner, and never voted. One that was asked to vote no longer stays as it is. */
+  /** Whether the log shows that this node came in as a learner, and never voted. One that was deliberately demoted is left as it is. */
   get #isHalfway(): boolean {
     const { options, state } = this.#wire
     const parts = state.log.configurations.map(({ configuration }) => findMember(configuration, options.id)?.suffrage)
@@ -112,12 +112,12 @@ export class Joining {
     )
   }
 
-  /** It is a member by its own configuration. It asks only in case that this is out of date, and has nothing to complain of. */
+  /** It is a member by its own configuration. It asks only in case that is out of date, so there is nothing to report. */
   get #isInDoubt(): boolean {
     return this.#numberAsMember !== null && findMember(this.#wire.configuration, this.#wire.options.id) !== null
   }
 
-  /** It got a vote while it asked for less, from a founder or after a lost answer. The leader refuses that request for ever. */
+  /** It got a vote although it didn't ask for one, from a founder or after a lost answer. The leader will always refuse that request. */
   get #hasGotVote(): boolean {
     const own = findMember(this.#wire.configuration, this.#wire.options.id)
     return this.#numberAsMember === null && own?.suffrage === 'voter' && own.storeId === this.#identity.storeId
@@ -139,7 +139,7 @@ export class Joining {
         break
       }
       const { address: member, reason, toldBy } = setback
-      // Where many nodes come at once, each waits for the others, and that is no trouble.
+      // When many nodes join at once, each waits for the others, which is normal.
       const isPassing = toldBy === 'busy' && this.#wire.options.joinAs.suffrage === 'learner'
       const level = isPassing || this.#isInDoubt ? 'debug' : 'warn'
       if (reason !== this.#problem) logger[level]({ node, member, reason }, 'Not added to the cluster yet')
@@ -155,12 +155,12 @@ export class Joining {
     return this.#wire.options.bootstrap !== null && this.#identity.foundedPeers.length === 0
   }
 
-  /** Whether the cluster may still be founded with this node. */
+  /** Whether the cluster may still be created with this node. */
   #awaitsFounding(): boolean {
     return this.#isAmongFounders && !this.#identity.isFounded
   }
 
-  /** A node that founds its cluster with others is brought in by the founder, and asks only if that doesn't happen. */
+  /** A node that bootstraps its cluster with others is added by the founder, and asks only if that doesn't happen. */
   async #founding(): Promise<void> {
     if (!this.#awaitsFounding()) return
     // The hellos of the other founders say that they have no cluster for as long as their connections last.
@@ -170,7 +170,7 @@ export class Joining {
     if (this.#wire.state.log.configurations.length > 0) this.#isUnderWay = false
   }
 
-  /** Knocks at all addresses at once, and asks those that answer, one after the other, until the leader has spoken. */
+  /** Dials all addresses at once, and asks those that answer, one after the other, until the leader has answered. */
   async #askAround(): Promise<Outcome> {
     const { options, clock, settings } = this.#wire
     const { id, join } = options
@@ -189,12 +189,12 @@ export class Joining {
     while (knocks.size > 0 && this.#goesOn) {
       const found = await Promise.race(knocks.values())
       knocks.delete(found.address)
-      // A name may stand for this node, too.
+      // A name may resolve to this node, too.
       if ('id' in found && found.id === id) continue
       const askedAt = clock.now()
       const outcome = 'id' in found ? await this.#ask(found, own) : found
       if (outcome === null || outcome.toldBy === 'leader' || outcome.toldBy === 'busy') return outcome
-      // The others may have gone meanwhile, and each would be waited for as long.
+      // The others may have gone meanwhile, and we would wait just as long for each.
       if (clock.now() - askedAt > settings.electionTimeoutMs)
         for (const address of knocks.keys()) knocks.set(address, this.#knock(address))
       if (setback === null || (setback.toldBy === 'nobody' && outcome.toldBy === 'member')) setback = outcome
@@ -202,7 +202,7 @@ export class Joining {
     return setback ?? nobody(`it knows no other address than its own, ${own}: give join that of a member`)
   }
 
-  /** Those of `join`, a name for all that it stands for now, and those of the members that this node knows. */
+  /** The addresses in `join`, with each name resolved to all its current addresses, and those of the members that this node knows. */
   async #addressesBesides(own: string): Promise<readonly string[]> {
     const { id, join, transport } = this.#wire.options
     const given = await Promise.all(join.map(async (address) => (await transport.addressesOf?.(address)) ?? [address]))
@@ -229,7 +229,7 @@ export class Joining {
     const setback = (toldBy: Setback['toldBy'], reason: string): Setback => ({ address: first.address, reason, toldBy })
     let place = first
     let term: Term = 0
-    // A member is told nothing: it finds the leader by itself.
+    // A member isn't redirected: it finds the leader itself.
     let knowsWay = this.#wire.configuration !== null
     for (let hop = 0; hop < MAX_HOPS && this.#goesOn; hop++) {
       const answer = await this.#request(place, term, own)
@@ -255,7 +255,7 @@ export class Joining {
     this.#lastNumber = this.#numberAsMember?.() ?? this.#lastNumber + 1
     const number = this.#lastNumber
     const { suffrage, metadata: given } = options.joinAs
-    // The request replaces the metadata of a member, so it brings along what was set since.
+    // The request replaces the metadata of a member, so it includes whatever has been set since.
     const metadata = given && { ...findMember(this.#wire.configuration, options.id)?.metadata, ...given }
     const member: Member = { id: options.id, address: own, suffrage, ...(metadata && { metadata }) }
     const change: MembershipChange = { type: 'add', members: [member] }
@@ -290,7 +290,7 @@ export class Joining {
     }
   }
 
-  /** While the leader writes to this node, that is how to find it. */
+  /** While the leader is sending to this node, that is how to find it. */
   get #leader(): Place | null {
     const { state, clock, settings, configuration } = this.#wire
     const isHeard = state.role === 'leader' || clock.now() - state.leaderContactAt < settings.electionTimeoutMs

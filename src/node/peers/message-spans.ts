@@ -1,13 +1,13 @@
-// The way of each message to a peer and of the answer back, as a span. Only for instruments that ask for single messages.
+// A span for the round trip of each message to a peer. Only for instruments that ask for individual messages.
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import { NO_PARENT, type Span, type Spans } from '../options/spans.js'
 
-/** Messages whose answers are awaited. The oldest are given up. */
+/** Maximum number of messages awaiting an answer. The oldest are dropped. */
 const MAX_AWAITED = 1_024
 
-/** What a message asks, by its type and what an answer repeats of it. An answer may name where the entries of a message begin, or end. */
+/** Identifies a request by its type and by the fields that an answer echoes. An answer may name where the entries of a message begin, or end. */
 interface Question {
   readonly type: Message['type']
   readonly from: number
@@ -85,7 +85,7 @@ function questionOf(message: Message): Question | null {
   }
 }
 
-/** Null for a message that answers none. */
+/** Null for a message that isn't an answer. */
 function answeredBy(message: Message): Question | null {
   switch (message.type) {
     case 'preVoteResponse':

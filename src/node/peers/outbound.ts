@@ -1,6 +1,6 @@
-// What leaves the node. Control messages go straight to the transport. Ranges of entries go through one lane per peer, in order:
-// filled from the cache or the store, cut to what a message may hold, and held while the peer's byte window is full. Never sends
-// entries under another term than the one they were asked for (H128), and never drops any in silence.
+// Outgoing messages. Control messages go straight to the transport. Ranges of entries go through one lane per peer, in order: filled from
+// the cache or the store, cut to what a message may hold, and held while the peer's byte window is full. Never sends entries under a term
+// other than the one that they were requested in (H128), and never drops any silently.
 import { entryOverheadBytes } from '../../codec/entries-field.js'
 import { messageOverheadBytes, protocolOf } from '../../codec/message-codec.js'
 import type { AppendEntries, AppendRange, Envelope, InstallSnapshot, Message } from '../../core/messages.js'
@@ -14,7 +14,10 @@ import type { Wire } from '../wire/wire.js'
 import type { AddressBook } from './address-book.js'
 import type { Identity } from './identity.js'
 
-/** Entries of this size are sent on a guess, and again in doubt, bytes. For more the peer is asked first: its line may be slow. */
+/**
+ * Entries up to this size are sent speculatively, and resent when in doubt, bytes. For larger ones the peer is asked first, because its
+ * link may be slow.
+ */
 export const CHEAP_BYTES: number = 4 * 1024
 
 interface OutboundContext {
@@ -22,7 +25,7 @@ interface OutboundContext {
   readonly addresses: Pick<AddressBook, 'destination'>
   readonly cache: EntryCache
   readonly reader: LogReader
-  /** Null where nobody traces single messages. */
+  /** Null unless individual messages are traced. */
   readonly traced: MessageSpans | null
 }
 
@@ -58,7 +61,7 @@ export class Outbound {
     return Math.min(settings.limits.appendBytes, transport.maxMessageBytes - messageOverheadBytes)
   }
 
-  /** Sends what may leave now, in order; ranges only as far as window and cache allow. */
+  /** Sends what may be sent now, in order; ranges only as far as window and cache allow. */
   send(envelopes: readonly Envelope[]): void {
     for (const { to, message } of envelopes) {
       if (message.type === 'appendRange') this.#enqueue(to, message)
@@ -66,12 +69,12 @@ export class Outbound {
     }
   }
 
-  /** Sends a chunk. Its sender decides how many are under way. */
+  /** Sends a chunk. Its sender decides how many are in flight. */
   sendSnapshot(to: NodeId, message: InstallSnapshot): void {
     this.#transmit(to, message)
   }
 
-  /** Something was acknowledged, or written, or leadership changed: goes on with what was held. */
+  /** Something was acknowledged, or written, or leadership changed: continues with what was held back. */
   pump(): void {
     for (const lane of this.#lanes.values()) {
       this.#noteAcknowledged(lane)
@@ -104,8 +107,8 @@ export class Outbound {
   }
 
   /**
-   * The core starts over with entries of which much may still be on its way. Returns whether that was dealt with here. A question
-   * travels behind them: if it is answered and they are not, they were lost, and only then are they sent again.
+   * The core is starting over with entries of which many may still be in flight. Returns whether that was dealt with here. A probe is sent
+   * after them: if it is answered and they are not, they were lost, and only then are they sent again.
    */
   #avoidsRepeat(lane: Lane, range: AppendRange): boolean {
     const sent = lane.inflight.at(-1)
@@ -123,7 +126,7 @@ export class Outbound {
     return true
   }
 
-  /** Probes without the entries. If the logs meet there, the core asks for them again. */
+  /** Probes without the entries. If the logs match there, the core asks for them again. */
   #askBefore(lane: Lane, range: AppendRange): void {
     lane.queue.length = 0
     lane.askedBefore = range.first
@@ -165,8 +168,8 @@ export class Outbound {
   }
 
   /**
-   * Ranges behind the first one that have to be read, too, become part of it, as many as fit one message. While a peer lags, each turn
-   * adds a range of what it wrote. In messages of their own these would reach the peer no faster than the next turns write more.
+   * Later ranges that also have to be read from the store are merged into the first, as many as fit in one message. While a peer lags, each
+   * turn adds a range of what it wrote. In separate messages, these would reach the peer no faster than later turns add new ones.
    */
   #joinFirst(queue: AppendRange[], range: AppendRange): AppendRange {
     const { cache } = this.#context
@@ -238,7 +241,7 @@ export class Outbound {
       frameBytes += size + entryOverheadBytes
       const isFull =
         count >= settings.limits.appendEntries || bytes > appendBytes || frameBytes > transport.maxMessageBytes
-      // A single entry always goes: the options ensure that the largest command fits a message.
+      // A single entry is always sent: the options ensure that the largest command fits in a message.
       if (this.#wire.rules.endsMessage(count, isFull)) return entries.slice(0, count)
     }
     return entries
@@ -252,12 +255,12 @@ export class Outbound {
       const isAlone = lane.inflight.length === 0
       lane.inflight.push({ last: tail.index, lastTerm: tail.term, bytes })
       lane.inflightBytes += bytes
-      // A range that serves as a probe is sent again and again: nobody knows which copy an answer is about.
+      // A range that serves as a probe is sent repeatedly: nobody knows which copy an answer is about.
       const nowMs = this.#wire.clock.now()
       if (this.#isReplicating(lane)) lane.roundTrip.sent(tail.index, { nowMs, isAlone })
       else lane.roundTrip.forget()
     }
-    // The newest commitIndex of the same leadership: a range that was held need not bring old news.
+    // The newest commitIndex of the same leadership: a range that was held doesn't have to carry a stale one.
     const leaderCommit = Math.max(range.leaderCommit, this.#wire.state.commitIndex)
     const message: AppendEntries = {
       type: 'appendEntries',
@@ -278,8 +281,8 @@ export class Outbound {
   }
 
   /**
-   * Only a few messages at once are read from the store. While the core probes this limit doesn't apply: it has one range out at a
-   * time, and what is in flight in front of that may be lost for good.
+   * Only a few messages at once are read from the store. While the core probes this limit doesn't apply: it has one range out at a time,
+   * and what is in flight ahead of it may be lost for good.
    */
   #mayRead(lane: Lane): boolean {
     return !this.#isReplicating(lane) || lane.inflight.length < lane.roundTrip.window(this.#wire.clock.now())
@@ -334,7 +337,7 @@ function payloadBytes(entries: readonly LogEntry[]): number {
   return bytes
 }
 
-/** While the core probes, what is in flight in front of the probe may be lost for good: nothing else would ever make room. */
+/** While the core probes, what is in flight ahead of the probe may be lost for good: nothing else would ever make room. */
 function forgetInflight(lane: Lane): void {
   lane.inflight.length = 0
   lane.inflightBytes = 0

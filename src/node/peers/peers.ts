@@ -1,5 +1,5 @@
-// The door of this room: who this node is, whom it hears, and what it sends. Makes the parts of the room.
-// No rule of the protocol is decided here.
+// The entry point of this room: this node's identity, which peers it accepts, and what it sends. Creates the room's parts. No protocol rule
+// is decided here.
 import type { Envelope, InstallSnapshot } from '../../core/messages.js'
 import type { Output } from '../../core/output.js'
 import type { NodeId } from '../../core/types.js'
@@ -22,7 +22,7 @@ export const DEAF_TIMEOUTS: number = 5
 
 type Log = Pick<NodeLog, 'cache' | 'reader' | 'writeIdentity'>
 
-/** What `status()` needs of a refusal. */
+/** What `status()` needs to know about a refusal. */
 interface RefusalFacts extends Pick<RefusedHello, 'storeId' | 'isEmpty'> {
   readonly error: { readonly message: string }
 }
@@ -32,9 +32,9 @@ export interface PeerFacts {
   readonly clusterId: string
   /** Empty while there is none. */
   readonly foundingId: string
-  /** What this one waits for before it has a cluster, in words; null when it does not wait. */
+  /** A description of what this node is waiting for before it has a cluster; null if it isn't waiting. */
   readonly founding: string | null
-  /** There is no configuration, or not the one that was listed yet: nobody leads that. */
+  /** There is no configuration, or it doesn't match the bootstrap list yet, so no leader is reported. */
   readonly hidesLeader: boolean
   /** The last peer that was refused, or null. */
   readonly lastRefusal: string | null
@@ -46,7 +46,7 @@ export interface PeerFacts {
   readonly refusalOf: (peer: NodeId, withinMs: number) => RefusalFacts | null
   /** Members under whose id a node with a later store is connected. */
   readonly withLaterStore: readonly NodeId[]
-  /** The shortest time in which a peer lately answered a heartbeat, ms; null for none. */
+  /** A peer's shortest recent heartbeat round trip, ms; null for none. */
   readonly roundTripMs: (peer: NodeId) => number | null
 }
 
@@ -58,7 +58,7 @@ export class Peers implements Room {
   readonly #joining: Joining
   readonly #inbound: Inbound
   readonly #outbound: Outbound
-  /** Null where nobody traces single messages. */
+  /** Null unless individual messages are traced. */
   readonly #traced: MessageSpans | null
 
   /** @param stored - the identity that the store of this node holds */
@@ -90,17 +90,17 @@ export class Peers implements Room {
     return this.#identity.clusterId
   }
 
-  /** This node leads the cluster that it founds, and brings in its first members. */
+  /** This node leads the cluster that it is creating, and is adding its initial members. */
   get isFounding(): boolean {
     return this.#founding.isUnderWay
   }
 
-  /** There is no configuration, or not the one that was listed yet: nobody leads that. */
+  /** There is no configuration, or it doesn't match the bootstrap list yet, so no leader is reported. */
   get hidesLeader(): boolean {
     return this.#founding.hidesLeader
   }
 
-  /** Whether the leader drops what this node sends on to it. */
+  /** Whether the leader drops what this node forwards to it. */
   get isTakenForStranger(): boolean {
     return this.#identity.isTakenForStranger
   }
@@ -128,18 +128,18 @@ export class Peers implements Room {
     }
   }
 
-  /** Time begins to count. */
+  /** Starts the timers. */
   begin(): void {
     this.#founding.begin()
     this.#joining.begin()
   }
 
-  /** @param nextNumber - of the requests that this node makes as a member */
+  /** @param nextNumber - numbers the requests that this node makes as a member */
   rejoin(nextNumber: () => number): void {
     this.#joining.rejoin(nextNumber)
   }
 
-  /** Sends what may leave now; ranges of entries as far as windows and cache allow. */
+  /** Sends what may be sent now; ranges of entries as far as windows and cache allow. */
   send(envelopes: readonly Envelope[]): void {
     this.#outbound.send(envelopes)
   }
@@ -148,7 +148,7 @@ export class Peers implements Room {
     this.#outbound.sendSnapshot(to, message)
   }
 
-  /** Goes on with what was held back. */
+  /** Continues with what was held back. */
   pump(): void {
     this.#outbound.pump()
   }
@@ -158,12 +158,12 @@ export class Peers implements Room {
     this.#log.writeIdentity(this.#identity.promised(leasePromiseMs))
   }
 
-  /** The cluster that this node founded holds its first members. */
+  /** The cluster that this node created now has its initial members. */
   founded(): void {
     this.#log.writeIdentity(this.#identity.founded())
   }
 
-  /** Which news of the core may be told while the cluster is being founded. */
+  /** Which of the core's changes may be announced while the cluster is being created. */
   newsOf(output: Output): Pick<Output, 'roles' | 'leader'> {
     return this.#founding.newsOf(output)
   }

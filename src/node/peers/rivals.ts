@@ -1,5 +1,5 @@
 // Keeps a member from being pushed out by a copy of its disk: a later run on the same store is refused as long as the earlier one is
-// connected and answers (H19). A restart ends the connections of the earlier run, so it is held up only where a machine went silent.
+// connected and answers (H19). A restart ends the connections of the earlier run, so it is delayed only if a machine went silent.
 import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
 import type { Wire } from '../wire/wire.js'
@@ -9,26 +9,25 @@ import { identityError } from './store-identity.js'
 export interface Run {
   readonly storeId: string
   readonly bootCount: number
-  /** Tells two starts with one boot count apart; '' from an older release. */
+  /** Distinguishes two starts with the same boot count; '' from an older release. */
   readonly run: string
 }
 
 /**
- * Election timeouts that the earlier run has to answer. The later one dials at growing intervals, so it comes in after about twice
- * that.
+ * Election timeouts that the earlier run has to answer. The later one dials at growing intervals, so it gets in after about twice that.
  */
 const PATIENCE_TIMEOUTS = 0.5
 
 interface Rival extends Run {
-  /** When it was refused first. */
+  /** When it was first refused. */
   readonly since: number
-  /** Both have run at the same time, so no later silence of the earlier one makes this one its restart. */
+  /** Both have run at the same time, so no later silence of the earlier one can mean that this one is its restart. */
   isCopy: boolean
 }
 
 export class Rivals {
   readonly #wire: Wire
-  /** By the id that they claim; only members that are connected. */
+  /** Keyed by the id that they claim; only members that are connected. */
   readonly #rivals = new Map<NodeId, Rival>()
   readonly #connected = new Set<NodeId>()
 
@@ -45,13 +44,13 @@ export class Rivals {
     }
   }
 
-  /** The run that is connected has shown that it lives. */
+  /** The run that is connected has shown that it is alive. */
   heard(peer: NodeId): void {
     const rival = this.#rivals.size === 0 ? undefined : this.#rivals.get(peer)
     if (rival !== undefined) rival.isCopy = true
   }
 
-  /** @throws RaftError RAFT_IDENTITY while the `earlier` run of that peer may still live */
+  /** @throws RaftError RAFT_IDENTITY while the `earlier` run of that peer may still be alive */
   check(peer: NodeId, { earlier, comes }: { readonly earlier: Run; readonly comes: Run }): void {
     const { configuration, options, clock, settings, rules } = this.#wire
     if (isSame(earlier, comes)) return this.heard(peer)
@@ -80,9 +79,9 @@ export class Rivals {
     return rival
   }
 
-  /** Followers send each other nothing, so silence alone proves nothing. The hello of whoever answers comes to `check`. */
+  /** Followers send each other nothing, so silence alone proves nothing. The hello of any node that answers is passed to `check`. */
   async #ask(peer: NodeId, address: string): Promise<void> {
-    // A transport is not called within its own call (H99).
+    // A transport is never called re-entrantly (H99).
     await Promise.resolve()
     try {
       await this.#wire.options.transport.answersAt?.(peer, address)

@@ -1,33 +1,33 @@
-// How far away a peer is, by the shortest time that it lately took to answer: `RoundTrip` for the pace of a peer that catches up,
-// `AnswerTimes` for the status.
+// How far away a peer is, measured by its shortest recent round trip: `RoundTrip` paces a peer that is catching up, and `AnswerTimes` feeds
+// the status.
 import type { NodeId } from '../../core/types.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 
-/** One more message may be under way for each so many ms that the shortest answer took. */
+/** One more message may be in flight for each multiple of this in the shortest round trip, ms. */
 const MS_PER_MESSAGE = 25
 
-/** After this time the answers are measured anew, ms: the way can become longer. */
+/** After this time the round trip is measured again, ms: the route can get longer. */
 const MEMORY_MS = 10_000
 
 /**
- * How many messages may be under way to a peer that has to catch up. Over a long distance more of them cost nothing. Over a short one
- * they would only keep the peer, its disk and the reader of the store busier, and peers that keep up would have to wait.
+ * How many messages may be in flight to a peer that has to catch up. Over a long distance more of them cost nothing. Over a short one they
+ * would only keep the peer, its disk and the reader of the store busier, and peers that keep up would have to wait.
  */
 export class RoundTrip {
-  /** The message whose answer is timed: where it ends, when it was sent, and whether nothing was under way in front of it. */
+  /** The message whose answer is timed: where it ends, when it was sent, and whether nothing was in flight ahead of it. */
   #timed: { readonly end: number; readonly atMs: number; readonly isAlone: boolean } | null = null
   #shortestMs = Number.POSITIVE_INFINITY
   #measuredAtMs = Number.NEGATIVE_INFINITY
 
-  /** A message that ends at `end` leaves. `isAlone`: no earlier one is unanswered. */
+  /** A message that ends at `end` is sent. `isAlone`: no earlier one is unanswered. */
   sent(end: number, { nowMs, isAlone }: { readonly nowMs: number; readonly isAlone: boolean }): void {
     if (isAlone) this.#timed = null
     this.#timed ??= { end, atMs: nowMs, isAlone }
   }
 
   /**
-   * The peer has everything up to `end`. A message that waited behind others takes longer: it may lower the measured time, but never
-   * begin a new measurement, or the window would grow with the queue that it makes.
+   * The peer has everything up to `end`. A message that was queued after others takes longer: it may lower the measured time, but never
+   * begin a new measurement, or the window would grow with the queue that it creates.
    */
   answered(end: number, nowMs: number): void {
     if (this.#timed === null || end < this.#timed.end) return
@@ -46,7 +46,7 @@ export class RoundTrip {
     this.#timed = null
   }
 
-  /** How many messages may be under way: one until an answer was timed, and again when that was too long ago. */
+  /** How many messages may be in flight: one until an answer was timed, and again when that was too long ago. */
   window(nowMs: number): number {
     return this.#isOld(nowMs) ? 1 : 1 + Math.floor(this.#shortestMs / MS_PER_MESSAGE)
   }
@@ -56,7 +56,7 @@ export class RoundTrip {
   }
 }
 
-/** The shortest time of two such spans counts, the one under way and the one before it, ms. */
+/** The shortest time of two such spans counts, the current one and the one before it, ms. */
 const SPAN_MS = 5_000
 /** More than a cluster has members. */
 const MAX_PEERS = 128
@@ -68,13 +68,13 @@ interface Times {
 }
 
 /**
- * How long each peer takes to answer a heartbeat. An answer may have to wait for a write of the peer, so the shortest time of the last
+ * How long each peer takes to answer a heartbeat. An answer may have to wait for a write on the peer, so the shortest time of the last few
  * seconds counts.
  */
 export class AnswerTimes {
   readonly #times = new BoundedMap<NodeId, Times>(MAX_PEERS)
 
-  /** The peer answered, at `now`, a heartbeat that left at `sentAt`. Of an earlier run of this node that time means nothing. */
+  /** The peer answered, at `now`, a heartbeat that was sent at `sentAt`. That time is meaningless if it comes from an earlier run of this node. */
   answered(peer: NodeId, sentAt: number, now: number): void {
     if (sentAt < 0 || sentAt > now) return
     const held = this.#times.get(peer)

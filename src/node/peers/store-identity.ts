@@ -17,7 +17,7 @@ export function makeStoreId(wallMs: number, random: string): string {
 }
 
 /**
- * The number of this run of the node, which tells its forwards and reads from those of earlier runs. It also rises when a new store
+ * The number of this run of the node, which distinguishes its forwards and reads from those of earlier runs. It also rises when a new store
  * replaces a lost one, although the boots of the new store are counted from 1 again (H66).
  */
 export function bootNumber({ storeId, bootCount }: StoreIdentity): number {
@@ -25,9 +25,9 @@ export function bootNumber({ storeId, bootCount }: StoreIdentity): number {
 }
 
 /**
- * The boot count of the next start: one more, and at least the age of the store in seconds. By counting alone a disk that was put back
- * would use a number again, and its leader would answer its forwards as it answered those of the forgotten run (H131). Seconds fit
- * into 32 bits, which may be all that a store keeps.
+ * The boot count of the next start: one more, and at least the age of the store in seconds. With a plain counter, a restored disk would
+ * reuse a number, and its leader would answer its forwards as it answered those of the forgotten run (H131). Seconds fit into 32 bits,
+ * which may be all that a store keeps.
  */
 export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCount'>, wallMs: number): number {
   const madeAtMs = madeAt(identity)
@@ -36,7 +36,7 @@ export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCou
 }
 
 /**
- * What tells this start from that of a copy of the store, which may have the same boot count: the readings of both clocks. The
+ * What distinguishes this start from that of a copy of the store, which may have the same boot count: the readings of both clocks. The
  * monotonic one has fractions of a microsecond, and a simulation stays repeatable.
  */
 export function makeRun(clock: Clock): Uint8Array {
@@ -54,7 +54,7 @@ export function madeAt({ storeId }: Pick<StoreIdentity, 'storeId'>): number {
   return made === null ? 0 : Number.parseInt(made[0], 16)
 }
 
-/** 128 random bits. Nothing else is independent of clock and seed: a wiped disk must differ. */
+/** 128 random bits. Only randomness is independent of clock and seed, and a wiped disk must get a different id. */
 export function randomId(): string {
   const bytes = globalThis.crypto.getRandomValues(new Uint8Array(16))
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
@@ -80,25 +80,25 @@ export function bootstrapDigest(bootstrap: Configuration | null): string {
 }
 
 /**
- * In the hello of a node that has set its damaged data aside and waits to be added, in place of the digest of a list. It differs from
- * every digest, so whoever waits to found a cluster refuses that node, in every release. Members have no digest, and don't.
+ * Replaces the list digest in the hello of a node that has set its damaged data aside and is waiting to be added. It differs from every
+ * digest, so any node that is waiting to create a cluster refuses that node, in every release. Members have no digest, so they accept it.
  */
 export const LOST_DATA = 'lost-data'
 
-/** What `identityAtStart` needs of what the store held. */
+/** What `identityAtStart` needs from the store. */
 interface StoredIdentity {
   readonly identity: StoreIdentity | null
-  /** In force, by snapshot and log; null when the store does not belong to a member yet. */
+  /** The configuration in force, according to the snapshot and log; null when the store does not belong to a member yet. */
   readonly configuration: Configuration | null
 }
 
-/** The node that founds the cluster when all are there: the listed voter with the smallest id. */
+/** The node that creates the cluster when all are present: the listed voter with the smallest id. */
 export function founderOf({ members }: Pick<Configuration, 'members'>): NodeId {
   return votersOf(members).toSorted()[0] ?? ''
 }
 
 /**
- * Whether the founder still has to bring in the listed members: it is alone, and was never told that the list is in force.
+ * Whether the founder still has to add the listed members: it is alone, and was never told that the list is in force.
  */
 export function isStillFounding(
   { bootstrapDigest: digest, nodeId }: StoreIdentity,
@@ -115,7 +115,8 @@ export function isStillFounding(
 /**
  * The identity of this boot: the stored one or a new one, with the boot counter raised. A store that knows its cluster no longer has
  * the digest of a bootstrap list, and no list changes that.
- * @throws RaftError RAFT_IDENTITY when the options name another cluster than the store, or not the list that it is founding
+ * @throws RaftError RAFT_IDENTITY when the options name a different cluster from the store's, or a different list from the one that it is
+ * bootstrapping with
  */
 export function identityAtStart(
   options: FixedOptions,
@@ -143,8 +144,8 @@ export function identityAtStart(
   const isOffer = isFounder && identity.bootstrapDigest === undefined
   const isFounded = configuration !== null || (nonceOf(identity) !== '' && !isOffer)
   if (isFounded) return { ...identity, nodeId, bootCount, bootstrapDigest: '' }
-  // Nothing has happened yet: another list may still be given, and make another member the founder. A nonce that may have been adopted
-  // is not offered again, or two foundings would look like one (H120).
+  // Nothing has happened yet: another list may still be given, and make another member the founder. A nonce that may have been adopted is
+  // not offered again, or two clusters would look like one (H120).
   const offered = isOffer ? '' : identity.nonce
   const nonce = isFounder ? offered || makeId() : ''
   return { ...identity, nodeId, clusterId, nonce, bootCount, bootstrapDigest: digest }
@@ -164,7 +165,7 @@ function checkOwner(identity: StoreIdentity, { id, clusterId }: FixedOptions): v
   )
 }
 
-/** The founding that a node belongs to; '' for none. A node that still has its list may offer one, but belongs to none yet. */
+/** The founding nonce of the cluster that a node belongs to; '' for none. A node that still has its list may offer one, but belongs to none yet. */
 export function nonceOf({ nonce, bootstrapDigest }: Pick<StoreIdentity, 'nonce' | 'bootstrapDigest'>): string {
   return (bootstrapDigest ?? '') === '' ? nonce : ''
 }

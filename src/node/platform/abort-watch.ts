@@ -1,10 +1,10 @@
-// One listener for each AbortSignal, however many calls share it: Node takes more than ten for a leak, and warns.
+// One listener for each AbortSignal, however many calls share it: with more than ten, Node warns about a leak.
 
 type OnAbort = (reason: unknown) => void
 
 const watches = new WeakMap<AbortSignal, AbortWatch>()
 
-/** Calls `onAbort` with the signal's reason when it is aborted, until `unwatchAbort` of the same two. */
+/** Calls `onAbort` with the signal's reason when it is aborted, until `unwatchAbort` is called with the same arguments. */
 export function watchAbort(signal: AbortSignal, onAbort: OnAbort): void {
   let watch = watches.get(signal)
   if (watch === undefined) {
@@ -21,7 +21,7 @@ export function unwatchAbort(signal: AbortSignal, onAbort: OnAbort): void {
 class AbortWatch {
   readonly #signal: AbortSignal
   readonly #waiting = new Set<OnAbort>()
-  /** Each one that waits takes itself out, and may take out others. */
+  /** Each callback removes itself, and may remove others. */
   readonly #tell = (): void => {
     for (const onAbort of this.#waiting) onAbort(this.#signal.reason)
   }

@@ -1,5 +1,5 @@
-// How long something is waited for, without the time in which the process stood still: what ended meanwhile is told in a later
-// turn (H105). Somebody has to measure it often.
+// Measures a wait, excluding time during which the process was paused: anything that finished in the meantime is only reported in a later
+// turn (H105). The caller has to measure it frequently.
 
 export class AwakeWait {
   #beganAt: number
@@ -10,7 +10,7 @@ export class AwakeWait {
     this.#lookedAt = now
   }
 
-  /** The wait at `now`, ms. When the last measurement is longer ago than `standstillMs` the wait begins anew. */
+  /** The wait at `now`, ms. If the last measurement is older than `standstillMs`, the wait restarts. */
   measure(now: number, standstillMs: number): number {
     if (now - this.#lookedAt > standstillMs) this.#beganAt = now
     this.#lookedAt = now

@@ -9,8 +9,8 @@ const LEVELS: readonly (Level | 'silent')[] = ['debug', 'info', 'warn', 'error',
 
 /**
  * Writes lines like `2026/01/15 10:00:00 [INFO] raft: message key=value`, in UTC. Warnings and errors go to stderr. `silent` writes
- * nothing; a level that doesn't exist writes everything, after a warning.
- * @param level - the least important lines that are written: `debug`, `info`, `warn` or `error`. Left out, it is `info`
+ * nothing; an unknown level writes everything, after a warning.
+ * @param level - the lowest level that is written: `debug`, `info`, `warn` or `error`. Defaults to `info`
  */
 export function consoleLogger(level: Level | 'silent' = 'info'): Logger {
   const lowest = LEVELS.indexOf(level)
@@ -21,7 +21,7 @@ export function consoleLogger(level: Level | 'silent' = 'info'): Logger {
   return { debug: writer('debug'), info: writer('info'), warn: writer('warn'), error: writer('error') }
 }
 
-/** Writes one line, whatever the level, and behind it the field `stack`, which has lines of its own. */
+/** Writes one line, regardless of the level, followed by the `stack` field on its own lines. */
 export function writeLine(level: Level, all: object, message: string): void {
   const { stack, ...fields } = all as { readonly stack?: unknown }
   const time = new Date(systemClock.wallTime()).toISOString().slice(0, 19).replaceAll('-', '/').replace('T', ' ')

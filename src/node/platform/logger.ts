@@ -1,5 +1,5 @@
-// Guards the node against its logger, which is the user's code and may throw, and limits how often a line repeats. No line ever
-// holds a payload (H110).
+// Guards the node against its logger, which is user code and may throw, and limits how often a line repeats. No line ever contains a
+// payload (H110).
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import { oneLine } from '../../values.js'

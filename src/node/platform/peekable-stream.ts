@@ -1,9 +1,9 @@
-// Reads a stream with chunks of any size by as many bytes as are needed next. Holds the bytes that aren't used yet, and copies them
-// only if they came in several chunks.
+// Reads a stream with chunks of any size, in pieces of the size that the caller needs. Holds the bytes that aren't used yet, and copies
+// them only if they came in several chunks.
 import { RaftError } from '../../errors.js'
 import { isBytes, kindOf } from '../../values.js'
 
-/** The bytes of a stream that came and aren't used yet. */
+/** The bytes of a stream that have arrived but aren't consumed yet. */
 export class Pieces {
   readonly #iterator: AsyncIterator<Uint8Array>
   readonly #what: string
@@ -17,7 +17,7 @@ export class Pieces {
     this.#what = what
   }
 
-  /** Waits for `length` bytes. Returns false if the stream ends before. */
+  /** Waits for `length` bytes. Returns false if the stream ends first. */
   async has(length: number): Promise<boolean> {
     while (this.heldBytes < length && !this.#isDone) {
       const { done, value } = await this.#iterator.next()
@@ -33,7 +33,7 @@ export class Pieces {
     return this.heldBytes >= length
   }
 
-  /** The next bytes, without using them up. Call `has` for them before. */
+  /** The next bytes, without consuming them. Call `has` first. */
   peek(length: number): Uint8Array {
     const [first] = this.#held
     if (first !== undefined && first.byteLength >= length) return first.subarray(0, length)
@@ -42,7 +42,7 @@ export class Pieces {
     return whole.subarray(0, length)
   }
 
-  /** Uses up bytes that `peek` returned. */
+  /** Consumes bytes that `peek` returned. */
   drop(length: number): void {
     const [first, ...rest] = this.#held
     const left = first?.subarray(length)
@@ -73,7 +73,7 @@ export class Pieces {
   }
 }
 
-/** Joins pieces that have `length` bytes in all. */
+/** Joins pieces that have `length` bytes in total. */
 export function joined(pieces: readonly Uint8Array[], length: number): Uint8Array {
   const whole = new Uint8Array(length)
   let at = 0

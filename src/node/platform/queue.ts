@@ -1,6 +1,6 @@
 // A list that grows at its end and shrinks at both, each step at constant cost. `Array.shift` would move all remaining items.
 
-/** Removed places at the beginning that are kept before the other items move up. */
+/** Number of removed slots at the front that are tolerated before the remaining items are moved up. */
 const MAX_GONE = 1_024
 
 export class Queue<Item extends object> {

@@ -10,7 +10,10 @@ export const MAX_DELAY_MS: number = 2 ** 31 - 1
 const wallTime = (): number => Date.now()
 const now = wakingClock({ now: monotonicNow, wallTime, uptime: linuxUptime })
 
-/** `performance.now` with the time that a machine slept, `Date.now` and `setTimeout`. A timer keeps the process alive until it fires or is cancelled. */
+/**
+ * `performance.now` plus the time that the machine slept, `Date.now` and `setTimeout`. A timer keeps the process alive until it fires or is
+ * cancelled.
+ */
 export const systemClock: Clock = Object.freeze({
   now,
   wallTime,

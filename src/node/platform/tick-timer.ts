@@ -1,5 +1,5 @@
-// The only timer of a core: a tick is due at the deadline of the last Output. A late timer says more about this process than about
-// the cluster, so its tick is put off once, and messages that arrived meanwhile are handled first (H105).
+// The only timer of a core: a tick is due at the deadline of the last Output. A late timer says more about this process than about the
+// cluster, so its tick is postponed once, and messages that arrived meanwhile are handled first (H105).
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
 /** Read each time that it is needed: it may change. */
@@ -40,7 +40,7 @@ export class TickTimer {
     this.#deadline = Number.POSITIVE_INFINITY
   }
 
-  /** How late a timer may be before the process counts as having stood still, ms. */
+  /** How late a timer may be before the process counts as having been paused, ms. */
   get #lateMs(): number {
     return this.#settings.heartbeatIntervalMs / 2
   }

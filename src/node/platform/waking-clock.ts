@@ -1,25 +1,25 @@
-// A monotonic clock that counts the time in which the machine was suspended. That of a process does so on macOS and Windows, but on
-// Linux it stands still, and sessions, keys and locks would live on by as much as a laptop slept.
+// A monotonic clock that counts the time in which the machine was suspended. A process's own clock does so on macOS and Windows, but on
+// Linux it stops, so sessions, keys and locks would outlive their TTL by as long as a laptop slept.
 
-/** What such a clock is made of. */
+/** The time sources for such a clock. */
 interface Sources {
-  /** Monotonic, ms; may stand still while the machine is suspended. */
+  /** Monotonic, ms; may stop while the machine is suspended. */
   readonly now: () => number
   /** Ms since 1970. */
   readonly wallTime: () => number
-  /** Ms since the machine was started, with those in which it slept; null if `now` counts them itself, or nobody does. */
+  /** Ms since the machine was started, including sleep; null if `now` already includes sleep, or no source does. */
   readonly uptime: () => number | null
 }
 
-/** If the wall clock gains more on the monotonic one between two readings, ms, it is worth asking how long the machine is up. */
+/** If the wall clock gains more than this on the monotonic clock between two readings, ms, it is worth checking the machine's uptime. */
 const GAINED_MS = 1_000
 
-/** The time since the start may be told in whole seconds. */
+/** Uptime may be reported in whole seconds. */
 const ROUNDED_MS = 2_000
 
 /**
- * Returns its `now`. A wall clock that was set is told from a sleep by the time since the machine was started, which is too coarse and
- * too dear to be read each time. Of both the smaller gain counts: a promise to a leader must not end too early.
+ * Returns its `now`. Uptime distinguishes a sleep from a wall clock that was set, but it is too coarse and too expensive to read every
+ * time. The smaller of the two gains counts: a promise to a leader must not end too early.
  */
 export function wakingClock({ now, wallTime, uptime }: Sources): () => number {
   let sleptMs = 0
@@ -31,7 +31,7 @@ export function wakingClock({ now, wallTime, uptime }: Sources): () => number {
     wallAheadMs += gainedMs
     if (gainedMs > GAINED_MS) {
       const up = uptime()
-      // The monotonic clock is read anew, and last: if the process halts between two readings that must not look like a sleep.
+      // The monotonic clock is read again, and last: if the process pauses between two readings, that must not look like a sleep.
       const sleptNowMs = up === null ? 0 : Math.max(0, up - now() - upAheadMs)
       upAheadMs += sleptNowMs
       if (sleptNowMs > ROUNDED_MS) sleptMs += Math.min(gainedMs, sleptNowMs)
@@ -40,7 +40,7 @@ export function wakingClock({ now, wallTime, uptime }: Sources): () => number {
   }
 }
 
-/** Of the machine, on Linux. */
+/** The machine's uptime on Linux. */
 export function linuxUptime(): number | null {
   const { process } = globalThis
   if (process?.platform !== 'linux') return null
@@ -48,14 +48,14 @@ export function linuxUptime(): number | null {
   return seconds === undefined ? null : seconds * 1_000
 }
 
-/** Node.js 22.2 has no `getBuiltinModule`, and an import of `node:os` would keep this file out of browsers. `os.uptime` calls the same. */
+/** Node.js 22.2 has no `getBuiltinModule`, and an import of `node:os` would keep this file out of browsers. `os.uptime` calls the same binding. */
 function uptimeByBinding(process: object): number | undefined {
   try {
     return (process as { binding(name: 'os'): { getUptime(context: object): number | undefined } })
       .binding('os')
       .getUptime({})
   } catch {
-    // Its permission model refuses every binding.
+    // Node's permission model refuses every binding.
     return undefined
   }
 }

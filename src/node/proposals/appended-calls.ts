@@ -65,7 +65,7 @@ export class AppendedCalls {
     return taken
   }
 
-  /** Terms only rise in a log: what an earlier leader appended behind `index` can't be there any more. Its clients needn't wait. */
+  /** Terms only rise in a log: what an earlier leader appended after `index` can't be there any more. Its clients don't have to wait. */
   #onTerm(index: LogIndex, term: Term): void {
     this.#appliedTerm = term
     if (this.#own.size > 0 && this.#ownTerm < term) for (const call of this.#own.toArray()) call.onTerm(index, term)

@@ -1,8 +1,8 @@
-// Results of what was applied lately. Kept only while a forward of this node is unanswered: the leader's answer, which says
-// where the command is, may come after the command was applied here (H116).
+// Results of recently applied entries. Kept only while a forward of this node is unanswered: the leader's answer, which says where the
+// command is, may come after the command was applied here (H116).
 import type { LogIndex, Term } from '../../core/types.js'
 
-/** Results that are kept. When an answer comes later than that, the outcome is unknown. */
+/** Maximum number of results kept. When an answer comes later than that, the outcome is unknown. */
 export const APPLIED_RESULTS = 8_192
 
 type AppliedResult =

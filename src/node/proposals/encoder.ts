@@ -6,9 +6,9 @@ import { isBytes, kindOf } from '../../values.js'
 import type { NodeRules } from '../rules/node-rules.js'
 
 /**
- * Encodes all of the commands, or none, into bytes of our own: a codec may return a view of a buffer that it reuses.
+ * Encodes all of the commands, or none, into our own buffers: a codec may return a view of a buffer that it reuses.
  * @param prepare - returns what goes into the log for a command, or throws to refuse it
- * @throws RaftError RAFT_INVALID_OPTION, which says which of several it was
+ * @throws RaftError RAFT_INVALID_OPTION, which says which command failed
  */
 export function encoderOf(
   codec: Codec<unknown>,

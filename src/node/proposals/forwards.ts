@@ -1,6 +1,6 @@
-// Proposals that were sent on to the leader and aren't answered yet, by the number of the forward. A forward is sent once. Its
-// outcome is known from the leader's answer and then from this node's own apply, or not at all. A leader that lost its
-// leadership may still answer, so it gets a moment for that.
+// Proposals that were forwarded to the leader and aren't answered yet, by the number of the forward. A forward is sent once. Its outcome is
+// known from the leader's answer and then from this node's own apply, or not at all. A leader that lost its leadership may still answer, so
+// it gets a moment for that.
 import type { CoreView } from '../../core/state.js'
 import { FORWARD_WINDOW } from '../../core/forward-origins.js'
 import type { ProposeRefusal } from '../../core/messages.js'
@@ -25,7 +25,7 @@ export class Forwards {
   readonly #open = new Map<number, Forward>()
   readonly #results = new AppliedResults()
   #currentTerm: Term = 0
-  /** Gives up the forwards of earlier terms. */
+  /** Gives up on the forwards of earlier terms. */
   #timer: Timer | null = null
 
   constructor(wire: Wire, appended: AppendedCalls) {
@@ -38,7 +38,7 @@ export class Forwards {
     return this.#open.size + handed >= FORWARD_WINDOW
   }
 
-  /** The core sent the calls on to the leader. */
+  /** The core forwarded the calls to the leader. */
   sent(number: number, term: Term, calls: readonly ProposalCall[]): void {
     const unsettled = calls.filter((call) => !call.isSettled)
     if (unsettled.length === 0) return
@@ -93,7 +93,7 @@ export class Forwards {
     this.#clearIfIdle()
   }
 
-  /** A forward is for one term. If it has no answer a heartbeat interval after that term, none will come. */
+  /** A forward is valid for one term. If it has no answer a heartbeat interval after that term, none will come. */
   onTerm(currentTerm: Term): void {
     this.#currentTerm = currentTerm
     const isLate = [...this.#open.values()].some(({ term }) => term < currentTerm)

@@ -1,5 +1,5 @@
-// Proposals that were refused by a leader that hands over, or by a node that no longer leads. Nobody took them, so they wait here,
-// within their own deadlines, and are sent on again. Owns their order: none overtakes another on its way back.
+// Proposals that were refused by a leader that is handing over, or by a node that no longer leads. No leader accepted them, so they wait
+// here, within their own deadlines, and are forwarded again. Their order is preserved when they are requeued.
 import type { Term } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { ProposalCall } from './proposal-call.js'

@@ -1,4 +1,4 @@
-// What a node accepts of its clients' proposals: nothing that could never be appended or sent on, and no more than
+// Which proposals a node accepts from its clients: nothing that could never be appended or forwarded, and no more than
 // `limits.uncommittedBytes` at once. A refused proposal has no effect.
 import { entryOverheadBytes } from '../../codec/entries-field.js'
 import { messageOverheadBytes } from '../../codec/message-codec.js'
@@ -8,7 +8,7 @@ import type { LogBudget } from '../log/log-budget.js'
 import { tooLarge } from './proposal-errors.js'
 import type { Wire } from '../wire/wire.js'
 
-/** Calls that may wait at once, whatever their size. */
+/** Maximum number of pending calls, regardless of their size. */
 export const MAX_PENDING_PROPOSALS = 262_144
 
 export class Admission {
@@ -65,7 +65,7 @@ export class Admission {
   }
 }
 
-/** Size of a message that sends `count` commands with that payload in all to the leader, bytes. */
+/** Size of a message that sends `count` commands with that total payload to the leader, bytes. */
 export function forwardBytes(count: number, sizeBytes: number): number {
   return messageOverheadBytes + count * entryOverheadBytes + sizeBytes
 }

@@ -1,5 +1,5 @@
-// One call of `propose` or `proposeMany`, from its place in the queue to the result of its last command. Knows at each moment
-// what can be said about its outcome: `rejected` only while none of it can ever be applied (H36).
+// One call to `propose` or `proposeMany`, from its place in the queue to the result of its last command. Knows at each moment what can be
+// said about its outcome: `rejected` only while none of it can ever be applied (H36).
 import type { LogIndex, ProposedType, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { ProposalMeter } from './proposal-meter.js'
@@ -10,13 +10,13 @@ import type { EndReason, ProposalStage } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
 import type { Wire } from '../wire/wire.js'
 
-/** What a call tells its owner and asks of it. */
+/** The interface between a call and its owner. */
 export interface ProposalOwner {
   readonly wire: Wire
   readonly calls: PendingCalls
-  /** Null where nobody measures. */
+  /** Null if metrics are off. */
   readonly meter: Pick<ProposalMeter, 'failed' | 'ended'> | null
-  /** Null where nobody traces. */
+  /** Null if tracing is off. */
   readonly traces: Pick<ProposalTraces, 'begin'> | null
   /** The call is in a log now: its bytes count there. */
   placed(call: ProposalCall): void

@@ -1,4 +1,4 @@
-// The errors of `propose` for commands that can't be taken, or whose outcome can't be known.
+// The errors of `propose` for commands that can't be accepted, or whose outcome can't be known.
 import type { LogIndex, Term } from '../../core/types.js'
 import { RaftError, NotLeaderError } from '../../errors.js'
 import type { ProposeRefusal } from '../../core/messages.js'

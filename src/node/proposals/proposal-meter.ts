@@ -1,21 +1,21 @@
-// Counts proposals that fail, and times how long one takes from stage to stage. Only one call at a time is timed: timing each would
-// cost a good part of what a proposal costs. It reads the stage at the end of each turn, when nothing is half done.
+// Counts failed proposals, and times how long one takes from stage to stage. Only one call at a time is timed: timing each would cost a
+// good part of what a proposal costs. It reads the stage at the end of each turn, when the state is consistent.
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { Meter } from '../options/meter.js'
 import type { ProposalStage } from '../rules/node-rules.js'
 import type { Wire } from '../wire/wire.js'
 
-/** So long after one call began to be timed the next one may be, ms. */
+/** Minimum interval between the starts of two timed calls, ms. */
 const TIMED_EVERY_MS = 10
 
 /**
- * In their order: sent on from here or appended, in the leader's log, on the disk of this node, committed as far as this node knows,
- * applied here.
+ * In order: forwarded from here or appended, in the leader's log, on the disk of this node, committed as far as this node knows, applied
+ * here.
  */
 const STAGES = ['queue', 'append', 'write', 'commit', 'apply'] as const
 
-/** What is looked at of a call. */
+/** The fields of a call that are read here. */
 interface TimedCall {
   readonly stage: ProposalStage
   /** Known from stage `appended` on. */
@@ -27,7 +27,7 @@ export class ProposalMeter {
   readonly #meter: Meter
   #call: TimedCall | null = null
   #calledAt = Number.NEGATIVE_INFINITY
-  /** When each stage was reached; those that are missing were not yet. */
+  /** When each stage was reached; a missing stage hasn't been reached yet. */
   #reachedAt: number[] = []
 
   constructor(wire: Wire, meter: Meter) {
@@ -35,7 +35,7 @@ export class ProposalMeter {
     this.#meter = meter
   }
 
-  /** A call was taken. */
+  /** A call was accepted. */
   began(call: TimedCall): void {
     // The time of the last step is near enough, and costs nothing.
     if (this.#call !== null || this.#wire.state.now < this.#calledAt + TIMED_EVERY_MS) return
@@ -50,7 +50,7 @@ export class ProposalMeter {
     this.noteStages()
     const meter = this.#meter
     const endedAt = this.#wire.clock.now()
-    // Applied in the turn in which it was appended: what lies between took no time that could be seen.
+    // Applied in the turn in which it was appended: the stages in between took no measurable time.
     const [taken = endedAt, appended = endedAt, written = endedAt, committed = endedAt] = this.#reachedAt
     this.#call = null
     const times = [taken - this.#calledAt, appended - taken, written - appended, committed - appended]
@@ -60,7 +60,7 @@ export class ProposalMeter {
     meter.observe('raft_proposal_seconds', (endedAt - this.#calledAt) / 1_000)
   }
 
-  /** A call ended without a result, or was not even taken. */
+  /** A call ended without a result, or was not even accepted. */
   failed(error: unknown, call?: TimedCall): void {
     if (call !== undefined && call === this.#call) this.#call = null
     this.#meter.count('raft_proposals_failed_total', 1, { code: isRaftError(error) ? error.code : 'other' })

@@ -1,11 +1,11 @@
-// The spans of one proposal on one node: the whole of it and, when that is recorded, each stage below it. The stages that a disk, the other
-// members and the state machine take are seen from the indexes of the core, at the end of a turn.
+// The spans of one proposal on one node: one for the whole and, if that is recorded, a child span for each stage. The stages spent on the
+// disk, the other members and the state machine are derived from the core's indexes at the end of a turn.
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Span, Spans } from '../options/spans.js'
 
-/** What is looked at of the core. */
+/** The parts of the core's state that are read here. */
 type TracedState = Pick<CoreView, 'role' | 'currentTerm' | 'leaderId' | 'persistedIndex' | 'commitIndex' | 'progress'>
 
 /** Where the last entry of the proposal is. */
@@ -18,7 +18,7 @@ export class ProposalTrace {
   readonly #spans: Spans
   readonly #whole: Span
   readonly #onPlaced: (trace: ProposalTrace) => void
-  /** Those under way. */
+  /** The stages in progress. */
   readonly #stages = new Map<'queue' | 'append' | 'write' | 'commit' | 'apply', Span>()
   readonly #replicas = new Map<NodeId, Span>()
   #place: Place | null = null
@@ -59,7 +59,7 @@ export class ProposalTrace {
     this.#onPlaced(this)
   }
 
-  /** Ends what is over by now, and begins what follows. */
+  /** Ends the stages that have finished, and starts the next ones. */
   advance(state: TracedState): void {
     if (this.#place === null) return
     const { index } = this.#place
@@ -73,7 +73,7 @@ export class ProposalTrace {
     this.#endReplicated(state, this.#place)
   }
 
-  /** Whether a member has still to say that it holds the entry. */
+  /** Whether a member has yet to confirm that it holds the entry. */
   get awaitsReplicas(): boolean {
     return this.#replicas.size > 0
   }
@@ -129,7 +129,7 @@ export class ProposalTrace {
     this.#stages.set(stage, this.#spans.begin(`raft.${stage}`, attributes, this.#whole))
   }
 
-  /** Returns whether it was under way. */
+  /** Returns whether it was in progress. */
   #endStage(stage: 'queue' | 'append' | 'write' | 'commit'): boolean {
     this.#stages.get(stage)?.end()
     return this.#stages.delete(stage)

@@ -1,5 +1,5 @@
 // The proposals that are being traced. On a follower their traces travel ahead of the forward, and the leader's part of the work joins them.
-// Without instruments that take spans there is none of this, and of a proposal that nobody records only its one span.
+// None of this exists unless an instrument accepts spans, and an unrecorded proposal gets only its single span.
 import type { Envelope, Message, ProposeRequest, ProposeResponse, TraceContext } from '../../core/messages.js'
 import type { Output } from '../../core/output.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
@@ -8,16 +8,19 @@ import { BoundedMap } from '../platform/bounded-map.js'
 import { ProposalTrace } from './proposal-trace.js'
 import type { Wire } from '../wire/wire.js'
 
-/** Proposals in the log whose stages are followed at once. Further ones have spans up to there, and the whole. */
+/**
+ * Maximum number of proposals in the log whose stages are tracked at once. Further ones only get their overall span and the stages up to
+ * the append.
+ */
 const MAX_FOLLOWED = 1_024
-/** Traces that travel with one forward. The leader does nothing for further ones. */
+/** Maximum number of traces sent with one forward. The leader does nothing for further ones. */
 const MAX_SENT = 64
-/** Longest name of a span that travels, in characters. A `traceparent` has 55. */
+/** Maximum length of a span carrier that is sent, in characters. A `traceparent` has 55. */
 const MAX_PARENT_LENGTH = 256
-/** Forwards whose traces may wait for them. */
+/** Maximum number of forwards whose traces may be waiting for them. */
 const MAX_ARRIVED = 256
 
-/** What is looked at of a call. */
+/** The fields of a call that are read here. */
 interface TracedCall {
   readonly trace: Pick<ProposalTrace, 'carrier'> | null
   readonly commandCount: number
@@ -30,16 +33,16 @@ export class ProposalTraces {
   readonly #spans: Spans
   /** In a log, and not over. */
   readonly #followed = new Set<ProposalTrace>()
-  /** Over, but for members that haven't answered. The oldest are given up. */
+  /** Finished, except for members that haven't answered. The oldest are dropped. */
   readonly #late = new Set<ProposalTrace>()
-  /** The members that those wait for, and how far each was at the last look. */
+  /** The members that those wait for, and how far each was at the last check. */
   readonly #awaited = new Map<NodeId, LogIndex>()
   #lateTerm: Term = 0
   /** What this leader does for other nodes' proposals, by the index at which it is done. */
   readonly #forOthers = new Map<ProposalTrace, LogIndex>()
-  /** Of forwards in the Output that is about to be carried out, by their numbers. */
+  /** Traces of forwards in the Output that is about to be carried out, by their numbers. */
   readonly #toSend = new Map<number, readonly Sent[]>()
-  /** Of forwards that have not come yet, or not been answered. */
+  /** Traces of forwards that haven't arrived or haven't been answered yet. */
   readonly #arrived = new BoundedMap<string, Sent[]>(MAX_ARRIVED)
 
   constructor(wire: Wire, spans: Spans) {
@@ -47,10 +50,10 @@ export class ProposalTraces {
     this.#spans = spans
   }
 
-  /** A client proposes. @param parent - a span of this node; undefined for what runs now */
+  /** A client proposes. @param parent - a span of this node; undefined for the currently active span */
   begin(commandCount: number, parent: Span | undefined): Span {
     const whole = this.#spans.begin('raft.propose', { 'raft.commands': commandCount }, parent)
-    // Most are not, where there are many.
+    // Under load, most aren't recorded.
     if (whole.carrier === undefined) return whole
     const trace = this.#follow(whole)
     trace.queued()
@@ -104,7 +107,7 @@ export class ProposalTraces {
     if (this.#hasNewsForLate()) this.#advanceLate()
   }
 
-  /** The node ends. */
+  /** The node is stopping. */
   close(): void {
     for (const trace of this.#forOthers.keys()) trace.end()
     for (const trace of [...this.#followed, ...this.#late]) trace.giveUpReplicas('this node stops')
@@ -114,7 +117,7 @@ export class ProposalTraces {
     const { currentTerm, progress } = this.#wire.state
     this.#lateTerm = currentTerm
     this.#late.add(trace)
-    // A peer that has moved since the last look is news for earlier ones.
+    // A peer that has advanced since the last check may complete earlier traces.
     for (const peer of trace.awaited)
       if (!this.#awaited.has(peer)) this.#awaited.set(peer, progress.get(peer)?.matchIndex ?? 0)
     const [oldest] = this.#late
@@ -123,7 +126,7 @@ export class ProposalTraces {
     this.#late.delete(oldest)
   }
 
-  /** While a member is down a thousand traces may wait for it. To look at each of them in every turn would double the work for a proposal. */
+  /** While a member is down a thousand traces may wait for it. Checking each of them on every turn would double the work for a proposal. */
   #hasNewsForLate(): boolean {
     if (this.#late.size === 0) return false
     const { role, currentTerm, progress } = this.#wire.state
@@ -158,7 +161,7 @@ export class ProposalTraces {
       this.#wire.send(to, { type: 'traceContext', term, boot, number, ...sent })
   }
 
-  /** The leader that is this node has answered a forward: from here on it works on its commands. */
+  /** This node, as the leader, has answered a forward: from here on it works on its commands. */
   #join(from: NodeId, answer: ProposeResponse): void {
     const key = keyOf(from, answer)
     const arrived = this.#arrived.get(key)

@@ -1,5 +1,5 @@
-// Proposals of this node's clients: queued in the order of the calls, handed to the core in batches, one per turn, and found
-// again when they are applied. Counts what waits, and refuses what is too much.
+// Proposals of this node's clients: queued in call order, handed to the core in batches, one per turn, and found again when they are
+// applied. Counts what is waiting, and refuses proposals over the limits.
 import { MAX_COMMANDS_PER_MESSAGE } from '../../codec/field.js'
 import type { Message, ProposeRefusal } from '../../core/messages.js'
 import type { Output, ProposeResult } from '../../core/output.js'
@@ -56,9 +56,9 @@ export class Proposals implements ProposalOwner, Room {
   readonly #handed = new Map<number, readonly ProposalCall[]>()
   #lastBatchId = 0
   #pendingCount = 0
-  /** The core takes nothing until its transfer of leadership has ended. */
+  /** The core accepts nothing until its leadership transfer has ended. */
   #isHeld = false
-  /** What is sent on to the leader now would be lost. */
+  /** Anything forwarded to the leader now would be lost. */
   #isLeaderLost = false
   /** Highest number of a forward that a leader accepted, or that lost its place because this node appended something itself. */
   #highestAccepted = 0
@@ -85,7 +85,7 @@ export class Proposals implements ProposalOwner, Room {
     return this.#waiting.size > 0 || !this.#heldBack.isEmpty
   }
 
-  /** Queues one call. @throws RaftError when it can't be taken; it has no effect then */
+  /** Queues one call. @throws RaftError when it can't be accepted, in which case it has no effect */
   propose(proposal: Proposal, options: ResolvedProposeOptions): ProposalCall {
     const { budget } = this.#context
     const sizeBytes = this.#admit(proposal)
@@ -147,18 +147,18 @@ export class Proposals implements ProposalOwner, Room {
 
   /** Whether the message was for this room. */
   intercepts(from: NodeId, message: Message): boolean {
-    // Also where nobody traces: no other room knows it.
+    // Even if tracing is off: no other room knows it.
     return this.traces?.intercepts(from, message) ?? message.type === 'traceContext'
   }
 
-  /** Takes what the core says. */
+  /** Handles the core's output. */
   onOutput(output: Output): void {
     this.traces?.advance()
     for (const result of output.results) this.onResult(result)
     this.traces?.onMessages(output)
   }
 
-  /** Takes what the core says became of a batch or of a forward. */
+  /** Handles the core's result for a batch or a forward. */
   onResult(result: ProposeResult): void {
     switch (result.type) {
       case 'appended':
@@ -185,7 +185,7 @@ export class Proposals implements ProposalOwner, Room {
     }
   }
 
-  /** What held the proposals up has ended: a transfer of leadership, whatever its result, or the founding of the cluster. */
+  /** What held the proposals up has ended: a leadership transfer, whatever its result, or the creation of the cluster. */
   release(): void {
     this.#isHeld = false
     this.wire.push(PROPOSALS_WAIT)
@@ -204,7 +204,7 @@ export class Proposals implements ProposalOwner, Room {
     return isCutOff(this.wire.state) || this.#context.peers.isTakenForStranger
   }
 
-  /** At the end of a turn: calls that waited for the leader's connection may go when the leader is heard again. */
+  /** At the end of a turn: calls that waited for the leader's connection may go when the leader is heard from again. */
   endTurn(): void {
     this.meter?.noteStages()
     this.traces?.advance()
@@ -222,7 +222,7 @@ export class Proposals implements ProposalOwner, Room {
     this.#forwards.onApplied(index, term, result)
   }
 
-  /** The state jumped to `index` by a snapshot: nobody here can tell what became of the calls up to there. */
+  /** The state jumped to `index` through a snapshot: this node can't tell what happened to the calls up to there. */
   onJumped(index: LogIndex): void {
     for (const call of this.#appended.takeUpTo(index)) {
       if (!call.isSettled) call.reject(jumpedError(call.firstIndex, index))
@@ -250,7 +250,7 @@ export class Proposals implements ProposalOwner, Room {
 
   /**
    * All calls that may go with the first one. Commands and steps of sessions go in separate batches, each in the order of its calls: a
-   * session has an order of its own, and changing between the two at every call would cost the core an event each time.
+   * session has an order of its own, and switching between the two at every call would cost the core an event each time.
    */
   #takeRun(): readonly ProposalCall[] {
     const calls: ProposalCall[] = []
@@ -289,7 +289,7 @@ export class Proposals implements ProposalOwner, Room {
     const waiting = this.#waiting
     const { maxMessageBytes } = this.wire.options.transport
     let [count, bytes] = [0, 0]
-    // Calls that are rejected meanwhile must not change the queue that is looked at.
+    // Calls that are rejected meanwhile must not change the queue being iterated.
     this.#waiting = new Queue()
     for (; waiting.first !== undefined; waiting.shift()) {
       const call = waiting.first
@@ -344,7 +344,7 @@ export class Proposals implements ProposalOwner, Room {
   }
 
   /**
-   * Puts the held-back calls first in the queue, and returns whether none is left behind. To keep the order of the calls this waits
+   * Puts the held-back calls first in the queue, and returns whether none remains held back. To keep the order of the calls this waits
    * until no forward is open. When that takes too long, they are rejected.
    */
   #hasBroughtBack(): boolean {

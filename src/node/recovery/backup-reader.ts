@@ -1,5 +1,5 @@
-// Reads a backup from a stream with chunks of any size. Checks each record before it hands it on. The digest of the whole comes
-// last, so the state can't be trusted before `chunks` has ended. Holds one record in memory (H61).
+// Reads a backup from a stream with chunks of any size. Checks each record before it passes it on. The digest of the whole comes last, so
+// the state can't be trusted before `chunks` has ended. Holds one record in memory (H61).
 import {
   BackupDecoder,
   type BackupHeader,
@@ -36,7 +36,7 @@ export class BackupReader {
     if (await this.#pieces.has(1)) throw this.#decoder.damage('more bytes follow its end')
   }
 
-  /** Lets the stream go. Never rejects. */
+  /** Releases the stream. Never rejects. */
   async close(): Promise<void> {
     await this.#pieces.close()
   }

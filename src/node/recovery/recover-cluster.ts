@@ -1,6 +1,6 @@
-// The last resort after a quorum is lost forever, offline. One survivor becomes the only voter of its cluster, under a new nonce,
-// so that it never listens to an old member again (H50, H120). The cluster goes on with what this node holds; entries that only
-// the lost nodes had are gone. A single durable write does all of it.
+// The offline last resort after a quorum is permanently lost. One survivor becomes the only voter of its cluster, under a new nonce, so
+// that it never listens to an old member again (H50, H120). The cluster continues with this node's data; entries that only the lost nodes
+// had are gone. A single durable write does all of it.
 import { encodeConfiguration } from '../../core/configuration-codec.js'
 import { withStateVersion } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, MemberSpec, Term } from '../../core/types.js'
@@ -28,23 +28,23 @@ import {
 
 /** Options of `recoverCluster`. */
 export interface RecoverClusterOptions extends RaftStorage {
-  /** The survivor, to which these stores belong, with the address that it will have. */
+  /** The survivor that owns these stores, with the address that it will use. */
   member: MemberSpec
   /** Returns what the result would be, and changes nothing. @defaultValue false */
   dryRun?: boolean | undefined
 }
 
-/** What a recovered cluster begins with. */
+/** The initial state of a recovered cluster. */
 export interface RecoveredCluster {
-  /** The same as before. */
+  /** The cluster id, which doesn't change. */
   readonly clusterId: string
   /** Every entry up to this index is kept, committed or not. Later ones, which only the lost nodes held, are gone. */
   readonly lastIndex: LogIndex
   /** Term of the last entry. */
   readonly lastTerm: Term
-  /** Index of the snapshot; 0 if there is none, or a damaged one that isn't needed because the log holds everything. */
+  /** Index of the snapshot; 0 if there is none, or a damaged one that isn't needed because the log is complete. */
   readonly snapshotIndex: LogIndex
-  /** The members before, as far as these stores know. */
+  /** The previous members, according to these stores. */
   readonly previous: Configuration
 }
 
@@ -52,14 +52,14 @@ const KEYS: readonly string[] = ['logStore', 'snapshotStore', 'member', 'dryRun'
 const NOBODY: Configuration = { members: [], votersOutgoing: [] }
 
 /**
- * Makes a stopped survivor the only voter of its cluster, after a majority is lost forever. Choose the survivor with the highest
- * `lastTerm`, and among those the highest `lastIndex`: `dryRun` returns both. Then start it without `bootstrap`. It refuses every
- * other old member: wipe those, and add them again.
+ * Makes a stopped survivor the only voter of its cluster, after a majority is permanently lost. Choose the survivor with the highest
+ * `lastTerm`, and among those the highest `lastIndex`: `dryRun` returns both. Then start it without `bootstrap`. It refuses every other old
+ * member: wipe those and add them again.
  *
- * The whole snapshot is read first, also with `dryRun`, and stores that no node could start on are refused. The stores are closed
+ * The whole snapshot is read first, even with `dryRun`, and stores that no node could start on are rejected. The stores are closed
  * afterwards.
- * @throws RaftError RAFT_INVALID_OPTION, RAFT_IDENTITY (the stores are unused, or another node's), RAFT_LOCKED (the node runs),
- *   RAFT_CORRUPTION (the node could not start: try another survivor), RAFT_STORAGE
+ * @throws RaftError RAFT_INVALID_OPTION, RAFT_IDENTITY (the stores are unused, or belong to another node), RAFT_LOCKED (the node is
+ *   running), RAFT_CORRUPTION (the node could not start: try another survivor), RAFT_STORAGE
  */
 export async function recoverCluster(options: RecoverClusterOptions): Promise<RecoveredCluster> {
   checkKeys(options, KEYS, 'option of recoverCluster')
@@ -84,7 +84,7 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
   }
 }
 
-/** Errors of a store advise to leave the node off, but here no majority goes on without it. */
+/** Store errors advise leaving the node off, but here there is no majority to continue without it. */
 function unfit(id: string, cause: RaftError): RaftError {
   return new RaftError(
     'RAFT_CORRUPTION',
@@ -115,7 +115,7 @@ async function survey(storage: RaftStorage, log: RestoredLog, id: string): Promi
   const newest = log.configurations.at(-1)
   const configuration = newest === undefined ? (snapshot?.configuration ?? null) : storedConfiguration(newest)
   checkBeginning(log, configuration)
-  // As at a start: a log that doesn't reach the end of its snapshot begins anew after the snapshot.
+  // As at startup: a log that doesn't reach the end of its snapshot restarts after the snapshot.
   const replacedBy = snapshot !== null && !holds(log, snapshot) ? snapshot : null
   const found = {
     clusterId: identity.clusterId,
@@ -151,7 +151,7 @@ async function intactSnapshot({ snapshotStore }: RaftStorage, log: RestoredLog):
   return await readThrough(snapshot).catch(nullWhereReplayed(log))
 }
 
-/** As at a start: a log that begins at 1 is replayed instead of a damaged snapshot. */
+/** As at startup: a log that begins at 1 is replayed instead of a damaged snapshot. */
 function nullWhereReplayed(log: RestoredLog): (error: unknown) => null {
   return (error) => {
     if (isReplacedByLog(error, log)) return null

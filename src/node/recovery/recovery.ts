@@ -1,6 +1,5 @@
-// The way from closed stores to what a core begins with: the stored log, the identity of the node, and the state machine, restored
-// from the snapshot. The raised boot counter is durable before any other node hears of this one. Closes the stores again if it
-// fails.
+// Turns closed stores into what a core starts with: the stored log, the identity of the node, and the state machine, restored from the
+// snapshot. The raised boot counter is durable before any other node hears of this one. Closes the stores again if it fails.
 import type { RestoredState } from '../../core/state.js'
 import type { Configuration, LogIndex } from '../../core/types.js'
 import type { LogStore, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
@@ -25,7 +24,7 @@ import {
 } from './stored-log.js'
 import { restore } from '../snapshots/restore-state.js'
 
-/** The most that one read takes while the log is checked. */
+/** The limits for one read while the log is checked. */
 const READ = { entries: 8_192, bytes: 4 * 1024 * 1024 }
 
 export interface Recovered {
@@ -38,8 +37,7 @@ export interface Recovered {
 }
 
 /**
- * Opens both stores and restores the state machine. `check` is called after each wait and throws if the start was
- * called off.
+ * Opens both stores and restores the state machine. `check` is called after each wait and throws if the start was cancelled.
  * @throws RaftError RAFT_IDENTITY, RAFT_VERSION, RAFT_CORRUPTION, RAFT_STATE_MACHINE, or what the stores throw
  */
 export async function recover(options: FixedOptions, internals: Internals, check: () => void): Promise<Recovered> {
@@ -78,9 +76,9 @@ export async function recover(options: FixedOptions, internals: Internals, check
 }
 
 /**
- * The note counts only if the log holds that very entry: it then holds all that was committed before it, too (§5.3). A log that is shorter,
- * or has another term there, may end with entries that were never committed, so no part of the note counts. Neither does one that the node
- * couldn't take back, as behind a wrapper that passes on only the calls that every store has.
+ * The note counts only if the log holds that exact entry: it then holds all that was committed before it, too (§5.3). A log that is
+ * shorter, or has another term there, may end with entries that were never committed, so no part of the note counts. Neither does one that
+ * the node couldn't withdraw, as with a store wrapper that passes on only the required methods.
  */
 function notedCommit(
   store: LogStore,
@@ -93,7 +91,7 @@ function notedCommit(
   return isNews && holds(log, { lastIncludedIndex: index, lastIncludedTerm: term }) ? { commitIndex: index } : {}
 }
 
-/** A store that opens looks only at the end of its log. @throws RaftError RAFT_CORRUPTION if an entry after the snapshot is damaged */
+/** On opening, a store checks only the end of its log. @throws RaftError RAFT_CORRUPTION if an entry after the snapshot is damaged */
 async function readAfter(
   snapshot: SnapshotMeta | null,
   { options, opened, check }: { options: FixedOptions; opened: RestoredLog; check: () => void },

@@ -29,21 +29,21 @@ export interface RestoreBackupOptions extends RaftStorage {
 
 const KEYS: readonly string[] = ['logStore', 'snapshotStore', 'member', 'backup', 'clusterId']
 
-/** What the new cluster begins with. */
+/** The initial state of the new cluster. */
 interface Beginning {
   readonly meta: SnapshotMeta
   readonly identity: StoreIdentity
 }
 
 /**
- * Restores a backup into empty stores, which become those of the only voter of a new cluster. Resolves with the position and
- * configuration that the cluster begins with; the stores are closed then. Stop the members of the old cluster first: the new one
- * refuses them. Then start a node on the stores, without `bootstrap`, and add the others.
+ * Restores a backup into empty stores, which then belong to the only voter of a new cluster. Resolves with the position and configuration
+ * that the cluster starts with, after closing the stores. Stop the members of the old cluster first: the new one refuses them. Then start a
+ * node on the stores, without `bootstrap`, and add the others.
  *
- * If this rejects, nothing was restored, and you can try again with the same stores. Only if a disk fails at the very end, the
- * backup may be restored all the same: the next attempt then says so.
- * @throws RaftError RAFT_INVALID_OPTION, RAFT_IDENTITY (the stores are not empty), RAFT_CORRUPTION (the backup is damaged or cut
- *   off; the message says where), RAFT_VERSION, RAFT_LOCKED, RAFT_STORAGE; what the stream and the stores throw
+ * If this rejects, nothing was restored, and you can try again with the same stores. The one exception is a disk failure at the very end:
+ * the backup may then be restored anyway, and the next attempt reports that.
+ * @throws RaftError RAFT_INVALID_OPTION, RAFT_IDENTITY (the stores are not empty), RAFT_CORRUPTION (the backup is damaged or truncated; the
+ *   message says where), RAFT_VERSION, RAFT_LOCKED, RAFT_STORAGE; errors thrown by the stream or the stores
  */
 export async function restoreBackup(options: RestoreBackupOptions): Promise<SnapshotMeta> {
   const target = resolveTarget(options)

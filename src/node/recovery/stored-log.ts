@@ -106,7 +106,7 @@ export function positionOf({ lastIncludedIndex: index, lastIncludedTerm: term }:
   return { index, term }
 }
 
-/** The timestamp of the last entry, from which log time goes on; 0 for an empty log. */
+/** The timestamp of the last entry, from which log time continues; 0 for an empty log. */
 export async function lastTimestamp(
   { logStore }: Pick<RaftStorage, 'logStore'>,
   { firstIndex, lastIndex }: RestoredLog,

@@ -22,7 +22,7 @@ interface ReplicatedStateParts {
 /** Largest encoded result that a session keeps. */
 const MAX_RESULT_BYTES: number = 16 * 1024 * 1024
 
-/** Of a state machine that says nothing of versions. */
+/** The version of a state machine that declares none. */
 const FIRST_VERSION = 1
 
 const NOTHING = new Uint8Array(0)
@@ -45,7 +45,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     return this.#parts.stateMachine.version ?? FIRST_VERSION
   }
 
-  /** The one that it asks for now. */
+  /** The version that it currently requests. */
   get wantedVersion(): number {
     const { wantedVersion } = this.#parts.stateMachine
     return Number.isInteger(wantedVersion)
@@ -54,14 +54,14 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
   }
 
   /**
-   * That configuration came into the log.
-   * @throws RaftError RAFT_VERSION when the state machine doesn't know the rules behind it
+   * That configuration was added to the log.
+   * @throws RaftError RAFT_VERSION when the state machine doesn't know the rules in force after it
    */
   checkVersion({ index, configuration }: { readonly index: LogIndex; readonly configuration: Configuration }): void {
     this.#requireVersion(configuration.stateVersion ?? FIRST_VERSION, index)
   }
 
-  /** Of the state as it is now; undefined when the state machine gives none. */
+  /** Digests the current state; undefined if the state machine has no digest. */
   get stateDigest(): (() => unknown) | undefined {
     const { stateMachine } = this.#parts
     return stateMachine.digest === undefined ? undefined : () => stateMachine.digest?.({ version: this.#version })
@@ -92,7 +92,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     this.#version = version
   }
 
-  /** @throws RaftError RAFT_VERSION when the state machine doesn't know the rules in force behind `index` */
+  /** @throws RaftError RAFT_VERSION when the state machine doesn't know the rules in force after `index` */
   #requireVersion(version: number, index: LogIndex): void {
     if (version > this.newestVersion) throw tooOldError({ version, newest: this.newestVersion, index })
   }
@@ -136,7 +136,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
   #keep(session: LiveSession, sequence: number, { index, term }: LogEntry, result: unknown): unknown {
     const { type, data } = encodeResult(this.#parts.resultCodec, result)
     const reply = this.#sessions.answered(session, { sequence, index, term, type, data })
-    // Whoever waits here still gets it, as without a session.
+    // A caller waiting on this node still gets it, as it would without a session.
     return type === 'unencodable' ? { ...reply, result } : reply
   }
 }
@@ -156,7 +156,7 @@ function encodeResult(codec: Codec<unknown>, result: unknown): Pick<SessionAnswe
     const encoded = codec.encode(result)
     if (encoded.length > MAX_RESULT_BYTES)
       return unencodable(`it has ${encoded.length} bytes, more than ${MAX_RESULT_BYTES}`)
-    // A copy: a codec may return a view of a buffer that it uses again (H96).
+    // A copy: a codec may return a view of a buffer that it reuses (H96).
     return { type: 'value', data: new Uint8Array(encoded) }
   } catch (error) {
     return unencodable(textOf(error).slice(0, 1_000))

@@ -15,7 +15,7 @@ const MAX_SESSION_ID_BYTES = 128
 /** Bytes that a session's command takes in the log, on top of the command and the id. */
 export const SESSION_COMMAND_OVERHEAD_BYTES: number = HEAD_BYTES + 3 * 8
 
-/** A step of a session, as it stands in the log. */
+/** A step of a session, as stored in the log. */
 export type SessionEntry =
   /**
    * Opens a session with `ttlMs`, or resumes the open one with this id. If `openedAt` isn't 0, only the session that was opened
@@ -25,7 +25,7 @@ export type SessionEntry =
   | {
       readonly type: 'command'
       readonly id: string
-      /** Index of the entry that opened the session; tells it from a later session with the same id. */
+      /** Index of the entry that opened the session; distinguishes it from a later session with the same id. */
       readonly openedAt: LogIndex
       readonly sequence: number
       /** The client no longer needs the results up to this sequence. */
@@ -40,7 +40,7 @@ const KINDS = ['open', 'command', 'close'] as const
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
-/** Entries that are made in a row are mostly of one session, and converting its id costs more than all their other fields. */
+/** Consecutive entries usually belong to the same session, and converting its id costs more than all their other fields. */
 let lastId: { readonly text: string; readonly bytes: Uint8Array } | null = null
 
 /** The bytes of an id, which must not be changed. @throws RaftError RAFT_INVALID_OPTION */

@@ -24,7 +24,7 @@ export class SessionRing {
     return this.#links.get(id)?.session
   }
 
-  /** Returns the session to change: itself, or a copy that takes its place if a snapshot has captured it. */
+  /** Returns the session to change: the session itself, or a copy that takes its place if a snapshot has captured it. */
   editable(session: LiveSession): LiveSession {
     return this.#links.get(session.id)?.isCaptured === true ? this.set(session) : session
   }
@@ -65,7 +65,7 @@ export class SessionRing {
     return first.session
   }
 
-  /** All sessions as they are now, in the order of the ring. Later changes don't reach them. */
+  /** All sessions as they are now, in the order of the ring. Later changes don't affect them. */
   capture(): readonly SessionRecord[] {
     const sessions: SessionRecord[] = []
     let link = this.#first

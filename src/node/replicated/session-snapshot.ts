@@ -46,7 +46,7 @@ function* encodeSessions(records: readonly SessionRecord[]): Generator<Uint8Arra
   return undefined
 }
 
-/** Whether `bytes` could be mistaken for the beginning of sessions, as far as they go. */
+/** Whether `bytes` could be mistaken for the beginning of sessions, judging by the bytes so far. */
 function beginsAsSessions(bytes: Uint8Array): boolean {
   return bytes.subarray(0, MAGIC.length).every((byte, at) => byte === MAGIC[at])
 }

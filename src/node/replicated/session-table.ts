@@ -7,11 +7,11 @@ import type { SessionEntry } from './session-entry.js'
 import { type LiveSession, recordBytes, type SessionAnswer, type SessionRecord } from './session-record.js'
 import { SessionRing } from './session-ring.js'
 
-/** Most answers kept for one session. After that, commands are refused until some are acknowledged. */
+/** Maximum number of answers kept for one session. After that, commands are refused until some are acknowledged. */
 export const MAX_ANSWERS = 1_024
-/** Most bytes of answers kept for one session; the last answer may exceed it. */
+/** Maximum size of answers kept for one session; the last answer may exceed it. */
 export const MAX_ANSWER_BYTES: number = 1024 * 1024
-/** Most bytes of all sessions, as `recordBytes` counts: enough for a quarter of a million without answers. */
+/** Maximum size of all sessions, as `recordBytes` counts: enough for a quarter of a million without answers. */
 export const MAX_TABLE_BYTES: number = 64 * 1024 * 1024
 /** Sessions that are checked for expiry with each entry, and when the table is full. */
 const SWEPT_PER_ENTRY = 2
@@ -34,7 +34,7 @@ export type SessionReply =
   | {
       readonly type: 'answered'
       readonly answer: SessionAnswer
-      /** One that can't be encoded, when the command has run just now. */
+      /** A result that can't be encoded, if the command has only just run. */
       readonly result?: unknown
     }
   | { readonly type: 'refused'; readonly reason: SessionRefusal }
@@ -150,7 +150,7 @@ export class SessionTable {
     if (record !== undefined && this.#isExpired(record, timestamp)) this.#delete(record.id)
   }
 
-  /** One that has expired and is still here gives its place in the ring to the new one of the same id. */
+  /** An expired session that is still here gives its place in the ring to the new one with the same id. */
   #add(record: SessionRecord): LiveSession {
     const before = this.#sessions.get(record.id)
     if (before !== undefined) this.#bytes -= recordBytes(before)

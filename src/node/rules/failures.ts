@@ -1,4 +1,4 @@
-// Makes the RaftError that ends a node from an error of a store, the core or the transport: one code for each kind, with its cause.
+// Builds the RaftError that stops a node from an error of a store, the core or the transport: one code for each kind, with its cause.
 import { InvariantViolation } from '../../core/assert.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
@@ -31,7 +31,7 @@ export function invariantError(error: unknown): RaftError {
   )
 }
 
-/** The state of this node is another one than that of a majority, after the same entries. */
+/** This node's state differs from the majority's after the same entries. */
 export function divergedError(id: NodeId, index: LogIndex): RaftError {
   return new RaftError(
     'RAFT_STATE_MACHINE',
@@ -50,13 +50,13 @@ export function transportError(error: unknown): RaftError {
 /** Deepest chain of causes that is looked at. */
 const MAX_CAUSES = 8
 
-/** The code that the system gave for the failure, such as ENOSPC; null where it gave none. */
+/** The system error code of the failure, such as ENOSPC; null if there is none. */
 export function systemCodeOf(failure: RaftError): string | null {
   let at = failure.cause
   for (let depth = 0; isError(at) && depth < MAX_CAUSES; depth++, at = at.cause) {
     const { code } = at as { readonly code?: unknown }
     if (typeof code === 'string' && /^E[A-Z0-9]+$/.test(code)) return code
-    // LevelDB passes on only the words of the system.
+    // LevelDB passes on only the system's error text.
     if (/no space left on device/i.test(at.message)) return 'ENOSPC'
   }
   return null

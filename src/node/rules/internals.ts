@@ -19,7 +19,7 @@ export interface WriterPosition {
   readonly hasEarlierWrites: boolean
 }
 
-/** What the driver uses of a core. */
+/** The part of a core that the driver uses. */
 export interface SteppedCore extends Pick<RaftCore, 'standsAlone' | 'step'> {
   readonly state: CoreView
 }
@@ -35,7 +35,7 @@ export interface CoreStart {
 export interface Internals {
   /** Replacements of single decisions of the core. */
   readonly rules?: Partial<Rules> | undefined
-  /** Configuration before the first entry of the log, as if the cluster were founded already. @defaultValue none */
+  /** Configuration before the first entry of the log, as if the cluster had already been created. @defaultValue none */
   readonly founding?: Configuration | undefined
   /** Makes store ids and nonces. @defaultValue 128 random bits */
   readonly makeId?: (() => string) | undefined

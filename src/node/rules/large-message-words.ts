@@ -1,4 +1,4 @@
-// What log, status and `diagnose` say where small messages pass and large ones don't (H132).
+// What the log, the status and `diagnose` say when small messages get through but large ones don't (H132).
 import type { NodeId } from '../../core/types.js'
 
 /** What to do about it. */

@@ -1,11 +1,11 @@
-// What a process says about itself in the metadata of its member, where every leader finds it, also while the process is away. A member
+// What a process declares about itself in its member's metadata, where every leader can find it, even while the process is away. A member
 // without marks runs an older release or was added by hand: it is given no vote, and never forgotten.
 import type { Member } from '../../core/types.js'
 
 export interface Marks {
   /** `diskless` never votes either, and never comes back. */
   readonly votes: 'may' | 'never' | 'diskless'
-  /** What fails together with it. */
+  /** Its failure domain. */
   readonly zone?: string | undefined
   readonly leads?: 'rather' | 'seldom' | undefined
   /** The option `voters`, if it was given. */
@@ -16,7 +16,7 @@ export interface Marks {
 
 const NAMES = ['votes', 'zone', 'leads', 'voters', 'states'] as const
 
-/** Null if it has none. Values of a later release count as those that ask for least. */
+/** Null if it has none. Unknown values from a later release are treated as the least demanding ones. */
 export function marksOf(member: Pick<Member, 'metadata'> | null | undefined): Marks | null {
   const [votes, zone, leads, voters, states] = NAMES.map((name) => member?.metadata?.[`helios.${name}`] || undefined)
   if (votes === undefined) return null
@@ -29,7 +29,7 @@ export function marksOf(member: Pick<Member, 'metadata'> | null | undefined): Ma
   }
 }
 
-/** `metadata` with these marks in place of its own. An empty text takes a mark away: one that is left out would stay. */
+/** `metadata` with these marks in place of its own. An empty string removes a mark; an omitted one would be kept. */
 export function withMarks(marks: Marks, metadata: Member['metadata'] = {}): Readonly<Record<string, string>> {
   const own = NAMES.map((name) => [`helios.${name}`, String(marks[name] ?? '')] as const)
   return { ...metadata, ...Object.fromEntries(own.filter(([name, text]) => text !== '' || name in metadata)) }

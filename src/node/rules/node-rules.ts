@@ -1,5 +1,5 @@
-// The decisions that the node makes around the core, one pure function each, in one table as in `core/rules.ts`: what a call is
-// told, when a query or an entry may run, what may still be sent. Only tests replace one, to prove that they notice the bug.
+// The decisions that the node makes around the core, one pure function each, in one table as in `core/rules.ts`: how a call ends, when a
+// query or an entry may run, what may still be sent. Only tests replace one, to prove that they notice the bug.
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.js'
@@ -7,7 +7,7 @@ import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.j
 /** Why a call ends without a result of its own. `innerCall`: the `apply` that made it hangs, and may be waiting for it. */
 export type EndReason = 'timeout' | 'aborted' | 'stopped' | 'innerCall'
 
-/** How far a proposal has come. */
+/** How far a proposal has got. */
 export type ProposalStage =
   /** Queued here: no leader has seen it. */
   | 'waiting'
@@ -39,7 +39,7 @@ export interface NodeRules {
   ends(reason: EndReason): boolean
   /** Whether to keep the results of applied entries: one of them may belong to a forward without an answer (H116). */
   keepsResults(openForwards: number): boolean
-  /** The index that a read waits for: the higher one of its `minIndex` and the index that the leader gave (H67). */
+  /** The index that a read waits for: the higher of its `minIndex` and the index that the leader gave (H67). */
   readIndexOf(wanted: LogIndex, given: LogIndex): LogIndex
   /** The last index that may be applied: committed, and durable here. */
   applicable(commitIndex: LogIndex, persistedIndex: LogIndex): LogIndex
@@ -47,15 +47,15 @@ export interface NodeRules {
   mayApply(work: ApplierWork): boolean
   /** Whether a query may run now: between two applies, without holding up the next one forever (H130). */
   mayQuery(work: ApplierWork, isCaughtUp: boolean): boolean
-  /** Whether a snapshot is given up, because the state machine gave no chunk of it for that long. */
+  /** Whether a snapshot is abandoned, because the state machine gave no chunk of it for that long. */
   isSnapshotHung(waitedMs: number, patienceMs: number): boolean
   /** The last entry that the log may forget after a snapshot: it keeps no more than either limit allows (H86). */
   compactableIndex(allowed: { readonly byEntries: LogIndex; readonly byBytes: LogIndex }): LogIndex
-  /** Whether to send a range of entries. `isCurrent`: it was asked for in the current term and replication session (H98, H128). */
+  /** Whether to send a range of entries. `isCurrent`: it was requested in the current term and replication session (H98, H128). */
   maySendRange(isCurrent: boolean): boolean
   /** Whether a message with `entryCount` entries is full. An empty message always takes an entry (H124). */
   endsMessage(entryCount: number, isOverLimits: boolean): boolean
-  /** Whether a peer is asked where it stands before entries are sent on a guess, or again. `isCostly`: they are large (H93). */
+  /** Whether a peer is asked for its position before entries are sent speculatively or resent. `isCostly`: they are large (H93). */
   asksFirst(isCostly: boolean): boolean
   /** Whether a peer has the store that the member with its id was added with (H19, H112). */
   isMembersStore(expected: string, said: string): boolean
@@ -65,19 +65,19 @@ export interface NodeRules {
   looksForOriginal(): boolean
   /** Whether a second process on the store of a member is refused while the first is connected and answers (H19). */
   keepsToEarlierRun(): boolean
-  /** Whether a session has expired that had no entry for `idleMs` of log time (H72). */
+  /** Whether a session that has had no entry for `idleMs` of log time has expired (H72). */
   isSessionExpired(idleMs: number, ttlMs: number): boolean
   /** Whether the result of a session's command is kept until the client acknowledges it (§8). */
   isSessionAnswerKept(): boolean
   /** Whether a snapshot holds the sessions too (H51). */
   keepsSessionsInSnapshots(): boolean
-  /** Version of the state machine behind a configuration entry: it changes there on every node, and never by what isn't committed. */
+  /** Version of the state machine after a configuration entry: it changes there on every node, and never because of an uncommitted entry. */
   versionBehind(entry: Pick<LogEntry, 'data'>): number
-  /** Version of the state machine behind a snapshot, which stands for the entry that raised it. */
+  /** Version of the state machine after a snapshot, which replaces the entry that raised it. */
   versionOfSnapshot(configuration: Configuration): number
   /** The sequence that a session's command has in its `attempt`-th attempt: always the same (H114). */
   sequenceOfAttempt(sequence: number, attempt: number): number
-  /** Whether the stores stay open until the write under way is over (H109). */
+  /** Whether the stores stay open until the write in progress is over (H109). */
   awaitsWrites(): boolean
 }
 

@@ -1,6 +1,6 @@
-// Sends the steps of one session in their order. One proposal is under way at a time, with as many steps as fit. Steps that fail
-// are sent again before all later ones, so that a later sequence never overtakes one that is still being tried. A step may reach
-// the log twice: the session table recognises the copy.
+// Sends the steps of one session in order. One proposal is in flight at a time, with as many steps as fit. Steps that fail are sent again
+// before all later ones, so that a later sequence never overtakes one that is still being tried. A step may reach the log twice: the
+// session table recognises the copy.
 import { RaftError, isRaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
@@ -12,9 +12,9 @@ import type { Wire } from '../wire/wire.js'
 import { microtask } from '../../timers.js'
 import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './session-step.js'
 
-/** Most calls that may wait in one session. */
+/** Maximum number of calls that may wait in one session. */
 const MAX_QUEUED_STEPS = 65_536
-/** Most commands, and bytes, in one proposal. A call is never split, however large. */
+/** Maximum number of commands and bytes in one proposal. A call is never split, however large. */
 const BATCH_COMMANDS = 256
 const BATCH_BYTES: number = 256 * 1024
 /** A forwarded proposal without an answer is sent again after this many election timeouts: the transport may have lost it. */
@@ -31,7 +31,7 @@ export class SessionQueue implements SessionStepOwner {
   readonly #wire: Wire
   readonly #proposals: Proposals
   #waiting: SessionStep[] = []
-  /** The steps in the proposal that is under way. */
+  /** The steps in the proposal that is in progress. */
   #sent: readonly SessionStep[] = []
   #attempt: ProposalCall | null = null
   #isGivenUp = false
@@ -64,18 +64,18 @@ export class SessionQueue implements SessionStepOwner {
     this.#proposals.unreserve(sizeBytes)
   }
 
-  /** Call `checkRoom` before, in the same turn. */
+  /** Call `checkRoom` first, in the same turn. */
   add(plan: SessionStepPlan, options: ResolvedProposeOptions): Promise<unknown> {
     const step = new SessionStep(this, options, plan)
     this.#reserve(step)
     this.#waiting.push(step)
-    // What is called in the same turn goes with it.
+    // Calls made in the same turn are sent with it.
     microtask(() => this.#pump())
     return step.promise
   }
 
   /**
-   * The session closes, and its process may end in a moment: a forward that was lost must not hold up the last steps. The wait doubles
+   * The session is closing, and its process may end in a moment: a forward that was lost must not hold up the last steps. The wait doubles
    * with each attempt, so that an answer still gets through a slow link.
    */
   hurry(): void {
@@ -87,8 +87,8 @@ export class SessionQueue implements SessionStepOwner {
     if (step.isReserved) this.#unreserve(step)
     else if (this.#sent.length === 0) return
     else if (this.#sent.every((each) => each.isSettled) || this.#attempt?.stage === 'waiting') {
-      // Either nobody waits for the proposal under way any more, and the next steps shouldn't either. Or no leader has seen it,
-      // and this call was told so: the others are sent again without its commands.
+      // Either nobody waits for the proposal in progress any more, and the next steps shouldn't either. Or no leader has seen it, and this
+      // call was told so: the others are sent again without its commands.
       this.#giveUp()
     }
   }
@@ -100,7 +100,7 @@ export class SessionQueue implements SessionStepOwner {
     if (first === undefined) return
     this.#sent = steps
     const { ifTerm } = first.plan
-    // What they share is shown once: below the first one that is recorded.
+    // The spans that they share appear once, under the first step that is recorded.
     const span = steps.find((step) => step.span?.carrier !== undefined)?.span ?? first.span ?? undefined
     const options = { timeoutMs: Number.POSITIVE_INFINITY, signal: undefined, ifTerm, span }
     try {
@@ -134,7 +134,7 @@ export class SessionQueue implements SessionStepOwner {
     })
   }
 
-  /** Ends the proposal that is under way. Not by an AbortController: making one costs as much as the rest of a proposal. */
+  /** Ends the proposal that is in progress. Not with an AbortController: creating one costs as much as the rest of a proposal. */
   #giveUp(): void {
     this.#isGivenUp = true
     if (this.#attempt?.isSettled === false) this.#attempt.end('aborted', undefined)

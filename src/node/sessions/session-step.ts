@@ -9,30 +9,30 @@ import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pend
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { SessionRefusal, SessionReply } from '../replicated/session-table.js'
 
-/** What a step needs of its queue. */
+/** What a step needs from its queue. */
 export interface SessionStepOwner {
   readonly calls: PendingCalls
   /** This node knows no leader. */
   readonly isLeaderless: boolean
-  /** Null where nobody traces. */
+  /** Null if tracing is off. */
   readonly spans: Spans | null
   released(step: SessionStep): void
 }
 
-/** What a call puts into the log, and what it makes of the replies. */
+/** What a call puts into the log, and how it interprets the replies. */
 export interface SessionStepPlan {
   /** Names the call in errors. */
   readonly what: string
   /** Sequence of the first command; null for open and close. */
   readonly sequence: number | null
-  /** The caller may have sent it before, also through another node. */
+  /** The caller may have sent it before, possibly through another node. */
   readonly mayHaveRun: boolean
   readonly count: number
   readonly sizeBytes: number
   readonly ifTerm?: Term | undefined
   /** Its answer isn't kept for a retry, so errors don't advise one. @defaultValue false */
   readonly isForgotten?: boolean
-  /** Encoded anew for each attempt, with what is acknowledged by then. */
+  /** Encoded again for each attempt, with what is acknowledged by then. */
   entries(attempt: number): readonly Uint8Array[]
   /** Whether more is acknowledged now than the last entries said. */
   hasNews(): boolean
@@ -79,7 +79,7 @@ export class SessionStep extends PendingCall<unknown> {
     this.#attempt = attempt
   }
 
-  /** The proposal was taken back before any leader saw it; another one follows. */
+  /** The proposal was withdrawn before any leader saw it; another one follows. */
   withdrawn(): void {
     this.#attempt = null
   }
@@ -97,8 +97,7 @@ export class SessionStep extends PendingCall<unknown> {
   }
 
   /**
-   * Takes the replies to its entries. Returns whether to send them once more: they then acknowledge the kept answers that left no
-   * room.
+   * Handles the replies to its entries. Returns whether to send them once more: they then acknowledge the kept answers that left no room.
    */
   onReplies(proposed: readonly Proposed<unknown>[]): boolean {
     const replies = proposed.map(({ result }) => result as SessionReply)
@@ -122,7 +121,7 @@ export class SessionStep extends PendingCall<unknown> {
   override endError(reason: EndReason, cause: unknown): RaftError {
     const isInDoubt = this.#mayHaveRun || (this.#attempt !== null && this.#attempt.stage !== 'waiting')
     const failure = this.#lastFailure ?? this.#attempt?.endError(reason, cause) ?? null
-    // That the last attempt was refused says nothing about the earlier ones.
+    // A refusal of the last attempt says nothing about the earlier ones.
     const isRepeated = isInDoubt && failure?.outcome === 'rejected'
     const waited = failure === null ? 'it waited behind earlier calls' : 'it was being sent again'
     const why =
@@ -175,7 +174,7 @@ export class SessionStep extends PendingCall<unknown> {
       outcome,
       cause,
       retryable,
-      // A command that surely didn't run needs no sequence: it can be proposed as a new one.
+      // A command that definitely didn't run needs no sequence: it can be proposed as a new one.
       ...(sequence === null || !isInDoubt ? {} : { sequence }),
     })
   }

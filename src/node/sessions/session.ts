@@ -1,5 +1,5 @@
-// The client's side of a session. Gives each command its sequence, and knows which results need not be kept any more. The queue
-// brings the commands into the log. Whether one runs is decided by the session table when it is applied (§8).
+// The client's side of a session. Gives each command its sequence, and knows which results no longer need to be kept. The queue gets the
+// commands into the log. Whether one runs is decided by the session table when it is applied (§8).
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { Codec } from '../../interfaces/codec.js'
@@ -20,28 +20,28 @@ import type { SessionQueue } from './session-queue.js'
 import type { SessionAnswer } from '../replicated/session-record.js'
 import { MAX_ANSWERS, type SessionReply } from '../replicated/session-table.js'
 
-/** Settled sequences that are remembered at most, while a lower one is still in doubt. */
+/** Maximum number of settled sequences remembered while a lower one is still in doubt. */
 const MAX_SETTLED_SEQUENCES = 65_536
 
 /**
- * Exactly-once writes. Each command has a sequence. Proposed again with the same one, from any node and after any restart, the
- * command isn't applied again but answered with its first result. `propose` retries by itself until its deadline. If it then
- * rejects with `outcome: 'unknown'`, call it again with the `sequence` of the error. If you never do, open the session with
+ * Exactly-once writes. Each command has a sequence number. If you propose it again with the same number, from any node and after any
+ * restart, it isn't applied again and you get its original result. `propose` retries automatically until its deadline. If it then rejects
+ * with `outcome: 'unknown'`, call it again with the `sequence` of the error. If you never retry, open the session with
  * `forgetAbandonedCalls`.
  *
- * A session is one queue: commands take effect in the order of their sequences. RAFT_SESSION_EXPIRED means that the session has
- * ended or the sequence was acknowledged; the command did not run a second time.
+ * A session is a single queue: commands take effect in sequence order. RAFT_SESSION_EXPIRED means that the session has ended or the
+ * sequence was acknowledged; the command did not run a second time.
  */
 export interface Session<Command, Result> {
-  /** Names the session in the whole cluster. */
+  /** Identifies the session across the cluster. */
   readonly id: string
   /**
-   * Index of the entry that opened the session. It tells this session from a later one with the same id. To retry commands after
-   * a restart of the client, store it with the id, and pass both to `openSession`.
+   * Index of the entry that opened the session. It distinguishes this session from a later one with the same id. To retry commands after a
+   * client restart, store it with the id, and pass both to `openSession`.
    */
   readonly openedAt: LogIndex
   /**
-   * Resolves once the command is applied, with its first result, `index` and `term`.
+   * Resolves once the command is applied, with its original result, `index` and `term`.
    * @throws RaftError RAFT_SESSION_EXPIRED, RAFT_OVERLOADED, RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_ABORTED, RAFT_TOO_LARGE,
    *   RAFT_LEADERSHIP_LOST (the term isn't `ifTerm`), RAFT_STOPPED, RAFT_NOT_MEMBER, RAFT_INVALID_OPTION; if the outcome is
    *   unknown, the error has the `sequence` for a retry
@@ -52,13 +52,12 @@ export interface Session<Command, Result> {
   /** The highest sequence used so far; 0 for none. */
   readonly lastSequence: number
   /**
-   * Says that the results up to this sequence are no longer needed; the cluster learns it with the next command. This object does
-   * it by itself for its own answered calls, up to the first sequence that has no answer or that another object used. Call it
-   * after resuming a session, or if a session moves from node to node. The cluster keeps at most 1,024 results of a session, or
-   * 1 MiB of them.
+   * Declares that the results up to this sequence are no longer needed; the cluster is notified with the next command. This object does so
+   * automatically for its own answered calls, up to the first sequence that has no answer or that another object used. Call it after
+   * resuming a session, or if a session moves from node to node. The cluster keeps at most 1,024 results or 1 MiB per session.
    */
   acknowledge(upTo: number): void
-  /** Ends the session, after every call made before. @throws RaftError as `propose` */
+  /** Closes the session once all earlier calls have finished. @throws RaftError as `propose` */
   close(options?: CallOptions): Promise<void>
 }
 

@@ -11,7 +11,7 @@ import type { Wire } from '../wire/wire.js'
 export class Sessions {
   readonly #wire: Wire
   readonly #neighbours: QueueNeighbours
-  /** Names this run of this node, and no other run anywhere. */
+  /** Uniquely identifies this run of this node. */
   readonly #runId: string
   #opened = 0
 
@@ -29,7 +29,7 @@ export class Sessions {
     this.#opened += 1
     const id = wanted ?? `${this.#runId}.${this.#opened}`
     const queue = new SessionQueue(this.#wire, this.#neighbours)
-    // Encoded now, so that the call itself refuses a wrong id.
+    // Encoded now, so that the call itself rejects an invalid id.
     const entry = encodeSessionEntry({ type: 'open', id, openedAt, ttlMs })
     queue.checkRoom(entry.length)
     const opened = await queue.add(

@@ -1,5 +1,5 @@
-// The backups that a node is giving at this moment, each at its caller's pace. Limits their number, and keeps the stores open for
-// those that still read when the node stops.
+// The backups that a node is currently streaming, each at its caller's pace. Limits their number, and keeps the stores open for those that
+// still read when the node stops.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
@@ -14,7 +14,7 @@ import type { Calls } from '../calls/calls.js'
 import type { Peers } from '../peers/peers.js'
 import type { SnapshotsWire } from '../wire/wire.js'
 
-/** Backups that may be under way at once: each holds a snapshot of the store. */
+/** Maximum number of concurrent backups: each holds a snapshot of the store. */
 export const MAX_BACKUPS = 16
 
 interface BackupsContext {
@@ -66,9 +66,9 @@ type Stage = 'read' | 'snapshot' | 'chunks'
 const DONE: IteratorResult<Uint8Array, undefined> = { done: true, value: undefined }
 
 /**
- * One backup on its way out of a node: a linearizable read, a snapshot of this node that holds the index of that read, then the
- * bytes of that snapshot from the store. The caller sets the pace. The deadline, the signal and the end of the node end the backup
- * even while it waits, and let the snapshot go (H51, H61).
+ * One backup on its way out of a node: a linearizable read, a snapshot of this node that holds the index of that read, then the bytes of
+ * that snapshot from the store. The caller sets the pace. The deadline, the signal and the end of the node end the backup even while it
+ * waits, and release the snapshot (H51, H61).
  */
 class Backup implements AsyncIterator<Uint8Array, undefined> {
   /** Resolves when the backup no longer reads the store. Never rejects. */
@@ -151,7 +151,7 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
     this.#call.reject(failure)
   }
 
-  /** Runs once: settles the call that waits, and lets go of everything that is held. */
+  /** Runs once: settles the call that waits, and releases everything that is held. */
   #end(failure: { readonly error: unknown } | null): void {
     this.#isEnded = true
     this.#abort.abort()

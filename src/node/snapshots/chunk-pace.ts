@@ -1,10 +1,10 @@
-// How large the next chunk of a snapshot is: what the line carries in a moment. On a slow line a large chunk would fill the queue that
-// heartbeats must pass too (H94), and all of it would be sent again if the connection broke.
+// How large the next chunk of a snapshot is: as much as the link can carry in a short time. On a slow link a large chunk would fill the
+// queue that heartbeats also go through (H94), and all of it would be sent again if the connection broke.
 
 /** The first chunk, and the smallest, bytes. */
 export const LEAST_CHUNK_BYTES: number = 4 * 1024
 
-/** How long the bytes of one chunk should keep the line busy, ms. */
+/** How long the bytes of one chunk should keep the link busy, ms. */
 const CHUNK_MS = 100
 
 /** A chunk is at most this many times as large as the last one that was answered. */
@@ -15,18 +15,18 @@ interface Chunk {
   readonly end: number
   readonly sizeBytes: number
   readonly sentAtMs: number
-  /** Its place among the chunks that were under way when it left, from 1. */
+  /** Its place among the chunks that were in flight when it was sent, from 1. */
   readonly place: number
 }
 
 export class ChunkPace {
   /** Bounded by the window of the sender. */
   #underWay: Chunk[] = []
-  /** The quickest answer: distance and the peer's disk cost that much for a chunk of any size, so a smaller one would gain nothing. */
+  /** The quickest answer: distance and the peer's disk add that much delay for a chunk of any size, so a smaller one would gain nothing. */
   #shortestMs = Number.POSITIVE_INFINITY
   #nextBytes = LEAST_CHUNK_BYTES
 
-  /** The limit of the sender comes on top. */
+  /** The sender's own limit also applies. */
   get nextBytes(): number {
     return this.#nextBytes
   }
@@ -51,7 +51,7 @@ export class ChunkPace {
     this.#nextBytes = Math.max(LEAST_CHUNK_BYTES, Math.floor((last.sizeBytes * CHUNK_MS) / onLineMs))
   }
 
-  /** What was under way is lost. The line may not be what it was, so the chunks begin small again. */
+  /** The chunks in flight are lost. The link may have changed, so the chunks begin small again. */
   forget(): void {
     this.#underWay = []
     this.#nextBytes = LEAST_CHUNK_BYTES

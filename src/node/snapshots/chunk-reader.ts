@@ -1,5 +1,5 @@
-// Reads a stored snapshot in chunks of a chosen size, from any offset, whatever pieces the store yields. Holds one piece in memory
-// (H61). Keeps its read of the store open until `close`, so that a newer snapshot does not take the file away.
+// Reads a stored snapshot in chunks of a chosen size, from any offset, whatever pieces the store yields. Holds one piece in memory (H61).
+// Keeps its read of the store open until `close`, so that a newer snapshot does not delete the file.
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import { joined } from '../platform/peekable-stream.js'
 
@@ -47,7 +47,7 @@ export class ChunkReader {
     return pieces.length === 1 ? (pieces[0] ?? NOTHING) : joined(pieces, length)
   }
 
-  /** Lets the snapshot go. Never rejects. */
+  /** Releases the snapshot. Never rejects. */
   async close(): Promise<void> {
     const held = this.#iterator
     this.#iterator = null

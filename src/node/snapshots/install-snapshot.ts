@@ -1,6 +1,6 @@
-// A received snapshot takes the place of log and state. First whatever reads or changes the state stops, and what is under way to
-// the log becomes durable. Then the store commits the snapshot, the log is reset and the state machine restored; the core is told,
-// and answers by an Output whose `installed` ends the pause. A crash between any two of these steps is found at the next start
+// Replaces the log and the state with a received snapshot. First, everything that reads or changes the state stops, and pending log writes
+// become durable. Then the store commits the snapshot, the log is reset and the state machine restored; the core is notified, and answers
+// with an Output whose `installed` ends the pause. A crash between any two of these steps is detected at the next start
 // (recovery/recovery.ts). A snapshot whose content fails its digest replaces nothing.
 import type { SnapshotSource } from '../../core/state.js'
 import type { NodeId, SnapshotMeta } from '../../core/types.js'
@@ -28,8 +28,8 @@ export class InstallSnapshot {
   }
 
   /**
-   * Pauses log and snapshots. They go on after `finish`, or at once when nothing was installed. `stopped`: the node ended meanwhile.
-   * Never rejects.
+   * Pauses log and snapshots. They resume after `finish`, or at once when nothing was installed. `stopped`: the node ended meanwhile. Never
+   * rejects.
    */
   async begin(sink: SnapshotSink, { from }: SnapshotSource): Promise<'installed' | 'failed' | 'stopped'> {
     const span = this.#wire.options.spans?.begin('raft.snapshot.install', { 'raft.peer': from }, NO_PARENT)
@@ -71,14 +71,14 @@ export class InstallSnapshot {
       await restore(wire.options, snapshot, 'this node stops')
     } catch (error) {
       onError(error)
-      // The log is reset and the state is not there.
+      // The log has been reset, but the state wasn't restored.
       if (!wire.isClosed) wire.fail(storeError(error))
       return 'stopped'
     }
     return wire.isClosed ? 'stopped' : 'installed'
   }
 
-  /** The core has taken over the snapshot: log and state begin after it, and go on. */
+  /** The core has adopted the snapshot: log and state begin after it, and resume. */
   finish(meta: SnapshotMeta): void {
     this.#log.beginBehind(meta)
     this.#snapshotter.installed(meta)

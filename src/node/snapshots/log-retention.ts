@@ -1,5 +1,5 @@
-// How much of the log is kept after a snapshot: the trailing entries of the policy, and more for a peer that catches up, each within
-// a limit of bytes (H86). Counts the bytes as they are applied; the core judges entries and peers.
+// How much of the log is kept after a snapshot: the trailing entries of the policy, and more for a peer that catches up, each within a
+// limit of bytes (H86). Counts the bytes as they are applied; the core decides about entries and peers.
 import type { SnapshotTakenEvent } from '../../core/event.js'
 import type { LogIndex } from '../../core/types.js'
 import { type ResolvedSnapshotPolicy, trailingBytesOf } from '../options/snapshot-policy.js'
@@ -11,7 +11,7 @@ import type { NodeRules } from '../rules/node-rules.js'
  * unless the peer is too slow ever to catch up (H58).
  */
 export const MAX_BYTES_KEPT_FOR_PEERS: number = 128 * 1024 * 1024
-/** How many marks fall within a limit. The log keeps up to one such part of it less. */
+/** How many marks fall within a limit. The log may keep up to one such interval less than the limit. */
 const MARKS = 64
 
 /** How far the node has applied. */
@@ -29,7 +29,7 @@ interface RetentionWire {
 
 /** What the node began with. */
 interface Beginning {
-  /** Of its snapshot; 0 for none. */
+  /** The index of its snapshot; 0 for none. */
   readonly snapshotIndex: LogIndex
   /** Size of its whole log; 0 if the store doesn't know. */
   readonly logBytes: number

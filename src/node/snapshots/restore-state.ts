@@ -1,5 +1,5 @@
-// Puts a snapshot into the state machine, before anything else is applied to it. Tells a snapshot that can't be read from a state
-// machine that can't take it.
+// Restores a snapshot into the state machine, before anything else is applied to it. Distinguishes a snapshot that can't be read from a
+// state machine that can't restore it.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -8,11 +8,11 @@ import { storeError } from '../rules/failures.js'
 import type { FixedOptions } from '../options/options.js'
 import { ignore } from '../platform/promises.js'
 
-/** A restore that takes longer is worth a line, ms. */
+/** A restore that takes longer is worth a log line, ms. */
 const SLOW_RESTORE_MS = 20_000
 
 /**
- * Replaces the state of the state machine by the snapshot. `consequence` says what becomes of the node when that fails.
+ * Replaces the state of the state machine by the snapshot. `consequence` says what happens to the node when that fails.
  * @throws RaftError RAFT_CORRUPTION, RAFT_STATE_MACHINE, or what the store throws
  */
 export async function restore(
@@ -37,7 +37,7 @@ export async function restore(
   const hadFailed = watched.failure !== null
   await watched.readOn()
   if (watched.failure === null) return snapshot
-  // The state machine may have taken half of the state for all of it, or damaged bytes for sound ones: nothing can be applied to that.
+  // The state machine may have mistaken half of the state for all of it, or damaged bytes for intact ones: nothing can be applied to that.
   const what = hadFailed
     ? 'it went on although its chunks had failed'
     : 'it did not read to the end, and the snapshot is damaged'
@@ -81,7 +81,7 @@ class WatchedChunks {
     while ((await this.#next()) !== null);
   }
 
-  /** Lets the store's read go. Never rejects. */
+  /** Releases the read from the store. Never rejects. */
   async close(): Promise<void> {
     if (this.#isAtEnd) return
     this.#isAtEnd = true

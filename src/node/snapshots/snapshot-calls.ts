@@ -1,4 +1,4 @@
-// Calls of `takeSnapshot` that wait, each for a snapshot that holds what was applied when the call was made.
+// Pending calls to `takeSnapshot`, each waiting for a snapshot that covers what was applied when the call was made.
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
@@ -6,10 +6,10 @@ import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
 
-/** Calls of `takeSnapshot` that may wait at once. */
+/** Maximum number of pending calls to `takeSnapshot`. */
 export const MAX_SNAPSHOT_CALLS = 1_024
 
-/** One call of `takeSnapshot`. */
+/** One call to `takeSnapshot`. */
 class SnapshotCall extends PendingCall<SnapshotMeta> {
   readonly wantedIndex: LogIndex
   readonly #remove: (call: SnapshotCall) => void

@@ -1,18 +1,18 @@
-// How fast a snapshot is written while the node has other work. Its log shares the disk and the processor with the snapshot, and
-// each commit would wait for whatever the snapshot has under way. So it works for a moment and then rests for a longer one, and
-// takes longer. It never rests so much that the log outgrows it.
+// How fast a snapshot is written while the node has other work. Its log shares the disk and the processor with the snapshot, and each
+// commit would wait for whatever the snapshot is doing. So the snapshot works briefly, then rests for longer, which makes it slower. It
+// never rests so much that the log outgrows it.
 import type { LogIndex } from '../../core/types.js'
 import { ENTRY_COST_BYTES } from '../options/snapshot-policy.js'
 
-/** It works at least so long before it rests, ms: timers are no finer. */
+/** It works at least this long before it rests, ms: timers are no finer. */
 const WORK_MS = 1
-/** A rest is so many times as long as the work before it. */
+/** A rest is this many times as long as the work before it. */
 const REST_TIMES = 2
 /** Longest rest, ms: a disk that hung for a while is no reason to wait as long. */
 const MAX_REST_MS = 20
 /** The node has other work when it applied an entry within this time, ms. */
 const BUSY_MS = 100
-/** The snapshot grows at least so many times as fast as the log. */
+/** The snapshot grows at least this many times as fast as the log. */
 const LEAD = 2
 
 /** What the node has applied. */
@@ -36,7 +36,7 @@ export class SnapshotPace {
     this.#workBeganAt = now
   }
 
-  /** To be asked after each chunk, with the size of what is written: how long to rest now, ms; 0 for not at all. */
+  /** Called after each chunk, with the size of what has been written: how long to rest now, ms; 0 for not at all. */
   restMs(now: number, writtenBytes: number): number {
     const workedMs = now - this.#workBeganAt
     if (workedMs < WORK_MS) return 0

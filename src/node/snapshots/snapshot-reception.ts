@@ -1,6 +1,6 @@
-// A snapshot on its way in: its chunks go to a sink of the store one after another, from one transfer at a time (H56). Nothing of it
-// is visible before the core has decided and the store has verified it. What a broken transfer leaves stays in the store, for any
-// peer that sends the same snapshot again.
+// An incoming snapshot: its chunks go to a sink of the store one after another, from one transfer at a time (H56). Nothing of it is visible
+// before the core has decided and the store has verified it. The data of an interrupted transfer stays in the store, for any peer that
+// sends the same snapshot again.
 import { portableCrc32 } from '../../codec/portable-crc32.js'
 import type { InstallSnapshot } from '../../core/messages.js'
 import type { ReceivedChunk, SnapshotDecision } from '../../core/output.js'
@@ -12,7 +12,7 @@ import { ignore } from '../platform/promises.js'
 import type { SnapshotsWire } from '../wire/wire.js'
 import type { InstallSnapshot as SnapshotInstallation } from './install-snapshot.js'
 
-/** Chunks that may wait for the disk. A sender has fewer in flight, and sends a dropped one again. */
+/** Maximum number of chunks that may wait for the disk. A sender has fewer in flight, and sends a dropped one again. */
 export const MAX_WAITING_CHUNKS = 8
 
 type Installation = Pick<SnapshotInstallation, 'begin'>
@@ -31,7 +31,7 @@ export class SnapshotReception {
   readonly #installation: Installation
   #waiting: ReceivedChunk[] = []
   #transfer: Transfer | null = null
-  /** The core is deciding, or an installation is under way: no chunk is taken. */
+  /** The core is deciding, or an installation is in progress: no chunk is taken. */
   #isDeciding = false
   #working: Promise<void> | null = null
   #isClosed = false
@@ -41,7 +41,7 @@ export class SnapshotReception {
     this.#installation = installation
   }
 
-  /** Takes chunks in the order in which they came. */
+  /** Takes chunks in arrival order. */
   take(chunks: readonly ReceivedChunk[]): void {
     if (this.#isClosed) return
     const room = Math.max(0, MAX_WAITING_CHUNKS - this.#waiting.length)
@@ -49,7 +49,7 @@ export class SnapshotReception {
     this.#work()
   }
 
-  /** Takes the core's decision about the whole snapshot. */
+  /** Handles the core's decision about the whole snapshot. */
   decide(decision: SnapshotDecision): void {
     const transfer = this.#transfer
     this.#isDeciding = false
@@ -65,7 +65,7 @@ export class SnapshotReception {
     this.#begin(ending.then(() => void (this.#isDeciding = false)))
   }
 
-  /** Takes nothing more. What was written stays in the store. */
+  /** Accepts no more chunks. What was written stays in the store. */
   close(): void {
     this.#isClosed = true
     this.#waiting = []
@@ -113,7 +113,7 @@ export class SnapshotReception {
     }
   }
 
-  /** The transfer that a message belongs to. The same snapshot continues, whoever sends it now; another one replaces it. */
+  /** The transfer that a message belongs to. The same snapshot continues, regardless of who sends it now; another one replaces it. */
   async #transferOf(source: SnapshotSource, message: InstallSnapshot): Promise<Transfer> {
     const held = this.#transfer
     if (held !== null && isSame(held, message)) {

@@ -1,5 +1,5 @@
-// The snapshots that this node sends as leader: at most one to each peer, begun and ended as the core says. Keeps the stores open
-// for streams that are still reading when they are ended.
+// The snapshots that this node sends as leader: at most one to each peer, started and ended by the core. Keeps the stores open for streams
+// that are still reading when they are ended.
 import type { InstallSnapshot } from '../../core/messages.js'
 import type { Output, SendSnapshot, SnapshotAnswer } from '../../core/output.js'
 import type { NodeId } from '../../core/types.js'
@@ -92,7 +92,7 @@ export class SnapshotStreams {
   }
 }
 
-/** Chunks in flight to one peer at most. */
+/** Maximum number of chunks in flight to one peer. */
 export const WINDOW_CHUNKS = 4
 
 /** How many questions without an answer are remembered. */
@@ -102,20 +102,20 @@ const NOTHING = new Uint8Array(0)
 
 interface SnapshotStreamContext {
   readonly peers: Peers
-  /** Null where nobody traces. */
+  /** Null if tracing is off. */
   readonly span: Span | null
   /** The snapshot can't be sent, and the stream has ended. */
   readonly onFailed: (error: RaftError) => void
 }
 
 /**
- * One snapshot on its way to one peer. The peer says how much it has, and from there on chunks leave in a window. A lost chunk shows
- * by an answer that does not move, or by asking after a silence. The stream sends the meta of the snapshot that it opened, never that
- * of a newer one (H119). The core decides whether the transfer is still wanted.
+ * One snapshot on its way to one peer. The peer says how much it has, and from there on chunks are sent in a window. A lost chunk is
+ * detected when an answer's offset doesn't advance, or by asking after a silence. The stream sends the meta of the snapshot that it opened,
+ * never that of a newer one (H119). The core decides whether the transfer is still wanted.
  */
 class SnapshotStream {
   readonly asked: SendSnapshot
-  /** Null where nobody traces. */
+  /** Null if tracing is off. */
   readonly span: Span | null
   readonly #wire: SnapshotsWire
   readonly #context: SnapshotStreamContext
@@ -128,7 +128,7 @@ class SnapshotStream {
   #sent = 0
   readonly #roundTrip = new RoundTrip()
   readonly #pace = new ChunkPace()
-  /** Where to go on reading, when that isn't right after what was sent last; null when it is. */
+  /** Where to continue reading, when that isn't right after what was sent last; null when it is. */
   #goTo: number | null = null
   /** Where the stream last went back to: older answers may repeat that offset. */
   #wentTo = -1
@@ -177,7 +177,7 @@ class SnapshotStream {
     }
   }
 
-  /** Takes an answer of the peer. */
+  /** Handles an answer from the peer. */
   onAnswer({ outcome, offset }: SnapshotAnswer): void {
     if (this.#isEnded || outcome === 'refused' || outcome === 'installed') return
     this.#unansweredCount = 0
@@ -216,15 +216,15 @@ class SnapshotStream {
   }
 
   /**
-   * Size of a chunk: what suits the line, but so that its whole message stays within the limit, which every peer accepts. It changes
-   * during the transfer: chunks are told apart by where they begin.
+   * Size of a chunk: what suits the link, as long as its whole message stays within the limit, which every peer accepts. It changes during
+   * the transfer: chunks are told apart by where they begin.
    */
   get #chunkBytes(): number {
     const mostBytes = Math.max(1, this.#wire.settings.limits.snapshotChunkBytes - this.#extraBytes)
     return Math.min(mostBytes, this.#pace.nextBytes)
   }
 
-  /** Waits until a chunk may leave. Returns false when none will. */
+  /** Waits until a chunk may be sent. Returns false when none will. */
   async #mayGoOn(): Promise<boolean> {
     while (!this.#isEnded && !this.#hasRoom()) {
       await new Promise<void>((resolve) => {
@@ -259,8 +259,8 @@ class SnapshotStream {
   }
 
   /**
-   * Whether an answer that does not move means that something was lost. To go back without need costs the store a whole read, and when
-   * a slow disk answers a question late, that says nothing about what was sent after it.
+   * Whether an answer whose offset doesn't advance means that something was lost. Going back unnecessarily costs the store a whole read,
+   * and when a slow disk answers a question late, that says nothing about what was sent after it.
    */
   #isLost(offset: number): boolean {
     if (offset === this.#sent) return false
@@ -291,7 +291,7 @@ class SnapshotStream {
     this.#send(this.#acknowledged, NOTHING)
   }
 
-  /** Asks the peer if it stays silent from now on, less and less often: behind a slow chunk the questions would pile up. */
+  /** Asks the peer if it stays silent from now on, less and less often: the questions would otherwise pile up after a slow chunk. */
   #listen(): void {
     const { clock, settings } = this.#wire
     this.#timer?.cancel()

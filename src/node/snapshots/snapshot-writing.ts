@@ -1,6 +1,6 @@
-// One snapshot on its way from the state machine into the store. The first chunk is pulled in the turn in which the state machine
-// returns its iterable, so that it holds the state as of that turn (H52). Each later chunk is pulled when the one before is written,
-// so that memory holds one (H61). Whatever fails, the iterator and the sink are let go.
+// One snapshot on its way from the state machine into the store. The first chunk is pulled in the turn in which the state machine returns
+// its iterable, so that it holds the state as of that turn (H52). Each later chunk is pulled when the one before is written, so that memory
+// holds only one (H61). Whatever fails, the iterator and the sink are released.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
@@ -51,7 +51,7 @@ export class SnapshotWriting {
       asked = plan.stateMachine.snapshot({ index, term, signal })
       if (isThenable(asked)) {
         const first = asked.then((chunks) => {
-          // It came after the snapshot was given up: nobody would let the iterator go.
+          // It arrived after the snapshot was abandoned: nothing else would release the iterator.
           signal.throwIfAborted()
           return this.#pull(chunks)
         })
@@ -73,18 +73,18 @@ export class SnapshotWriting {
     return this.#longestWaitMs
   }
 
-  /** How long the state machine has taken for the next chunk, ms; 0 while it isn't waited for. To be asked once a turn. */
+  /** How long the state machine has taken for the next chunk, ms; 0 while it isn't waited for. Call it once per turn. */
   waitedMs(standstillMs: number): number {
     return this.#wait?.measure(this.#plan.clock.now(), standstillMs) ?? 0
   }
 
-  /** Gives the snapshot up: nothing is waited for any more, and `run` rejects soon, with `reason`. */
+  /** Abandons the snapshot: nothing is waited for any more, and `run` rejects soon, with `reason`. */
   giveUp(reason: RaftError = this.#reason): void {
     this.#reason = reason
     this.#abort.abort()
   }
 
-  /** Resolves with the size in bytes when the snapshot is durable. @throws RaftError, after everything was let go */
+  /** Resolves with the size in bytes when the snapshot is durable. @throws RaftError, after everything was released */
   async run(): Promise<number> {
     let sink: SnapshotSink | null = null
     try {
@@ -139,7 +139,7 @@ export class SnapshotWriting {
     }
   }
 
-  /** Tells the state machine at once, and does not wait for it: it may hang. */
+  /** Notifies the state machine at once, and does not wait for it: it may hang. */
   async #letGo(sink: SnapshotSink | null): Promise<void> {
     this.#abort.abort()
     const returned = async () => await this.#iterator?.return?.()
@@ -148,7 +148,7 @@ export class SnapshotWriting {
   }
 }
 
-/** Leaves the event loop, the processor and the disk to others now and then. */
+/** Periodically yields the event loop, the processor and the disk to other work. */
 class Breaks {
   readonly #clock: Clock
   readonly #nextTurn: (turn: () => void) => void

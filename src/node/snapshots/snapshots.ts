@@ -1,5 +1,5 @@
-// The door of this room: snapshots of this node's state are taken, sent to peers, received, installed and backed up. Makes the parts
-// of the room. Whether a peer gets a snapshot is decided by the core.
+// The entry point of this room: takes, sends, receives, installs and backs up snapshots of this node's state. Creates the room's parts.
+// Whether a peer gets a snapshot is decided by the core.
 import type { Output } from '../../core/output.js'
 import type { SnapshotMeta } from '../../core/types.js'
 import type { Calls } from '../calls/calls.js'
@@ -42,7 +42,7 @@ export class Snapshots implements Room {
     return this.#snapshotter.latestBytes
   }
 
-  /** Time begins to count. */
+  /** Starts the timers. */
   begin(): void {
     this.#snapshotter.begin()
   }
@@ -57,7 +57,7 @@ export class Snapshots implements Room {
     return this.#backups.begin(options)
   }
 
-  /** Between two applies: a snapshot that is due begins, and the next apply waits for the promise; null where it needn't. */
+  /** Between two applies: a snapshot that is due begins, and the next apply waits for the promise; null if it doesn't have to wait. */
   checkpoint(): Promise<void> | null {
     return this.#snapshotter.checkpoint()
   }
@@ -69,7 +69,7 @@ export class Snapshots implements Room {
     if (output.snapshotDecision !== undefined) this.#reception.decide(output.snapshotDecision)
   }
 
-  /** The core has taken over a received snapshot: log and state go on after it. */
+  /** The core has adopted a received snapshot: log and state continue after it. */
   installed(meta: SnapshotMeta): void {
     this.#installation.finish(meta)
   }
@@ -80,7 +80,7 @@ export class Snapshots implements Room {
     this.#streams.endUnwanted()
   }
 
-  /** The policy is another one than `before`. */
+  /** The policy has changed from `before`. */
   onPolicy(before: ResolvedSnapshotPolicy): void {
     this.#snapshotter.onPolicy(before)
   }

@@ -1,6 +1,6 @@
-// When a snapshot of this node's own state is taken, and how it gets into the store: one at a time, begun between two applies,
-// written while applying goes on. A snapshot that fails costs nothing but a warning: the log is only compacted when one is durable
-// (H53). Receives no snapshots, and takes none while a received one is installed.
+// When a snapshot of this node's own state is taken, and how it gets into the store: one at a time, begun between two applies, written
+// while applying continues. A snapshot that fails only causes a warning: the log is only compacted when one is durable (H53). Receives no
+// snapshots, and takes none while a received one is installed.
 import { nextRandom } from '../../core/prng.js'
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex } from '../../core/types.js'
@@ -25,12 +25,12 @@ export const SNAPSHOT_RETRY_MS = 5_000
 export const MAX_SNAPSHOT_RETRY_MS = 300_000
 
 /**
- * How long the state machine may take for one chunk before the snapshot is given up, ms. It doubles each time, up to the maximum: one
- * that needs longer gets through in the end.
+ * How long the state machine may take for one chunk before the snapshot is abandoned, ms. It doubles each time, up to the maximum: one that
+ * needs longer gets through in the end.
  */
 export const CHUNK_PATIENCE_MS = 20_000
 const MAX_CHUNK_PATIENCE_MS = 3_600_000
-/** While entries follow each other, so many lie between two questions whether the default policy wants a snapshot: each looks at the clock. */
+/** While entries keep coming, the default policy is checked only once per this many entries, because each check reads the clock. */
 const DEFAULTS_ASKED_EVERY = 16
 
 /** The snapshot that the node began with, and its size; null and 0 for none. */
@@ -104,7 +104,7 @@ export class Snapshotter {
     return this.#latestBytes
   }
 
-  /** Time begins to count. */
+  /** Starts the timers. */
   begin(): void {
     this.#armInterval()
   }
@@ -124,15 +124,15 @@ export class Snapshotter {
   }
 
   /**
-   * Called between two applies. A snapshot that is due begins here. The next apply waits for the returned promise, which never
-   * rejects. Null when applying may go on at once.
+   * Called between two applies. A snapshot that is due begins here. The next apply waits for the returned promise, which never rejects.
+   * Null when applying may continue at once.
    */
   checkpoint(): Promise<void> | null {
     this.#retention.onApplied(this.#log, this.#latestBytes)
     return this.#isDue() ? this.#begin() : null
   }
 
-  /** At the end of each turn: gives the snapshot under way up when no chunk has come for too long. */
+  /** At the end of each turn: abandons the snapshot in progress if no chunk has arrived for too long. */
   giveUpIfHung(): void {
     if (this.#writing === null) return
     const waitedMs = this.#writing.waitedMs(this.#wire.settings.electionTimeoutMs)
@@ -141,20 +141,20 @@ export class Snapshotter {
     this.#writing.giveUp(hungError(waitedMs, this.#patienceMs))
   }
 
-  /** Gives up the snapshot under way, and begins no other until `resume` or `installed`. Never rejects. */
+  /** Abandons the snapshot in progress, and begins no other until `resume` or `installed`. Never rejects. */
   async pause(): Promise<void> {
     this.#isPaused = true
     this.#writing?.giveUp()
     await this.#idle
   }
 
-  /** Goes on: no snapshot was installed. */
+  /** Resumes: no snapshot was installed. */
   resume(): void {
     this.#isPaused = false
     this.#wire.wake()
   }
 
-  /** The policy was changed from `before`. If its interval is another one, that begins now. The next turn sees what is due. */
+  /** The policy was changed from `before`. If the interval changed, the new one starts now. The next turn sees what is due. */
   onPolicy(before: ResolvedSnapshotPolicy): void {
     if (before.everyMs !== this.#wire.settings.snapshot.everyMs) this.#armInterval()
   }
@@ -179,7 +179,7 @@ export class Snapshotter {
     this.#wire.wake()
   }
 
-  /** Gives up the snapshot under way, and takes no other. */
+  /** Abandons the snapshot in progress, and takes no other. */
   close(): void {
     this.#isClosed = true
     this.#interval?.cancel()
@@ -207,10 +207,10 @@ export class Snapshotter {
     const entries = applied - this.snapshotIndex
     const { everyEntries, everyBytes } = settings.snapshot
     const bytes = appliedBytes - this.#bytesAtLatest
-    // Most entries end here, without a look at the clock.
+    // Most entries end here, without reading the clock.
     if (!this.#isIntervalOver && entries < everyEntries && bytes < everyBytes) return false
-    // A threshold that was set counts at once. The defaults weigh more than that, and under load most entries come to this line. A new
-    // turn asks in any case: perhaps it is time to try again, and no entry follows.
+    // A threshold that was set counts at once. Checking the defaults costs more, and under load most entries come to this line. A new turn
+    // asks in any case: perhaps it is time to try again, and no entry follows.
     const isNewTurn = applied === this.#lookedAt
     this.#lookedAt = applied
     const isExact = this.#isIntervalOver || isDueAtOnce(settings.snapshot, { entries, bytes })
@@ -266,7 +266,7 @@ export class Snapshotter {
 
   #onFailed(error: RaftError, { lastIncludedIndex }: SnapshotMeta): void {
     this.#writing = null
-    // Given up for a snapshot from the leader, which will answer the calls that wait.
+    // Abandoned for a snapshot from the leader, which will answer the calls that wait.
     if (this.#isClosed || this.#isPaused) return
     const { clock } = this.#wire
     const retryMs = Math.min(MAX_SNAPSHOT_RETRY_MS, SNAPSHOT_RETRY_MS * 2 ** Math.min(this.#failures, 16))

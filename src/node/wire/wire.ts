@@ -1,5 +1,5 @@
-// What joins the rooms of a running node: all that a room may ask of the node, or tell it, without knowing the rooms above it.
-// Only declared here. `Wiring` in driver/wiring.ts implements all of it, and the `Narrator` the log lines.
+// Connects the rooms of a running node: everything that a room may ask of the node, or tell it, without knowing the rooms above it. Only
+// declared here. `Wiring` in driver/wiring.ts implements all of it, and the `Narrator` the log lines.
 import type { CoreEvent, ProposeEvent, ReadEvent, Timeless } from '../../core/event.js'
 import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
@@ -11,7 +11,7 @@ import type { Settings } from '../options/settings.js'
 import type { ReplicatedState } from '../replicated/replicated-state.js'
 import type { NodeRules } from '../rules/node-rules.js'
 
-/** What every room, and every part of one, is given. A constructor may read only the first five members: rooms are still being made. */
+/** What every room, and every part of one, is given. A constructor may read only the first five members: rooms are still being created. */
 export interface Wire {
   readonly options: RunningOptions
   readonly clock: Clock
@@ -24,7 +24,7 @@ export interface Wire {
   readonly configuration: Configuration | null
   /** The last entry that this node has applied. The core learns of it a moment later. */
   readonly appliedIndex: LogIndex
-  /** What has kept an entry from being applied for an election timeout, in words; null for nothing. */
+  /** A description of what has kept an entry from being applied for an election timeout; null if nothing has. */
   readonly applyDelay: string | null
   /** The node has stopped or failed. */
   readonly isClosed: boolean
@@ -34,27 +34,27 @@ export interface Wire {
   wake(): void
   /** Sends a message that waits for no write. */
   send(to: NodeId, message: OutboundMessage): void
-  /** The node can't go on: closes every room and ends every call. Only the first failure counts. */
+  /** The node can't continue: closes every room and ends every call. Only the first failure counts. */
   fail(error: RaftError): void
   /** An error that names the leader, if this node knows it. */
   notLeader(message: string): NotLeaderError
 }
 
-/** What `calls` needs besides. */
+/** What `calls` needs in addition. */
 export interface CallsWire extends Wire {
-  /** The cluster is being founded: nobody is served yet. */
+  /** The cluster is being created: nobody is served yet. */
   readonly isFounding: boolean
-  /** What this node waits for, as `status()` has it. */
+  /** What this node waits for, as `status()` reports it. */
   explain(): string | null
   /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
   refusalOf(peer: NodeId, withinMs: number): RefusedHello | null
-  /** A read may run as soon as no apply is under way. */
+  /** A read may run as soon as no apply is in progress. */
   onReadDue(): void
-  /** A transfer of leadership has ended: proposals that waited may go on. */
+  /** A leadership transfer has ended: proposals that waited may continue. */
   onTransferEnded(): void
 }
 
-/** What `log` needs besides. */
+/** What `log` needs in addition. */
 export interface LogWire extends Wire {
   readonly narrator: LogNews
   readonly reads: DueQueries
@@ -66,31 +66,31 @@ export interface LogWire extends Wire {
   onApplied(index: LogIndex, term: Term, result: unknown): void
   /** At the end of a slice in which entries up to `index` were applied. */
   onAppliedBatch(index: LogIndex): void
-  /** Nothing was applied for too long. */
+  /** Nothing has been applied for too long. */
   onApplyStalled(): void
-  /** Called between two applies. The next apply waits for the promise, which never rejects; null where it needn't. */
+  /** Called between two applies. The next apply waits for the promise, which never rejects; null if it doesn't have to wait. */
   checkpoint(): Promise<void> | null
 }
 
 /** Queries that wait for an index to be applied. */
 interface DueQueries {
   isDue(appliedIndex: LogIndex): boolean
-  /** Runs those that are due. Returns the promises of queries that go on after this turn. */
+  /** Runs those that are due. Returns the promises of queries that are still running after this turn. */
   runDue(appliedIndex: LogIndex): readonly Promise<unknown>[]
 }
 
 /** For the log lines about slow writes and applies. */
 export interface LogNews {
-  /** Time since the process last stood still for seconds, ms; Infinity if it never did. No disk is to blame for what is longer ago. */
+  /** Time since the process was last paused for seconds, ms; Infinity if it never did. Delays from before that aren't the disk's fault. */
   awakeMs(nowMs: number): number
   onWrite(tookMs: number): void
-  /** The write under way takes too long. */
+  /** The write in progress is taking too long. */
   onStall(tookMs: number, state: CoreView): void
-  /** Nothing was applied for too long; `stall` says what takes so long. */
+  /** Nothing has been applied for too long; `stall` says what is taking so long. */
   onApplyStall(stall: string): void
 }
 
-/** What `peers` needs besides. */
+/** What `peers` needs in addition. */
 export interface PeersWire extends Wire {
   readonly narrator: PeerNews
   /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
@@ -107,7 +107,7 @@ export interface PeerNews {
   onImplausibleTerm(peer: NodeId, term: Term): void
 }
 
-/** What `snapshots` needs besides. */
+/** What `snapshots` needs in addition. */
 export interface SnapshotsWire extends Wire {
   readonly narrator: SnapshotNews
   /** A snapshot of this node's own is durable. `settle` is called when the core and the listeners know. */
@@ -126,7 +126,7 @@ export interface SnapshotNews {
   onBackupFailed(error: RaftError): void
 }
 
-/** Why a peer was refused, and what it came with. */
+/** Why a peer was refused, and what it presented. */
 export interface RefusedHello {
   readonly error: RaftError
   readonly storeId: string
@@ -138,13 +138,13 @@ export interface RefusedHello {
 
 /** The life cycle that all rooms share, so that they can be ended in one loop. */
 export interface Room {
-  /** Accepts and begins nothing more. Work under way may still finish. `failure` is why the node ends, unless it was stopped. */
+  /** Accepts and begins nothing more. Work in progress may still finish. `failure` is why the node ends, unless it was stopped. */
   close(failure?: unknown): void
   /** Resolves when the room no longer uses a store. Never rejects. */
   idle(): Promise<void>
 }
 
-/** The options of a node that runs. */
+/** The options of a running node. */
 export interface RunningOptions extends FixedOptions {
   readonly stateMachine: ReplicatedState
   /** The options that may change while the node runs. */
@@ -158,5 +158,5 @@ export type InboxItem =
   | { readonly type: 'proposals' }
   | { readonly type: 'reads' }
 
-/** To be pushed when proposals wait: one for all of them, because nearly every call of a client pushes it. */
+/** Pushed when proposals are waiting. It is one shared object, because nearly every call of a client pushes it. */
 export const PROPOSALS_WAIT: InboxItem = Object.freeze({ type: 'proposals' })
