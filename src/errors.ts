@@ -1,9 +1,9 @@
-// Every error that an operating condition can cause: a code that never changes, an outcome that never lies, and
-// whether the same call may simply be made again. Programmer errors inside the core are InvariantViolation instead.
+// Errors caused by operating conditions. Each has a stable code, an accurate outcome, and a flag that says whether it is safe to retry.
+// Programmer errors inside the core are InvariantViolation instead.
 import type { Member } from './core/types.js'
 import { isError, oneLine } from './values.js'
 
-/** Says what went wrong, for programs. It never changes; the message may. */
+/** A machine-readable code for what went wrong. Codes are stable; messages may change. */
 export type RaftErrorCode =
   | 'RAFT_NOT_LEADER'
   | 'RAFT_NO_LEADER'
@@ -29,7 +29,7 @@ export type RaftErrorCode =
   | 'RAFT_CORRUPTION'
   | 'RAFT_INVARIANT'
 
-/** Codes after which the same call may succeed as it is, provided that nothing was applied. */
+/** Codes after which the same call may succeed unchanged, provided that nothing was applied. */
 const RETRYABLE: ReadonlySet<RaftErrorCode> = new Set<RaftErrorCode>([
   'RAFT_NOT_LEADER',
   'RAFT_NO_LEADER',
@@ -43,35 +43,35 @@ const RETRYABLE: ReadonlySet<RaftErrorCode> = new Set<RaftErrorCode>([
 
 const BRAND: unique symbol = Symbol.for('helios-raft/RaftError')
 
-/** What a `RaftError` has beside its code and its message. */
+/** The properties of a `RaftError` other than its code and message. */
 export interface RaftErrorOptions {
-  /** The error behind this one. */
+  /** The underlying error. */
   cause?: unknown
   /** @defaultValue 'rejected' */
   outcome?: 'rejected' | 'unknown' | undefined
   /** @defaultValue what the code implies; always false when the outcome is unknown */
   retryable?: boolean | undefined
-  /** The leader as far as known. @defaultValue null */
+  /** The leader, if known. @defaultValue null */
   leader?: Member | null | undefined
-  /** Of a command in a session whose outcome is unknown: the number to repeat. */
+  /** For a session command whose outcome is unknown: the sequence number to retry with. */
   sequence?: number | undefined
   /** @defaultValue none */
   subcode?: 'RAFT_BUSY' | undefined
 }
 
-/** Thrown by nodes, stores, transports and tools alike. Its message is one line, whatever names and addresses are in it. */
+/** Thrown by nodes, stores, transports and tools alike. Its message is always a single line, whatever names and addresses it contains. */
 export class RaftError extends Error {
-  /** Says what went wrong, for programs. */
+  /** A machine-readable code for what went wrong. */
   readonly code: RaftErrorCode
-  /** `rejected`: the command was not and will not be applied. `unknown`: it may be; only a lookup or a session tells. */
+  /** `rejected`: the command was not and will not be applied. `unknown`: it may be applied; use a lookup or a session to find out. */
   readonly outcome: 'rejected' | 'unknown'
-  /** True when the same call may simply be made again, here or elsewhere. Never true when `outcome` is `unknown`. */
+  /** True when the same call can safely be retried, on this node or another. Never true when `outcome` is `unknown`. */
   readonly retryable: boolean
-  /** The leader as far as known when it was thrown. */
+  /** The leader at the time of the error, if known. */
   readonly leader: Member | null
-  /** Of a session's propose: the number to repeat. */
+  /** For a proposal in a session: the sequence number to retry with. */
   declare readonly sequence?: number
-  /** Tells one cause of a `code` from the others. RAFT_BUSY, with RAFT_TIMEOUT: the cluster answers, and another call has the lock. */
+  /** Distinguishes between causes that share a `code`. RAFT_BUSY, with RAFT_TIMEOUT: the cluster is responding, and another call holds the lock. */
   declare readonly subcode?: 'RAFT_BUSY'
 
   constructor(code: RaftErrorCode, message: string, options: RaftErrorOptions = {}) {
@@ -87,7 +87,7 @@ export class RaftError extends Error {
   }
 }
 
-/** RAFT_NOT_LEADER: the call needs the leader, which `leader` names where it is known. */
+/** RAFT_NOT_LEADER: the call must be made on the leader, which is in `leader` if known. */
 export class NotLeaderError extends RaftError {
   constructor(...args: ConstructorParameters<typeof RaftError>) {
     super(...args)
@@ -96,8 +96,8 @@ export class NotLeaderError extends RaftError {
 }
 
 /**
- * Whether `error` is a RaftError, with one of `codes` if any are given; its `subcode` counts, too. Checks a brand, not the class, so
- * that it holds across copies of the package.
+ * Whether `error` is a RaftError, with one of `codes` if any are given; its `subcode` counts, too. Checks a brand, not the class, so that
+ * it works across copies of the package.
  */
 export function isRaftError<C extends RaftErrorCode = RaftErrorCode>(
   error: unknown,

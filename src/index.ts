@@ -1,5 +1,5 @@
-// The public root of helios-raft: re-exports only. Everything below here runs in a browser too; what needs Node lies
-// behind a subpath of its own (`helios-raft/level`, `helios-raft/files`, `helios-raft/tcp`).
+// The public root of helios-raft: re-exports only. Everything exported here runs in a browser too; code that needs Node has its own subpath
+// (`helios-raft/level`, `helios-raft/files`, `helios-raft/tcp`).
 export { bytesCodec } from './codec/bytes.js'
 export { jsonCodec } from './codec/json.js'
 export { decodeMessage, encodeMessage, messageLane } from './codec/message-codec.js'

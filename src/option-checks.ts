@@ -1,4 +1,4 @@
-// Checks of what a caller passes in, with one wording for options of nodes, calls, members and test tools.
+// Validates caller input, with consistent wording for the options of nodes, calls, members and test tools.
 import { RaftError } from './errors.js'
 import { kindOf } from './values.js'
 
@@ -24,7 +24,7 @@ export function checkKeys(
 }
 
 /**
- * As `checkKeys`, but accepts any key whose value is undefined, because tests often put options together from parts.
+ * Like `checkKeys`, but accepts any key whose value is undefined, because tests often put options together from parts.
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function checkGivenKeys(given: object, known: readonly string[], noun: string): void {
@@ -32,12 +32,12 @@ export function checkGivenKeys(given: object, known: readonly string[], noun: st
   checkKeys(given, known, noun, empty)
 }
 
-/** The words in a row: `a, b or c`. */
+/** Joins the words into a list: `a, b or c`. */
 export function oneOf(words: readonly string[]): string {
   return words.length === 1 ? `${words[0]}` : `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`
 }
 
-/** A wrong value as an error message shows it. */
+/** Formats an invalid value for an error message. */
 export function show(value: unknown): string {
   if (typeof value === 'string') return `'${value}'`
   return typeof value === 'object' || typeof value === 'function' ? kindOf(value) : String(value)
@@ -64,7 +64,7 @@ export function checkFunction(name: string, value: unknown, use: string): void {
   if (typeof value !== 'function') refuse(`${name} is ${show(value)}: use ${use}`)
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION: it lacks one of them */
+/** @throws RaftError RAFT_INVALID_OPTION: a method is missing */
 export function checkMethods(name: string, value: unknown, methods: readonly string[]): void {
   const holder = typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : null
   if (holder === null) refuse(`${name} is ${show(value)}: use an object with ${methods.join(', ')}`)
@@ -85,7 +85,7 @@ export function checkMs(name: string, value: unknown): number {
   return refuse(`${name} is ${show(value)}: use a number of ms from 0 on`)
 }
 
-/** A share of all. @throws RaftError RAFT_INVALID_OPTION */
+/** A fraction of the whole. @throws RaftError RAFT_INVALID_OPTION */
 export function checkRatio(name: string, value: unknown): void {
   if (!(typeof value === 'number' && value >= 0 && value <= 1))
     refuse(`${name} is ${show(value)}: use a number from 0 to 1`)

@@ -1,6 +1,6 @@
-// The timers of the platform, also while a test of the application has fake ones. Those of Jest, Vitest and Sinon stand still until the test
-// advances them, and a test that awaits a cluster would hang. So what waits here waits on both kinds, and the first one counts: a test may
-// advance its timers, leave them alone, or switch between fake and real ones while a node runs.
+// The platform's timers, which keep working while an application's test uses fake timers. The fake timers of Jest, Vitest and Sinon don't
+// fire until the test advances them, so a test that awaits a cluster would hang. Waits therefore use both kinds, and the first to fire wins:
+// a test may advance its timers, leave them alone, or switch between fake and real ones while a node runs.
 
 type Globals = typeof globalThis
 type Name = 'setTimeout' | 'clearTimeout' | 'setImmediate' | 'queueMicrotask'
@@ -15,12 +15,12 @@ const realClearTimeout = original('clearTimeout')
 const realSetImmediate = original('setImmediate')
 const realQueueMicrotask = original('queueMicrotask')
 
-/** What makes the readings of fake and real clocks one time that never falls, ms. It stays 0 without fake timers. */
+/** Offset that joins the readings of fake and real clocks into one monotonic time, ms. It stays 0 without fake timers. */
 let offsetMs = 0
 let lastSource = performance
 let lastReadMs = performance.now()
 
-/** `performance.now`, which goes on from where it was when a test puts another one in its place. */
+/** `performance.now`, which continues from its last value when a test replaces it. */
 export function monotonicNow(): number {
   const source = performance
   const readMs = source.now()
@@ -31,9 +31,9 @@ export function monotonicNow(): number {
 }
 
 /**
- * `setTimeout`. Returns what cancels it.
- * @param isByClock - the caller waits again unless `monotonicNow` has moved. A fake timer beside a real clock is of no use to it, and a
- *   test that advances its timers by a month would fire it millions of times
+ * `setTimeout`. Returns a function that cancels it.
+ * @param isByClock - the caller waits again unless `monotonicNow` has moved. A fake timer combined with a real clock is of no use to it,
+ *   and a test that advances its timers by a month would fire it millions of times
  */
 export function after(delayMs: number, fire: () => void, isByClock = false): () => void {
   if (!isFake(setTimeout) || (isByClock && !isFake(performance))) {
@@ -52,7 +52,7 @@ export function after(delayMs: number, fire: () => void, isByClock = false): () 
   }
   const fake = setTimeout(end, delayMs)
   const real = realSetTimeout(() => {
-    // The time has passed, whatever a clock says that stands still.
+    // The time has passed, even if a frozen clock says otherwise.
     const lackingMs = dueMs - monotonicNow()
     if (lackingMs > 0 && isFake(performance)) offsetMs += lackingMs
     end()

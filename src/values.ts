@@ -1,8 +1,8 @@
-// What a value is, and how a message names it. Jest and `vm` run code in a realm of its own: there `instanceof Error` is false for
-// errors of the file system, and an object that was cloned outside has another `Object.prototype`. So the built-in types are
-// asked for here, and lint refuses `instanceof` of them elsewhere.
+// Type checks for values, and how messages describe them. Jest and `vm` run code in a separate realm: there `instanceof Error` is false for
+// file system errors, and an object that was cloned outside has a different `Object.prototype`. So checks for built-in types live here, and
+// lint forbids `instanceof` on them elsewhere.
 
-/** Its name by its internal slot: for a typed array of any realm, undefined for everything else. */
+/** The type name from the internal slot of a typed array of any realm; undefined for everything else. */
 const typedArrayName = Object.getOwnPropertyDescriptor(Object.getPrototypeOf(Uint8Array.prototype), Symbol.toStringTag)
   ?.get as () => string | undefined
 
@@ -10,7 +10,7 @@ export function isBytes(value: unknown): value is Uint8Array {
   return value instanceof Uint8Array || (ArrayBuffer.isView(value) && typedArrayName.call(value) === 'Uint8Array')
 }
 
-/** Whether another realm made these bytes: libraries that ask `instanceof Uint8Array` don't know them. */
+/** Whether another realm made these bytes: libraries that check `instanceof Uint8Array` don't recognise them. */
 export function isForeign(bytes: Uint8Array): boolean {
   return !(bytes instanceof Uint8Array)
 }
@@ -23,12 +23,12 @@ export function isError(value: unknown): value is Error {
   return value instanceof Error || isTagged(value, 'Error') || isTagged(value, 'DOMException')
 }
 
-/** What reads beyond the end of bytes throw, in our code and in Node's. */
+/** Whether it is the error thrown by a read past the end of a buffer, in our code or in Node's. */
 export function isRangeError(value: unknown): value is RangeError {
   return isError(value) && value.name === 'RangeError'
 }
 
-/** Whether it is an error of the system, or another with this code. */
+/** Whether it is a system error, or any other error, with one of these codes. */
 export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return isError(error) && codes.includes((error as { code?: unknown }).code as string)
 }
@@ -45,12 +45,12 @@ export function isDate(value: unknown): value is Date {
   return value instanceof Date || isTagged(value, 'Date')
 }
 
-/** Not any thenable: some begin their work when `then` is called. */
+/** Not just any thenable: some begin their work when `then` is called. */
 export function isPromise(value: unknown): value is Promise<unknown> {
   return value instanceof Promise || isTagged(value, 'Promise')
 }
 
-/** An object literal, or one without a prototype: no array and no instance of a class. */
+/** An object literal, or one without a prototype: not an array or a class instance. */
 export function isPlainObject(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value)
   if (prototype === Object.prototype || prototype === null) return true
@@ -58,17 +58,17 @@ export function isPlainObject(value: object): boolean {
 }
 
 function isTagged(value: unknown, tag: string): boolean {
-  // Most values are asked in vain: the first comparison is the fast one.
+  // Most values are not plain objects, so the fast comparison comes first.
   if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) === Object.prototype) return false
   return Object.prototype.toString.call(value) === `[object ${tag}]`
 }
 
-/** What begins a line, controls a terminal, or turns the direction of the text behind it. */
+/** Characters that start a new line, control a terminal, or change the direction of the text after them. */
 const UNSEEN = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 
 /**
- * Text of users and peers for one line of a message, a log or a terminal: it can neither begin another line nor command the terminal.
- * What it can't show becomes an escape, `\x0a` for a line feed.
+ * Makes text from users and peers safe for one line of a message, log or terminal: it can't start a new line or control the terminal.
+ * Unprintable characters are escaped, such as `\x0a` for a line feed.
  */
 export function oneLine(text: string): string {
   return text.replace(UNSEEN, (character) => {

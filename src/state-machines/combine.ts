@@ -1,5 +1,5 @@
-// `combine`: one state machine made of named ones, because a node has one. It passes commands on, and keeps the parts together where
-// they must be: in snapshots, in digests, and in the version of the whole.
+// `combine` builds one state machine from several named ones, because a node has only one. It routes commands to the parts, and joins the
+// parts where needed: in snapshots, in digests and in the overall version.
 import { checkMethods, refuse, show } from '../option-checks.js'
 import { CombinedStateMachine } from './combined-state-machine.js'
 import type { Combined, StateMachineParts } from './part-types.js'
@@ -8,7 +8,7 @@ const MAX_PARTS = 255
 const NAME_PATTERN = /^[A-Za-z0-9._-]{1,64}$/
 
 /**
- * Makes one state machine out of several, by name. Give all of them at once; a part that a later release adds begins empty.
+ * Combines several named state machines into one. Pass all of them at once; a part added in a later release starts out empty.
  * @throws RaftError RAFT_INVALID_OPTION
  * @example
  * import { combine } from 'helios-raft'

@@ -1,9 +1,9 @@
-// The digest of a state that is made of parts: the digest of each that has one, behind its name, so that a difference says where it is.
+// The digest of a combined state: each part that has a digest contributes its name and digest, so a mismatch shows which part differs.
 import { Sha256 } from '../codec/sha256.js'
 import { isThenable } from '../node/platform/promises.js'
 import type { Part } from './part.js'
 
-/** As `StateMachine.digest` says. */
+/** The limit documented for `StateMachine.digest`. */
 const MAX_CHARACTERS = 256
 
 export function combinedDigest(parts: readonly Part[]): string | Promise<string> {

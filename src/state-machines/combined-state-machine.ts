@@ -1,5 +1,5 @@
-// The state machine behind `combine`. Which rules of each part are in force follows from the log: a command may ask for newer
-// ones, and then they hold for all that come after. A node lets its commands ask once every member can apply them.
+// The state machine behind `combine`. The log determines which rules are in force for each part: a command may request newer rules, which
+// then apply to all later commands. A node adds that request to its commands once every member supports the newer rules.
 import type { LogIndex } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta } from '../interfaces/state-machine.js'
@@ -27,7 +27,7 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
   readonly version: number
   readonly digest?: () => string | Promise<string>
   readonly #parts: ReadonlyMap<string, Part>
-  /** Where the state stands. */
+  /** The log position of the state. */
   #meta: SnapshotMeta = {
     lastIncludedIndex: 0,
     lastIncludedTerm: 0,
@@ -35,7 +35,7 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     configuration: { members: [], votersOutgoing: [] },
     configurationIndex: 0,
   }
-  /** Of the last command since `#meta`. */
+  /** The context of the last command since `#meta`. */
   #applied: ApplyContext | null = null
 
   constructor(parts: Parts) {

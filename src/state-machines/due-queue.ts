@@ -1,4 +1,4 @@
-// Named items by the time at which they end, for whoever takes them one by one.
+// Named items ordered by expiry time, for callers that remove them one by one.
 import { type DueTotals, DueTree } from './due-tree.js'
 
 /** How many items there are. */
@@ -19,19 +19,19 @@ export class ItemCount implements DueTotals<ItemCount> {
 }
 
 /**
- * Named items of a state machine by the time at which they end: `next()` for a `DueTicker`, `takeFirst(context.timestamp, limit)` in
- * `apply`. A million of them cost no more at each entry than a thousand.
+ * Named items of a state machine, ordered by expiry time. Use `next()` for a `DueTicker` and `takeFirst(context.timestamp, limit)` in
+ * `apply`. The cost per entry is the same with a million items as with a thousand.
  */
 export class DueQueue<Item> extends DueTree<Item, ItemCount> {
-  /** @param dueOf - when an item ends: whole ms since 1970, which never change while it is in here */
+  /** @param dueOf - when an item expires, in whole ms since 1970. It must not change while the item is in the queue */
   constructor(dueOf: (item: Item) => number) {
     super({ dueOf, hashOf, totals: { none: () => new ItemCount(0), of: () => new ItemCount(1) } })
   }
 }
 
 /**
- * FNV-1a, mixed once more: names that differ at their ends only must not fall together. It can never change, because the order in which
- * replicated states lose items follows from it.
+ * FNV-1a, mixed once more: names that differ only in their last characters must not collide. It can never change, because the order in
+ * which replicated states remove items depends on it.
  */
 function hashOf(name: string): number {
   let hash = 0x811c9dc5

@@ -1,32 +1,32 @@
-// Lets log time pass while nobody writes: the leader proposes a tick when something is due. Followers never do, and while nothing can
-// end there are no ticks. A late or lost tick only delays an end, because log time alone decides what is over.
+// Advances log time when there are no writes: the leader proposes a tick when something is due. Followers never do, and while nothing can
+// expire there are no ticks. A late or lost tick only delays an expiry, because log time alone decides what has expired.
 import type { Clock, Timer } from '../interfaces/clock.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { LogClock } from './log-clock.js'
 
-/** Ticks are at least that far apart. */
+/** Minimum interval between ticks. */
 const MIN_INTERVAL_MS = 50
-/** No timer is longer, because the machine may sleep. Then only the wall clock tells that something may be due. */
+/** Maximum timer delay, because the machine may sleep. After a sleep, only the wall clock shows that something may be due. */
 const MAX_DELAY_MS = 30_000
 
 /** Options of `DueTicker`. */
 export interface DueTickerOptions {
-  /** The node whose state machine it is. Only its role and its events are used. */
+  /** The node that runs the state machine. Only its role and its events are used. */
   readonly node: Pick<AnyRaftNode, 'isLeader' | 'on' | 'off'>
-  /** When the next thing in the state ends, ms since 1970 by log time; null when nothing can. Asked after each batch of entries. */
+  /** When the next item in the state expires, in log time (ms since 1970); null if nothing can expire. Called after each batch of entries. */
   readonly nextDue: () => number | null
   /** Timestamp of the last entry that the state machine has applied. */
   readonly logTime: () => number
-  /** Proposes a command that only lets log time pass. It may fail: the next one does the same. */
+  /** Proposes a command that only advances log time. It may fail: the next tick has the same effect. */
   readonly tick: () => Promise<unknown>
-  /** The clock of the node, for tests. @defaultValue that of the platform */
+  /** The clock of the node, for tests. @defaultValue the platform's clock */
   readonly clock?: Clock | undefined
 }
 
 /**
- * Sees to it that what ends by log time ends in time, also when nobody writes. Make one for each node; only the leader's proposes, and
- * only when something is due.
+ * Makes sure that items expire on time, by log time, even when there are no writes. Create one for each node. Only the leader's ticker
+ * proposes, and only when something is due.
  */
 export class DueTicker {
   readonly #options: DueTickerOptions
@@ -48,7 +48,7 @@ export class DueTicker {
     this.#begin()
   }
 
-  /** Proposes nothing more. To be called before the node stops. */
+  /** Stops proposing ticks. Call it before the node stops. */
   stop(): void {
     this.#isStopped = true
     this.#options.node.off('applied', this.#onApplied)
@@ -63,7 +63,7 @@ export class DueTicker {
   }
 
   #look(): void {
-    // Also when nothing else is due now: log time seen later would count as if no time had passed since.
+    // Do this even if nothing else is due now: log time seen later would count as if no time had passed since.
     this.#logClock.observe()
     if (this.#isTicking || this.#isStopped) return
     const next = this.#nextDue()
@@ -91,7 +91,7 @@ export class DueTicker {
 
   #due(next: number): void {
     this.#disarm()
-    // An earlier tick would carry a timestamp that ends nothing.
+    // An earlier tick would carry a timestamp that expires nothing.
     if (next <= this.#logClock.now() || next <= this.#clock.wallTime()) void this.#tick()
     else this.#look()
   }
@@ -103,7 +103,7 @@ export class DueTicker {
     try {
       await this.#options.tick()
     } catch {
-      // Another leader ticks, or this one tries again at its next look.
+      // Another leader ticks, or this one tries again at its next check.
     }
     this.#isTicking = false
     this.#arm(this.#nextDue(), MIN_INTERVAL_MS)

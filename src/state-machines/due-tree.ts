@@ -1,10 +1,10 @@
-// Items by the time at which they end: a tree by the digits of that time and, below one millisecond, of the hash of their names. Each
-// branch knows its totals. So however many items are due, they leave in a few branches, and nobody visits them one by one. It never
-// decides what is over: log time does.
+// Items ordered by expiry time: a tree keyed by the digits of that time and, within one millisecond, by the digits of the name's hash. Each
+// branch knows its totals. However many items are due, they are removed as a few branches, without visiting each one. The tree never
+// decides what has expired: log time does.
 
-/** What is added up of a group of items, so that the group can leave at once. */
+/** Totals for a group of items, so that the whole group can be removed at once. */
 export interface DueTotals<Self> {
-  /** How many items. */
+  /** The number of items. */
   readonly keys: number
   add(other: Self): void
   subtract(other: Self): void
@@ -12,17 +12,17 @@ export interface DueTotals<Self> {
 
 /** Options of `DueTree`. */
 export interface DueTreeOptions<Item, Totals extends DueTotals<Totals>> {
-  /** When it ends: whole ms since 1970, up to 2^53. Never changes while the item is in the tree. */
+  /** When the item expires, in whole ms since 1970, up to 2^53. Must not change while the item is in the tree. */
   readonly dueOf: (item: Item) => number
-  /** 32 bits, the same on every node. */
+  /** A 32-bit hash that is the same on every node. */
   readonly hashOf: (name: string) => number
-  /** Makes totals: of nothing, and of one item. */
+  /** Creates totals for an empty group and for one item. */
   readonly totals: {
-    /** Of nothing; another object each time. */
+    /** Totals of an empty group. Must return a new object each time. */
     none(): Totals
     of(name: string, item: Item): Totals
   }
-  /** Most items of a leaf; with more it becomes a branch. @defaultValue 512 */
+  /** Maximum number of items in a leaf; a leaf with more becomes a branch. @defaultValue 512 */
   readonly leafKeys?: number | undefined
 }
 
@@ -36,15 +36,15 @@ const HASH_DIGITS = 5
 /** So few leaves are nearly empty. */
 const LEAF_KEYS = 512
 
-/** Items that end about the same time. Once it has left the tree it never changes again. */
+/** Items that expire at about the same time. Once it has left the tree it never changes again. */
 export class DueBranch<Item, Totals> {
-  /** Of all its items, those of its children among them. */
+  /** Totals of all its items, including those of its children. */
   readonly totals: Totals
-  /** Of a leaf, in any order; a branch has none. */
+  /** The names in a leaf, in any order; empty for a branch. */
   readonly names: string[] = []
   /** In the order of `names`. */
   readonly items: Item[] = []
-  /** By digit; null in a leaf. */
+  /** Indexed by digit; null in a leaf. */
   children: (DueBranch<Item, Totals> | undefined)[] | null = null
 
   constructor(totals: Totals) {
@@ -52,14 +52,14 @@ export class DueBranch<Item, Totals> {
   }
 }
 
-/** Items by the time at which they end. Adding, removing and taking cost the same with a thousand and with a million of them. */
+/** Items ordered by expiry time. Adding, removing and taking cost the same with a million items as with a thousand. */
 export class DueTree<Item, Totals extends DueTotals<Totals>> {
   readonly #dueOf: (item: Item) => number
   readonly #hashOf: (name: string) => number
   readonly #totals: DueTreeOptions<Item, Totals>['totals']
   readonly #leafKeys: number
   readonly #root: DueBranch<Item, Totals>
-  /** Nothing ends before; perhaps nothing at it either. */
+  /** Nothing expires before this time, and possibly nothing at it either. */
   #earliest = Number.POSITIVE_INFINITY
 
   constructor({ dueOf, hashOf, totals, leafKeys = LEAF_KEYS }: DueTreeOptions<Item, Totals>) {
@@ -70,26 +70,26 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
     this.#root = this.#newBranch()
   }
 
-  /** Items. */
+  /** The number of items. */
   get size(): number {
     return this.#root.totals.keys
   }
 
-  /** @param totals - of this item, where they are known already */
+  /** @param totals - the item's totals, if already known */
   add(name: string, item: Item, totals: Totals = this.#totals.of(name, item)): void {
     this.#earliest = Math.min(this.#earliest, this.#dueOf(item))
     this.#insert(this.#root, 0, name, item, totals)
   }
 
   /**
-   * Removes an item: the very object that was added, or an equal number or text. Returns whether it was there.
-   * @param totals - that it was added with
+   * Removes an item: the same object that was added, or an equal number or string. Returns whether it was there.
+   * @param totals - the totals that it was added with
    */
   remove(name: string, item: Item, totals: Totals = this.#totals.of(name, item)): boolean {
     return this.#remove(this.#root, 0, { name, item, totals })
   }
 
-  /** When the next item ends, ms since 1970; null when there is none. */
+  /** When the next item expires, ms since 1970; null when there is none. */
   next(): number | null {
     const leaf = this.#firstLeaf()
     if (leaf === null) return null
@@ -98,7 +98,7 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
     return earliest
   }
 
-  /** Removes all that ends at or before `now`, and returns it: a few branches, whatever they hold. */
+  /** Removes all items that expire at or before `now`, and returns them as a few branches, however many items there are. */
   takeDue(now: number): readonly DueBranch<Item, Totals>[] {
     if (now < this.#earliest) return []
     const due: DueBranch<Item, Totals>[] = []
@@ -108,8 +108,8 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
   }
 
   /**
-   * Removes up to `limit` items that end at or before `now`, the earliest first. Equal trees give them in the same order, however they
-   * came about, so that a state machine may leave the rest for its next entry.
+   * Removes up to `limit` items that expire at or before `now`, the earliest first. Equal trees return them in the same order, however the
+   * trees were built, so a state machine can leave the rest for its next entry.
    */
   takeFirst(now: number, limit: number): readonly (readonly [name: string, item: Item])[] {
     const taken: (readonly [string, Item])[] = []
@@ -196,7 +196,7 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
       if (leaf.items.length > 0) due.push(leaf)
       lost.add(leaf.totals)
     } else {
-      // All items below the last time level end at one moment, and leave with the branch above.
+      // All items below the last time level expire at the same moment, and are removed with the branch above.
       const width = BASE ** (TIME_DIGITS - 1 - level)
       for (const [digit, child] of children.entries()) {
         const from = start + digit * width
@@ -216,7 +216,7 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
     return lost
   }
 
-  /** A new leaf with what is due of this one. */
+  /** A new leaf with this leaf's due items. */
   #cutLeaf(branch: DueBranch<Item, Totals>, now: number): DueBranch<Item, Totals> {
     const leaf = this.#newBranch()
     const { names, items } = branch
@@ -231,7 +231,7 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
     return leaf
   }
 
-  /** Those of one moment in the order of their places in the tree, whether it has branches for them or not. */
+  /** Items that expire at the same moment are ordered by their position in the tree, whether or not it has branches for them. */
   #dueInOrder(leaf: DueBranch<Item, Totals> | null, now: number): (readonly [string, Item])[] {
     const due = leaf === null ? [] : [...itemsOf(leaf)].filter(([, item]) => this.#dueOf(item) <= now)
     return due.sort(([oneName, one], [otherName, other]) => {
@@ -260,7 +260,7 @@ interface Cut<Item, Totals> {
   readonly due: DueBranch<Item, Totals>[]
 }
 
-/** Of a leaf. */
+/** The items of a leaf. */
 function* itemsOf<Item>({ names, items }: DueBranch<Item, unknown>): Generator<readonly [string, Item]> {
   for (const [at, item] of items.entries()) yield [names[at] ?? '', item]
 }
@@ -273,7 +273,7 @@ function takeOut<Item>({ names, items }: DueBranch<Item, unknown>, at: number): 
   items[at] = item
 }
 
-/** With whole numbers of 32 bits, because it runs for each level of each write. */
+/** Uses 32-bit integers, because it runs for each level of each write. */
 function timeDigit(due: number, level: number): number {
   const isLow = level >= TIME_DIGITS - LOW_DIGITS
   const part = isLow ? due % LOW : Math.floor(due / LOW)

@@ -1,15 +1,15 @@
-// Log time between two entries: the last entry's timestamp plus the time since it was applied here. It only shows how long something
-// still has; the log alone decides what is over. It follows the leader's clock, so a node whose own clock is wrong shows the same.
+// Log time between two entries: the last entry's timestamp plus the time since it was applied here. It only shows how much time something
+// has left; the log alone decides what has expired. It follows the leader's clock, so a node whose own clock is wrong shows the same time.
 
 /** Options of `LogClock`. */
 export interface LogClockOptions {
   /** Timestamp of the last entry that the state machine has applied, ms since 1970. */
   readonly logTime: () => number
-  /** Ms of a monotonic clock. */
+  /** A monotonic clock, ms. */
   readonly now: () => number
 }
 
-/** Shows log time between two entries. What ends by log time ends when an entry says so, never by this clock. */
+/** Estimates log time between two entries. Items expire only when an entry's timestamp says so, never by this clock. */
 export class LogClock {
   readonly #logTime: () => number
   readonly #now: () => number
@@ -21,7 +21,7 @@ export class LogClock {
     this.#now = now
   }
 
-  /** To be called after entries were applied: log time that is seen later would count as if no time had passed since. */
+  /** Call it right after entries are applied: if a new log time is noticed later, the time in between is not counted. */
   observe(): void {
     const logTime = this.#logTime()
     if (logTime === this.#base) return
@@ -29,7 +29,7 @@ export class LogClock {
     this.#since = this.#now()
   }
 
-  /** Ms since 1970 by log time. */
+  /** The current log time, ms since 1970. */
   now(): number {
     this.observe()
     return this.#base + Math.max(0, Math.floor(this.#now() - this.#since))

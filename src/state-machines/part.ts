@@ -4,7 +4,7 @@ import type { LogIndex } from '../core/types.js'
 import type { AnyStateMachine } from '../interfaces/state-machine-types.js'
 import type { ApplyContext } from '../interfaces/state-machine.js'
 
-/** What holds for a state machine that says nothing of versions. */
+/** The version of a state machine that declares none. */
 const FIRST_VERSION = 1
 /** The version of a part that older programs may not know, and that no command has reached. */
 const NEW = 0
@@ -12,7 +12,7 @@ const NEW = 0
 export class Part {
   readonly name: string
   readonly machine: AnyStateMachine
-  /** In force: the highest that a command has asked for, so the same on every node. */
+  /** The version in force: the highest that a command has requested, so it is the same on every node. */
   #version: number = NEW
   /** Why its state is neither the old nor the new one; null when it is sound. */
   damage: string | null = null
@@ -32,17 +32,17 @@ export class Part {
     return Math.max(this.versionInForce, Math.min(this.newestVersion, this.machine.wantedVersion ?? this.newestVersion))
   }
 
-  /** As snapshots have it. */
+  /** The version as stored in snapshots. */
   get version(): number {
     return this.#version
   }
 
-  /** Whether some member may not know it. Then it is as it was made. */
+  /** Whether some member may not know it. If so, it is still in its initial state. */
   get isNew(): boolean {
     return this.#version === NEW
   }
 
-  /** What its state machine is told. */
+  /** The version that is passed to its state machine. */
   get versionInForce(): number {
     return Math.max(FIRST_VERSION, this.#version)
   }
@@ -60,13 +60,13 @@ export class Part {
     return machine.apply(command, { index, term, timestamp, version: this.#version })
   }
 
-  /** Itself. @throws Error when its state is neither the old nor the new one */
+  /** Returns the part. @throws Error when its state is neither the old nor the new one */
   sound(): this {
     if (this.damage !== null) throw new Error(this.damage)
     return this
   }
 
-  /** Its state is that of a snapshot now. */
+  /** The part's state now comes from a snapshot. */
   restored(version: number): void {
     this.#version = version
     this.damage = null

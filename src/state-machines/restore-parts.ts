@@ -1,5 +1,5 @@
-// Puts a snapshot into the parts: into all of them or, as `StateMachine.restore` demands, into none. A part takes its own bytes as a
-// whole or not at all. So that those before it can go back, too, what they held is kept until the last one has taken its bytes.
+// Restores a snapshot into the parts: into all of them or, as `StateMachine.restore` requires, into none. Each part restores its own bytes
+// completely or not at all. So that earlier parts can be rolled back too, their previous state is kept until the last part has been restored.
 import { RaftError, textOf } from '../errors.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import { Pieces } from '../node/platform/peekable-stream.js'
@@ -8,26 +8,26 @@ import { readTable, type Section, SectionReader } from './sections.js'
 import { beginSnapshot, letGo } from './take-snapshot.js'
 
 /**
- * Most bytes of one part that are kept. They matter where a node starts, whose parts are empty, and replays its log because the
- * snapshot is damaged. A node that runs can't go on after a failed restore, whatever its state is.
+ * Maximum number of bytes kept for one part. This matters at startup, when the parts are empty and the node replays its log because the
+ * snapshot is damaged. A running node can't continue after a failed restore, whatever its state.
  */
 const MAX_KEPT_BYTES: number = 64 * 1024 * 1024
 
 interface Restore {
   readonly parts: ReadonlyMap<string, Part>
   readonly meta: SnapshotMeta
-  /** Of the state that is replaced. */
+  /** The meta of the state being replaced. */
   readonly before: SnapshotMeta
 }
 
-/** A part that has taken its bytes, and what it held before; null when that was too large to be kept. */
+/** A part that has been restored, and its previous state; null if that was too large to keep. */
 interface Replaced {
   readonly part: Part
   readonly before: readonly Uint8Array[] | null
 }
 
 /**
- * If it rejects, every part is as it was, or refuses all that comes next.
+ * If it rejects, every part is either unchanged or refuses all further calls.
  * @throws RaftError RAFT_VERSION when this program doesn't know a part, or its version; RAFT_CORRUPTION; what a part throws, with its
  *   name
  */
@@ -45,7 +45,7 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
       if (part !== undefined) {
         const before = isLast ? null : await keep(part, restore.before)
         await replace(part, reader.chunks(), metaFor(restore.meta, section.version))
-        // Nothing can fail any more: it has the last word.
+        // This is the last part, so nothing can fail after it.
         if (isLast) break
         replaced.push({ part, before })
       }
@@ -60,11 +60,11 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
   }
 }
 
-/** Before anything is changed. */
+/** Runs before anything is changed. */
 function checkSections(parts: ReadonlyMap<string, Part>, sections: readonly Section[]): void {
   for (const { name, version } of sections) {
     const part = parts.get(name)
-    // What no command has ever reached, an older program may do without.
+    // An older program may omit a part that no command has ever reached.
     if (part === undefined && version > 0) throw unknownPart(name, parts)
     if (part !== undefined && version > part.newestVersion) throw part.tooOldError(version, 'the snapshot')
   }
@@ -93,12 +93,12 @@ async function replace(part: Part, chunks: AsyncIterable<Uint8Array>, meta: Snap
   }
 }
 
-/** As the part knows it: with its own version. */
+/** The meta as the part sees it, with its own version. */
 function metaFor(meta: SnapshotMeta, version: number): SnapshotMeta {
   return { ...meta, configuration: { ...meta.configuration, stateVersion: Math.max(1, version) } }
 }
 
-/** What the part holds now; null when that is too large. */
+/** The part's current state; null when that is too large. */
 async function keep(part: Part, { lastIncludedIndex, lastIncludedTerm }: SnapshotMeta): Promise<Uint8Array[] | null> {
   const controller = new AbortController()
   const context = { index: lastIncludedIndex, term: lastIncludedTerm, signal: controller.signal }
@@ -120,7 +120,7 @@ async function keep(part: Part, { lastIncludedIndex, lastIncludedTerm }: Snapsho
   return kept
 }
 
-/** Never rejects: a part that can't go back refuses all that comes next. */
+/** Never rejects: a part that can't be rolled back refuses all further calls. */
 async function putBack({ part, before }: Replaced, meta: SnapshotMeta, reason: string): Promise<void> {
   try {
     if (before === null) throw new Error(`its state had more than ${MAX_KEPT_BYTES} bytes`)

@@ -1,5 +1,5 @@
-// The format of a snapshot that is made of parts: first the name and version of each, then their bytes, one part after the other, in
-// blocks of one size. So the same states give the same bytes, however a part cuts its chunks.
+// The format of a snapshot that is made of parts: first the name and version of each, then their bytes, one part after the other, in blocks
+// of one size. So the same states give the same bytes, however a part splits its chunks.
 import { ByteReader, ByteWriter } from '../codec/binary.js'
 import { RaftError } from '../errors.js'
 import type { Pieces } from '../node/platform/peekable-stream.js'
@@ -11,7 +11,7 @@ const FORMAT = 1
 /** magic 8, format 1, length of the table 4. */
 const HEAD_BYTES = 13
 const LENGTH_BYTES = 4
-/** Of all blocks but the last one of a part. */
+/** Size of every block except the last one of a part. */
 const BLOCK_BYTES: number = 64 * 1024
 /** 255 names of 64 characters are far smaller. */
 const MAX_TABLE_BYTES: number = 64 * 1024
@@ -19,7 +19,7 @@ const MAX_TABLE_BYTES: number = 64 * 1024
 /** What the snapshot says of one part. */
 export interface Section {
   readonly name: string
-  /** In force in it; 0 for a part that was new and empty. */
+  /** The version in force in the part; 0 for a part that was new and empty. */
   readonly version: number
 }
 
@@ -66,7 +66,7 @@ export async function readTable(pieces: Pieces): Promise<readonly Section[]> {
   return sections
 }
 
-/** One part, of which no more than a block and a chunk is held. */
+/** Encodes one part, holding at most one block and one chunk in memory. */
 export async function* encodeBlocks(chunks: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array, void> {
   let block = new Uint8Array(0)
   let used = 0
@@ -101,12 +101,12 @@ export class SectionReader {
     this.#isLast = isLast
   }
 
-  /** For the part, which may leave off before the end. @throws RaftError RAFT_CORRUPTION; what the stream throws */
+  /** The chunks for the part, which may stop reading before the end. @throws RaftError RAFT_CORRUPTION; what the stream throws */
   async *chunks(): AsyncGenerator<Uint8Array, void> {
     for (let block = await this.#next(); block !== null; block = await this.#next()) yield block
   }
 
-  /** Reads what the part left. @throws as `chunks` */
+  /** Reads what the part left unread. @throws as `chunks` */
   async skip(): Promise<void> {
     while ((await this.#next()) !== null);
   }
@@ -116,7 +116,7 @@ export class SectionReader {
     const length = new ByteReader(await take(this.#pieces, LENGTH_BYTES), 'The length of a block').uint32('length')
     if (length > BLOCK_BYTES) throw damaged(`a block claims ${length} bytes`)
     if (length > 0) return new Uint8Array(await take(this.#pieces, length))
-    // Asked before the part takes this for the end of a sound snapshot.
+    // Checked before the part can treat this as the end of an intact snapshot.
     if (this.#isLast && (await this.#pieces.has(1))) throw damaged('bytes follow its last part')
     this.#isAtEnd = true
     return null

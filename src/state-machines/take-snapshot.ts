@@ -47,7 +47,7 @@ export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapsho
   }
 }
 
-/** Chunks of which the first one was requested at once, so that it is of the state as it was then. */
+/** Chunks whose first one was requested immediately, so that it reflects the state at that moment. */
 class Begun implements AsyncIterator<Uint8Array> {
   readonly #inner: AsyncIterator<Uint8Array>
   #first: Promise<IteratorResult<Uint8Array>> | null
