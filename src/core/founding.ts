@@ -18,7 +18,7 @@ const FIRST_INDEX = 1
  */
 export function onFound(core: Core, members: readonly Member[]): void {
   const { state, options } = core
-  assert(currentConfiguration(state) === null && state.log.lastIndex === 0, 'only an empty store founds a cluster')
+  assert(currentConfiguration(state) === null && state.log.lastIndex === 0, 'only an empty store creates a cluster')
   assert(
     members.some(({ id, suffrage }) => id === options.id && suffrage === 'voter'),
     'the founder of a cluster votes in it',

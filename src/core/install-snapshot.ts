@@ -121,7 +121,7 @@ function install(core: Core, meta: SnapshotMeta): void {
   const { state, output } = core
   const { lastIncludedIndex: index, lastIncludedTerm: term, configurationIndex, configuration } = meta
   assert(state.role === 'follower', 'a follower installs snapshots')
-  assert(index > state.commitIndex, 'the snapshot of % lies beyond what is committed, %', index, state.commitIndex)
+  assert(index > state.commitIndex, 'the snapshot of % is beyond what is committed, %', index, state.commitIndex)
   assert(term <= state.currentTerm, 'the snapshot of term % is not of a later one than %', term, state.currentTerm)
   resetTo(state.log, { index, term })
   state.log.configurations.push({ index: configurationIndex, configuration })

@@ -103,7 +103,7 @@ export function compactUpTo(log: LogTrail, index: LogIndex): void {
 
 /** Drops all entries: the log is empty and continues after the position of a snapshot (§7). */
 export function resetTo(log: LogTrail, { index, term }: { readonly index: LogIndex; readonly term: Term }): void {
-  assert(index > log.baseIndex, 'the base of the log only rises: % is not behind %', index, log.baseIndex)
+  assert(index > log.baseIndex, 'the base of the log only rises: % is not after %', index, log.baseIndex)
   log.runs.length = 0
   log.configurations.length = 0
   log.baseIndex = index
@@ -116,7 +116,7 @@ export function resetTo(log: LogTrail, { index, term }: { readonly index: LogInd
  * mismatch use it to skip a whole term at a time. `index` is not below the base.
  */
 export function lastIndexOfTermAtMost(log: LogView, index: LogIndex, term: Term): LogIndex {
-  assert(index >= log.baseIndex, 'nothing is known of %, which lies below the base %', index, log.baseIndex)
+  assert(index >= log.baseIndex, 'nothing is known about %, which is below the base %', index, log.baseIndex)
   let at = Math.min(index, log.lastIndex)
   for (let run = runHolding(log, at); run >= 0 && at > log.baseIndex; run--) {
     const { first, term: runTerm } = log.runs[run] as TermRun

@@ -288,7 +288,7 @@ export class Lifecycle {
     const { id, logger } = this.#options
     const ended = (this.#starting ?? Promise.resolve()).catch(() => undefined)
     if (await this.#settlesInTime(ended)) return true
-    logger.error({ node: id, limitMs: this.#limitMs }, 'Start hangs, its stores stay open until it goes on')
+    logger.error({ node: id, limitMs: this.#limitMs }, 'Start hangs, its stores stay open until it continues')
     return false
   }
 

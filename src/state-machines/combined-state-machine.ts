@@ -115,7 +115,7 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     const what = typeof given?.part === 'string' ? `is for the part '${given.part}'` : 'is for no part'
     throw new RaftError(
       'RAFT_VERSION',
-      `entry ${index} ${what}, and this program knows ${known}: start this node with the program that wrote it; its data is whole`,
+      `entry ${index} ${what}, and this program knows ${known}: start this node with the program that wrote it; its data is intact`,
     )
   }
 

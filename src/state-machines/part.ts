@@ -76,7 +76,7 @@ export class Part {
     return new RaftError(
       'RAFT_VERSION',
       `${where} needs version ${version} of the part '${this.name}', and this program knows versions up to ${this.newestVersion}: ` +
-        'start this node with the newer program; its data is whole',
+        'start this node with the newer program; its data is intact',
     )
   }
 

@@ -69,7 +69,8 @@ function checkSections(parts: ReadonlyMap<string, Part>, sections: readonly Sect
     if (part !== undefined && version > part.newestVersion) throw part.tooOldError(version, 'the snapshot')
   }
   const names = new Set(sections.map(({ name }) => name))
-  if (names.size < sections.length) throw new RaftError('RAFT_CORRUPTION', 'the snapshot has two parts of one name')
+  if (names.size < sections.length)
+    throw new RaftError('RAFT_CORRUPTION', 'the snapshot has two parts with the same name')
   for (const part of parts.values()) {
     if (part.isNew || names.has(part.name)) continue
     const text = `the snapshot is older than the part '${part.name}', which holds state here: restore it into a new state machine`
@@ -81,7 +82,7 @@ function unknownPart(name: string, parts: ReadonlyMap<string, Part>): RaftError 
   return new RaftError(
     'RAFT_VERSION',
     `the snapshot has a part '${name}', and this program knows ${[...parts.keys()].join(', ')}: start this node with a program that has ` +
-      'it; its data is whole',
+      'it; its data is intact',
   )
 }
 

@@ -82,7 +82,7 @@ describe('recoverCluster', () => {
       )
       expect(refused).toMatchObject({ code: 'RAFT_CORRUPTION', message: expect.stringMatching(found) })
       expect(refused).toMatchObject({
-        message: expect.stringMatching(/^'a' can't go on alone, and nothing was changed: try another survivor/),
+        message: expect.stringMatching(/^'a' can't continue alone, and nothing was changed: try another survivor/),
       })
     }
     const log = levelStorage({ directory }).logStore

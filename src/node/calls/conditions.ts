@@ -60,7 +60,10 @@ export class Conditions {
   /** Waits until `check` returns a value. Calls it now and after each change. @throws RaftError RAFT_OVERLOADED */
   watch<T>(options: ResolvedCallOptions, condition: Condition<T>): Promise<T> {
     if (this.#waiting.length >= MAX_CONDITIONS) {
-      throw new RaftError('RAFT_OVERLOADED', `${MAX_CONDITIONS} calls wait for conditions on this node: wait for fewer`)
+      throw new RaftError(
+        'RAFT_OVERLOADED',
+        `${MAX_CONDITIONS} calls are waiting for conditions on this node: wait for fewer`,
+      )
     }
     const call = new ConditionCall(this.#calls, options, condition)
     call.settleIfMet()

@@ -154,7 +154,7 @@ export function earlyEnd(
       return { code: isLeaderless ? 'RAFT_NO_LEADER' : 'RAFT_TIMEOUT', how: 'the deadline passed' }
     case 'innerCall': {
       const how =
-        'the call was made by an apply of this node that still goes on: if that waits for the call, neither can end, so never ' +
+        'the call was made by an apply of this node that is still running: if that waits for the call, neither can end, so never ' +
         'await a call of a node in its own apply; the call was given up'
       return { code: 'RAFT_TIMEOUT', how }
     }

@@ -52,7 +52,7 @@ export class Reads implements ReadOwner {
   /** Queues one read. @throws RaftError RAFT_OVERLOADED */
   read<T>(query: () => T, options: ResolvedReadOptions): ReadCall {
     if (this.#pendingCount >= MAX_PENDING_READS) {
-      throw new RaftError('RAFT_OVERLOADED', `${MAX_PENDING_READS} reads wait on this node: read again later`)
+      throw new RaftError('RAFT_OVERLOADED', `${MAX_PENDING_READS} reads are waiting on this node: read again later`)
     }
     const call = new ReadCall(this, options, query)
     this.#pendingCount += 1
@@ -189,7 +189,7 @@ export class Reads implements ReadOwner {
     call.reject(
       new RaftError(
         'RAFT_STALE',
-        `this node's state is ${age}, and maxStalenessMs is ${maxStalenessMs}: read elsewhere or linearizable`,
+        `this node's state is ${age}, and maxStalenessMs is ${maxStalenessMs}: read on another node, or use a linearizable read`,
       ),
     )
     return true

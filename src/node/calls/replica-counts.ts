@@ -68,7 +68,7 @@ export class ReplicaCounts {
     if (this.#waiting.size >= MAX_PENDING_COUNTS) {
       throw new RaftError(
         'RAFT_OVERLOADED',
-        `${MAX_PENDING_COUNTS} calls wait for replicas on this node: ask for fewer`,
+        `${MAX_PENDING_COUNTS} calls are waiting for replicas on this node: ask for fewer`,
       )
     }
     this.#lastId += 1

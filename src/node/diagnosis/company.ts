@@ -26,7 +26,7 @@ export function evenVoters(evidence: Evidence): readonly Finding[] {
   const cause =
     voters.length === 2
       ? 'There are two voters: when either of them is away, nothing can be written.'
-      : `There are ${voters.length} voters, an even number: they bear the loss of ${voters.length / 2 - 1}, as ${voters.length - 1} do.`
+      : `There are ${voters.length} voters, an even number: they tolerate the loss of ${voters.length / 2 - 1}, as ${voters.length - 1} do.`
   const mend = isCaredFor(evidence)
     ? 'Start one more process with a directory: it gets a vote by itself.'
     : 'Add a voter, or make one of them a learner.'
@@ -69,8 +69,8 @@ export function distantVoters({ leader, members }: Evidence): readonly Finding[]
     const isVoter = members.some((member) => member.id === id && member.suffrage === 'voter')
     if (typeof roundTripMs !== 'number' || roundTripMs < DISTANT_MS || !isVoter) return []
     return finding('distant', 'advice', {
-      cause: `A message from '${leader.id}', which leads, to '${id}' and back takes ${duration(roundTripMs)}: writes wait for a majority of such ways.`,
-      mend: 'Let a majority of the voters be near each other, and choose timeouts that suit the distance.',
+      cause: `A message from '${leader.id}', which leads, to '${id}' and back takes ${duration(roundTripMs)}: writes wait for a majority of such round trips.`,
+      mend: 'Place a majority of the voters close to each other, and choose timeouts that suit the distance.',
       members: [id],
     })
   })
@@ -129,7 +129,7 @@ function down(evidence: Evidence, silent: SilentPeer): Finding {
       ? `${successionText(id, evidence)} ${reach}`
       : `Start '${id}': if it stopped by itself, its log says why. ${reach} If it is lost for good, remove it and add another one.`
   return finding('down', 'warning', {
-    cause: `'${id}' is down: '${leader.id}' leads and has not heard it ${since}.`,
+    cause: `'${id}' is down: '${leader.id}' leads and has not heard from it ${since}.`,
     mend: mend + marginText(silent),
     members: [id],
   })
@@ -150,8 +150,8 @@ function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): Findin
     cause: `${kind}: ${lacks}.`,
     mend:
       state === 'snapshot'
-        ? `It needs a snapshot and doesn't get one whole: the logs of '${leader.id}' and '${id}' say why.`
-        : `Its disk, its processor or the way to it is too slow for what is written: give '${id}' a faster one, or write less for a while.`,
+        ? `It needs a snapshot and never receives a complete one: the logs of '${leader.id}' and '${id}' say why.`
+        : `Its disk, its processor or its network link is too slow for the write load: give '${id}' a faster one, or write less for a while.`,
     members: [id],
   })
 }
@@ -198,7 +198,7 @@ export function leaderless(evidence: Evidence): readonly Finding[] {
   return [
     finding('noLeader', 'error', {
       cause: asked?.explanation ?? 'There is no leader.',
-      mend: 'Ask again in a few seconds: an election takes no longer. If it stays, the logs of the voters say why none of them wins.',
+      mend: 'Ask again in a few seconds: an election takes no longer. If this persists, the logs of the voters say why none of them wins.',
       members: up,
     }),
   ]

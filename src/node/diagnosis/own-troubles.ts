@@ -18,7 +18,7 @@ export function strangersAmong(evidence: Evidence): readonly Finding[] {
       return wrongAddress(member, `it is at ${stranger.address}, in a cluster of its own`)
     const isNamesake = clusterId === witness.clusterId
     const [theirs, ours] = isNamesake ? [foundingId, witness.foundingId] : [clusterId, witness.clusterId]
-    const what = isNamesake ? `another cluster of the name '${clusterId}', founded as` : 'another cluster,'
+    const what = isNamesake ? `another cluster named '${clusterId}', created as` : 'another cluster,'
     const again = isCaredFor(evidence)
       ? 'and start it with join'
       : `remove '${id}' here, start it without a bootstrap list, and add it`
@@ -38,7 +38,7 @@ export function failedAmong({ nodes }: Evidence): readonly Finding[] {
     if (status.role !== 'failed') return []
     if (failure?.systemCode === 'ENOSPC' || failure?.systemCode === 'EDQUOT') {
       return finding('fullDisk', 'error', {
-        cause: `'${id}' has stopped because its disk is full: of bytes (df) or of files (df -i).`,
+        cause: `'${id}' has stopped because its disk is full: it is out of space (df) or inodes (df -i).`,
         mend: `Make room on the disk of '${id}', or give it a larger one, then start it again: it catches up by itself. Leave its directory as it is.`,
         members: [id],
       })
@@ -70,7 +70,7 @@ export function clocksAmong({ nodes }: Evidence): readonly Finding[] {
   clocks.sort((a, b) => a.wallTimeMs - b.wallTimeMs)
   const usual = clocks[Math.floor(clocks.length / 2)]?.wallTimeMs ?? 0
   const off = clocks.filter(({ wallTimeMs }) => Math.abs(wallTimeMs - usual) >= CLOCK_MS)
-  const mend = 'Let every machine set its clock by NTP. Elections need no clock; what lives for a limited time does.'
+  const mend = 'Synchronise the clock of every machine with NTP. Elections do not depend on it, but expiry times do.'
   if (off.length === 0) return []
   if (2 * off.length >= clocks.length) {
     const members = clocks.map(({ id }) => id)
@@ -105,8 +105,8 @@ export function waitingAmong(evidence: Evidence, isExplained: (id: string) => bo
     }
     const mend =
       configuration.members.length === 0 && !isCared
-        ? `If it founds a cluster, start the nodes that it waits for, with the same list. If '${id}' belongs to a cluster that runs, any member of that can add it.`
-        : `Ask again in a few seconds: an election or a start takes no longer. If it stays, the log of '${id}' says more.`
+        ? `If it is creating a cluster, start the nodes that it waits for, with the same list. If '${id}' belongs to a running cluster, any member of it can add it.`
+        : `Ask again in a few seconds: an election or a start takes no longer. If this persists, the log of '${id}' says more.`
     return finding('waiting', 'warning', { cause: `'${id}' is not ready. ${explanation}`, mend, members })
   })
 }

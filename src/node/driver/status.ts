@@ -264,7 +264,7 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
     if (state.role === 'leader') return `This leader heard no quorum of ${votersText(state)} ${within}.${hint}`
     // A node without a vote holds no election.
     return isVoter(state.quorum, options.id)
-      ? `The leader '${state.leaderId}' was not heard ${within}: an election is near.${hint}`
+      ? `The leader '${state.leaderId}' was not heard ${within}: an election will start soon.${hint}`
       : `The leader '${state.leaderId}' was not heard ${within}, and ${explainNoVote(state, facts)}${hint}`
   }
   if (stuck !== null) return stuck
@@ -273,7 +273,7 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   if (facts.isReady) return explainDivergence(facts)
   return state.role === 'leader' && state.commitIndex < state.termFirstIndex
     ? `This leader waits for a quorum of ${votersText(state)} to commit the first entry of term ${state.currentTerm}.${hint}`
-    : `This node catches up: it has applied ${facts.appliedIndex} of ${Math.max(state.commitIndex, state.knownCommitIndex)} entries that it knows to be committed.`
+    : `This node is catching up: it has applied ${facts.appliedIndex} of ${Math.max(state.commitIndex, state.knownCommitIndex)} entries that it knows to be committed.`
 }
 
 function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): string {
@@ -296,7 +296,7 @@ function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): s
   const votes = `${state.votes.size} of ${state.quorum.incoming.length} voters agreed so far`
   return state.role === 'preCandidate'
     ? `No leader is known: this node asks whether it could win an election of term ${state.currentTerm + 1}; ${votes}.${away}${removed}${hint}`
-    : `No leader is known: this node stands for election in term ${state.currentTerm}; ${votes}.${away}${hint}`
+    : `No leader is known: this node is a candidate in term ${state.currentTerm}; ${votes}.${away}${hint}`
 }
 
 function explainNoVote(state: CoreView, facts: StatusFacts): string {
@@ -308,7 +308,7 @@ function explainUnreached(state: CoreView, { options, connected }: StatusFacts):
   const away = votersOf(state).filter((id) => id !== options.id && !connected.includes(id))
   if (away.length === 0) return ''
   const places = away.map((id) => `'${id}' (last known at ${memberOf(state, id).address})`).join(', ')
-  return ` It has no connection to ${places}: start what does not run, and tell this node where they are if they have moved.`
+  return ` It has no connection to ${places}: start any that are not running, and tell this node where they are if they have moved.`
 }
 
 function votersText(state: CoreView): string {
@@ -349,7 +349,7 @@ function explainDivergence({ agreement: { divergence, outvotedAt }, options }: S
     return `The states of members differ at index ${index}${agreed}: ${members}. Some program applies the same commands in another way.`
   }
   if (outvotedAt === 0) return null
-  return `At index ${outvotedAt} a majority had another state than '${options.id}': some program applies the same commands in another way.`
+  return `At index ${outvotedAt} a majority had a different state from '${options.id}': some program applies the same commands in another way.`
 }
 
 /** Says what this node does while nothing is applied; null if something is, or needn't be. */
@@ -360,8 +360,8 @@ function explainApplyStall(state: CoreView, { applyStall, options }: StatusFacts
     return `${stall} Until that ends this node answers nobody, and leaves elections to others where it can.`
   const hasOthers = state.quorum.incoming.some((id) => id !== options.id)
   return hasOthers
-    ? `${stall} This leader asks the other voters to take over, and leads on if they are stuck too.`
-    : `${stall} This leader goes on, because it is the only voter.`
+    ? `${stall} This leader asks the other voters to take over, and remains the leader if they are stuck too.`
+    : `${stall} This node remains the leader, because it is the only voter.`
 }
 
 /** Says what this node does about a write that takes too long; null if none does. */
@@ -370,10 +370,10 @@ function explainStall(state: CoreView, facts: StallFacts & { readonly now: numbe
   if (since === null) return null
   const write = `A write of the log has been under way for ${Math.round(facts.now - since)} ms: the disk of this node hangs or is slow.`
   if (state.role !== 'leader')
-    return `${write} Until it ends the node acknowledges nothing and does not stand for election.`
+    return `${write} Until it ends the node acknowledges nothing and does not start an election.`
   if (!nobodyTakesOver(state, facts)) return `${write} This leader hands over to a voter whose disk is faster.`
   const why = state.quorum.incoming.some((id) => id !== facts.id)
     ? 'it hears no voter that holds more of the log durably than itself, or no quorum without itself'
     : 'it is the only voter'
-  return `${write} This leader goes on, because nobody can take over: ${why}.`
+  return `${write} This node remains the leader, because nobody can take over: ${why}.`
 }

@@ -27,7 +27,7 @@ export class LogReader {
         if (entry.index === first + at) return
         throw new RaftError(
           'RAFT_CORRUPTION',
-          `the log store was asked for entries ${first}..${last} and gave ${entry.index} where ${first + at} belongs: ` +
+          `the log store was asked for entries ${first}..${last} and returned ${entry.index} where ${first + at} belongs: ` +
             LEAVE_OFF,
         )
       })

@@ -43,7 +43,7 @@ export function resolveInstrumentation<Node>(
   if (!Array.isArray(list)) refuse(`instrumentation is ${show(list)}: give a list`)
   for (const each of list as readonly unknown[]) {
     const { name, attach } = (typeof each === 'object' && each !== null ? each : {}) as Partial<InstrumentFor<Node>>
-    if (typeof name !== 'string') refuse(`instrumentation holds ${show(each)}: give objects with a name and attach`)
+    if (typeof name !== 'string') refuse(`instrumentation contains ${show(each)}: give objects with a name and attach`)
     if (attach !== undefined && typeof attach !== 'function')
       refuse(`attach of '${name}' is ${show(attach)}: give a function`)
   }

@@ -313,7 +313,7 @@ function resolveBootstrap(
   const neededBytes = largestConfigurationBytes({ members: configuration.members, votersOutgoing: first })
   const takenBytes = surelyTakenBytes(limits)
   if (neededBytes > takenBytes) {
-    const text = `bootstrap needs up to ${neededBytes} bytes in the log, and only ${takenBytes} surely fit every member`
+    const text = `bootstrap needs up to ${neededBytes} bytes in the log, and only ${takenBytes} are sure to fit every member`
     refuse(`${text}: shorten addresses and metadata, or raise limits.commandBytes`)
   }
   if (!configuration.members.some((member) => member.id === id)) {

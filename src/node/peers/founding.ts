@@ -23,7 +23,7 @@ const KNOCK: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted
 const LOOK_MS = 2_000
 
 const UNDER_WAY =
-  'The cluster is being founded: its first members are being added, and one of them then becomes the leader'
+  'The cluster is being created: its first members are being added, and one of them then becomes the leader'
 
 export class Founding {
   readonly #wire: PeersWire
@@ -73,14 +73,14 @@ export class Founding {
       const offered = this.#isPresent(founder) ? this.#identity.heardOf(founder)?.offeredNonce : undefined
       if (founded.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return UNDER_WAY
       const belong = founded.length === 1 ? 'belongs' : 'belong'
-      return `Waiting to be added: the cluster was founded without this node's store, and ${founded.join(', ')} ${belong} to it. ${addAgain(this.#wire.options)}`
+      return `Waiting to be added: the cluster was created without this node's store, and ${founded.join(', ')} ${belong} to it. ${addAgain(this.#wire.options)}`
     }
     const missing = list.filter(({ id }) => !this.#isPresent(id)).map(({ id }) => id)
     if (missing.length === 0 && this.#identity.heardOf(founder)?.hasList === false) {
-      return `Waiting for ${founder} to found the cluster: it was started without the bootstrap list, start it again with that list`
+      return `Waiting for ${founder} to create the cluster: it was started without the bootstrap list, start it again with that list`
     }
     const waitedFor = missing.length > 0 ? missing.join(', ') : founder
-    return `Waiting for ${waitedFor} to found the cluster (${list.length - missing.length} of ${list.length} members present)`
+    return `Waiting for ${waitedFor} to create the cluster (${list.length - missing.length} of ${list.length} members present)`
   }
 
   /** Slow disks and busy machines can take a while. A lost disk is mentioned only if a member has connected with an empty one. */
@@ -128,7 +128,7 @@ export class Founding {
     this.#isFirstStart &&= state.commitIndex <= (state.log.configurations.at(-1)?.index ?? 0)
     if (!wasHidden) return { roles, leader }
     const { role, currentTerm: term, leaderId: id } = state
-    const began: RoleChange = { role, previous: 'follower', term, reason: 'the cluster is founded' }
+    const began: RoleChange = { role, previous: 'follower', term, reason: 'the cluster was created' }
     return { roles: role === 'follower' ? [] : [began], leader: id === null ? undefined : { id, term } }
   }
 

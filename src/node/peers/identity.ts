@@ -231,7 +231,7 @@ export class Identity {
     const [digest, ownDigest] = [peer.bootstrapDigest, own.bootstrapDigest ?? '']
     if (digest === LOST_DATA && ownDigest !== '') {
       throw identityError(
-        `peer '${peer.nodeId}' has set the damaged data of a cluster aside, so '${id}' founds no new one with it: start a majority of ` +
+        `peer '${peer.nodeId}' has set the damaged data of a cluster aside, so '${id}' will not create a new one with it: start a majority of ` +
           'that cluster, or recover it. To begin an empty one, move the damaged folders elsewhere and start their processes again',
       )
     }

@@ -327,9 +327,9 @@ function explainRefusal(leader: NodeId, own: string, { outcome, problem }: Membe
     case 'pending':
       return `'${leader}' leads, and another change of the membership is under way`
     case 'unreachable':
-      return `'${leader}' leads and does not reach this node at ${own}: check that address, and what lies between the two`
+      return `'${leader}' leads and does not reach this node at ${own}: check that address, and the network between the two`
     case 'tooSlow':
-      return 'this node does not catch up: it is written to faster than this node takes it'
+      return 'this node does not catch up: the log grows faster than this node can receive it'
     case 'noQuorum':
       return `'${leader}' leads and hears too few of the other voters to add one`
     default:

@@ -173,7 +173,7 @@ export function nonceOf({ nonce, bootstrapDigest }: Pick<StoreIdentity, 'nonce' 
 function bootstrapError(options: FixedOptions, stored: string, given: string): RaftError {
   const told = given === '' ? 'the options have none' : `the list in the options has digest ${given}`
   return identityError(
-    `the store of '${options.id}' is founding a cluster by a bootstrap list of digest ${stored}, and ${told}: give the list that it ` +
+    `the store of '${options.id}' is creating a cluster from a bootstrap list with digest ${stored}, and ${told}: give the list that it ` +
       'began with until all its members have joined',
   )
 }

@@ -7,7 +7,7 @@ import type { ProposeRefusal } from '../../core/messages.js'
 export function jumpedError(firstIndex: LogIndex, index: LogIndex): RaftError {
   return new RaftError(
     'RAFT_TIMEOUT',
-    `the command waited at index ${firstIndex}, and this node took over a snapshot of index ${index}, which does not tell ` +
+    `the command waited at index ${firstIndex}, and this node installed a snapshot of index ${index}, which does not include ` +
       'its result: check whether it took effect before you retry',
     { outcome: 'unknown' },
   )
@@ -15,7 +15,7 @@ export function jumpedError(firstIndex: LogIndex, index: LogIndex): RaftError {
 
 /** The command was to be appended in another term only. */
 export function fencedError(ifTerm: Term, term: Term): RaftError {
-  const text = `the command was to be appended only in term ${ifTerm}, and this is term ${term}: another leader may be at work`
+  const text = `the command was to be appended only in term ${ifTerm}, and this is term ${term}: another leader may be active`
   return new RaftError('RAFT_LEADERSHIP_LOST', `${text}; it was not appended`, { retryable: false })
 }
 

@@ -88,7 +88,7 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
 function unfit(id: string, cause: RaftError): RaftError {
   return new RaftError(
     'RAFT_CORRUPTION',
-    `'${id}' can't go on alone, and nothing was changed: try another survivor, or restore a backup. ` +
+    `'${id}' can't continue alone, and nothing was changed: try another survivor, or restore a backup. ` +
       `What was found, with advice for a cluster that still has its majority: ${cause.message}`,
     { cause },
   )

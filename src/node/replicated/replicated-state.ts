@@ -144,8 +144,8 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
 function tooOldError({ version, newest, index }: { version: number; newest: number; index: LogIndex }): RaftError {
   return new RaftError(
     'RAFT_VERSION',
-    `behind index ${index} the cluster applies version ${version} of the state machine, and this program knows versions up to ${newest}: ` +
-      `start this node with a program whose stateMachine.version is ${version} or more; its data is whole`,
+    `after index ${index} the cluster applies version ${version} of the state machine, and this program knows versions up to ${newest}: ` +
+      `start this node with a program whose stateMachine.version is ${version} or more; its data is intact`,
   )
 }
 

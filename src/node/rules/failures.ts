@@ -6,7 +6,7 @@ import { isError } from '../../values.js'
 
 /** Advice for a node whose directory can't be trusted; follows a colon. */
 export const LEAVE_OFF: string =
-  'leave this node off and its directory as it is, the majority goes on without it; to have it back, remove the member, and add it ' +
+  'leave this node off and its directory as it is, the majority continues without it; to bring it back, remove the member, and add it ' +
   'again with a new, empty directory'
 
 /** A store failed. If it threw a RaftError, that is kept: it says more. */
@@ -35,7 +35,7 @@ export function invariantError(error: unknown): RaftError {
 export function divergedError(id: NodeId, index: LogIndex): RaftError {
   return new RaftError(
     'RAFT_STATE_MACHINE',
-    `at index ${index} a majority of the voters had another state than '${id}' after the same entries: apply is not deterministic, or ` +
+    `at index ${index} a majority of the voters had a different state from '${id}' after the same entries: apply is not deterministic, or ` +
       `another program ran here; this node stops as the option onDivergence asks: remove '${id}', wipe its directory and add it again`,
   )
 }

@@ -123,7 +123,7 @@ export class SessionStep extends PendingCall<unknown> {
     const failure = this.#lastFailure ?? this.#attempt?.endError(reason, cause) ?? null
     // A refusal of the last attempt says nothing about the earlier ones.
     const isRepeated = isInDoubt && failure?.outcome === 'rejected'
-    const waited = failure === null ? 'it waited behind earlier calls' : 'it was being sent again'
+    const waited = failure === null ? 'it was waiting for earlier calls' : 'it was being sent again'
     const why =
       failure === null || isRepeated
         ? waited + this.#owner.calls.whyUnanswered(this.#owner.isLeaderless)

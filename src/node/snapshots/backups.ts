@@ -228,7 +228,7 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
 }
 
 function storeFailure(error: unknown): RaftError {
-  const text = `the snapshot store failed: ${textOf(error)}; the node goes on: back up again, or another node`
+  const text = `the snapshot store failed: ${textOf(error)}; the node keeps running: try again, or back up another node`
   return new RaftError('RAFT_STORAGE', text, { cause: error })
 }
 

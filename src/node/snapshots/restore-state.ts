@@ -39,7 +39,7 @@ export async function restore(
   if (watched.failure === null) return snapshot
   // The state machine may have mistaken half of the state for all of it, or damaged bytes for intact ones: nothing can be applied to that.
   const what = hadFailed
-    ? 'it went on although its chunks had failed'
+    ? 'it continued although its chunks had failed'
     : 'it did not read to the end, and the snapshot is damaged'
   throw restoreError({ meta, consequence }, `${what} (${watched.failure.message})`, watched.failure)
 }

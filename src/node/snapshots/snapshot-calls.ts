@@ -49,7 +49,7 @@ export class SnapshotCalls {
     if (this.#calls.size >= MAX_SNAPSHOT_CALLS) {
       throw new RaftError(
         'RAFT_OVERLOADED',
-        `${MAX_SNAPSHOT_CALLS} calls wait for a snapshot on this node: wait for fewer`,
+        `${MAX_SNAPSHOT_CALLS} calls are waiting for a snapshot on this node: wait for fewer`,
       )
     }
     const remove = (settled: SnapshotCall) => void this.#calls.delete(settled)

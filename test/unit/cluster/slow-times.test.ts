@@ -32,7 +32,7 @@ describe('a first start that takes long', () => {
     fleet.clock.schedule(fleet.clock.now() + 6_000, () => (writeMs = 0))
     await founding
     const all = [...said, ...fleet.warnings].join('\n')
-    expect(all).toMatch(/does not answer yet: The cluster is being founded/)
+    expect(all).toMatch(/does not answer yet: The cluster is being created/)
     expect(all).toMatch(/is being added by the leader 'a'/)
     expect(all).not.toMatch(/lost|another disk|wipe|removed|Wall clock/)
   })

@@ -105,11 +105,11 @@ describe('the founder', () => {
     expect(() => empty().node('b').found(listed('a', 'b?'))).toThrow(/the founder of a cluster votes in it/)
     const used = empty()
     used.node('a').found(ALL)
-    expect(() => used.node('a').found(ALL)).toThrow(/only an empty store founds a cluster/)
+    expect(() => used.node('a').found(ALL)).toThrow(/only an empty store creates a cluster/)
     const entry = { index: 1, term: 1, type: 'command', timestamp: 0, data: new Uint8Array(1) } as const
     const disk = { ...EMPTY_DISK, hardState: { currentTerm: 1, votedFor: null }, log: [entry] }
     const other = new CoreCluster({ voters: [], joiners: ['a'], disks: { a: disk } })
-    expect(() => other.node('a').found(ALL)).toThrow(/only an empty store founds a cluster/)
+    expect(() => other.node('a').found(ALL)).toThrow(/only an empty store creates a cluster/)
   })
 })
 

@@ -107,8 +107,8 @@ describe('a store that holds what can’t be stops the start', () => {
 
   it.each<[string, Partial<RestoredState>]>([
     ['the log ends at 2 and begins after 3', { lastIndex: 2 }],
-    ['the snapshot of 2 lies in the log that begins after 3 and ends at 6', { lastIncludedIndex: 2 }],
-    ['the snapshot of 7 lies in the log that begins after 3 and ends at 6', { lastIncludedIndex: 7 }],
+    ['the snapshot of 2 is within the log that begins after 3 and ends at 6', { lastIncludedIndex: 2 }],
+    ['the snapshot of 7 is within the log that begins after 3 and ends at 6', { lastIncludedIndex: 7 }],
     ['entry 4 belongs to a run of a term', { termRuns: [{ first: 5, term: 2 }] }],
     ['entry 5 is a configuration', { configurationEntries: entriesOf(5, 2) }],
   ])('%s', (message, wrong) => {
@@ -135,7 +135,7 @@ describe('within the core', () => {
   const payload = new Uint8Array(0)
 
   it.each<[string, () => SoloCore, (core: Core) => unknown]>([
-    ['term 0 is not behind 1', leader, (core) => becomeFollower(core, 0, '')],
+    ['term 0 is not after 1', leader, (core) => becomeFollower(core, 0, '')],
     ['only a voter that does not lead campaigns', leader, becomePreCandidate],
     ['only a voter that does not lead campaigns', learner, becomePreCandidate],
     ['only a voter that does not lead campaigns', leader, (core) => becomeCandidate(core, true)],

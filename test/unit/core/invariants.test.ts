@@ -67,8 +67,8 @@ describe('a state in which something impossible holds stops the node, which says
 describe('an event that takes back what must stand stops the test, which says what', () => {
   it.each<[string, (state: CoreState) => Partial<CoreState>]>([
     ['currentTerm never falls', () => ({ currentTerm: 1 })],
-    ['a vote stands for its term', () => ({ votedFor: 'c' })],
-    ['a vote stands for its term', () => ({ votedFor: null })],
+    ['a vote never changes within its term', () => ({ votedFor: 'c' })],
+    ['a vote never changes within its term', () => ({ votedFor: null })],
     ['commitIndex never falls', () => ({ commitIndex: 2 })],
     ['what is committed stays in the log, or in a snapshot', ({ log }) => ({ log: { ...log, lastIndex: 2 } })],
     ['lastApplied never falls', () => ({ lastApplied: 2 })],

@@ -66,7 +66,7 @@ describe('members with different states', () => {
       new RegExp(`differ at index ${index}, and agreed at index ${agreedIndex}: .* \\| ${wrong}\\.`),
     )
     expect(cluster.node(wrong).status().explanation).toMatch(
-      `At index ${index} a majority had another state than '${wrong}'`,
+      `At index ${index} a majority had a different state from '${wrong}'`,
     )
     expect(cluster.node(wrong).status().ready).toBe(true)
 
@@ -84,7 +84,7 @@ describe('members with different states', () => {
     await cluster.runUntil(() => cluster.node(wrong).status().role === 'failed', 20_000)
     expect(await ended).toMatchObject({
       code: 'RAFT_STATE_MACHINE',
-      message: expect.stringContaining('a majority of the voters had another state'),
+      message: expect.stringContaining('a majority of the voters had a different state'),
     })
     await cluster.settled(cluster.leader.propose(bytes(5)))
   })

@@ -59,8 +59,8 @@ describe('instrumentation', () => {
 
   test.each([
     [{}, /^instrumentation is an object: give a list/],
-    [[null], /^instrumentation holds null: give objects with a name/],
-    [[{ attach() {} }], /^instrumentation holds an object/],
+    [[null], /^instrumentation contains null: give objects with a name/],
+    [[{ attach() {} }], /^instrumentation contains an object/],
     [[{ name: 'x', attach: 5 }], /^attach of 'x' is 5: give a function/],
   ])('%j is refused', (instrumentation, message) => {
     expect(() => single({ instrumentation } as never)).toThrow(message)

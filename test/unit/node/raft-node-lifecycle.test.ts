@@ -109,7 +109,7 @@ describe('start', () => {
     const { node } = single({ bootstrap, logger: { ...SILENT, info: line, warn: line } })
     await node.start()
     expect(lines.includes('No configuration: waiting to be added to a cluster')).toBe(warns)
-    expect(lines.includes('Waiting for b to found the cluster (1 of 2 members present)')).toBe(!warns)
+    expect(lines.includes('Waiting for b to create the cluster (1 of 2 members present)')).toBe(!warns)
     await node.stop()
   })
 

@@ -112,7 +112,7 @@ describe('a candidate that reaches nobody', () => {
     network.isolate(asking!.id)
     await cluster!.runUntil(() => asking!.status().role === 'preCandidate')
     expect(asking!.status().explanation).toContain(
-      `It has no connection to '${leader.id}' (last known at ${leader.id}:1): start what does not run`,
+      `It has no connection to '${leader.id}' (last known at ${leader.id}:1): start any that are not running`,
     )
   })
 })

@@ -49,7 +49,7 @@ describe('the page says', () => {
     expect(words).toContain(
       "The cluster works, but something is wrong 'a' leads in term 1, and 2 of 3 members take part.",
     )
-    expect(words).toContain("Warning: 'b' is down: 'a' leads and has not heard it for 1.0 s.")
+    expect(words).toContain("Warning: 'b' is down: 'a' leads and has not heard from it for 1.0 s.")
     expect(words).toMatch(/ b b:1 State Down voter /)
     expect(words).toMatch(/Voters that may fail 0 /)
     expect(words).toContain("The leader heard 'b' for the last time")

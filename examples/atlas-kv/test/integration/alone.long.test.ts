@@ -102,7 +102,7 @@ describe('peers that are given after a first start', { timeout: 180_000 }, () =>
     const [kept, waiting] = [first.withPeers(), others.map((node) => node.withPeers())]
     await kept.says('CLUSTER OF ONE: --raft-peers changes nothing')
     await kept.says('Peer refused node=node-1 code=RAFT_IDENTITY')
-    for (const server of waiting) await server.says('Waiting for node-1 to found the cluster (2 of 3')
+    for (const server of waiting) await server.says('Waiting for node-1 to create the cluster (2 of 3')
     expect([await ask(first.resp, 'GET', 'k'), first.setAside()]).toEqual(['v', 0])
   })
 

@@ -107,7 +107,7 @@ describe('atlasctl doctor', () => {
   it('a member that is down, and another cluster in its place', async () => {
     const id = await follower()
     await cluster.kill(id)
-    await says('down', new RegExp(`^'${id}' is down: '.*' leads and has not heard it`))
+    await says('down', new RegExp(`^'${id}' is down: '.*' leads and has not heard from it`))
     const stranger = await alone(id, cluster.node(id))
     await says('otherCluster', new RegExp(`^'${id}' belongs to another cluster, '`))
     await stranger.kill()

@@ -40,12 +40,12 @@ describe.each(['node-1', 'node-3'])('H112: of three listed nodes, %s wiped', (wi
     const [survivor, third] = ['node-1', 'node-2', 'node-3'].filter((id) => id !== wiped) as [string, string]
     const [first, second] = [cluster.startNode('node-1'), cluster.startNode('node-2')]
     for (const process of [first, second]) {
-      await process.says('Waiting for node-3 to found the cluster (2 of 3 members present)')
+      await process.says('Waiting for node-3 to create the cluster (2 of 3 members present)')
     }
     await longEnough()
     for (const id of ['node-1', 'node-2']) {
       expect(await cluster.status(id)).toMatchObject({ currentTerm: 0, leader: null, lastIndex: 0, votedFor: null })
-      expect((await cluster.status(id)).explanation).toMatch(/^Waiting for node-3 to found the cluster \(2 of 3/)
+      expect((await cluster.status(id)).explanation).toMatch(/^Waiting for node-3 to create the cluster \(2 of 3/)
     }
     expect(first.stdout + second.stdout).not.toMatch(/Starting election|is the LEADER/)
     cluster.startNode('node-3')

@@ -16,7 +16,7 @@ type Broken = readonly [
 const BROKEN: readonly Broken[] = [
   [
     'a member that is down',
-    "'b' is down: 'a' leads and has not heard it for 1.0 s.",
+    "'b' is down: 'a' leads and has not heard from it for 1.0 s.",
     'down',
     async () => {
       const cluster = await begin()
@@ -72,7 +72,7 @@ const BROKEN: readonly Broken[] = [
   ],
   [
     'an even number of voters',
-    'There are 4 voters, an even number: they bear the loss of 1, as 3 do.',
+    'There are 4 voters, an even number: they tolerate the loss of 1, as 3 do.',
     'evenVoters',
     async () => found(...nodesOf(await begin({ ids: ['a', 'b', 'c', 'd'] }))),
   ],
@@ -93,7 +93,7 @@ const BROKEN: readonly Broken[] = [
   ],
   [
     'a full disk',
-    "'b' has stopped because its disk is full: of bytes (df) or of files (df -i).",
+    "'b' has stopped because its disk is full: it is out of space (df) or inodes (df -i).",
     'fullDisk',
     async () => {
       const cluster = await begin()

@@ -69,7 +69,7 @@ describe('a leader whose apply hangs', () => {
     await clock.run(20_000)
     expect(cluster.leader.id).toBe(leader.id)
     expect(leader.status()).toMatchObject({ currentTerm: 1, ready: false })
-    expect(leader.status().explanation).toMatch(/leads on if they are stuck too\.$/)
+    expect(leader.status().explanation).toMatch(/remains the leader if they are stuck too\.$/)
     const next = propose(leader, 2)
     await clock.run(100)
     release()
@@ -139,7 +139,7 @@ describe('a call that an apply makes', () => {
     expect(await cluster.settled(propose(leader, SLOW))).toBeNull()
     expect(await inner).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'unknown' })
     expect(await errorOf(inner.then((error) => Promise.reject(error)))).toMatchObject({
-      message: expect.stringMatching(/made by an apply of this node that still goes on/),
+      message: expect.stringMatching(/made by an apply of this node that is still running/),
     })
   })
 

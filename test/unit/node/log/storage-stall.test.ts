@@ -39,7 +39,9 @@ describe('a leader whose disk hangs', () => {
     await clock.run(40)
     expect(cluster.leader.id).not.toBe(leader.id)
     expect(leader.status()).toMatchObject({ role: 'follower', persistedIndex: 1 })
-    expect(leader.status().explanation).toMatch(/^A write of the log has been under way for 3\d\d ms: .*not stand/)
+    expect(leader.status().explanation).toMatch(
+      /^A write of the log has been under way for 3\d\d ms: .*not start an election/,
+    )
     expect(stalls()).toEqual([{ fields: { node: leader.id, tookMs: 300 }, message: 'Slow fsync, still under way' }])
     const next = cluster.settled(cluster.leader.propose(bytes(2)))
     expect(await next).toMatchObject({ term: 2, result: 3 })
@@ -71,8 +73,11 @@ describe('a leader whose disk hangs', () => {
   })
 
   test.each([
-    [['a'], /goes on, because nobody can take over: it is the only voter\.$/],
-    [['a', 'b'], /goes on, because nobody can take over: it hears no voter .*, or no quorum without itself\.$/],
+    [['a'], /remains the leader, because nobody can take over: it is the only voter\.$/],
+    [
+      ['a', 'b'],
+      /remains the leader, because nobody can take over: it hears no voter .*, or no quorum without itself\.$/,
+    ],
   ])('goes on, warns and explains where the voters are %j', async (ids, explanation) => {
     const { leader, clock } = await begin({ ids })
     void hang(leader)

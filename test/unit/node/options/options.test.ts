@@ -127,7 +127,7 @@ describe('resolveOptions', () => {
         bootstrap: ['a', 'b', 'c'].map((id) => ({ id, address: id, metadata: { k: '中'.repeat(1000) } })),
         limits: { commandBytes: 4_000, snapshotChunkBytes: 4_000 },
       },
-      /bootstrap needs up to \d+ bytes in the log, and only 4000 surely fit every member/,
+      /bootstrap needs up to \d+ bytes in the log, and only 4000 are sure to fit every member/,
     ],
     ['a cluster id of other characters', { clusterId: 'a b' }, /'a b'/],
     ['a seed that is no whole number', { seed: 0.5 }, /0.5/],

@@ -43,18 +43,18 @@ describe('explanation', () => {
   test('names whom a node waits for, and how many are there', () => {
     const { founding, said, up } = stage('b')
     founding.begin()
-    expect(founding.explanation).toBe('Waiting for a, c to found the cluster (1 of 3 members present)')
+    expect(founding.explanation).toBe('Waiting for a, c to create the cluster (1 of 3 members present)')
     up('a')
-    expect(founding.explanation).toBe('Waiting for c to found the cluster (2 of 3 members present)')
+    expect(founding.explanation).toBe('Waiting for c to create the cluster (2 of 3 members present)')
     up('c')
-    expect(founding.explanation).toBe('Waiting for a to found the cluster (3 of 3 members present)')
+    expect(founding.explanation).toBe('Waiting for a to create the cluster (3 of 3 members present)')
     founding.onPeerStatus('c', 'reset')
     founding.onPeerStatus('c', 'closed')
     expect(said).toEqual([
-      'Waiting for a, c to found the cluster (1 of 3 members present)',
-      'Waiting for c to found the cluster (2 of 3 members present)',
-      'Waiting for a to found the cluster (3 of 3 members present)',
-      'Waiting for c to found the cluster (2 of 3 members present)',
+      'Waiting for a, c to create the cluster (1 of 3 members present)',
+      'Waiting for c to create the cluster (2 of 3 members present)',
+      'Waiting for a to create the cluster (3 of 3 members present)',
+      'Waiting for c to create the cluster (2 of 3 members present)',
     ])
   })
 
@@ -64,7 +64,7 @@ describe('explanation', () => {
     up('c')
     up('a', '', false)
     expect(founding.explanation).toMatch(
-      /^Waiting for a to found the cluster: it was started without the bootstrap list/,
+      /^Waiting for a to create the cluster: it was started without the bootstrap list/,
     )
   })
 
@@ -73,7 +73,7 @@ describe('explanation', () => {
     founding.begin()
     up('a')
     up('c', 'offer-a')
-    expect(founding.explanation).toMatch(/^The cluster is being founded: [^.]*$/)
+    expect(founding.explanation).toMatch(/^The cluster is being created: [^.]*$/)
     up('c', 'an earlier founding')
     expect(founding.explanation).toMatch(/its disk was lost/)
   })
@@ -205,13 +205,13 @@ describe('newsOf', () => {
     const { founding, state } = stage('a')
     state.log.configurations.push({ index: 1, configuration: alone })
     expect(founding.isUnderWay).toBe(true)
-    expect(founding.explanation).toMatch(/is being founded/)
+    expect(founding.explanation).toMatch(/is being created/)
     expect(founding.newsOf(led(state))).toEqual({ roles: [], leader: undefined })
     state.log.configurations.push({ index: 3, configuration: LIST })
     expect(founding.newsOf(new Output())).toEqual({ roles: [], leader: undefined })
     state.commitIndex = 3
     expect(founding.newsOf(new Output())).toEqual({
-      roles: [{ role: 'leader', previous: 'follower', term: 2, reason: 'the cluster is founded' }],
+      roles: [{ role: 'leader', previous: 'follower', term: 2, reason: 'the cluster was created' }],
       leader: { id: 'a', term: 2 },
     })
     expect(founding.isUnderWay).toBe(false)

@@ -186,7 +186,7 @@ describe('reconciliation at a start', () => {
     const error = await errorOf(again.node.start())
     expect(error).toMatchObject({ code: 'RAFT_CORRUPTION' })
     expect(error.message).toContain('the log begins at index 4')
-    expect(error.message).toMatch(/to have it back, remove the member, and add it again with a new, empty directory$/)
+    expect(error.message).toMatch(/to bring it back, remove the member, and add it again with a new, empty directory$/)
     expect(again.machine.restored).toEqual([])
   })
 
