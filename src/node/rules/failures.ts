@@ -26,7 +26,7 @@ export function invariantError(error: unknown): RaftError {
   const kind = error instanceof InvariantViolation ? 'an invariant of the protocol is broken' : 'the driver failed'
   return new RaftError(
     'RAFT_INVARIANT',
-    `${kind}: ${textOf(error)}; the node stops before it can do harm: keep its directory and report this`,
+    `${kind}: ${textOf(error)}; the node stops before it can do harm: copy its directory before a restart, and report this`,
     { cause: error },
   )
 }
