@@ -1,12 +1,12 @@
-// Time as the node sees it, so that tests and the simulator can own it.
+// Time as the node sees it, so that tests and the simulator can control it.
 
-/** What `schedule` gives. */
+/** The handle that `schedule` returns. */
 export interface Timer {
-  /** Nothing fires any more. Harmless when it has fired already, and when called again. */
+  /** Cancels the timer. Safe to call after it has fired, and more than once. */
   cancel(): void
 }
 
-/** Where a node takes the time from. */
+/** A node's source of time. */
 export interface Clock {
   /** Monotonic, ms, may have fractions; unaffected by changes of the wall clock. */
   now(): number

@@ -1,8 +1,8 @@
 // How a value becomes the bytes of a command, and back.
 
 /**
- * The type of commands where a program names none. The default codec takes any plain value, and the state machine alone knows
- * which: so it is `any`, as for `JSON.parse`.
+ * The command type when a program specifies none. The default codec accepts any plain value, and only the state machine
+ * knows its type, so this is `any`, as with `JSON.parse`.
  */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type AnyCommand = any

@@ -1,33 +1,41 @@
-// The durable log and hard state behind a node (figure 2, "persistent state on all servers").
+// The durable log and hard state of a node (figure 2, "persistent state on all servers").
 import type { HardState, LogEntry, LogIndex, Term } from '../core/types.js'
 
 /** The node and cluster that this store belongs to. Written at the first start, and with a new boot counter at each one. */
 export interface StoreIdentity {
   /** Empty until the store belongs to a cluster. */
   readonly clusterId: string
-  /** Random id of the cluster's founding; empty until the store belongs to one. Only the founder has it before. */
+  /**
+   * Random id chosen when the cluster was created; empty until the store belongs to one. Only the founder has it
+   * earlier.
+   */
   readonly nonce: string
-  /** Random, made once for each store: a wiped disk has another. */
+  /** Random, generated once per store, so a wiped disk gets a new one. */
   readonly storeId: string
-  /** Rises at each start, durably before anything is sent: by one, or to the age of the store in seconds if that is more. */
+  /**
+   * Increases at each start, durably before anything is sent: by one, or to the store's age in seconds if that is
+   * larger.
+   */
   readonly bootCount: number
   /** Longest lease ever promised, ms. */
   readonly leasePromiseMs: number
   /** The node that first used this store. Another node on it could vote a second time in terms in which the first one voted. */
   readonly nodeId?: string | undefined
-  /** Digest of the bootstrap list to found the cluster with; empty once it is founded, and on a node without a list. */
+  /**
+   * Digest of the bootstrap list to create the cluster with; empty once it is created, and on a node without a list.
+   */
   readonly bootstrapDigest?: string | undefined
 }
 
-/** An entry, by what tells it from every other one (§5.3). */
+/** The index and term that uniquely identify an entry (§5.3). */
 export interface LogPosition {
-  /** Its place in the log. */
+  /** Its position in the log. */
   readonly index: LogIndex
   /** The term of the leader that made it. */
   readonly term: Term
 }
 
-/** What survived. */
+/** The state recovered from the store. */
 export interface RestoredLog {
   /** `{ currentTerm: 0, votedFor: null }` for a new store. */
   readonly hardState: HardState
@@ -37,17 +45,17 @@ export interface RestoredLog {
   readonly lastIndex: LogIndex
   /** Term at `firstIndex - 1`, as `resetTo` gave it or as it was when compacted; 0 for a log that begins at 1. */
   readonly previousTerm: Term
-  /** Where each term begins in `firstIndex..lastIndex`, rising; the first one begins at `firstIndex`. */
+  /** Where each term begins in `firstIndex..lastIndex`, ascending; the first one begins at `firstIndex`. */
   readonly termRuns: readonly { readonly first: LogIndex; readonly term: Term }[]
   /** The configuration entries of `firstIndex..lastIndex`. */
   readonly configurations: readonly LogEntry[]
   /** Null for a new store. */
   readonly identity: StoreIdentity | null
-  /** What `noteCommitted` was last given; after a crash perhaps something earlier. Left out if there is none. */
+  /** The last value passed to `noteCommitted`, or possibly an earlier one after a crash. Omitted if there is none. */
   readonly committed?: LogPosition | undefined
 }
 
-/** One batch, of which all is written or nothing. It takes effect in the order `resetTo`, truncation, `entries`. */
+/** One atomic batch. It takes effect in the order `resetTo`, truncation, `entries`. */
 export interface LogWrite {
   /** Replaces the stored one. */
   readonly hardState?: HardState
@@ -59,11 +67,14 @@ export interface LogWrite {
   readonly identity?: StoreIdentity
 }
 
-/** Where a store keeps its log, as far as whoever runs the node has to know. */
+/** What an operator needs to know about the location of a store's log. */
 export interface StorePlace {
-  /** What they should know of it, each with what to do. The node logs them when it has opened the store. */
+  /** Warnings about the location, each with a remedy. The node logs them after opening the store. */
   readonly warnings: readonly string[]
-  /** Resolves when another process got the place, with the error for the node. It then stops without waiting for a write to fail. */
+  /**
+   * Resolves with an error for the node when another process takes over the location. The node then stops without
+   * waiting for a write to fail.
+   */
   readonly lost: Promise<Error>
 }
 
@@ -81,15 +92,19 @@ export interface LogStore {
   /** Forgets entries up to and including `index`, at most up to the last one. Idempotent; may be lazy. */
   compact(index: LogIndex): Promise<void>
   /**
-   * Replaces the note that the log is committed up to this entry; index 0 for none. With it, a start applies that much without a leader.
-   * Called at most once a second, and before `close`. It needs no sync of its own: it must outlast `close`, and a crash may lose it.
-   * A rejection is fatal to the node. Left out by a store that keeps no such note.
+   * Records that the log is committed up to this entry, replacing the previous note; index 0 means none. On startup,
+   * the node applies that much without a leader. Called at most once a second, and before `close`. It needs no sync of
+   * its own: it must survive `close`, but a crash may lose it. A rejection is fatal to the node. A store that keeps no
+   * such note omits this method.
    */
   noteCommitted?(position: LogPosition): Promise<void>
-  /** After the last call has settled. Idempotent. */
+  /** Called after the last call has settled. Idempotent. */
   close(): Promise<void>
-  /** Disk space of the log, bytes, for `status()`: roughly, and while it is open. Left out if the store doesn't know. */
+  /**
+   * Approximate disk space used by the log while it is open, in bytes, for `status()`. Omitted if the store doesn't
+   * know.
+   */
   readonly sizeBytes?: number | undefined
-  /** While it is open. Left out if there is nothing to say of its place. */
+  /** Valid while the store is open. Omitted if there is nothing to report about its location. */
   readonly storePlace?: StorePlace | undefined
 }

@@ -1,6 +1,6 @@
-// Where a node's log lines go; the shape of pino.
+// Where a node's log lines go; compatible with pino.
 
-/** Takes log lines: facts as fields, and a message that doesn't change. */
+/** Receives log lines: variable data as fields, and a constant message. */
 export interface Logger {
   debug(fields: object, message: string): void
   info(fields: object, message: string): void

@@ -1,20 +1,20 @@
-// Where snapshots are kept: each one is there as a whole, or not at all.
+// Where snapshots are kept. Each one is stored completely or not at all.
 import type { SnapshotMeta } from './state-machine.js'
 
 /** Takes one snapshot, chunk by chunk. */
 export interface SnapshotSink {
-  /** Bytes that are there already: more than 0 when a part of the same source survived. */
+  /** Bytes already stored: more than 0 when a partial snapshot from the same source survived. */
   readonly writtenBytes: number
   write(chunk: Uint8Array): Promise<void>
-  /** Makes it durable and visible. Rejects with RAFT_CORRUPTION when size or digest are not those of the source. */
+  /** Makes it durable and visible. Rejects with RAFT_CORRUPTION when size or digest don't match the source. */
   commit(): Promise<StoredSnapshot>
-  /** Gives the snapshot up and frees its space. Idempotent; does nothing after `commit`. */
+  /** Discards the snapshot and frees its space. Idempotent; does nothing after `commit`. */
   abort(): Promise<void>
 }
 
 /** A snapshot that is durable. */
 export interface StoredSnapshot {
-  /** The position in the log that it stands for. */
+  /** The log position that the snapshot represents. */
   readonly meta: SnapshotMeta
   /** Size of the content. */
   readonly sizeBytes: number
@@ -27,8 +27,8 @@ export interface StoredSnapshot {
 /** Keeps the latest snapshot of the state. */
 export interface SnapshotStore {
   /**
-   * Nothing of the snapshot is visible until `commit` resolves; after a crash half way the previous one is still the
-   * latest. `source` describes a snapshot that is being received: a part with the same meta and digest may have
+   * The snapshot is not visible until `commit` resolves; after a crash halfway the previous one is still the latest.
+   * `source` describes a snapshot that is being received: a partial copy with the same meta and digest may have
    * survived a restart, and `writtenBytes` says how much of it. At most one local and one received sink are open at a
    * time.
    */
@@ -36,7 +36,10 @@ export interface SnapshotStore {
     meta: SnapshotMeta,
     source?: { readonly digest: Uint8Array; readonly sizeBytes: number },
   ): Promise<SnapshotSink>
-  /** The one with the highest lastIncludedIndex, whatever the order of the commits. Older ones go when no `read` of them runs. */
+  /**
+   * The one with the highest lastIncludedIndex, whatever the order of the commits. Older ones are deleted once no
+   * `read` of them is running.
+   */
   latest(): Promise<StoredSnapshot | null>
   close(): Promise<void>
 }

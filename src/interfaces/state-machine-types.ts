@@ -6,5 +6,5 @@ import type { StateMachine } from './state-machine.js'
 export type AnyStateMachine = StateMachine<any, any>
 /** What the state machine applies. */
 export type CommandOf<SM extends AnyStateMachine> = Parameters<SM['apply']>[0]
-/** What it answers with. */
+/** The result type of the state machine. */
 export type ResultOf<SM extends AnyStateMachine> = Awaited<ReturnType<SM['apply']>>

@@ -8,16 +8,16 @@ export interface TransportLocal {
   readonly id: NodeId
   /** Empty until the node belongs to a cluster. */
   readonly clusterId: string
-  /** Tells the store of this node from a new one under the same id. */
+  /** Distinguishes this node's store from a new one under the same id. */
   readonly storeId: string
   /**
-   * The first bytes on each connection, from both ends, before any message; at most 512. They can change: read them anew
-   * for each connection.
+   * The first bytes on each connection, from both ends, before any message; at most 512. They can change: read them
+   * again for each connection.
    */
   readonly hello: Uint8Array<ArrayBuffer>
   /**
-   * Checks a peer's hello and returns the peer's id. To bind that id to a credential is up to the transport. Throws
-   * RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION: close the connection.
+   * Checks a peer's hello and returns the peer's id. The transport is responsible for binding that id to a credential.
+   * Throws RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION: close the connection.
    */
   accept(hello: Uint8Array): NodeId
   /** Takes ownership of the message. Never throws. */
@@ -33,9 +33,9 @@ export interface TransportLocal {
 export interface Destination {
   /** Id of the peer. */
   readonly id: NodeId
-  /** Where it is likeliest to be. The hello proves who is there. */
+  /** Its most likely address. The hello proves who is there. */
   readonly address?: string | undefined
-  /** Where else it may be, the likeliest first. A transport that knows only `address` may leave them out. */
+  /** Other possible addresses, most likely first. A transport that supports only `address` may ignore them. */
   readonly otherAddresses?: readonly string[] | undefined
 }
 
@@ -46,31 +46,34 @@ export interface Transport {
   /** Where it listens, `host:port`, if known; read only after `start`. The node warns when its members dial another port. */
   readonly address?: string | undefined
   /**
-   * What is wrong with an address at which no node can ever be dialled, as the end of a sentence that begins "the
-   * address … "; null if nothing is. Asked before an address enters a configuration. Without this method every address
-   * is accepted.
+   * Explains why no node could ever be dialled at an address, as the end of a sentence that begins "the address … ";
+   * null if the address is valid. Called before an address enters a configuration. Without this method every address is
+   * accepted.
    */
   addressProblem?(address: string): string | null
   /** Called once. Rejects when it can't listen. */
   start(local: TransportLocal): Promise<void>
   /**
-   * Never throws and never waits. Without `address`: on the connection by which that peer last spoke. The node does not
-   * change the message afterwards.
+   * Never throws and never waits. Without `address`: uses the connection on which that peer last sent something. The
+   * node does not change the message afterwards.
    */
   send(to: Destination, message: Message): void
   /**
-   * Whether that peer itself, by its hello, answers at `address` now. Carries no messages and leaves the connections that do alone.
-   * Never rejects, and resolves to false after some seconds without an answer. Without this method the node can't tell.
+   * Whether that peer, identified by its hello, answers at `address` now. Carries no messages and does not affect the
+   * connections that do. Never rejects, and resolves to false after a few seconds without an answer. Without this
+   * method the node can't tell.
    */
   answersAt?(id: NodeId, address: string): Promise<boolean>
   /**
-   * Who answers at `address` now, by its hello. Rejects with the reason, as people read it, when nobody does, or one end refuses the
-   * other; then the text has the code of the refusal. Carries no messages. A node needs it to join a cluster of which it knows only an address.
+   * Identifies the node at `address` by its hello. Rejects with a human-readable reason if nobody answers or one end
+   * refuses the other; a refusal's code is included in the text. Carries no messages. A node needs this to join a
+   * cluster when it knows only an address.
    */
   whoIsAt?(address: string): Promise<NodeId>
   /**
-   * The addresses that a name stands for now, in any order. Never rejects: it resolves with `address` alone where that has no name, or
-   * none that can be looked up. A node that joins asks at all of them. Without this method it asks at `address`.
+   * The addresses that a name currently resolves to, in any order. Never rejects: it resolves with just `address` if
+   * that contains no name, or the lookup fails. A joining node tries all of them. Without this method it tries
+   * `address`.
    */
   addressesOf?(address: string): Promise<readonly string[]>
   /** Ends every connection and timer. Idempotent. The node waits for it no longer than 2 × electionTimeoutMs. */
