@@ -1,7 +1,8 @@
-// What the processes remember of the runs of one task of node-cron, as pure functions over one value of a map. Whoever writes a run into
-// that value has it, and tells of the runs that the same write has found lost. So a run is never taken without a trace, nor told twice.
+// What the processes remember about the runs of one node-cron task, as pure functions over one map value. The process
+// that writes a run into that value owns the run, and reports the runs that the same write found to be lost. So a run
+// is never taken without a trace, or reported twice.
 
-/** Times due that are remembered. A run that comes later than so many others is left to the `forMs` of `once`. */
+/** Number of due times remembered. A run that arrives after that many later ones is left to the `forMs` of `once`. */
 const MAX_PAST = 64
 /** After the name of the task and a colon. */
 const DATE_LENGTH = '2026-01-01T00:00:00.000Z'.length
@@ -12,34 +13,34 @@ export interface Runs {
   readonly open: readonly string[]
   /** When the next one is due, ms since 1970; null when nobody knows. */
   readonly nextAt: number | null
-  /** By key: the lock that the process of an open run holds as long as it is at work. */
+  /** By key: the lock that the process of an open run holds as long as it is running. */
   readonly locks?: Readonly<Record<string, string>>
-  /** When the last ones were due that were taken, skipped, or told as missed. */
+  /** Due times of the latest runs that were taken, skipped or reported as missed. */
   readonly past?: readonly number[]
 }
 
 /** One run of a task. */
 export interface Run {
-  /** As node-cron makes it, of the other two. */
+  /** Built from the other two fields, as node-cron does. */
   readonly key: string
   readonly name: string
   readonly dueAt: number
 }
 
-/** What a process knows beside `Runs`, when it asks for a run. */
+/** What a process knows in addition to `Runs` when it asks for a run. */
 export interface Asking {
   readonly lock: string | undefined
   readonly noOverlap: boolean
   readonly nextAt: number | null
   /** Of an open run. */
   stateOf(key: string, lock: string | undefined): 'running' | 'ended' | 'broken'
-  /** Whether a run was due then, which nobody is known to have or to wait for. */
+  /** Whether a run was due at that time that no process is known to own or wait for. */
   isMissed(run: Run): boolean
 }
 
 export interface Decision {
   readonly runs: Runs
-  /** The run that is still at work, if this one is skipped for it. */
+  /** The run still in progress, if this one is skipped because of it. */
   readonly skippedFor: Run | null
   readonly broken: readonly Run[]
   readonly missed: Run | null
@@ -68,7 +69,7 @@ export function decide(before: Runs, run: Run, asking: Asking): Decision {
     open,
     nextAt: asking.nextAt === null ? null : Math.max(asking.nextAt, before.nextAt ?? 0),
     locks: locksOf(open, { ...before.locks, ...(asking.lock !== undefined && { [run.key]: asking.lock }) }),
-    // One that was told as missed must not come late after all: the application may have made up for it.
+    // A run reported as missed must not run late after all: the application may have made up for it.
     past: [...(before.past ?? []), ...(missed === null ? [] : [missed.dueAt]), run.dueAt].slice(-MAX_PAST),
   }
   return { runs, skippedFor, broken: inState('broken').map(runOfKey), missed }

@@ -1,5 +1,6 @@
-// A folder whose log or snapshot is damaged is set aside, and its process comes back as one that has lost its disk (H88). Nothing is
-// ever deleted, and a process that has such a folder beside its own never founds a cluster: if all were damaged, that one would be empty.
+// A folder with a damaged log or snapshot is set aside, and its process rejoins as if it had lost its disk (H88).
+// Nothing is ever deleted, and a process with such a folder next to its own never creates a cluster: if all folders
+// were damaged, the new cluster would be empty.
 import { basename, dirname, join } from 'node:path'
 import { RaftError, textOf } from '../errors.js'
 import type { AnyRaftNode, RaftNodeOptions } from '../node/raft-node.js'
@@ -14,10 +15,10 @@ const MARK = '.damaged-'
 /** How a node finds its cluster. */
 type Place = Partial<RaftNodeOptions> & { readonly [HEALING]?: Healing }
 
-/** The folder of one process, and what was set aside of it. */
+/** The folder of one process, and any copy that was set aside. */
 export class DamagedDisk {
   readonly folder: string
-  /** The folder that lay aside when this start began; null for none. */
+  /** The folder that was already set aside when this start began; null for none. */
   readonly #aside: string | null
   readonly #folders: Folders
 
@@ -37,7 +38,7 @@ export class DamagedDisk {
     return (await asideOf(this.folder, this.#folders)) !== this.#aside
   }
 
-  /** `place`, without the list that founds a cluster if something lies aside. Its addresses are still of use. */
+  /** `place`, without the bootstrap list if a folder is set aside. The list's addresses are still useful. */
   placeFor(place: Place): Place {
     const healing = { ...place, [HEALING]: { checksLog: place.join !== undefined, hasLostData: this.#aside !== null } }
     const { bootstrap, ...rest } = healing
@@ -69,8 +70,8 @@ export class DamagedDisk {
 
   /**
    * Renames the folder, durably, after a start has failed with `damage`.
-   * @throws `damage` if there is nobody to ask, RAFT_CORRUPTION if a folder lies aside already or this one can't be renamed,
-   *   RAFT_LOCKED if another process has it by now, RAFT_STORAGE
+   * @throws `damage` if there is nobody to ask, RAFT_CORRUPTION if a folder is already set aside or this one can't be
+   *   renamed, RAFT_LOCKED if another process has it by now, RAFT_STORAGE
    */
   async setAside(damage: RaftError, place: Place): Promise<string> {
     if (place.join === undefined) throw damage
@@ -96,7 +97,7 @@ export class DamagedDisk {
   }
 }
 
-/** Returns whether `machine` has taken a snapshot in by then. A restore that fails leaves it as it was. */
+/** Returns whether `machine` has restored a snapshot by then. A restore that fails leaves it as it was. */
 export function watchRestore(machine: Pick<StateMachine<unknown, unknown>, 'restore'>): () => boolean {
   const restore = machine.restore.bind(machine)
   let wasRestored = false
@@ -125,7 +126,7 @@ async function asideOf(folder: string, folders: Folders): Promise<string | null>
   }
 }
 
-/** One at a time, so that a machine with a bad disk or bad memory neither fills its disk nor goes round in circles. */
+/** One at a time, so that a machine with a bad disk or bad memory neither fills its disk nor loops forever. */
 function damagedAgain(
   damage: RaftError,
   { folder, aside }: { readonly folder: string; readonly aside: string },

@@ -1,4 +1,4 @@
-// What locks, roles, jobs and maps stand on: the node, its clock, the replicated state, and one way to propose.
+// The base of locks, roles, jobs and maps: the node, its clock, the replicated state, and one way to propose.
 import { isRaftError, RaftError, textOf } from '../errors.js'
 import type { Clock } from '../interfaces/clock.js'
 import type { Logger } from '../interfaces/logger.js'
@@ -18,7 +18,7 @@ import { TimeJumps } from './time-jumps.js'
 import type { Held } from './types.js'
 import { Waits } from './waits.js'
 
-/** Deadline of a call that names none, ms: that of a node. */
+/** Default deadline of a call, ms: the same as a node's. */
 export const CALL_TIMEOUT_MS = 5_000
 
 /** How long closing waits for tasks whose signal was aborted, and for the others to hear of it, ms. */
@@ -28,26 +28,26 @@ const LEAVE_MS = 2_000
 /** A task that runs this long after its process lost what it held is logged, ms. With the default options others take over by then. */
 const OVERRUN_MS = 2_000
 
-/** What nobody else can free is told again after this time, ms. */
+/** Delay before retrying the release of something that nobody else can free, ms. */
 const RETRY_MS = 250
 
 /** The answer to a command of the cluster may say that the life of its process is over. A `repeatable` one may be applied twice. */
 type CommandKind = 'once' | 'repeatable' | 'foreign'
 
-/** As that of a node. */
+/** Same as the node's option. */
 const DRIFT_RATIO = 0.25
 
 export interface EngineOptions extends Omit<LifeOptions, 'rules' | 'maxClockDriftRatio'> {
   /** As given to the node. @defaultValue 0.25 */
   readonly maxClockDriftRatio?: number | undefined
-  /** Only tests give others. */
+  /** Only tests override these. */
   readonly rules?: ClusterRules | undefined
 }
 
-/** Make it before the node is started, so that it hears of every entry. */
+/** Create it before the node starts, so that it sees every entry. */
 export class Engine {
   readonly node: AnyRaftNode
-  /** That of the node: everything here that waits or measures uses it, so that a test can own the time. */
+  /** The node's clock. Everything here that waits or measures uses it, so that tests can control time. */
   readonly clock: Clock
   readonly logger: Logger
   readonly state: ClusterState
@@ -84,7 +84,10 @@ export class Engine {
     })
   }
 
-  /** Once the node has started: this process says that it is there, as soon as there is a leader. The first call does it, too. */
+  /**
+   * Call after the node has started: announces this process as soon as there is a leader. The first call to the cluster
+   * does this too.
+   */
   begin(): void {
     this.life.begin()
   }
@@ -118,7 +121,7 @@ export class Engine {
   }
 
   /**
-   * The same, tried until it is done. Null when that life of the process is over, or the cluster is closed.
+   * The same, retried until it succeeds. Null when that life of the process is over, or the cluster is closed.
    * @throws RaftError RAFT_TOO_LARGE
    */
   async tell<Name extends PartName>(
@@ -138,8 +141,8 @@ export class Engine {
   }
 
   /**
-   * Tells the cluster of something that has ended here, which nobody else can free. Resolves when it is told, or after some seconds. It
-   * also works while the cluster closes: see `LastWords`.
+   * Tells the cluster that something has ended here that nobody else can free. Resolves once the cluster knows, or
+   * after a few seconds. It also works while the cluster closes: see `LastWords`.
    */
   async insist<Name extends PartName>(life: ProcessKey, part: Name, command: CommandOf<Name>): Promise<void> {
     if (!this.life.isOver) await this.life.waits.settled(this.tell(life, part, command), { timeoutMs: CALL_TIMEOUT_MS })
@@ -160,7 +163,10 @@ export class Engine {
     await this.node.propose(this.#options.wrap(['tick']), options)
   }
 
-  /** One deadline for a call of several steps: the function gives the options for the next step, with the time that is left. */
+  /**
+   * One deadline for a call of several steps: the function returns the options for the next step, with the time that is
+   * left.
+   */
   deadline({ timeoutMs = CALL_TIMEOUT_MS, signal }: CallOptions): () => CallOptions {
     const until = this.clock.now() + timeoutMs
     return () => ({ timeoutMs: Math.max(0, until - this.clock.now()), signal })
@@ -182,7 +188,7 @@ export class Engine {
     return this.track(running)
   }
 
-  /** The same for one that has begun. */
+  /** The same for a task that has already started. */
   async track<T>(running: Promise<T>): Promise<T> {
     const settled = running.then(ignore, ignore)
     this.#tasks.add(settled)
@@ -194,7 +200,8 @@ export class Engine {
   }
 
   /**
-   * Aborts what is held, gives its tasks a moment to end, and gives all back with one entry. The node runs on.
+   * Aborts what is held, gives its tasks a moment to end, and releases everything with one entry. The node keeps
+   * running.
    * @param whole - the closing that this is the first step of
    */
   close(whole?: Promise<void>): Promise<void> {
@@ -249,7 +256,7 @@ export class Engine {
         // The life was over before the command was applied: it did nothing, and there will be another life.
         if (kind === 'foreign' || (result as ClusterAnswer).type !== 'ended') return result
       } catch (error) {
-        // Somebody stopped the node itself. Whoever tries again for ever has to learn that it is over.
+        // Somebody stopped the node itself. Callers that retry forever have to learn that it is over.
         if (isRaftError(error, 'RAFT_STOPPED')) this.life.end(error)
         if (this.#isJustRaising(error) && (left().timeoutMs ?? 0) > RETRY_MS) {
           await this.life.waits.pause(RETRY_MS, call.signal)

@@ -1,14 +1,14 @@
 // The error of a call as the application gets it: it names what the call was about, and its stack leads to the caller.
 import { isRaftError, RaftError } from '../errors.js'
 
-/** The session is the layer's own, and means nothing to the application. */
+/** The session is internal to this layer and means nothing to the application. */
 const OF_SESSION = /propose of session '[^']*'/g
 /** Greedy, because a key may have any text in it. */
 const OF_KEY = / of '.*' failed: /s
 
 /**
- * Call it in an async function, after the `await` that failed. An error that a timer has made has no line of the application; this one
- * has all functions that await the call.
+ * Call it in an async function, after the `await` that failed. An error created by a timer has no application frames;
+ * this one lists all functions that await the call.
  * @param what - the call, such as `map 'pages': set of 'a'`
  */
 export function failedCall(what: string, error: unknown): unknown {

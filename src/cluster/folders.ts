@@ -1,4 +1,4 @@
-// All that is done to the file system to set a damaged folder aside. There is no way to delete anything here.
+// The file system operations for setting a damaged folder aside. There is no way to delete anything here.
 import { readdir, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { DirectoryLock } from '../stores/files/directory-lock.js'

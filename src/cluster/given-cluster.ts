@@ -1,4 +1,4 @@
-// The check of the cluster that a store or an adapter is given. The usual mistake is a forgotten `await`.
+// Validates the cluster passed to a store or an adapter. The usual mistake is a forgotten `await`.
 import { isOptions, refuse, show } from '../option-checks.js'
 import type { Cluster } from './types.js'
 

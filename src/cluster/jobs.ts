@@ -10,8 +10,8 @@ import type { ProcessKey } from './state/part.js'
 import type { Held, JobRun } from './types.js'
 
 /**
- * Longest wait for the cluster, ms: a job that comes late is better than one that is missed. Nobody waits longer than `forMs`, or two
- * would run it; but everybody as long as for any other call.
+ * Longest wait for the cluster, ms: a late job is better than a missed one. No call waits longer than `forMs`, or two
+ * processes would run the job, but each waits at least as long as any other call.
  */
 const LONGEST_WAIT_MS = 30_000
 
@@ -65,7 +65,7 @@ export class Jobs {
     return { id: by, token, takenAt: claimedAt, outcome }
   }
 
-  /** Null when another one has it. */
+  /** Null if another process has it. */
   async #claim(key: string, forMs: number): Promise<Claim | null> {
     const { life, node } = this.#engine
     const left = this.#engine.deadline({ timeoutMs: longestWaitMs(forMs) })
@@ -87,7 +87,7 @@ export class Jobs {
           await this.#engine.insist(process, 'orders', { type: 'withdraw', key, ticket })
           return null
         }
-        // Null: this process was taken for dead before it could begin, and another one may have run it.
+        // Null: this process was declared dead before it could begin, and another one may have run it.
         const begin = (): Claim | null | undefined => {
           const order = this.#engine.state.parts.orders.get(key)
           if (order?.process !== process || order.ticket !== ticket || order.outcome !== 'running') return null

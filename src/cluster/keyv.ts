@@ -1,13 +1,13 @@
-// A replicated map as a store for Keyv, and so for all that takes one: caches, sessions, rate limits. Keyv is no dependency: it accepts
-// whatever has these methods.
+// A replicated map as a store for Keyv, and so for anything that uses Keyv: caches, sessions, rate limits. Keyv is not
+// a dependency: it accepts any object with these methods.
 import { checkBoolean, checkGivenKeys, checkObject, refuse } from '../option-checks.js'
 import { ClusterMap } from './map.js'
 import type { ReplicatedMap, SetOptions } from './types.js'
 
-/** What Keyv calls. */
+/** The methods that Keyv calls. */
 export interface KeyvStore {
   readonly opts: Record<string, unknown>
-  /** Keyv 5 says here whose keys `clear` deletes, and puts it before each of them. */
+  /** Set by Keyv 5. It prefixes each key and determines which keys `clear` deletes. */
   namespace?: string | undefined
   // Keyv names the type of the value at each call.
   get<Value>(key: string): Promise<Value | undefined>
@@ -16,24 +16,26 @@ export interface KeyvStore {
   has(key: string): Promise<boolean>
   clear(): Promise<void>
   iterator<Value>(namespace?: string): AsyncGenerator<[string, Value], void>
-  /** Keyv wants to hear of errors outside of its calls. There are none. */
+  /** Keyv subscribes to errors that occur outside its calls. There are none. */
   on(event: string, listener: (...values: never[]) => void): KeyvStore
 }
 
 /** Options of `keyvStore`. */
 export interface KeyvStoreOptions {
   /**
-   * Each read waits for `sync` first, and fails without a majority. For what must not be old, such as a code that is used once.
+   * Each read waits for `sync` first, and fails without a majority. Use it for data that must not be stale, such as
+   * one-time codes.
    * @defaultValue false
    */
   readonly fresh?: boolean | undefined
 }
 
-/** Keys that `clear` has under way at once. */
+/** Number of keys that `clear` deletes concurrently. */
 const CLEARED_AT_ONCE = 256
 
 /**
- * A store for Keyv 5 and 6 over a replicated map. Give each Keyv one of its own; with different namespaces they may share the map.
+ * A store for Keyv 5 and 6 over a replicated map. Give each Keyv its own store; with different namespaces they may
+ * share the map.
  * @example
  * import { Keyv } from 'keyv'
  * import { MemoryNetwork, memoryStorage } from 'helios-raft'
@@ -92,7 +94,7 @@ function syncFor(map: ReplicatedMap<unknown>, options: KeyvStoreOptions): (() =>
   return map instanceof ClusterMap ? () => map.sync() : refuse('fresh needs the map as cluster.map(name) gives it')
 }
 
-/** Keyv keeps the exact time in the value. It allows times that are over, and never. */
+/** Keyv keeps the exact time in the value. It allows times in the past, and no expiry. */
 function endOf(ttlMs: number | undefined): SetOptions {
   return ttlMs === undefined || !Number.isFinite(ttlMs) ? {} : { ttlMs: Math.max(1, ttlMs) }
 }

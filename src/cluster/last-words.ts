@@ -1,10 +1,13 @@
-// What ends here while the cluster closes, such as a lock that is given back. Its call must not settle before the others know,
-// because the program may end with that call, and they would wait for its silence.
+// Handles what ends here while the cluster closes, such as a lock being released. The call must not settle before the
+// others know, because the program may exit after that call, and they would have to wait for it to time out.
 import type { Clock } from '../interfaces/clock.js'
 import type { Link } from './life.js'
 import { Waits } from './waits.js'
 
-/** The goodbye frees everything at once, and stands in the queue after these. So there are not many; further calls wait for it. */
+/**
+ * The goodbye frees everything at once, and is queued after these. So their number is limited; further calls wait for
+ * it.
+ */
 const MAX_WORDS = 1_024
 /** Longest wait for an answer, and for the end of the closing. */
 const CALL = { timeoutMs: 5_000 }
@@ -24,8 +27,8 @@ export class LastWords {
   }
 
   /**
-   * Resolves when the closing is over. While tasks run it resolves as soon as the entry is applied: the caller may be one of them, and
-   * the closing waits for those.
+   * Resolves when the closing is over. While tasks are running, it resolves as soon as the entry is applied: the caller
+   * may be one of them, and the closing waits for those.
    * @param session - null if there is nothing to say but the goodbye
    */
   async say(session: Link['session'] | null, entry: unknown): Promise<void> {

@@ -1,9 +1,10 @@
-// Until when this process may hold anything. Aborts all that is held when that is over, without a word from anybody: a process that
-// is cut off, or was suspended, hears nothing. No timer fires in a process that computes, so a signal also reads the clock when it is asked.
+// Tracks how long this process may hold anything. When the lease expires, it aborts everything held without needing a
+// message: a process that is cut off or was suspended receives nothing. Timers don't fire while a process is busy, so a
+// signal also reads the clock when it is checked.
 import { RaftError } from '../errors.js'
 import type { Clock, Timer } from '../interfaces/clock.js'
 
-/** What is held is looked at that often in a lease. A machine that slept doesn't wake a timer on time. */
+/** Number of checks per lease. A machine that slept doesn't wake a timer on time. */
 const LOOKS = 32
 
 type Abort = (reason: RaftError) => void
@@ -14,7 +15,7 @@ export class Lease {
   readonly #held = new Set<Abort>()
   #until = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
-  /** Why all is being aborted, while it is: a listener of one signal may ask another one. */
+  /** The reason while everything is being aborted: a listener of one signal may check another. */
   #ending: RaftError | null = null
 
   constructor(clock: Clock, leaseMs: number) {
@@ -78,7 +79,7 @@ export class Lease {
   }
 }
 
-/** The signal is one of the platform, with three properties of its own: `fetch` and others take no imitation. */
+/** The signal is a native one with three extra own properties: `fetch` and others reject imitations. */
 function lookingController(look: () => void): AbortController {
   const controller = new AbortController()
   const { signal } = controller

@@ -1,5 +1,5 @@
-// The life of this process in the cluster: says hello, gives signs of life, and begins anew when the others took it for dead. Gives out
-// the one session that everything goes through, so that each command is applied once.
+// The life of this process in the cluster: says hello, sends signs of life, and starts over if the others declared it
+// dead. Provides the one session that everything goes through, so that each command is applied once.
 import { isRaftError, RaftError, textOf } from '../errors.js'
 import type { Clock, Timer } from '../interfaces/clock.js'
 import type { Logger } from '../interfaces/logger.js'
@@ -13,9 +13,12 @@ import type { ProcessKey } from './state/part.js'
 import type { ProcessAnswer } from './state/processes.js'
 import { Waits } from './waits.js'
 
-/** In `aliveMs` this process looks that often whether a sign of life is due, which is at every second look, or at each while none is answered. */
+/**
+ * Number of checks per `aliveMs` for whether a sign of life is due. One is due at every second check, or at every check
+ * while none is answered.
+ */
 const LOOKS = 6
-/** A failed attempt is repeated after this part of `aliveMs`. */
+/** A failed attempt is repeated after this fraction of `aliveMs`. */
 const RETRIES = 40
 
 export interface LifeOptions {
@@ -104,7 +107,7 @@ export class Life {
     void this.#join()
   }
 
-  /** Aborts what is held. Nothing begins any more, and whatever waits is told so. */
+  /** Aborts what is held. Nothing new starts, and all waiters are notified. */
   end(reason: RaftError): void {
     if (this.isOver) return
     this.#over.abort(reason)
@@ -122,7 +125,10 @@ export class Life {
     await Promise.all([bye, session.close({ timeoutMs })])
   }
 
-  /** Its hello may be under way. The others would take it for alive, and might give it a vote. After the end of the session that is known. */
+  /**
+   * Its hello may be under way. The others would consider it alive, and might give it a vote. After the end of the
+   * session that is known.
+   */
   async #leaveUnanswered(session: Link['session'], timeoutMs: number): Promise<void> {
     const { node, state, clock, wrap } = this.#options
     const until = clock.now() + timeoutMs
@@ -189,14 +195,17 @@ export class Life {
     const { clock, aliveMs } = this.#options
     if (this.isOver) return
     this.#timer = clock.schedule(clock.now() + aliveMs / LOOKS, () => {
-      // One and a half looks: the last sign of life was sent at a look, or little later.
+      // One and a half check intervals: the last sign of life was sent at a check, or slightly later.
       const isDue = clock.now() - this.#saidAt > (1.5 * aliveMs) / LOOKS
       if (isDue && this.#process !== null) void this.#beat(this.#process)
       this.#lookLater()
     })
   }
 
-  /** Not through the session, where it would stand behind all else. It may come late or twice: it says only that this process lived. */
+  /**
+   * Not through the session, where it would queue after everything else. It may come late or twice: it says only that
+   * this process lived.
+   */
   async #beat(process: ProcessKey): Promise<void> {
     const { node, clock, state, aliveMs, wrap } = this.#options
     const saidAt = clock.now()
@@ -221,7 +230,7 @@ export class Life {
     this.waits.changed()
   }
 
-  /** The others took this process for dead, or it was started again. It lives on as another one. */
+  /** The others declared this process dead, or it was restarted. It continues with a new life. */
   #onEnded(): void {
     this.#process = null
     this.#link = null

@@ -76,7 +76,7 @@ export class LocalCluster implements Cluster {
     return refuseCluster(caller, cluster)
   }
 
-  /** @param drain - is called at a close, which then waits for its promise. Null if there is nothing to wait for */
+  /** @param drain - called on close, which then waits for its promise. Null if there is nothing to wait for */
   static beforeClose(cluster: Cluster, drain: () => Promise<unknown> | null): void {
     if (cluster instanceof LocalCluster) cluster.#drains.push(drain)
   }
@@ -159,7 +159,7 @@ export class LocalCluster implements Cluster {
       this.#closed = new Promise((resolve) => (follow = resolve))
       follow(this.#close(leave, this.#closed).finally(this.#onClosed))
     }
-    // Only who asked for the leave is told that it failed.
+    // Only the caller that asked to leave learns that it failed.
     if (!leave) return this.#closed.catch((error: unknown) => (this.#isLeaving ? undefined : Promise.reject(error)))
     await this.#closed
     if (this.#isLeaving) return

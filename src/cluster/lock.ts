@@ -1,4 +1,5 @@
-// A lock, as an application holds it: runs a task while it has the lock, or hands the lock out. Says why a call did not get it.
+// A lock, as an application holds it: runs a task while it has the lock, or hands the lock out. Reports why a call did
+// not get it.
 import { isRaftError, RaftError } from '../errors.js'
 import type { Timer } from '../interfaces/clock.js'
 import { BoundedMap } from '../node/platform/bounded-map.js'
@@ -9,9 +10,9 @@ import { failedCall } from './failed-call.js'
 import { type Holding, Tickets } from './tickets.js'
 import type { Held, HeldLock, Lock, LockOptions } from './types.js'
 
-/** A call that has waited so long for the same holder in its own process is logged, ms. */
+/** A call that has waited this long for the same holder in its own process is logged, ms. */
 const OWN_HOLDER_MS = 5_000
-/** Names of locks that are remembered as logged; beyond it the oldest may be logged again. */
+/** Maximum number of lock names remembered as logged; beyond that, the oldest may be logged again. */
 const MAX_WARNED = 256
 /** Whether it does can't be known: a task may also start a call that it doesn't wait for, and that one gets the lock after it. */
 const WAITS_FOR_ITSELF =
@@ -90,9 +91,9 @@ class ClusterLock implements Lock {
 
   async #take(waitMs: number, signal: AbortSignal | undefined): Promise<Holding> {
     const { clock, state } = this.#engine
-    // Who doesn't wait needs an answer all the same.
+    // A caller that doesn't wait for the lock still needs an answer.
     const waits = waitMs > 0
-    /** Log time less the time of the clock, once the cluster has answered that the lock is taken. */
+    /** Log time minus the time of the clock, once the cluster has answered that the lock is taken. */
     let offsetMs: number | null = null
     let timer = null as Timer | null
     const onAsked = (isFree: boolean): void => {

@@ -1,4 +1,4 @@
-// What a caller may give to a replicated map, as the command that it becomes, and how the caller hears of a bound.
+// Validates the arguments of map calls, turns them into commands, and reports exceeded bounds.
 import { RaftError } from '../errors.js'
 import { checkCount, checkGivenKeys, refuse, show } from '../option-checks.js'
 import { MAX_SPAN_MS } from './state/command-form.js'

@@ -1,5 +1,6 @@
-// Everything that a map holds at one version, for watchers that can't go on change by change. It is made in slices, because a map may be
-// large; and whoever needs it at about the same time gets the same one, so that many slow watchers don't take the memory of many maps.
+// The full contents of a map at one version, for watchers that can't continue change by change. It is built in slices,
+// because a map may be large. Watchers that need it at about the same time share one copy, so that many slow watchers
+// don't each hold a whole map in memory.
 import type { Clock } from '../interfaces/clock.js'
 import type { MapEntry } from './state/map-entry.js'
 import type { MapTable } from './state/map-table.js'
@@ -19,7 +20,7 @@ interface Held {
   readonly everything: Promise<Everything>
 }
 
-/** Most that are kept for others, of all maps and prefixes. */
+/** Maximum number kept for reuse, across all maps and prefixes. */
 const MAX_HELD = 8
 
 export class MapResets {
@@ -31,7 +32,7 @@ export class MapResets {
     this.#clock = clock
   }
 
-  /** At the version of now, or an earlier one that its history goes back to. */
+  /** At the current version, or an earlier one that the history still covers. */
   of(table: MapTable, prefix: string): Promise<Everything> {
     this.#forgetOld()
     const held = this.#held.find((each) => each.table === table && each.prefix === prefix)
@@ -50,7 +51,7 @@ export class MapResets {
     this.#held = []
   }
 
-  /** What nobody can go on from any more. */
+  /** Those that no watcher can continue from any more. */
   #forgetOld(): void {
     if (this.#held.every(isOfUse)) return
     this.#held = this.#held.filter(isOfUse)

@@ -1,5 +1,5 @@
-// `update` of a replicated map. Changes of one key that come together here are written together, as if they had followed each other at
-// once: a thousand callers who count on the same key cost a few entries, and don't get in each other's way.
+// `update` of a replicated map. Concurrent changes to one key in this process are written together, as if they had run
+// back to back: a thousand callers that increment the same key cost a few entries, and don't get in each other's way.
 import { bytesOfValue, storedValue } from './state/map-value.js'
 
 export type ValueChange = (value: unknown) => unknown
@@ -73,7 +73,10 @@ interface Changed {
   readonly value: unknown
 }
 
-/** Each change gets what the one before it has made. One that throws, or makes what can't be stored, is left out and told. */
+/**
+ * Each change receives the result of the previous one. One that throws, or returns an unstorable value, is skipped and
+ * its caller gets the error.
+ */
 function changedBy({ map }: UpdatedKey, updates: readonly Update[], first: unknown): readonly Changed[] {
   let next = first
   return updates.flatMap((update) => {

@@ -1,5 +1,5 @@
-// One reader of the changes of a map. It has a place in the history of its node and nothing else: while nobody asks it for the next change,
-// it costs nothing. If the history has lost its place, it goes on with everything that the map holds.
+// One reader of a map's changes. It holds only a position in its node's history, so it costs nothing while nobody asks
+// for the next change. If the history no longer has that position, it continues with the full contents of the map.
 import { isRaftError, type RaftError } from '../errors.js'
 import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
 import type { Engine } from './engine.js'
@@ -96,12 +96,12 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
     return this.#isOver
   }
 
-  /** Another node may have told what it has seen, and this one not be there yet. */
+  /** Its position may come from another node, and this node may not have got that far yet. */
   #isAhead(): boolean {
     return !this.#isCaughtUp && this.#version > (this.#table?.version ?? 0)
   }
 
-  /** Whether the changes behind its place aren't here any more, or never were: it has seen another cluster. */
+  /** Whether the changes after its position are no longer here, or never were because it watched another cluster. */
   #isLost(): boolean {
     const table = this.#table
     return this.#version > (table?.version ?? 0) || this.#version < (table?.history.base ?? 0)
@@ -147,7 +147,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
       const wake = (version: number | null): void => {
         callOff()
         if (signal !== undefined) unwatchAbort(signal, end)
-        // It was told of none in between: they were not for it, and it needn't look at them, or find them here.
+        // It was notified of none in between: they were not for it, so it needn't look at them or find them here.
         if (version !== null) this.#version = version - 1
         resolve()
       }

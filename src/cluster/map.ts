@@ -76,7 +76,7 @@ export class ClusterMaps implements WatchContext {
     for (const map of [...this.#waiting.keys()]) this.#wake(map, null, 0)
   }
 
-  /** Each one that wakes takes itself out. Those that wait for other keys sleep on, however many they are. */
+  /** Each waiter removes itself when it wakes. Waiters for other keys stay asleep, however many there are. */
   #wake(map: string, key: string | null, version: number): void {
     for (const { prefix, wake } of this.#waiting.get(map) ?? []) {
       if (key === null) wake(null)
@@ -174,7 +174,7 @@ export class ClusterMap<V> implements ReplicatedMap<V> {
     return new MapWatcher<V>(this.#maps, this.#name, options)
   }
 
-  /** Looked up anew when the node got another state, with a snapshot. */
+  /** Looked up again when a snapshot replaces the node's state. */
   get #entries(): ReadonlyMap<string, MapEntry> {
     const { parts } = this.#state
     if (this.#parts === parts && this.#table !== undefined) return this.#table.entries

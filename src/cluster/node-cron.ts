@@ -1,6 +1,6 @@
-// The jobs of node-cron 4 in one process each. A process that is asked for a run takes a lock of its own, which shows that it lives for as
-// long as the run takes, and then tries to write the run into the task's `Runs`. The one that succeeds runs it under `once`, where `runOf`
-// and processes of earlier releases see it.
+// Runs each node-cron 4 job in one process. A process that is asked for a run takes a lock of its own, which shows that
+// it is alive for as long as the run takes, and then tries to write the run into the task's `Runs`. The one that
+// succeeds runs it under `once`, where `runOf` and processes of earlier releases see it.
 import { isRaftError, RaftError, textOf } from '../errors.js'
 import { checkFunction, checkKeys } from '../option-checks.js'
 import {
@@ -17,25 +17,28 @@ import {
 import { longestWaitMs } from './jobs.js'
 import type { Cluster, Lock } from './types.js'
 
-/** What node-cron asks, by its own names. */
+/** The interface that node-cron calls, using its names. */
 export interface RunCoordinator {
   /** Resolves with whether this process runs it. */
   shouldRun(key: string, ttlMs: number): Promise<boolean>
-  /** The run has ended, well or not. */
+  /** The run has ended, successfully or not. */
   onComplete(key: string): void
 }
 
-/** A run that came to nothing. */
+/** A run that was missed or did not finish. */
 export interface LostRun {
-  /** Of the task. */
+  /** The name of the task. */
   readonly name: string
-  /** When it was due. Several in a row that were missed are told as one: this is the first. */
+  /** When it was due. Consecutive missed runs are reported as one, with the time of the first. */
   readonly date: Date
-  /** `broken`: its process ended, or was silent for too long, after it had taken the run. `missed`: no process was there, or no majority of them. */
+  /**
+   * `broken`: its process ended, or was silent for too long, after it had taken the run. `missed`: no process was
+   * running, or there was no majority.
+   */
   readonly reason: 'broken' | 'missed'
 }
 
-/** What is used of a task of node-cron. */
+/** The parts of a node-cron task that are used. */
 export interface CronTask {
   /** Names the task in the whole cluster. */
   readonly name?: string | undefined
@@ -47,11 +50,11 @@ export interface CronTask {
 /** Options of `runCoordinator`. */
 export interface RunCoordinatorOptions {
   /**
-   * `cron.getTasks`: only the tasks know when a run was due that nobody began, and whether they have `noOverlap`.
-   * @defaultValue missed runs are not told, and `noOverlap` holds within each process only
+   * `cron.getTasks`: only the tasks know when a run was due that nobody started, and whether they have `noOverlap`.
+   * @defaultValue missed runs are not reported, and `noOverlap` applies within each process only
    */
   readonly tasks?: (() => ReadonlyMap<string, CronTask>) | undefined
-  /** Told in the process that takes the next run of the task. @defaultValue a warning of the process */
+  /** Called in the process that takes the next run of the task. @defaultValue a process warning */
   readonly onLost?: ((run: LostRun) => void) | undefined
 }
 
@@ -60,9 +63,11 @@ type CronCluster = Parameters<typeof runCoordinator>[0]
 /** A run that this process asks for, or has. */
 interface OwnRun extends Run {
   readonly task: CronTask | undefined
-  /** None if the coordinator was given a cluster without `lock`: then only `once` shows that the run is at work. */
+  /** None if the coordinator was given a cluster without `lock`: then only `once` shows that the run is in progress. */
   readonly lock: string | undefined
-  /** Called by what happens to the run in node-cron. Before it has begun, each of them keeps it from beginning. */
+  /**
+   * Called on node-cron's events for the run. If the run has not started yet, any of them prevents it from starting.
+   */
   readonly on: Record<'complete' | 'task:stopped' | 'task:failed', () => void>
   isCalledOff: boolean
 }
@@ -73,8 +78,9 @@ const LOST = { broken: 'was broken off: its process ended while it ran', missed:
 const DECIDED = new Error('another process has decided the run')
 
 /**
- * For `cron.setRunCoordinator(...)` of node-cron 4. Then a task with a `name` and `distributed: true` runs in one process at a time due.
- * With `noOverlap: true` a run is skipped while an earlier one is at work in any process.
+ * For `cron.setRunCoordinator(...)` of node-cron 4. Then a task with a `name` and `distributed: true` runs in one
+ * process each time it is due. With `noOverlap: true` a run is skipped while an earlier one is in progress in any
+ * process.
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function runCoordinator(
@@ -124,7 +130,7 @@ class Coordinator implements RunCoordinator {
     const attempt = async (): Promise<void> => {
       if (run.isCalledOff || this.#isClosing || !(await this.#take(run))) return
       if (await this.#cluster.once(key, { forMs }, ({ signal }) => this.#work(run, signal, begin))) return
-      // A process of an earlier release was faster. While it is at work, the run stays open for it.
+      // A process of an earlier release was faster. While it is working, the run stays open for it.
       if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
     }
     try {
@@ -157,7 +163,7 @@ class Coordinator implements RunCoordinator {
 
   /** Resolves with whether this process has the run. */
   async #take(run: OwnRun): Promise<boolean> {
-    // A key that isn't of node-cron says neither which task it is of, nor when it was due.
+    // A key that doesn't come from node-cron identifies neither the task nor the due time.
     if (Number.isNaN(run.dueAt) || run.name === '') return true
     let decision = null as Decision | null
     try {
@@ -190,7 +196,7 @@ class Coordinator implements RunCoordinator {
         // `failed` says only that `once` gave up on it. Without a lock nothing shows that it has ended badly.
         return outcome === 'done' || (outcome === 'failed' && its === undefined) ? 'ended' : 'broken'
       },
-      // The schedule may be another one by now.
+      // The schedule may have changed by now.
       isMissed: ({ key, dueAt }) =>
         !this.#own.has(key) && cluster.runOf(key) === null && task?.match(new Date(dueAt)) === true,
     }
@@ -205,24 +211,28 @@ class Coordinator implements RunCoordinator {
     }
   }
 
-  /** Resolves when the run has ended and that is written. If it rejects, the run stays open, and the next one tells of it. */
+  /**
+   * Resolves when the run has ended and that is written. If it rejects, the run stays open, and the next one reports
+   * it.
+   */
   #work(run: OwnRun, signal: AbortSignal, begin: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       const fail = (text: string): void => reject(new RaftError('RAFT_ABORTED', `the run '${run.key}' ${text}`))
       if (run.isCalledOff) return fail('did not begin: its task was stopped')
-      // Another process may have told of it, or begun the next run beside it.
+      // Another process may have reported it, or started the next run concurrently.
       if (this.#lockOf(run.lock)?.holder === null) return fail('did not begin: this process was silent for too long')
       let ended: Promise<void> | null = null
       const end = (): void => resolve((ended ??= this.#end(run)))
       run.on.complete = end
       run.on['task:failed'] = () => fail('has lost its child process')
-      // node-cron never completes a run that was stopped in its random delay. That one must not hold up the others for ever.
+      // node-cron never completes a run that was stopped in its random delay. Such a run must not block the others
+      // forever.
       run.on['task:stopped'] = () => (signal.aborted ? end() : signal.addEventListener('abort', end))
       begin()
     })
   }
 
-  /** Waits as long as the cluster is away: a run that stays open is told as broken. */
+  /** Waits as long as the cluster is unreachable: a run that stays open is reported as broken. */
   async #end(run: OwnRun): Promise<void> {
     // While it ran, node-cron left out the runs of this process without asking.
     const skippedUntil = hasNoOverlap(run.task) ? nextAtOf(run.task) : null

@@ -1,5 +1,6 @@
-// `openCluster`: makes the node of this process and what stands on it, and says what it waits for. Resolves when the node runs, which is
-// before there is a leader: the processes of a new cluster wait for each other, and a supervisor may start them one by one.
+// `openCluster`: creates this process's node and the layer on top of it, and reports what it waits for. Resolves when
+// the node runs, which is before there is a leader: the processes of a new cluster wait for each other, and a
+// supervisor may start them one by one.
 import { isRaftError, RaftError } from '../errors.js'
 import { combine, consoleLogger, RaftNode } from '../index.js'
 import type { Logger } from '../interfaces/logger.js'
@@ -23,15 +24,15 @@ import { ClusterState } from './state/cluster-state.js'
 import type { Cluster } from './types.js'
 import { WaitReport } from './wait-report.js'
 
-/** The state of the layer, beside those of the application. */
+/** The state of the layer, alongside the application's states. */
 const PART = 'cluster'
 /** Set by queues/thread-program.ts. */
 const IN_JOB_THREAD = Symbol.for('helios-raft/job thread')
 
 /**
- * Makes this process a part of a cluster. Resolves when it runs and listens; what is called then waits, within its deadline, until
- * the cluster answers. If the node fails for good, for instance because its disk is full, whatever is held here is aborted, and the
- * error is thrown as one that nobody caught, unless somebody listens to `fatal` of `node`.
+ * Makes this process part of a cluster. Resolves once the node is running and listening. Later calls wait, up to their
+ * deadline, until the cluster answers. If the node fails permanently, for instance because its disk is full, everything
+ * this process holds is aborted, and the error is thrown as an uncaught exception unless `node` has a `fatal` listener.
  * @throws RaftError RAFT_INVALID_OPTION; RAFT_LOCKED if this process has the folder open already, or another one keeps it for `aliveMs`; and
  *   as `start` of a RaftNode
  * @example
@@ -98,7 +99,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
   }
   await disk?.afterStart(node, place, logger)
   predecessor.succeed(node, engine.life.over)
-  // A clock of a test may stand still until this has resolved.
+  // A test clock may not advance until this has resolved.
   if (clock === systemClock) await replay(node)
   engine.begin()
   members.begin()
@@ -110,15 +111,15 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
   return cluster
 }
 
-/** What the node needs to find its cluster, or to found one. */
+/** What the node needs to find its cluster, or to create one. */
 export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<RaftNodeOptions>> {
   const { id, entrance, marks, storage, transport, node } = options
-  // Everybody comes in without a vote. The leader decides who gets one.
+  // Every process joins without a vote. The leader decides who gets one.
   const joinAs = { suffrage: 'learner', metadata: withMarks(marks) } as const
   const common = { id, ...storage, transport, joinAs }
   if (typeof entrance === 'object' && 'members' in entrance) {
     const bootstrap = Object.entries(entrance.members).map(([member, address]) => {
-      // So that founders which have nothing special to say need no entry for it.
+      // So that founders with default settings need no entry for them.
       return {
         id: member,
         address,
@@ -126,7 +127,7 @@ export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<
       }
     })
     const others = [...bootstrap.flatMap((member) => (member.id === id ? [] : member.address)), ...options.join]
-    // Asked if the disk of this process was lost after the cluster was founded, or if it was forgotten.
+    // Asked if the disk of this process was lost after the cluster was created, or if it was forgotten.
     const join = transport.whoIsAt === undefined || others.length === 0 ? undefined : others
     return { ...common, bootstrap, join }
   }
@@ -135,7 +136,7 @@ export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<
   return { ...common, join: entrance.join, addresses: { ...node.addresses, [id]: address } }
 }
 
-/** Where the others reach this process, if nobody has said it: where it listens. */
+/** Where the others reach this process, if not configured: where it listens. */
 async function ownAddress({ id, transport }: ResolvedClusterOptions): Promise<string> {
   // Other transports may find nodes by their ids.
   if (!isTcp(transport)) return typeof transport.address === 'string' ? transport.address : id
@@ -150,7 +151,7 @@ function isTcp(transport: Transport): transport is TcpTransport {
   return 'listen' in transport && 'isInsecure' in transport && 'counters' in transport
 }
 
-/** Others may join a process that is alone: they need its address, and it bears no loss before. */
+/** Others may join a process that is alone: they need its address, and it tolerates no failure until then. */
 function sayWhere(node: RaftNode, logger: Logger): void {
   const { configuration, address } = node.status()
   if (configuration.members.length > 1) return
@@ -161,7 +162,7 @@ function sayWhere(node: RaftNode, logger: Logger): void {
   )
 }
 
-/** As an error event without a listener: a process that lives on without its cluster does harm in silence. */
+/** Like an error event without a listener: a process that keeps running without its cluster does harm silently. */
 function throwUncaught(error: RaftError): void {
   queueMicrotask(() => {
     throw error

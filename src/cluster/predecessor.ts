@@ -1,5 +1,6 @@
-// Somebody has the folder or the port of a process that starts. After a restart that is the process before it, which is about to end: so
-// this waits. If it stays, it is a copy with the same settings or a first cluster in this very process, and the error says what helps.
+// Handles a folder or port that is in use at startup. After a restart, the user is the previous process, which is about
+// to exit, so this waits. If it stays in use, the cause is a copy with the same settings or another cluster in this
+// very process, and the error says what to do.
 import { setTimeout as pause } from 'node:timers/promises'
 import { isRaftError, RaftError } from '../errors.js'
 import type { LogStore } from '../interfaces/log-store.js'
@@ -78,7 +79,8 @@ export class Predecessor {
       )
     }
     await pause(RETRY_MS)
-    // Who sets the folder aside is starting, not ending. And this start would not know that it must found nothing (H88).
+    // A process that sets the folder aside is starting, not ending. And this start would not know that it must not
+    // create a cluster (H88).
     if (performance.now() < this.#until && (await this.#disk?.hasChanged()) !== true) return
     if (owner === undefined) throw error
     throw new RaftError(

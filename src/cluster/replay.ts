@@ -10,7 +10,7 @@ import type { AnyRaftNode } from '../node/raft-node.js'
 export async function replay(node: AnyRaftNode): Promise<void> {
   const { commitIndex, lastApplied } = node.status()
   if (lastApplied >= commitIndex) return
-  // Its failure is that of the opening, and not one that nobody hears.
+  // Its failure must fail the opening, not go unnoticed.
   const hear = (): void => undefined
   node.on('fatal', hear)
   try {

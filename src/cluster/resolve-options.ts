@@ -1,4 +1,5 @@
-// What `openCluster` is given, checked: which process this is, where it listens, what it stores, and how it comes into its cluster.
+// The validated options of `openCluster`: which process this is, where it listens, what it stores, and how it enters
+// its cluster.
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import { resolve as resolvePath } from 'node:path'
@@ -17,11 +18,11 @@ import { triedOut } from './try-out.js'
 
 /** A way into the cluster. */
 type Entrance =
-  /** Founds it, together with the others. */
+  /** Creates it, together with the others. */
   | { readonly members: Readonly<Record<string, string>> }
   /** Asks a member. */
   | { readonly join: NonNullable<ClusterOptions['join']> }
-  /** Founds one of its own. */
+  /** Creates its own cluster. */
   | 'alone'
 
 export interface ResolvedClusterOptions {
@@ -30,10 +31,10 @@ export interface ResolvedClusterOptions {
   readonly marks: Marks
   /** How many `members` has. */
   readonly founders: number
-  /** Where else to ask for a place; empty if nowhere. */
+  /** Where else to ask to join; empty if nowhere. */
   readonly join: readonly string[]
   readonly storage: RaftStorage
-  /** Where `storage` lies, if it was made of the option `directory`. */
+  /** Where `storage` is located, if it was created from the option `directory`. */
   readonly folder: string | null
   readonly transport: Transport
   /** Where the others reach this process, if it listens under a name; null if that has to be found out. */
@@ -48,7 +49,7 @@ const KEYS: readonly string[] = [
   ...['id', 'members', 'join', 'directory', 'storage', 'transport', 'listen', 'tls', 'secret', 'insecure'],
   ...['voters', 'votes', 'zone', 'leads', 'signals', 'states', 'aliveMs', 'node'],
 ]
-/** What the layer gives to the node, and how it is said here. */
+/** Node options that this layer sets itself, and their equivalents here. */
 const OWN: ReadonlyMap<string, string> = new Map([
   ['id', 'id'],
   ['stateMachine', 'states'],
@@ -66,13 +67,16 @@ const ALONE = 'a'
 const LOOPBACK_ANY_PORT = '127.0.0.1:0'
 const ID = /^[A-Za-z0-9._-]{1,64}$/
 const MOST_VOTERS = 9
-/** Characters of the names of the states that a process tells the others: its metadata has room for 1,024 in all. */
+/** Characters available for the state names that a process announces: its metadata has room for 1,024 in total. */
 const MAX_STATES_MARK = 100
 
 /** Key of a class in the options that takes the place of `TcpTransport`. Not part of the public API. */
 export const TCP_CLASS: unique symbol = Symbol('TcpTransport')
 
-/** @param onWarning - told of what the transport refuses. @throws RaftError RAFT_INVALID_OPTION that says what to write instead */
+/**
+ * @param onWarning - called for what the transport refuses. @throws RaftError RAFT_INVALID_OPTION that says what to
+ * write instead
+ */
 export async function resolveClusterOptions(
   given: ClusterOptions,
   onWarning: (warning: string) => void,
@@ -115,7 +119,7 @@ function checkCodec(codec: NonNullable<RaftNodeOptions['codec']>): void {
     const { value } = command[2] as { readonly value: unknown }
     if (isBytes(value) && value.length === 2 && value[1] === 255) return
   } catch {
-    // Said below.
+    // Reported below.
   }
   refuse(
     "node.codec can't carry the commands of the cluster, which have bytes in them: leave it out, or use msgpackCodec",
@@ -129,7 +133,7 @@ function checkResultCodec(codec: NonNullable<RaftNodeOptions['resultCodec']>): v
     const { type, process } = codec.decode(codec.encode(sample)) as typeof sample
     if (type === sample.type && process === sample.process) return
   } catch {
-    // Said below.
+    // Reported below.
   }
   refuse("node.resultCodec can't carry the answers of the cluster, which are plain objects: leave it out")
 }
@@ -159,7 +163,7 @@ function idOf(options: ClusterOptions, members: Readonly<Record<string, string>>
   const host = hostname()
   const named = ids.filter((each) => isNameOf(host, each)).sort((one, other) => other.length - one.length)
   if (named[0] !== undefined) return named[0]
-  // Each start is a new process, which must not be taken for the one before.
+  // Each start is a new process, which must not be mistaken for the one before.
   if (join !== undefined && hasNoStore(options))
     return `${host.replaceAll(/[^\w.-]/g, '-').slice(0, 55)}-${randomBytes(4).toString('hex')}`
   const choice = ids.length === 0 ? 'a name that no other process has' : oneOf(ids)
@@ -249,7 +253,7 @@ async function transportOf(options: ClusterOptions, { id, members, onWarning }: 
   }
   const own = members !== null && Object.hasOwn(members, id) ? members[id] : undefined
   const address = options.listen ?? own ?? (await freePortFor(options, onWarning))
-  // What a name stands for may not be known yet when its process starts, or be the address of something in front of this machine.
+  // A name may not resolve yet when its process starts, or may resolve to something in front of this machine.
   const listen = isNamed(address) ? address.replace(/^.*(?=:\d+$)/, '') : address
   const Tcp = (options as { readonly [TCP_CLASS]?: typeof TcpTransport })[TCP_CLASS] ?? TcpTransport
   return new Tcp({ listen, tls, secret, insecure, onWarning })

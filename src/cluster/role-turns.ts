@@ -13,7 +13,10 @@ export class RoleTurns {
     this.#engine = engine
   }
 
-  /** Resolves when it is the caller's turn, or the signal aborts. Then call what it gives, with whether the role was free. */
+  /**
+   * Resolves when it is the caller's turn, or the signal aborts. Then call the function it returns, with whether the
+   * role was free.
+   */
   async next(signal: AbortSignal): Promise<(isFree: boolean) => void> {
     const before = this.#last
     let end = (): void => {}

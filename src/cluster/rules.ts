@@ -1,12 +1,12 @@
-// The decisions that the safety of this layer hangs on, as pure functions. Tests and the simulator put a wrong one in their place, and
-// must notice.
+// The decisions that the safety of this layer depends on, as pure functions. Tests and the simulator substitute wrong
+// ones, and must notice.
 import type { Seen } from './members/seen.js'
 import { wantedVoters } from './members/wanted-voters.js'
 
 export interface ClusterRules {
   /**
-   * From when on a process counts its time, after a beat that it sent at `sentAt` was answered at `answeredAt`. Others count from when
-   * they applied that beat, which is in between.
+   * The start of a process's lease, after a beat that it sent at `sentAt` was answered at `answeredAt`. Others count
+   * from when they applied that beat, which is in between.
    */
   leaseBegins(times: { readonly sentAt: number; readonly answeredAt: number }): number
   /** How long it counts, by a clock that may be slower than the leader's. */

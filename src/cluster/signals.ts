@@ -1,5 +1,5 @@
-// The option `signals`: at SIGTERM and SIGINT all clusters of this process that asked for it close, and then the process ends. It listens
-// only while such a cluster is open.
+// The option `signals`: on SIGTERM and SIGINT, all clusters of this process that asked for it close, and then the
+// process ends. It listens only while such a cluster is open.
 import { constants } from 'node:os'
 import { isRaftError } from '../errors.js'
 import type { Logger } from '../interfaces/logger.js'
@@ -7,7 +7,10 @@ import { reportError } from '../node/platform/last-resort.js'
 import { processWide } from '../process-wide.js'
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const
-/** A signal so soon after the first is the same one, ms: Ctrl+C reaches a process from the terminal, and again from npm, which passes it on. */
+/**
+ * A signal this soon after the first counts as the same one, ms: Ctrl+C reaches a process from the terminal, and again
+ * from npm, which passes it on.
+ */
 const ECHO_MS = 500
 
 interface Closable {
@@ -23,7 +26,7 @@ let signalledAt: number | null = null
 
 /** Returns what to call when the cluster has closed, for whatever reason. */
 export function closeAtSignals(cluster: Closable): () => void {
-  // One copy of the library listens for all: else the first that is done would end the process.
+  // One copy of the library listens for all: otherwise the first to finish would end the process.
   return processWide('close-at-signals', () => listenFor)(cluster)
 }
 
@@ -68,7 +71,7 @@ async function close(cluster: Closable): Promise<void> {
   open.delete(cluster)
 }
 
-/** What a task passes its signal on to throws an error of its own, with the reason as the cause. */
+/** An API that receives a task's signal throws its own error, with the reason as the cause. */
 function isOfClosing(error: unknown): boolean {
   const cause = (error as { readonly cause?: unknown } | null | undefined)?.cause
   return isRaftError(error, 'RAFT_STOPPED') || isRaftError(cause, 'RAFT_STOPPED')

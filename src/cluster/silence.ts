@@ -1,17 +1,19 @@
-// Notes when each process was heard last, on this node's own clock, and has those that were silent for too long taken for dead. Only
-// the leader does so; the entry takes effect only if the process wasn't heard meanwhile.
+// Notes when each process was last heard, on this node's own clock, and proposes to declare dead those that were silent
+// for too long. Only the leader does so; the entry takes effect only if the process wasn't heard meanwhile.
 import type { Leadership } from '../node/manual/running.js'
 import type { LifeOptions } from './life.js'
 import type { ProcessKey } from './state/part.js'
 import type { ProcessRecord } from './state/processes.js'
 import { Waits } from './waits.js'
 
-/** A new leader gives each process this part of its `aliveMs`, because while there was none nobody could be heard. */
+/**
+ * A new leader gives each process this fraction of its `aliveMs`, because while there was none nobody could be heard.
+ */
 const GRACE = 1 / 2
-/** Between two looks, in parts of `aliveMs`. A process that is new is found by a look. */
+/** Interval between checks, as a fraction of `aliveMs`. New processes are found by a check. */
 const LONGEST_PAUSE = 1 / 4
 const SHORTEST_PAUSE = 1 / 100
-/** A look that is later than this shows that the leader itself stood still. */
+/** A check that is later than this shows that the leader itself was stalled. */
 const LATE = 1 / 10
 
 export class SilenceWatch {
@@ -55,7 +57,7 @@ export class SilenceWatch {
     }
   }
 
-  /** For so long this leader could hear nobody, so that time doesn't count as their silence. */
+  /** This leader could hear nobody for that long, so the time doesn't count as their silence. */
   #excuse(deafMs: number): void {
     const now = this.#options.clock.now()
     for (const [process, heardAt] of this.#heardAt) this.#heardAt.set(process, Math.min(now, heardAt + deafMs))

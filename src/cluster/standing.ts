@@ -1,5 +1,5 @@
-// One process's standing for a role: waits until it has it, runs the task, keeps the role when the task returns, and stands for it again
-// when it was lost or the task failed.
+// One process's candidacy for a role: waits for the role, runs the task, keeps the role when the task returns, and
+// applies again if the role is lost or the task fails.
 import { isRaftError } from '../errors.js'
 import { reportError } from '../node/platform/last-resort.js'
 import type { Engine } from './engine.js'
@@ -7,7 +7,7 @@ import type { RoleTurns } from './role-turns.js'
 import type { Holding, Tickets } from './tickets.js'
 import type { Held, Standing } from './types.js'
 
-/** Pause after a task that failed, ms: twice as long after each further failure. */
+/** Pause after a task that failed, ms: doubled after each further failure. */
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 60_000
 
@@ -45,7 +45,7 @@ export class RoleStanding implements Standing {
     while (!signal.aborted && !life.isOver) {
       const beganAt = clock.now()
       const hasFailed = await this.#leadOnce()
-      // What went well for long fails for another reason than before.
+      // A task that ran well for a long time is failing for a new reason.
       if (clock.now() - beganAt > LONGEST_PAUSE_MS) pauseMs = FIRST_PAUSE_MS
       if (!hasFailed) continue
       await life.waits.pause(pauseMs, signal)

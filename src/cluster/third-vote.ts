@@ -1,5 +1,6 @@
-// What `helios-raft vote` runs: an ordinary member that works on nothing. It can't apply the states of an application, and as a member it
-// would keep them from being used, because they wait until all members know them. So it stays out of such a cluster, or leaves it.
+// What `helios-raft vote` runs: an ordinary member that does no work. It can't apply the states of an application, and
+// as a member it would keep them from being used, because they wait until all members know them. So it stays out of
+// such a cluster, or leaves it.
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Configuration } from '../core/types.js'
 import { RaftError, textOf } from '../errors.js'
@@ -18,7 +19,7 @@ const INSTEAD = "Run the program of the servers here instead, with leads: 'seldo
 
 /**
  * Runs until a signal ends the process.
- * @param say - told whenever the health of the cluster changes
+ * @param say - called whenever the health of the cluster changes
  * @throws RaftError RAFT_VERSION if it can't take part in this cluster; as `openCluster`; what ended the node
  */
 export async function beThirdVote(options: ClusterOptions, say: (line: string) => void): Promise<never> {

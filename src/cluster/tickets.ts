@@ -1,4 +1,5 @@
-// The waiting for a lock or a role, from asking to giving back. A grant is heard by this node's own apply: nobody asks twice.
+// Waiting for a lock or a role, from request to release. This node sees a grant when it applies the entry, so nobody
+// asks twice.
 import { RaftError } from '../errors.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
@@ -10,13 +11,13 @@ export interface TakeOptions {
   /** False: at once or not at all. */
   readonly waits: boolean
   readonly timeoutMs: number
-  /** Also aborts what was got. */
+  /** Also aborts the hold once it is granted. */
   readonly signal?: AbortSignal | undefined
-  /** Told whether it was free, once the cluster has answered. May be called again. */
+  /** Called with whether it was free, once the cluster has answered. May be called again. */
   readonly onAsked?: ((isFree: boolean) => void) | undefined
 }
 
-/** What somebody has until it is given back. */
+/** A lock or role, held until it is released. */
 export interface Holding extends Held {
   /** Aborts the signal, if it isn't yet. Resolves when others may have it, or the cluster can't be reached for some seconds. */
   giveBack(): Promise<void>
@@ -59,7 +60,7 @@ export class Tickets {
         await held?.giveBack()
         // This life of the process is over, and with it the place among those who wait: it asks again.
       } catch (error) {
-        // It may stand among them all the same.
+        // It may be in the queue anyway.
         const hasLeft = this.#leave(mine)
         // After a close or the `stop` of a role the process may end, and must not be next in line. Other errors come on time.
         if (this.#engine.life.isOver || this.#part === 'roles') await hasLeft
@@ -74,7 +75,7 @@ export class Tickets {
     const look = (): Holding | null | undefined => {
       const token = state.parts[this.#part].tokenOf(mine.process, mine.ticket)
       if (token === null) return null
-      // Nothing begins while nobody answers this process: others may take it for dead.
+      // Nothing begins while nobody answers this process: others may declare it dead.
       return token > 0 && life.lease.isValid ? this.#hold(mine, token, options.signal) : undefined
     }
     return life.waits.until(look, { ...options, what: 'others to give it back', topic: mine.ticket })

@@ -17,7 +17,10 @@ interface Jump {
   /** By key. */
   readonly jobs: Map<string, TakenJob>
   readonly lastUntil: number
-  /** Who lived before it. If all of them end without another word, the whole cluster was down, and only wall clocks know for how long. */
+  /**
+   * The processes that were alive before the jump. If all of them end without another word, the whole cluster was down,
+   * and only wall clocks know for how long.
+   */
   readonly witnesses: ReadonlySet<ProcessKey>
   isLivedThrough: boolean
 }
@@ -34,7 +37,7 @@ interface TimeJumpsOptions {
 export class TimeJumps {
   readonly #options: TimeJumpsOptions
   #jumps: readonly Jump[] = []
-  /** Log time less this process's clock, at the last sign of life of anybody. */
+  /** Log time minus this process's clock, at the last sign of life of anybody. */
   #aheadMs = 0
 
   constructor(options: TimeJumpsOptions) {
@@ -59,7 +62,7 @@ export class TimeJumps {
 
   /**
    * Whether only a jump has freed the job. Undefined until a process from before the jump is heard, or all of them have ended.
-   * @param ownToken - of the claim that asks. A jump may come right after it, and it must not stand in its own way
+   * @param ownToken - of the claim that asks. A jump may come right after it, and it must not block itself
    */
   isTaken(key: string, ownToken?: number): boolean | undefined {
     const jumps = this.#jumps.filter(({ jobs }) => {

@@ -1,5 +1,6 @@
-// A program that is tried out by `helios-raft try`: several copies of it run on this machine, whatever addresses it has for its real ones.
-// Each copy finds its place in a global that only that command sets, before the program is loaded.
+// A program that is tried out by `helios-raft try`: several copies of it run on this machine, whatever addresses it has
+// for its real deployment. Each copy finds its place in a global that only that command sets, before the program is
+// loaded.
 import { refuse } from '../option-checks.js'
 import type { ClusterOptions } from './options.js'
 
@@ -15,7 +16,7 @@ interface TryOut {
   readonly secret: string
 }
 
-/** What the program gives, unless it is tried out: then its options with ids, addresses and a directory for that. */
+/** The program's options; in a trial run, with the ids, addresses and directory of the trial. */
 export function triedOut(options: ClusterOptions): ClusterOptions {
   const place = (globalThis as { readonly [TRY_OUT]?: TryOut })[TRY_OUT]
   if (place === undefined || options.transport !== undefined) return options
@@ -25,7 +26,7 @@ export function triedOut(options: ClusterOptions): ClusterOptions {
       `members has ${ids.join(', ')}, and '${place.id}' is tried out: say helios-raft try --ids ${ids.join(',')} PROGRAM`,
     )
   }
-  // The copies found their cluster, so each of them votes.
+  // The copies create their cluster, so each of them votes.
   const { join, votes, listen, tls, insecure, storage, ...rest } = options
   return { ...rest, ...place }
 }

@@ -1,9 +1,10 @@
-// What the compiler knows of the values that a cluster keeps: which ones are refused at run time, and that those which are read are frozen.
-// It objects only where a failure is certain. So `unknown`, `any`, type parameters, and unions of which one member can be stored all pass.
+// What the compiler knows of the values that a cluster keeps: which ones are refused at run time, and that values read
+// back are frozen. It reports an error only where a failure is certain. So `unknown`, `any`, type parameters, and
+// unions with a storable member all pass.
 
 /**
- * A value as it is read: the compiler refuses to assign to its fields, and `push`, `sort` and the like of its arrays. It may still be passed
- * wherever a `V` is wanted, and a `V` wherever it is.
+ * A value as it is read: the compiler rejects assignments to its fields, and `push`, `sort` and the like on its arrays.
+ * It may still be passed wherever a `V` is expected, and vice versa.
  */
 export type Frozen<V> = StillAssignable<V> | { 0: V }[OnlyIfGeneric<StillAssignable<V>>]
 

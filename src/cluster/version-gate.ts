@@ -5,7 +5,7 @@ import type { Engine } from './engine.js'
 import type { CommandOf } from './state/cluster-state.js'
 import type { ProcessKey } from './state/part.js'
 
-/** The first pause between two looks for the version, ms. */
+/** The first pause between two checks for the version, ms. */
 const FIRST_LOOK_MS = 20
 
 interface Need {
@@ -55,7 +55,10 @@ export class VersionGate {
     }
   }
 
-  /** The state hears of a version with the next command. In a new cluster that is soon; later on, signs of life are enough. */
+  /**
+   * The state learns of a version with the next command. In a new cluster that is soon; later on, signs of life are
+   * enough.
+   */
   async #look(): Promise<void> {
     if (this.#isLooking) return
     this.#isLooking = true

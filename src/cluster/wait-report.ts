@@ -1,9 +1,10 @@
-// A process that waits in silence looks like one that works: says what it waits for, and what its transport has met.
+// A process that waits silently looks like one that works, so this reports what it is waiting for and the transport's
+// errors.
 import type { Clock } from '../interfaces/clock.js'
 import type { Logger } from '../interfaces/logger.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 
-/** Whoever gets no answer for so long says why, and again whenever that changes, ms. */
+/** After this long without an answer, the reason is reported, and again whenever it changes, ms. */
 const PATIENCE_MS = 5_000
 
 export class WaitReport {
@@ -31,10 +32,10 @@ export class WaitReport {
     const look = (): void => {
       const { role, ready, explanation } = node.status()
       if (role === 'stopped' || role === 'failed') return
-      // A moment without a leader is nothing to speak of.
+      // A moment without a leader isn't worth reporting.
       if (!ready && !wasReady && explanation !== said) {
         const last = this.#lastWarning
-        // A transport doesn't say when a trouble is over.
+        // A transport doesn't say when a problem is over.
         const met =
           last === null ? '' : ` Last warning, ${Math.round((clock.now() - last.at) / 1_000)} s ago: ${last.text}`
         this.#logger.warn({ node: node.id }, `The cluster does not answer yet: ${explanation}${met}`)

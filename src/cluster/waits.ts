@@ -1,5 +1,5 @@
-// Promises of this layer that wait for something: each ends once, also by its deadline, its AbortSignal, or when the cluster is closed,
-// and leaves neither a timer nor a listener behind. All time is that of the node's clock.
+// Promises of this layer that wait for something: each ends once, also by its deadline, its AbortSignal, or when the
+// cluster is closed, and leaves neither a timer nor a listener behind. All time is measured by the node's clock.
 import { RaftError } from '../errors.js'
 import type { Clock } from '../interfaces/clock.js'
 import type { CallOptions } from '../node/options/call-options.js'
@@ -15,7 +15,7 @@ export interface WaitOptions {
   readonly topic?: unknown
 }
 
-/** Gives the value. Undefined goes on waiting. */
+/** Returns the value, or undefined to keep waiting. */
 type Look<T> = () => T | undefined
 
 interface Waiter {
@@ -24,7 +24,7 @@ interface Waiter {
   fail(error: unknown): void
 }
 
-/** Those who wait for one thing: who changes it calls `changed`. */
+/** The waiters for one thing. Code that changes it calls `changed`. */
 export class Waits {
   readonly #clock: Clock
   /** By topic. */
@@ -35,7 +35,10 @@ export class Waits {
     this.#clock = clock
   }
 
-  /** Resolves with the first value that `look` gives: now, or after a change. @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED */
+  /**
+   * Resolves with the first value that `look` returns: now, or after a change. @throws RaftError RAFT_TIMEOUT,
+   * RAFT_ABORTED, RAFT_STOPPED
+   */
   async until<T>(look: Look<T>, options: WaitOptions): Promise<T> {
     const { what, timeoutMs = Number.POSITIVE_INFINITY, signal, topic } = options
     if (signal?.aborted) throw abortedError(what, signal.reason)
@@ -93,7 +96,7 @@ export class Waits {
     for (const waiter of waiters) waiter.look()
   }
 
-  /** All who wait, and all who come later, are told so. */
+  /** Notifies all current and future waiters. */
   end(error: RaftError): void {
     this.#end = error
     for (const waiter of this.#all()) waiter.fail(error)

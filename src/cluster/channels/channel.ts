@@ -1,4 +1,4 @@
-// A channel as an application holds it: checks what is sent, and makes bytes of it. The node carries them.
+// A channel as an application holds it: checks what is sent, and encodes it. The node carries the bytes.
 import { encodePlain, MSGPACK_RULES } from '../../codec/msgpack.js'
 import type { PlainValueRules } from '../../codec/plain-value.js'
 import type { Channels } from '../../node/channels/channels.js'

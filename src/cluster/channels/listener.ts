@@ -1,5 +1,5 @@
-// One reader of a channel. It keeps what has arrived and is not read yet, up to a bound. Beyond that the oldest messages go, and count
-// as missed: a slow reader holds up neither the senders nor the other readers.
+// One reader of a channel. It buffers unread messages, up to a bound. Beyond that the oldest are dropped and count as
+// missed: a slow reader holds up neither the senders nor the other readers.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import type { Channels, Receiver } from '../../node/channels/channels.js'
 import { CHANNEL_LIMITS, weightOf } from '../../node/channels/limits.js'
@@ -7,7 +7,7 @@ import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import { Queue } from '../../node/platform/queue.js'
 import type { Delivery } from './types.js'
 
-/** Stands for the message where only a loss is told. No value is encoded as nothing. */
+/** Placeholder for the message when only a loss is reported. No value encodes to zero bytes. */
 const NOTHING = new Uint8Array(0)
 const DONE = { done: true, value: undefined } as const
 
@@ -25,7 +25,7 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
   #unreadBytes = 0
   /** What was dropped here since the last read, by sender. */
   readonly #dropped = new Map<string, number>()
-  /** Losses that are told before the next message. */
+  /** Losses that are reported before the next message. */
   #losses: Delivery<M>[] = []
   /** Calls of `next` that wait. */
   readonly #wakers: (() => void)[] = []

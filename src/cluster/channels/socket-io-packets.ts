@@ -1,8 +1,10 @@
-// What an application emits, carried as Socket.IO carries it to clients: as JSON, with the bytes beside it. The rules of maps would
-// refuse a Date, an instance of a class, and half a character that a client has sent.
+// What an application emits, carried as Socket.IO carries it to clients: as JSON, with binary data attached separately.
+// The rules of maps would refuse a Date, an instance of a class, and half a character that a client has sent.
 import { isArrayBuffer } from '../../values.js'
 
-/** The mark stands for bytes in the text. It is drawn for each packet, so no text of a client can pass for it. */
+/**
+ * The mark is a placeholder for bytes in the text. It is random for each packet, so a client's text can't imitate it.
+ */
 export type Packed = readonly [text: string, mark: string, bytes: readonly Uint8Array[]]
 
 /** @throws what `JSON.stringify` throws */

@@ -1,5 +1,5 @@
-// An adapter for Socket.IO over a channel. Socket.IO is no dependency: the caller gives its class, which does rooms, acknowledgements and
-// `fetchSockets`, and leaves it to a subclass to carry what the servers tell each other.
+// An adapter for Socket.IO over a channel. Socket.IO is not a dependency: the caller passes its class, which handles
+// rooms, acknowledgements and `fetchSockets`, and leaves it to a subclass to carry what the servers tell each other.
 import { isRaftError, textOf } from '../../errors.js'
 import { checkGivenKeys, checkMs, refuse, show } from '../../option-checks.js'
 import { checkCluster } from '../given-cluster.js'
@@ -7,7 +7,7 @@ import type { Cluster } from '../types.js'
 import { type Packed, pack, unpack } from './socket-io-packets.js'
 import type { Channel, SocketIoAdapterOptions } from './types.js'
 
-/** What is used of `ClusterAdapterWithHeartbeat`. */
+/** The parts of `ClusterAdapterWithHeartbeat` that are used. */
 interface BaseAdapter {
   readonly uid: string
   readonly nsp: { readonly name: string }

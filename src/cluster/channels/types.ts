@@ -1,16 +1,19 @@
-// The public types of channels, and what each call promises.
+// The public types of channels, and what each call guarantees.
 import type { Plain } from '../value-types.js'
 
-/** Messages to the processes that are there now, from `cluster.channel(name)`. Nothing of them is stored. */
+/** Messages to the processes that are currently running, from `cluster.channel(name)`. They are never stored. */
 export interface Channel<M> {
   /**
-   * Sends to all processes, this one too, and returns at once. Each gets the message once or not at all, in the order of this process.
-   * @throws RaftError RAFT_INVALID_OPTION (it is no plain data), RAFT_TOO_LARGE, RAFT_OVERLOADED (too many channels), RAFT_STOPPED
+   * Sends to all processes, including this one, and returns immediately. Each receives the message at most once, in the
+   * order this process sent it.
+   * @throws RaftError RAFT_INVALID_OPTION (not plain data), RAFT_TOO_LARGE, RAFT_OVERLOADED (too many channels),
+   *   RAFT_STOPPED
    */
   send<Given = M>(message: Plain<M, Given>, options?: SendOptions): void
   /**
-   * What arrives from the call on, also before anybody reads. It ends by `break`, by the signal, and when the cluster is closed. Who
-   * reads too slowly loses the oldest messages, and `missed` counts them.
+   * Yields the messages that arrive after the call, including those that arrive before the first read. It ends on
+   * `break`, when the signal aborts, or when the cluster is closed. A reader that is too slow loses the oldest
+   * messages, and `missed` counts them.
    * @throws RaftError RAFT_STOPPED: the cluster was closed before the call. The loop throws when the node of this process fails
    */
   listen(options?: ListenOptions): AsyncIterable<Delivery<M>>
@@ -18,7 +21,9 @@ export interface Channel<M> {
 
 /** Options of `send` of a channel. */
 export interface SendOptions {
-  /** The id of the one process that gets it; nobody does if there is none of that id. @defaultValue all */
+  /**
+   * The id of the only process to send to. If no process has that id, nobody receives the message. @defaultValue all
+   */
   readonly to?: string | undefined
 }
 
@@ -28,13 +33,13 @@ export interface ListenOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** A message, or the news that some were lost. */
+/** A message, or a notice that some were lost. */
 export interface Delivery<M> {
   /** The id of the process that sent it. */
   readonly from: string
-  /** This listener's own copy. Absent when there is only a loss to tell. */
+  /** This listener's own copy. Absent when there is only a loss to report. */
   readonly message?: M
-  /** How many messages of that sender were lost right before this one. */
+  /** How many messages from that sender were lost right before this one. */
   readonly missed: number
 }
 
@@ -42,8 +47,8 @@ export interface Delivery<M> {
 export interface SocketIoAdapterOptions {
   /** Servers with different channels know nothing of each other. @defaultValue 'socket.io' */
   readonly channel?: string | undefined
-  /** How often a quiet server says that it is there, ms. Named as in Socket.IO. @defaultValue 5_000 */
+  /** How often a quiet server sends a heartbeat, ms. Named as in Socket.IO. @defaultValue 5_000 */
   readonly heartbeatInterval?: number | undefined
-  /** After so much silence nobody waits for the answers of a server any more, ms. @defaultValue 10_000 */
+  /** How long a server may be silent before the others stop waiting for its answers, ms. @defaultValue 10_000 */
   readonly heartbeatTimeout?: number | undefined
 }

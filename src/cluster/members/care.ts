@@ -1,12 +1,16 @@
-// What an operator would do for processes that come and go, done by the leader: gives votes to those that should have them, forgets those
-// that stay away, and hands over to a better leader. One change at a time, each from a new look, by the public calls of the node.
+// What an operator would do for processes that come and go, done by the leader: gives votes to those that should have
+// them, forgets those that stay away, and hands over to a better leader. One change at a time, each based on a fresh
+// view, through the node's public API.
 import type { MemberSpec } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
 import { named } from './health.js'
 import { isBusy, type Look, type Outlook } from './outlook.js'
 import type { Seen } from './seen.js'
 
-/** Most members without a vote that are kept while they are away. Deployments under new names leave some behind each time. */
+/**
+ * Maximum number of non-voting members kept while they are away. Deployments under new names leave some behind each
+ * time.
+ */
 const MAX_AWAY = 8
 const RANKS = { rather: 1, seldom: -1 }
 
@@ -15,7 +19,7 @@ export class Care {
   readonly #signal: AbortSignal
   /** Since when each voter that should rather lead has been fit. */
   #fitSince = new Map<string, number>()
-  /** What was warned of in this leadership, by topic. */
+  /** Warnings already issued during this leadership, by topic. */
   readonly #warned = new Map<string, string>()
 
   /** @param signal - aborts when this node no longer leads */
@@ -73,8 +77,8 @@ export class Care {
   }
 
   /**
-   * A spare that has closed looks once more whether it votes, and ends. It must not get a vote after that. For one that has failed the node
-   * would wait ten election timeouts, and make no other change meanwhile.
+   * A spare that has closed checks once more whether it votes, and ends. It must not get a vote after that. For one
+   * that has failed the node would wait ten election timeouts, and make no other change meanwhile.
    */
   async #callOffIfMissing(spares: readonly string[], change: AbortController): Promise<void> {
     const areThere = (): boolean =>
@@ -84,7 +88,7 @@ export class Care {
     change.abort()
   }
 
-  /** Its votes are lost with its disk, so it is no member any more. The process then asks to be added as a new one. */
+  /** Its votes are lost with its disk, so it is no longer a member. The process then asks to be added as a new one. */
   async #makeRoom({ id, marks }: Seen): Promise<void> {
     const { node, logger } = this.#outlook.engine
     await node.removeMember(id, { signal: this.#signal })

@@ -1,4 +1,4 @@
-// How many more losses the cluster bears, in numbers and in words.
+// How many more failures the cluster can tolerate, in numbers and in words.
 import type { Health } from '../types.js'
 import { lossesBorne, weakerHalf } from '../../node/rules/losses.js'
 import type { Look } from './outlook.js'
@@ -27,7 +27,7 @@ export function healthOf({ status, seen, outgoing }: Look, isInside: boolean): O
   return { ...counts, bears, text: `${answer}: ${more}${missing.length === 0 ? '' : `. Missing: ${named(missing)}`}` }
 }
 
-/** What a voter that has closed says if it takes the majority with it while others go on; else null. */
+/** The warning from a closed voter that takes the majority with it while others keep running; otherwise null. */
 export function lastWordOf(id: string, seen: readonly Seen[]): string | null {
   const voters = seen.filter(({ votes }) => votes)
   const goesOn = (one: Seen): boolean => one.answers && one.id !== id

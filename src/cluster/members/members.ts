@@ -1,5 +1,5 @@
-// The door of this room: the members of a cluster look after themselves. `RaftNode` alone changes nobody's vote, because there an operator
-// may know more.
+// The entry point of this folder: the members of a cluster manage their own membership. `RaftNode` alone changes
+// nobody's vote, because there an operator may know more.
 import { RaftError } from '../../errors.js'
 import type { Engine } from '../engine.js'
 import type { Health } from '../types.js'
@@ -10,7 +10,7 @@ import { Outlook } from './outlook.js'
 import { OwnPlace } from './own-place.js'
 import { lossesBorne } from '../../node/rules/losses.js'
 
-/** Make it before the node is started, so that it hears of every entry. */
+/** Create it before the node starts, so that it sees every entry. */
 export class Members {
   readonly #outlook: Outlook
   readonly #place: OwnPlace
@@ -22,7 +22,10 @@ export class Members {
     this.#place = new OwnPlace(this.#outlook)
   }
 
-  /** Once the node has started. The care goes on while the process closes: it may have to give its own vote away. */
+  /**
+   * Call after the node has started. Management continues while the process closes: it may have to give its own vote
+   * away.
+   */
   begin(): void {
     this.#outlook.engine.node.onLeadership(({ signal }) => new Care(this.#outlook, signal).run())
     void this.#place.keep()
@@ -41,7 +44,7 @@ export class Members {
     return { ...health, wanted, ready: this.#hasBeenSafe && engine.life.lease.isValid }
   }
 
-  /** @throws RaftError if the others could not go on without this process */
+  /** @throws RaftError if the others could not continue without this process */
   checkLeave(): void {
     const { status, seen } = this.#outlook.look()
     const others = seen.filter(({ id }) => id !== status.id)

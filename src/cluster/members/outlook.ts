@@ -1,4 +1,5 @@
-// What the parts of this room share: the members as this process sees them, how many should vote, and a way to wait for news of them.
+// What the modules of this folder share: the members as this process sees them, how many should vote, and a way to wait
+// for news of them.
 import type { Configuration } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { RaftStatus } from '../../node/driver/status.js'
@@ -8,9 +9,9 @@ import { type Marks, marksOf } from '../../node/rules/marks.js'
 import { Presence } from './presence.js'
 import { type Seen, seenBy, votersIn } from './seen.js'
 
-/** With three, a cluster that was scaled to five would bear one loss and not two. */
+/** With three, a cluster that was scaled to five would tolerate one failure instead of two. */
 const DEFAULT_VOTERS = 5
-/** Time alone changes what is seen, too: looks in `aliveMs`. */
+/** Time alone also changes the view: number of checks per `aliveMs`. */
 const LOOKS = 10
 
 export interface Look {

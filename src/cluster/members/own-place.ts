@@ -1,4 +1,4 @@
-// What a process does for its own place among the members: asks again if it was forgotten, keeps its marks true, and sees to its vote
+// Maintains a process's own membership: rejoins if it was forgotten, keeps its marks current, and hands over its vote
 // before it ends.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
@@ -16,7 +16,7 @@ const COUNT = 0.05
 
 export class OwnPlace {
   readonly #outlook: Outlook
-  /** By somebody, and not for its silence. Then it stays out until its next start. */
+  /** Removed deliberately, not because it was silent. It then stays out until its next start. */
   #wasRemoved = false
   /** It had no vote when it began to close. */
   #wasSpare = false
@@ -77,14 +77,14 @@ export class OwnPlace {
     // The leader forgets only those that hold nothing any more.
     this.#wasRemoved = own === undefined && (this.#wasRemoved || life.lease.isValid)
     if (status.quorumOk) this.#lastHeardLeaderAt = clock.now()
-    // Nobody tells a process that it was forgotten while it was away. To a member it does no harm to ask.
+    // Nobody tells a process that it was forgotten while it was away. Asking is harmless if it is still a member.
     const mayBeForgotten = own === undefined || clock.now() - this.#lastHeardLeaderAt >= aliveMs / 10
     if (mayBeForgotten && !this.#wasRemoved) node.rejoin()
     if (own === undefined || !status.ready) return
     if (!hasMarks(own, marks)) await node.updateMember(node.id, { metadata: withMarks(marks, own.metadata) }, call)
     else if (own.suffrage === 'voter' && marks.votes !== 'may') await node.demote(node.id, call)
     else if (own.suffrage === 'learner' && marks.votes === 'may' && !isCaredFor(status)) {
-      // An older release gives a vote to whoever asks, and to nobody else.
+      // An older release gives a vote only to a process that asks for one.
       if (seen.filter(({ votes }) => votes).length < wanted) await node.promote(node.id, call)
     }
   }
@@ -99,7 +99,8 @@ export class OwnPlace {
     const hopeful = (one: Seen): Seen =>
       fit.has(one.id) && presence.isAlive(one.id) ? { ...one, answers: true, isFit: true } : one
     if (marks.votes !== 'may' || (first.leader !== null && !isCaredFor(first))) return
-    // The leader may have given this spare a vote just before it heard of the close. That stands in the log before this entry.
+    // The leader may have given this spare a vote just before it heard of the close. That change precedes this entry in
+    // the log.
     if (first.suffrage === 'learner') await engine.tick({ signal })
     while (!signal.aborted) {
       const { status, seen, wanted } = this.#outlook.look('log')
@@ -168,7 +169,7 @@ export class OwnPlace {
   }
 }
 
-/** Whether the leader runs a release that sees to the votes. */
+/** Whether the leader runs a release that manages the votes. */
 function isCaredFor({ leader }: Look['status']): boolean {
   return marksOf(leader) !== null
 }

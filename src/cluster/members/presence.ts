@@ -1,5 +1,6 @@
-// When each process was heard last, and whether it has closed, as this node has seen it in the log. Every node knows that, so a new leader
-// doesn't begin from nothing, and a follower can tell who is there. Nothing of it is replicated, and safety never depends on it.
+// When each process was last heard, and whether it has closed, as this node has seen it in the log. Every node knows
+// that, so a new leader doesn't start from scratch, and a follower can tell who is there. Nothing of it is replicated,
+// and safety never depends on it.
 import type { Clock } from '../../interfaces/clock.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import type { ClusterState } from '../state/cluster-state.js'
@@ -35,7 +36,7 @@ export class Presence {
     })
   }
 
-  /** It has said hello, which it does when it has caught up, and has neither closed nor been taken for dead. */
+  /** It has said hello, which it does when it has caught up, and has neither closed nor been declared dead. */
   isAlive(id: string): boolean {
     return this.#state.processes.of(id) !== undefined
   }
@@ -44,7 +45,7 @@ export class Presence {
     return this.#last.get(id)?.hasClosed ?? false
   }
 
-  /** At least so long, ms. */
+  /** At least this long, ms. */
   silentMs(id: string): number {
     return this.#clock.now() - (this.#last.get(id)?.at ?? this.#since)
   }

@@ -1,5 +1,5 @@
-// The members as one process sees them at a moment: who answers, and who is gone. The leader hears all of them itself. The others go by
-// the signs of life in the log, and so notice a killed process some seconds later.
+// The members as one process sees them at a moment: who answers, and who is gone. The leader hears all of them itself.
+// The others rely on the signs of life in the log, and so notice a killed process some seconds later.
 import type { Configuration, Member } from '../../core/types.js'
 import type { PeerStatus } from '../../node/driver/peer-status.js'
 import type { RaftStatus } from '../../node/driver/status.js'
@@ -32,7 +32,7 @@ const GONE = 3
 const LONG_GONE = 60
 /** Signs of life come three times in `aliveMs`. One may be missed. */
 const RECENT = 0.75
-/** A member keeps up while it lacks committed entries for less than this part of `aliveMs`. */
+/** A member keeps up while it lacks committed entries for less than this fraction of `aliveMs`. */
 const BEHIND = 0.1
 
 interface Sight {
@@ -67,7 +67,7 @@ function see(member: Member, peer: PeerStatus | undefined, sight: Sight): Seen {
     ...{ id, votes: member.suffrage === 'voter', marks: marksOf(member), addedAt, answers },
     isFit: answers && (peer === undefined || (peer.matchIndex > 0 && (peer.behindMs ?? 0) < BEHIND * aliveMs)),
     isGone: hasClosed || hasLostDisk || silentMs >= GONE * aliveMs,
-    // Whoever closed in good order and stays away was taken out on purpose. A silent one may only be cut off.
+    // A process that closed cleanly and stays away was taken out on purpose. A silent one may only be cut off.
     isLongGone: silentMs >= (hasClosed ? GONE : LONG_GONE) * aliveMs,
     isAway: !isAlive && !isHeard,
     blocksItsName: hasLostDisk && silentMs >= aliveMs,

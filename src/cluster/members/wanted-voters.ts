@@ -26,7 +26,10 @@ export function wantedVoters(seen: readonly Seen[], wanted: number): readonly st
   return best.set === voters ? null : best.set.map(({ id }) => id)
 }
 
-/** Who goes out, and who comes in. Where a whole deployment closes at once, nothing less than all of them may leave a majority. */
+/**
+ * The voters to remove and to add. When a whole deployment closes at once, nothing less than all of them may leave a
+ * majority.
+ */
 function exchangesOf(voters: readonly Seen[], spares: readonly Seen[]): readonly (readonly [out: Some, into: Some])[] {
   const gone = voters.filter((voter) => !stays(voter)).slice(0, spares.length)
   const additions = upToTwoOf(spares)
@@ -73,7 +76,8 @@ function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
   if (bearsNow(set) < Math.max(0, Math.min(bearsNow(voters), mostLosses(wanted)))) return false
   const lost = voters.length - set.length
   if (lost <= 0) return lost === 0 || set.length <= wanted
-  // Votes that nobody takes over: those beyond the number that is wanted, or of voters without whom the cluster bears more.
+  // Votes that nobody takes over: those beyond the number that is wanted, or of voters without whom the cluster
+  // tolerates more failures.
   if (set.length >= wanted) return true
   const bearsMore = lossesBorne(set, stays) > lossesBorne(voters, stays)
   return bearsMore && set.length >= FEWEST_VOTERS && out.filter(({ isLongGone }) => isLongGone).length >= lost

@@ -1,11 +1,11 @@
-// Notices a job that computes on the event loop. Its process gives no sign of life meanwhile, so it loses all that it holds.
+// Notices a job that blocks the event loop. Its process sends no sign of life meanwhile, so it loses all that it holds.
 import type { Timer } from '../../interfaces/clock.js'
 import { LogThrottle } from '../../node/platform/logger.js'
 import type { Engine } from '../engine.js'
 import type { Job } from '../state/queues/job.js'
 import type { RunJob } from './types.js'
 
-/** In parts of `aliveMs`: from when on it is told, and how often it is looked at while a job runs. */
+/** As fractions of `aliveMs`: the threshold for a warning, and the check interval while a job runs. */
 const TOO_LONG = 1 / 4
 const LOOK = 1 / 16
 const NAMED_JOBS = 3
@@ -25,7 +25,10 @@ export class BlockWatch {
     engine.life.over.addEventListener('abort', () => this.#timer?.cancel())
   }
 
-  /** The same function, watched. A job that returns or ends right after the loop stood still is the one; otherwise all that run are named. */
+  /**
+   * The same function, watched. A job that returns or ends right after the loop was blocked is the culprit; otherwise
+   * all running jobs are named.
+   */
   around(queue: string, work: RunJob<unknown, unknown>): RunJob<unknown, unknown> {
     return async (job) => {
       const name = { queue, id: job.id }
@@ -58,7 +61,7 @@ export class BlockWatch {
     const now = clock.now()
     const blockedMs = Math.round(now - this.#lookedAt)
     this.#lookedAt = now
-    // After a close no timer looks any more.
+    // No timer checks after a close.
     if (blockedMs < aliveMs * TOO_LONG || life.isOver) return
     const all = [...suspects]
     const [first] = all

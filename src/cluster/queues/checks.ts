@@ -1,4 +1,4 @@
-// What a caller may give to a queue, as the commands that it becomes, and how the caller hears of a bound.
+// Validates the arguments of queue calls, turns them into commands, and reports exceeded bounds.
 import { encodePlain } from '../../codec/msgpack.js'
 import { RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
@@ -47,7 +47,7 @@ export function addCommandOf(
   options: AddOptions,
   ...more: readonly unknown[]
 ): AddCommand {
-  // `add(name, data)`, as other queues have it, would take the data for options.
+  // `add(name, data)`, as other queues have it, would mistake the data for options.
   const isNamed =
     typeof data === 'string' && isOptions(options) && Object.keys(options).some((key) => !ADD_OPTIONS.includes(key))
   if (isNamed || more[0] !== undefined) {

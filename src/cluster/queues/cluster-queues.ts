@@ -1,4 +1,4 @@
-// What the queues of one process have in common: the way to the cluster, the workers, and those that wait for news.
+// What the queues of one process have in common: the link to the cluster, the workers, and those that wait for news.
 import { availableParallelism } from 'node:os'
 import { checkFunction } from '../../option-checks.js'
 import type { Engine } from '../engine.js'
@@ -70,7 +70,7 @@ export class ClusterQueues {
     const threads = isUrl(run) ? new Threads(run, engine.clock) : null
     const { atOnceInAll, atOncePerGroup, closeMs = CLOSE_MS } = options
     const { atOnce = threads === null ? AT_ONCE : Math.max(1, availableParallelism() - 1) } = options
-    // As a role that is stood for after the close, it never begins.
+    // Like a role requested after the close, it never starts.
     if (this.#isClosing || engine.life.isOver) return workingOf(() => Promise.resolve())
     this.#lastWorker += 1
     const number = this.#lastWorker

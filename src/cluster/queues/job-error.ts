@@ -5,16 +5,16 @@ import { QUEUE_LIMITS } from '../state/queues/limits.js'
 
 /** Options of `JobError`. */
 export interface JobErrorOptions {
-  /** False: the job has failed, whatever attempts are left. @defaultValue true */
+  /** If false, the job fails regardless of its remaining attempts. @defaultValue true */
   readonly retry?: boolean | undefined
   /** The error that led to this one. */
   readonly cause?: unknown
 }
 
-/** Thrown by a job of a queue to say that another attempt is of no use: `new JobError('no such user', { retry: false })`. */
+/** Thrown by a queue job to indicate that retrying is pointless: `new JobError('no such user', { retry: false })`. */
 export class JobError extends Error {
   override readonly name: string = 'JobError'
-  /** False: the job has failed, whatever attempts are left. */
+  /** If false, the job fails regardless of its remaining attempts. */
   readonly retry: boolean
 
   constructor(message: string, options: JobErrorOptions = {}) {
@@ -36,7 +36,7 @@ export function failureOf(thrown: unknown): RunEnd & { readonly how: 'failed' } 
       isFinal: retry === false,
     }
   } catch {
-    // Such as an object without a prototype. Nobody would catch this error, and the job would run for ever.
+    // Such as an object without a prototype. Nobody would catch this error, and the job would run forever.
     return { how: 'failed', error: 'what it threw has no text', stack: '', isFinal: false }
   }
 }

@@ -75,7 +75,7 @@ export class JobNews {
     throw new RaftError('RAFT_JOB_FAILED', `${what} has failed: ${message}`, { cause })
   }
 
-  /** It hears from this call on, not from its first `next`. */
+  /** It collects changes from this call on, not from its first `next`. */
   watch(queue: string, signal: AbortSignal | undefined): AsyncIterable<Info> {
     const { over } = this.#engine.life
     const watcher: Watcher = { unread: [], bytes: 0, isBehind: false, wake: () => {} }

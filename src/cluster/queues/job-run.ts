@@ -11,9 +11,9 @@ import { failureOf } from './job-error.js'
 import { valueOf } from './job-news.js'
 import type { RunJob, RunningJob } from './types.js'
 
-/** A function that ignores its signal for so long isn't waited for any more, and a thread is ended, ms. */
+/** A function that ignores its signal for this long isn't waited for any more, and a thread is ended, ms. */
 export const IGNORED_MS = 5_000
-/** Least time between two entries with progress, ms. */
+/** Minimum interval between two progress entries, ms. */
 const PROGRESS_MS = 200
 
 export class JobRun {

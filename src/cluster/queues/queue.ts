@@ -74,7 +74,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     const declare = () => this.#propose({ type: 'schedule', queue: this.name, name, everyMs, ...template })
     if (everyMs !== undefined || !('next' in rule)) return void (await declare())
     const next = (after: Date) => rule.next(after)
-    // A rule that is wrong is told here, and not later in a log.
+    // An invalid rule is reported here, not later in a log.
     dateAfter(next, Math.floor(this.#queues.link.engine.clock.wallTime()))
     await this.#queues.rules.give({ queue: this.name, name }, next, declare)
   }

@@ -29,7 +29,10 @@ export interface ThreadData {
   readonly aborted: Int32Array
 }
 
-/** So many messages with progress in that time, and the last one later: a tight loop would send more than the event loop can read. */
+/**
+ * At most this many progress messages in that time, with the last one sent later: a tight loop would send more than the
+ * event loop can read.
+ */
 const PROGRESS = { messages: 20, ms: 100 }
 
 export const THREAD_PROGRAM: string = `

@@ -1,5 +1,6 @@
-// Runs jobs in worker threads, one at a time in each, so that the node goes on while they compute. Threads are started as they are
-// needed and then kept. One that fails, or ignores its signal, is ended, and the next job gets a new one.
+// Runs jobs in worker threads, one at a time in each, so that the node keeps running while they compute. Threads are
+// started as they are needed and then kept. One that fails, or ignores its signal, is ended, and the next job gets a
+// new one.
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
@@ -27,7 +28,9 @@ export class Threads {
     this.#clock = clock
   }
 
-  /** Before any job is taken: a module that can't be loaded would use up the attempts of all. Rejects with why it can't. */
+  /**
+   * Before any job is taken: a module that can't be loaded would use up the attempts of all. Rejects with the reason.
+   */
   async open(): Promise<void> {
     this.#idle.push(await this.#start())
   }
@@ -77,7 +80,7 @@ class Thread {
     this.#worker.on('exit', (code) => this.end(new Error(`its thread ended with exit code ${code}`)))
   }
 
-  /** What the thread says next of its start, or of its job. */
+  /** The thread's next message about its startup or its job. */
   answer(): Promise<unknown> {
     return new Promise((resolve, reject) => (this.#waiting = { resolve, reject }))
   }

@@ -1,5 +1,5 @@
-// One call of `work`: tells the cluster in each life of this process how many jobs it takes, runs those that it is given, and tells how
-// each ended. It hears of a job when its own node applies the entry that gives it.
+// One call of `work`: tells the cluster in each life of this process how many jobs it takes, runs those that it is
+// given, and reports how each ended. It learns of a job when its own node applies the entry that assigns it.
 import { isRaftError, RaftError } from '../../errors.js'
 import { reportError } from '../../node/platform/last-resort.js'
 import { LogThrottle } from '../../node/platform/logger.js'
@@ -57,7 +57,7 @@ export class QueueWorker {
     this.#runs.get(token)?.abort(new RaftError('RAFT_ABORTED', 'the job was cancelled'), { how: 'returned' })
   }
 
-  /** A snapshot took the place of entries, which may have given or cancelled jobs. */
+  /** A snapshot replaced entries, which may have given or cancelled jobs. */
   lookAgain(): void {
     if (this.#life === null) return
     for (const job of this.#engine.state.parts.queues.jobsOf(this.#life)) {
@@ -75,7 +75,7 @@ export class QueueWorker {
     return this.#runs.size > 0
   }
 
-  /** Gives the jobs that run their time. The end of the life of this process then aborts the rest, and gives them back. */
+  /** Gives the running jobs time to finish. The end of this process's life then aborts the rest and returns them. */
   async drain(): Promise<void> {
     void this.stop()
     await this.#until(() => this.#busy === 0, this.#plan.closeMs)
@@ -113,7 +113,7 @@ export class QueueWorker {
       const answer = await this.#tellRoom(life, room.room)
       if (answer === null || (answer.type === 'room' && answer.room === room.room)) return
       if (isFirst) this.#sayShort(answer)
-      // It is looked at with each sign of life.
+      // It is checked with each sign of life.
       await own.waits.until(isWorthAsking, { what: 'room', signal })
     }
   }
@@ -177,7 +177,7 @@ export class QueueWorker {
       return now?.token === run.token && now.recall === null && !this.#stopping.signal.aborted && !life.isOver
     }
     if (run.isPending && isWanted()) await this.#sayBegun(job, run)
-    // Nothing begins while nobody answers this process: the others may take it for dead.
+    // Nothing begins while nobody answers this process: the others may declare it dead.
     while (isWanted() && !life.lease.isValid) {
       const options = { what: 'an answer', signal: this.#stopping.signal }
       await life.waits.until(() => life.lease.isValid || !isWanted() || undefined, options).catch(() => {})

@@ -1,5 +1,6 @@
-// The replicated state of `helios-raft/cluster`: who is alive, and the parts that hang on it. Passes each command on to its part, and
-// refuses those of processes whose life is over. Deterministic: what it tells its own node goes through `news`.
+// The replicated state of `helios-raft/cluster`: who is alive, and the parts that depend on that. Passes each command
+// on to its part, and refuses those of processes whose life is over. Deterministic: what it tells its own node goes
+// through `news`.
 import { RaftError } from '../../errors.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import { refuse, show } from '../../option-checks.js'
@@ -19,19 +20,19 @@ import { Writes } from './writes.js'
 
 interface Parts {
   readonly locks: Locks
-  /** Of `lead`. */
+  /** For `lead`. */
   readonly roles: Locks
   readonly maps: Maps
-  /** Of `once`. */
+  /** For `once`. */
   readonly orders: Orders
   readonly queues: Queues
   readonly bullmq: BullQueues
   readonly writes: Writes
-  /** Of `rateLimitStore`. */
+  /** For `rateLimitStore`. */
   readonly rates: Rates
 }
 
-/** Their order is that of a snapshot, and of what is due at one entry: new ones go behind the others. */
+/** This order is used in snapshots, and for what is due at one entry: add new parts after the others. */
 function makeParts(tell: StateNews['tell']): Parts {
   const [maps, queues] = [new Maps(tell), new Queues(tell)]
   return {
@@ -50,7 +51,7 @@ export type PartName = keyof Parts
 export type CommandOf<Name extends PartName> = Parts[Name] extends StatePart<infer Command, unknown> ? Command : never
 export type AnswerOf<Name extends PartName> = Parts[Name] extends StatePart<never, infer Answer> ? Answer : never
 
-/** Short, because one stands in the log for whatever is done. A command of a part names the process that proposes it. */
+/** Short, because every operation writes one to the log. A part's command names the process that proposes it. */
 export type ClusterCommand =
   | readonly ['processes', ProcessCommand]
   /** Lets log time pass. */
@@ -64,10 +65,13 @@ export type ClusterAnswer =
   | { readonly type: 'ended' }
   | { readonly type: 'none' }
 
-/** The shortest time between two entries that is told as a `gap`, ms. */
+/** The shortest time between two entries that is reported as a `gap`, ms. */
 const GAP_MS = 1_000
 
-/** How a process asks for queues in the words of version 1: a job of `once` that is never forgotten, with a key that no caller can use. */
+/**
+ * How a process asks for queues with a version 1 command: a job of `once` that is never forgotten, with a key that no
+ * caller can use.
+ */
 export const QUEUES_WANTED: CommandOf<'orders'> = { type: 'claim', key: '', ticket: 0, by: '', forMs: MAX_SPAN_MS }
 /** The same for version 3. Its key is longer than a caller's can be. */
 export const THIRD_WANTED: CommandOf<'orders'> = { ...QUEUES_WANTED, key: 'version 3'.padEnd(1_025) }
@@ -93,7 +97,10 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     return this.#logTime
   }
 
-  /** A newer version only once a process has asked for it: until then an application can go back to a release without it. */
+  /**
+   * A newer version only once a process has asked for it: until then an application can roll back to a release without
+   * it.
+   */
   get wantedVersion(): number {
     const { orders } = this.parts
     if (orders.get(THIRD_WANTED.key) !== undefined) return THIRD_VERSION
@@ -125,7 +132,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     return answer
   }
 
-  /** What isn't made here would stop every node that applies it. @throws RaftError RAFT_INVALID_OPTION */
+  /** A command that wasn't built here would stop every node that applies it. @throws RaftError RAFT_INVALID_OPTION */
   beforePropose(command: ClusterCommand): ClusterCommand {
     if (isCommand(command, this.#versionInForce)) return command
     return refuse(`${show(command)} is no command of the cluster: use the methods of what openCluster returns`)
@@ -191,7 +198,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   #contextOf({ index, term, timestamp, version }: ApplyContext): PartContext {
     const whole = this.#whole
     const nextToken = (): number => {
-      // By log time they also grow over a backup that was restored, and over a cluster that was founded anew.
+      // Using log time keeps them increasing across a restored backup or a re-created cluster.
       whole.lastToken = Math.max(whole.lastToken + 1, Math.floor(timestamp))
       return whole.lastToken
     }

@@ -1,5 +1,5 @@
-// What a command must look like, for whoever proposes one by the node itself: one that a part can't read would stop every node that
-// applies it, again at each start.
+// What a command must look like, for code that proposes one directly through the node. A command that a part can't read
+// would stop every node that applies it, and again at each start.
 import { isBytes } from '../../values.js'
 import { ON_FAILURE } from './queues/bullmq/commands.js'
 import { BULL_LIMITS } from './queues/bullmq/limits.js'
@@ -17,7 +17,7 @@ const perhaps =
   (value) =>
     value === undefined || test(value)
 
-/** Log time and it are still a date together. */
+/** Adding it to log time still gives a valid date. */
 const span: Test = (value) => count(value) && (value as number) <= MAX_SPAN_MS
 const listOf =
   (part: string, types: readonly string[]): Test =>
@@ -161,7 +161,7 @@ const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<str
   },
 }
 
-/** @param version - that is in force */
+/** @param version - the version in force */
 export function isCommand(command: unknown, version: number): boolean {
   if (!Array.isArray(command)) return false
   const [part, process, asked] = command as readonly unknown[]

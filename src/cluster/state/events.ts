@@ -1,5 +1,5 @@
-// What ClusterState tells on its own node: nothing of it is replicated. It tells when an entry is applied whole, so that a
-// listener may read the state. Entries from before a start are told again at the next one.
+// The events that ClusterState emits on its own node; none of them is replicated. They are emitted once an entry is
+// fully applied, so that a listener may read the state. Entries replayed after a restart emit them again.
 import { GuardedEmitter } from '../../node/platform/guarded-emitter.js'
 import type { ProcessKey } from './part.js'
 import type { BullJob } from './queues/bullmq/job.js'
@@ -9,15 +9,15 @@ import type { Schedule } from './queues/queue-table.js'
 export interface StateEvents {
   /** A process was heard, for the first time or again. */
   heard: (process: ProcessKey) => void
-  /** All that it held is free. */
+  /** Everything it held is released. */
   ended: (process: ProcessKey) => void
-  /** The process of this id ended in good order. */
+  /** The process with this id closed cleanly. */
   closed: (id: string) => void
   /** A ticket got what it waited for. */
   granted: (process: ProcessKey, ticket: number) => void
   /** The job of `once` that was taken with this token never began, and is free again. */
   withdrawn: (key: string, token: number) => void
-  /** A change of the map of that name, which has this version now. Key null: its history began anew. */
+  /** The named map changed and now has this version. A null key means that its history started over. */
   changed: (map: string, key: string | null, version: number) => void
   /** A job of a queue is new, or has changed. */
   job: (job: Job) => void
@@ -27,15 +27,15 @@ export interface StateEvents {
   bullmq: (queues: readonly string[], given: readonly BullJob[]) => void
   /** A schedule waits for the date of its next run. */
   undated: (schedule: Schedule) => void
-  /** A schedule is gone, or has an interval now: no process is asked for its dates any more. */
+  /** A schedule is gone, or now uses an interval: no process is asked for its dates any more. */
   unruled: (schedule: Schedule) => void
   /** A process says that it can apply a version that isn't in force yet. */
   knows: (process: ProcessKey, version: number) => void
   /** Another version is in force. */
   raised: () => void
-  /** The next entry has this timestamp, more than a second after the last one. Told before it is applied. */
+  /** The next entry has this timestamp, more than a second after the last one. Emitted before it is applied. */
   gap: (timestamp: number) => void
-  /** The whole state was replaced: whoever waits for an event may have missed it. */
+  /** The whole state was replaced: anything waiting for an event may have missed it. */
   restored: () => void
 }
 
@@ -48,7 +48,7 @@ export class StateNews extends GuardedEmitter<StateEvents> {
   /** Where errors of listeners go. */
   report: (error: unknown) => void = () => {}
 
-  /** For the parts: it is emitted when the entry is applied whole. */
+  /** For the parts: the event is emitted once the entry is fully applied. */
   readonly tell = (...told: Told): void => {
     this.#waiting.push(told)
   }

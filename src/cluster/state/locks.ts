@@ -1,20 +1,24 @@
-// Who has each lock, and who waits for it, in the order in which they asked. Whoever wants one takes a ticket; a lock is given at the
-// entry that frees it, so that a thousand that wait cost no more entries than one. The roles of `lead` are locks in an instance of their own.
+// Who holds each lock and who waits for it, in request order. Each request takes a ticket. A lock is granted by the
+// entry that frees it, so a thousand waiters cost no more entries than one. The roles of `lead` are locks in a separate
+// instance.
 import type { StateNews } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, ProcessKey, StatePart } from './part.js'
 
 export type LockCommand =
-  /** `ticket` is a number that the process never used before. `waits` is false for who wants it at once or not at all. */
+  /**
+   * `ticket` is a number that the process never used before. `waits` is false for a caller that wants the lock
+   * immediately or not at all.
+   */
   | { readonly type: 'ask'; readonly lock: string; readonly ticket: number; readonly waits: boolean }
-  /** Gives the lock back, or waits no longer. */
+  /** Releases the lock, or stops waiting. */
   | { readonly type: 'leave'; readonly ticket: number }
 
 export type LockAnswer =
   | { readonly type: 'held'; readonly token: number }
   | { readonly type: 'waiting' | 'taken' | 'left' | 'full' }
 
-/** Most tickets of all locks together. */
+/** Maximum number of tickets across all locks. */
 const MAX_TICKETS = 100_000
 
 interface Ticket {
@@ -27,7 +31,7 @@ interface Ticket {
 
 interface LockState {
   holder: Ticket
-  /** In the order of the asking. A set that loses its first again and again stays quick: V8 closes the gaps. */
+  /** In request order. A set stays fast even if its first item is removed repeatedly: V8 closes the gaps. */
   readonly waiting: Set<Ticket>
 }
 

@@ -1,5 +1,5 @@
-// A key of a replicated map with its value. It never changes, only gets replaced, so that a snapshot and a watcher may keep it. The bytes are
-// what all nodes have in common; the value is made of them when somebody asks for it.
+// A key of a replicated map with its value. It never changes, only gets replaced, so that a snapshot and a watcher may
+// keep it. The bytes are what all nodes have in common; the value is decoded from them on demand.
 import { portableCrc32 } from '../../codec/portable-crc32.js'
 import { bytesOfKept, copyOfKept, type KeptBytes, keptBytes, storedValue } from './map-value.js'
 import type { ProcessKey } from './part.js'
@@ -11,14 +11,14 @@ export interface MapName {
   readonly number: number
 }
 
-/** What all nodes know of an entry, beside its value. */
+/** What all nodes know of an entry, besides its value. */
 export interface EntryFields {
   readonly key: string
-  /** Of the map, when it was set. */
+  /** The map's version when the key was set. */
   readonly version: number
   /** Log time, ms since 1970; 0 for never. */
   readonly endsAt: number
-  /** It is gone when this process is; 0 for none. */
+  /** It is deleted when this process ends; 0 for none. */
   readonly owner: ProcessKey
 }
 

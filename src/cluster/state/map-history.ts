@@ -1,5 +1,6 @@
-// The last changes of one map, as this node has applied them: what a watcher can go back to. No part of the replicated state, and bounded:
-// the oldest go first. Whoever watches has a place in it and no queue of its own, so that slow readers cost nothing.
+// The latest changes of one map, as this node applied them: what a watcher can go back to. Not part of the replicated
+// state, and bounded: the oldest are dropped first. A watcher has a position in it and no queue of its own, so slow
+// readers cost nothing.
 import type { MapEntry } from './map-entry.js'
 
 export interface MapChange {
@@ -10,26 +11,26 @@ export interface MapChange {
   readonly previous: MapEntry | null
 }
 
-/** What this node remembers of the changes of all maps. They have equal parts of it. */
+/** What this node remembers of the changes of all maps. Each gets an equal share. */
 export const HISTORY_BYTES: number = 32 * 1024 * 1024
-/** What a change costs beside keys and values, with the entry that it alone still holds. */
+/** What a change costs besides keys and values, including the entry that it alone still holds. */
 const CHANGE_BYTES = 300
-/** Empty places at the beginning, before the rest moves up. */
+/** Empty slots allowed at the front before the rest is moved up. */
 const EMPTY_PLACES = 1_024
 
 export class MapHistory {
   #changes: (MapChange | undefined)[] = []
-  /** Place of the oldest. */
+  /** Position of the oldest. */
   #first = 0
   #base = 0
   #bytes = 0
 
-  /** Version before the oldest change: who has seen this one, or a later one, can go on. */
+  /** Version before the oldest change. A watcher that has seen this version or a later one can continue. */
   get base(): number {
     return this.#base
   }
 
-  /** The change behind that version, which is `base` or a later one; undefined if there is none yet. */
+  /** The change after that version, which is `base` or a later one; undefined if there is none yet. */
   behind(version: number): MapChange | undefined {
     return this.#changes[this.#first + version - this.#base]
   }
@@ -54,7 +55,7 @@ export class MapHistory {
     this.#first = 0
   }
 
-  /** Forgets all: nobody can go on from before `base`. */
+  /** Forgets everything: no watcher can continue from before `base`. */
   restart(base: number): void {
     this.#changes = []
     this.#first = 0

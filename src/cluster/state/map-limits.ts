@@ -1,9 +1,10 @@
-// The bounds of replicated maps. All nodes refuse by them alike, so changing one needs a new version of the state machine.
+// The bounds of replicated maps. All nodes must enforce them identically, so changing one needs a new version of the
+// state machine.
 
 export interface MapLimits {
   /** Maps that were ever written to. */
   readonly maps: number
-  /** Of all maps together. */
+  /** Across all maps. */
   readonly keys: number
   /** Keys and values of all maps together. */
   readonly bytes: number
@@ -21,5 +22,5 @@ export const MAP_LIMITS: MapLimits = {
   valueBytes: 1_000_000,
 }
 
-/** Keys that end at one entry of the log. The others end at the next ones, so that a million at once hold nobody up. */
+/** Keys that expire per log entry. The rest expire at later entries, so that a million at once block nobody. */
 export const MAX_ENDS_AT_ONCE: number = 1_000

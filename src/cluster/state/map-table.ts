@@ -1,4 +1,4 @@
-// One replicated map: its keys in the order in which they came, and the counter of its changes.
+// One replicated map: its keys in insertion order, and the counter of its changes.
 import type { MapEntry, MapName } from './map-entry.js'
 import { MapHistory } from './map-history.js'
 

@@ -32,13 +32,15 @@ function freeze(value: unknown): boolean {
   return isFrozen
 }
 
-/** Short ones as text, a character for each byte: that takes a fraction of the memory of so many small arrays. */
+/**
+ * Short values are kept as strings, one character per byte: that takes a fraction of the memory of many small arrays.
+ */
 export type KeptBytes = string | Uint8Array
 
 const SHORT_BYTES = 256
 const NO_BYTES = new Uint8Array(0)
 const chunks = new SharedChunks()
-/** For the time of a call. */
+/** Valid for the duration of a call. */
 const scratch = new Uint8Array(SHORT_BYTES)
 
 /** Keeps nothing of `bytes`. */

@@ -1,5 +1,5 @@
-// The replicated maps: keys with values as bytes, and a counter of changes for each map. Who writes a key last also decides when it ends:
-// by log time, with a process, or never. Reading them is `map.ts`'s.
+// The replicated maps: keys with values as bytes, and a counter of changes for each map. The last write to a key also
+// decides when it ends: by log time, with a process, or never. `map.ts` reads them.
 import { DueQueue } from '../../state-machines/due-queue.js'
 import { isBytes } from '../../values.js'
 import type { StateNews } from './events.js'
@@ -17,13 +17,13 @@ interface SetCommand {
   readonly map: string
   readonly key: string
   readonly value: Uint8Array
-  /** Only if the key has this version; 0: only if it isn't there. */
+  /** Only if the key has this version; 0: only if it doesn't exist. */
   readonly ifVersion?: number
   /** Whole ms by log time. */
   readonly ttlMs?: number
   /** The key ends with the process that set it. */
   readonly whileAlive?: true
-  /** The key ends when it would have ended before. */
+  /** The key keeps its previous expiry. */
   readonly keepsEnd?: true
 }
 
@@ -36,7 +36,7 @@ interface DeleteCommand {
 
 export type MapAnswer =
   | { readonly type: 'changed'; readonly version: number }
-  /** The key isn't there, or has another version than was asked for. */
+  /** The key doesn't exist, or its version doesn't match. */
   | { readonly type: 'other' }
   | { readonly type: 'full'; readonly limit: FullLimit }
 
@@ -45,7 +45,7 @@ export type FullLimit = 'maps' | 'keys' | 'bytes' | 'keysOfProcess'
 /** What changed isn't there any more, or wasn't before. */
 type Ending = 'delete' | 'expire'
 
-/** The counter goes on from log time in µs, where another cluster may have counted on from the same backup. */
+/** The counter continues from log time in µs, where another cluster may have kept counting from the same backup. */
 const COUNTS_PER_MS = 1_000
 
 export class Maps implements StatePart<MapCommand, MapAnswer> {
@@ -118,7 +118,10 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     for (const [, entry] of this.#ends.takeFirst(timestamp, MAX_ENDS_AT_ONCE)) this.#end(entry, 'expire')
   }
 
-  /** Nobody who watched another cluster, which may have begun with the same data, can go on here: so no change is missed. */
+  /**
+   * A watcher of another cluster, which may have started with the same data, can't continue here, so no change is
+   * missed.
+   */
   foundedAnew({ timestamp }: PartContext): void {
     for (const table of this.#tables.values()) {
       const version = Math.max(table.version + 1, Math.floor(timestamp) * COUNTS_PER_MS)
@@ -243,7 +246,9 @@ function* recordsOf(captured: readonly CapturedMap[]): Generator<MapRecord | Ent
   }
 }
 
-/** Whoever proposes by the node itself may make anything, and what throws here would stop all nodes for good. */
+/**
+ * Code that proposes directly through the node can send anything, and an exception here would stop all nodes for good.
+ */
 function isWhole({ map, key, value, ttlMs = 0 }: SetCommand): boolean {
   return typeof map === 'string' && typeof key === 'string' && isBytes(value) && Number.isSafeInteger(ttlMs)
 }

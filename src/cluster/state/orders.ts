@@ -1,5 +1,6 @@
-// Jobs of which each has a key, and runs once for it: who has taken it, until when nobody else may, and how it went. What doesn't run any
-// more ends by log time, because whoever asked for it named a time; nothing has to happen then, so there are no ticks for it.
+// Jobs that run once per key: who has taken each, until when nobody else may, and how it went. A job that is no longer
+// running expires by log time, because the caller specified a time. Nothing has to happen at that point, so there are
+// no ticks for it.
 import type { StateNews } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, ProcessKey, StatePart } from './part.js'
@@ -38,12 +39,12 @@ export interface Order {
 }
 
 const MAX_ORDERS = 100_000
-/** Looked at with each claim, and when there are too many: those that are over are forgotten. */
+/** Number checked at each claim, and when there are too many: expired jobs are forgotten. */
 const SWEPT = 2
 const SWEPT_WHEN_FULL = 64
 
 export class Orders implements StatePart<OrderCommand, OrderAnswer> {
-  /** Those that were looked at last come last. */
+  /** The most recently checked come last. */
   readonly #orders = new Map<string, Order>()
   /** Keys of the jobs that run. */
   readonly #running = new Map<ProcessKey, Set<string>>()
@@ -54,7 +55,7 @@ export class Orders implements StatePart<OrderCommand, OrderAnswer> {
     this.#tell = tell
   }
 
-  /** Perhaps one that is over. */
+  /** May return an expired job. */
   get(key: string): Order | undefined {
     return this.#orders.get(key)
   }

@@ -2,29 +2,34 @@
 import type { ApplyContext } from '../../interfaces/state-machine.js'
 
 /**
- * One life of a process: from when it says that it is there until it closes the cluster, starts anew, or was silent for too long. No
- * number is ever given twice, so what a dead process still has under way can't be taken for the next one's.
+ * One life of a process: from when it says that it is there until it closes the cluster, restarts, or was silent for
+ * too long. No number is ever given twice, so what a dead process still has under way can't be mistaken for the next
+ * one's.
  */
 export type ProcessKey = number
 
-/** The place of an entry in the log, for what a part does at it. */
+/** The position of an entry in the log, for a part that is applying it. */
 export interface PartContext extends ApplyContext {
-  /** A number for what is given to somebody: greater than all before it, of whatever part. */
+  /** A new token, greater than all earlier ones from any part. */
   nextToken(): number
 }
 
 export interface StatePart<Command, Answer> {
-  /** `process` has proposed the command, and lives. */
+  /** `process` has proposed the command, and is alive. */
   apply(command: Command, process: ProcessKey, context: PartContext): Answer
-  /** All that hangs on this life of a process is free. `isClosed`: it ended in good order. */
+  /** Releases everything tied to this life of a process. `isClosed`: it closed cleanly. */
   processEnded(process: ProcessKey, context: PartContext, isClosed: boolean): void
-  /** Log time at which something ends; null for never. The leader sees to it that log time gets there, also when nobody writes. */
+  /**
+   * Log time at which something ends; null for never. The leader makes sure that log time gets there, even when nobody
+   * writes.
+   */
   nextDue(): number | null
   /** Ends what is due by `context.timestamp`: at most a stated number at each entry. Called before each command. */
   takeDue(context: PartContext): void
   /**
-   * The same for equal states, and as good as always another one for others. Kept up to date, since it is read between two entries.
-   * Empty while a part that version 1 doesn't have is as it was made: it is then left out of digests and snapshots.
+   * The same for equal states, and almost always different for different ones. Kept up to date, since it is read
+   * between two entries. Empty while a part that version 1 doesn't have is still in its initial state: it is then left
+   * out of digests and snapshots.
    */
   readonly digest: string
   /** Its state at the call, as plain objects for `load`. They are encoded while later commands are applied. */

@@ -1,5 +1,5 @@
-// Which processes of the application are alive. Each says so now and then. Who is silent for too long isn't seen here but by the
-// leader, on its own clock (see the README): here only the order of the entries counts.
+// Which processes of the application are alive. Each says so periodically. The leader detects silence, on its own clock
+// (see the README); only the order of the entries counts here.
 import type { StateNews } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { ProcessKey } from './part.js'
@@ -11,7 +11,7 @@ export type ProcessCommand =
       readonly id: string
       readonly after: ProcessKey
       readonly aliveMs: number
-      /** Of the status of its node: tells a cluster from another one that began with the same backup. */
+      /** From its node's status: distinguishes a cluster from another one that started from the same backup. */
       readonly foundingId: string
     }
   /** `knows` is the newest version that the process can apply, while the cluster waits for that. It changes no state. */
@@ -37,7 +37,7 @@ export interface ProcessRecord {
   readonly beats: number
 }
 
-/** Most processes alive at once: far more than a cluster has members. */
+/** Maximum number of processes alive at once: far more than a cluster has members. */
 const MAX_PROCESSES = 4_096
 
 export class Processes {
@@ -69,7 +69,7 @@ export class Processes {
     return `${this.#lastKey}/${this.#fingerprint.text}`
   }
 
-  /** Whether this is the first process of a cluster that was founded since the last one said hello. */
+  /** Whether this is the first process of a cluster that was created since the last one said hello. */
   isOfNewCluster(command: ProcessCommand): boolean {
     return command.type === 'hello' && command.foundingId !== this.#foundingId
   }

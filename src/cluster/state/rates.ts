@@ -4,7 +4,7 @@ import { Fingerprint } from './fingerprint.js'
 import type { PartContext, StatePart } from './part.js'
 import { SortedBlocks } from './queues/sorted-blocks.js'
 
-/** Constants of the format, because all nodes must refuse and forget alike. */
+/** Constants of the format, because all nodes must refuse and forget identically. */
 export const RATE_LIMITS = {
   /** Limiters that have a counter. */
   names: 1_000,
@@ -13,7 +13,7 @@ export const RATE_LIMITS = {
   keyLength: 64,
   /** Numbers in one draw. */
   want: 1_000_000,
-  /** Counters of one limiter that end at one entry of the log. The others end at the next ones. */
+  /** Counters of one limiter that expire per log entry. The rest expire at later entries. */
   endsAtOnce: 1_000,
 } as const
 
@@ -62,7 +62,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   /** No counter ends before it. It only saves work: what ends doesn't depend on it. */
   #firstEnd = Number.POSITIVE_INFINITY
 
-  /** Perhaps one whose time is over, since log time passes only with entries. */
+  /** May return an expired counter, since log time advances only with entries. */
   get(name: string, key: string): Readonly<Counter> | undefined {
     return this.#limiters.get(name)?.byKey.get(key)
   }

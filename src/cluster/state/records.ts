@@ -1,4 +1,5 @@
-// Plain records as a stream of bytes, and back: the form of a snapshot of ClusterState. Each is MessagePack behind its length.
+// Plain records as a stream of bytes, and back: the format of a snapshot of ClusterState. Each is a length followed by
+// MessagePack.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import { RaftError } from '../../errors.js'
 
@@ -34,7 +35,9 @@ function framed(parts: readonly Uint8Array[], bytes: number): Uint8Array {
   return chunk
 }
 
-/** Chunks may come in other sizes than they were made. @throws RaftError RAFT_CORRUPTION: they end within a record */
+/**
+ * Chunks may come in different sizes from those written. @throws RaftError RAFT_CORRUPTION: they end within a record
+ */
 export async function* decodeRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {
   let pieces: Uint8Array[] = []
   let bytes = 0

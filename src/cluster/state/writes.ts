@@ -1,5 +1,5 @@
-// Changes of maps and new jobs in one entry: all of them, or none. It has no state of its own. Both parts say first whether they would
-// refuse anything, and only then is anything applied.
+// Changes of maps and new jobs in one entry: all of them, or none. It has no state of its own. Both parts first check
+// whether they would refuse anything, and only then is anything applied.
 import type { FullLimit, MapCommand, Maps } from './maps.js'
 import type { PartContext, ProcessKey, StatePart } from './part.js'
 import type { AddCommand, Added, FullQueues } from './queues/commands.js'
@@ -15,7 +15,7 @@ export interface WriteCommand {
 export type WriteAnswer =
   /** Shorter than the answers of `add`, and without the ids that were given: a thousand may be kept together. */
   | { readonly type: 'written'; readonly jobs: readonly (readonly [number: number, isNew: boolean])[] }
-  /** A key has another version than was asked for. */
+  /** A key's version doesn't match. */
   | { readonly type: 'other' }
   | { readonly type: 'mapsFull'; readonly limit: FullLimit }
   | { readonly type: 'queuesFull'; readonly limit: FullQueues }

@@ -17,7 +17,7 @@ interface Lone {
 
 /** When there are as many as the cluster would keep, the oldest tenth goes. */
 const FORGOTTEN_AT_ONCE = RATE_LIMITS.counters / 10
-/** How long the number of members is believed, ms. */
+/** How long the number of members is cached, ms. */
 const MEMBERS_MS = 1_000
 
 export class LoneCounts {

@@ -1,5 +1,6 @@
-// Whether a store goes on without the cluster. The first calls wait for as long as an election may take. If those get no answer, later
-// ones don't wait at all until the cluster answers again: otherwise every request of a site would hang.
+// Whether a store continues without the cluster. The first calls wait for as long as an election may take. If those get
+// no answer, later ones don't wait at all until the cluster answers again: otherwise every request of a site would
+// hang.
 import { isRaftError, type RaftError } from '../../errors.js'
 import { checkBoolean, refuse, show } from '../../option-checks.js'
 
@@ -7,7 +8,10 @@ import { checkBoolean, refuse, show } from '../../option-checks.js'
 export interface OutageOptions {
   /** How long it waits for an answer, ms. Keep it longer than an election takes. @defaultValue 3_000 */
   readonly waitMs?: number | undefined
-  /** Whether it then goes on with what this process knows, until the cluster answers again. If not, the call fails. @defaultValue true */
+  /**
+   * Whether it then continues with this process's local data until the cluster answers again. If false, the call fails.
+   * @defaultValue true
+   */
   readonly alone?: boolean | undefined
 }
 
@@ -38,7 +42,10 @@ export class Outage {
     return this.#isOn
   }
 
-  /** Null if the store has to do without an answer. @throws what the call throws, if it may not or the cluster is closed */
+  /**
+   * Null if the store has to do without an answer. @throws what the call throws, if the store may not work alone or the
+   * cluster is closed
+   */
   async attempt<T>(call: () => Promise<T>): Promise<T | null> {
     if (this.#isOn) return null
     try {

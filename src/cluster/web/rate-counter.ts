@@ -36,7 +36,7 @@ interface Waiter {
   readonly reject: (error: unknown) => void
 }
 
-/** A block has up to a dozen numbers, or this part of the limit if that is more. */
+/** A block has up to a dozen numbers, or this fraction of the limit if that is more. */
 const BLOCK = 12
 const BLOCKS_IN_LIMIT = 100
 const WARNING_MS = 60_000
@@ -53,7 +53,7 @@ export class RateCounter {
   readonly #lone: LoneCounts
   /** By the counter in the state, so a block goes when that ends, is reset or is forgotten, and no more are kept than the state's bound. */
   readonly #blocks = new WeakMap<Readonly<Counter>, Block>()
-  /** By key, while a draw is under way: those who came after it was sent. */
+  /** By key, while a draw is under way: the requests that arrived after it was sent. */
   readonly #lines = new Map<string, Waiter[]>()
   /** By the text of the warning. */
   readonly #warnedAt = new Map<string, number>()
@@ -103,7 +103,7 @@ export class RateCounter {
     )
   }
 
-  /** Includes the numbers that other processes have drawn and not used yet. Null outside of a window. */
+  /** Includes the numbers that other processes have drawn and not used yet. Null outside a window. */
   async read(key: string): Promise<Count | null> {
     const { node, clock } = this.#engine
     await this.#outage.attempt(() => node.read(() => undefined, { timeoutMs: this.#outage.waitMs }))
@@ -133,7 +133,7 @@ export class RateCounter {
     return this.#engine.state.parts.rates.get(this.#name, key)
   }
 
-  /** Null if it takes a draw. */
+  /** Null if a draw is needed. */
   #atOnce(key: string, rule: Rule): Count | null {
     const now = this.#engine.clock.now()
     const counter = this.#counterOf(key)
@@ -160,7 +160,7 @@ export class RateCounter {
     return leftMs > 0 ? { count: Math.max(0, counter.drawn + own), leftMs } : null
   }
 
-  /** One draw for all who wait, again and again until nobody does. */
+  /** One draw for all waiters, repeated until there are none. */
   async #serve(key: string, first: Waiter[]): Promise<void> {
     for (let served = first; served[0] !== undefined; ) {
       const line: Waiter[] = served.splice(RATE_LIMITS.want)
@@ -184,7 +184,7 @@ export class RateCounter {
     this.#lines.delete(key)
   }
 
-  /** Gives the first of `needed` numbers in a row, and keeps the rest of the block. Null without an answer. */
+  /** Returns the first of `needed` consecutive numbers, and keeps the rest of the block. Null without an answer. */
   async #draw(key: string, rule: Rule, needed: number): Promise<Count | null> {
     const { clock } = this.#engine
     const want = Math.max(needed, this.#blockSize(key, rule))
@@ -207,7 +207,10 @@ export class RateCounter {
     return { count: first, leftMs: Math.max(0, endsAt - clock.now()) }
   }
 
-  /** What one process holds is missing at the others. So blocks grow with their use, and shrink again near the limit. */
+  /**
+   * What one process holds is unavailable to the others. So blocks grow with their use, and shrink again near the
+   * limit.
+   */
   #blockSize(key: string, { limit }: Rule): number {
     const counter = this.#counterOf(key)
     const block = counter && this.#blocks.get(counter)

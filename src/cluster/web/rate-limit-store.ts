@@ -1,5 +1,5 @@
-// A rate limit of the cluster as a store for express-rate-limit and @fastify/rate-limit. Neither is a dependency. One wants an object and
-// the other a class, so the store is a class with static methods.
+// A cluster-wide rate limit as a store for express-rate-limit and @fastify/rate-limit. Neither is a dependency. One
+// wants an object and the other a class, so the store is a class with static methods.
 import { createHash } from 'node:crypto'
 import { isWellFormed } from '../../codec/plain-value.js'
 import { checkCount, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
@@ -12,10 +12,10 @@ import type { Count } from './lone-counts.js'
 import type { OutageOptions } from './outage.js'
 import { RateCounter, type Rule } from './rate-counter.js'
 
-/** What `rateLimitStore` returns. Give it to one middleware as `store`, or call `take`. */
+/** What `rateLimitStore` returns. Pass it to one middleware as `store`, or call `take`. */
 export interface RateLimitStore {
   /**
-   * Counts a request of `key`. The first one begins a window of `windowMs`, in which `limit` are allowed.
+   * Counts a request for `key`. The first one starts a window of `windowMs`, in which `limit` requests are allowed.
    * @throws RaftError RAFT_INVALID_OPTION, RAFT_STOPPED; with `alone: false` also RAFT_TIMEOUT, RAFT_NO_LEADER and RAFT_VERSION
    */
   take(
@@ -34,7 +34,7 @@ export interface RateLimitStore {
   new (options: object): RouteLimitStore
 }
 
-/** What @fastify/rate-limit makes of a `RateLimitStore`. */
+/** The object that @fastify/rate-limit constructs from a `RateLimitStore`. */
 export interface RouteLimitStore {
   incr(key: string, done: RouteLimitCallback, windowMs: number, limit: number): void
   read(key: string, done: RouteLimitCallback): void
@@ -42,7 +42,7 @@ export interface RouteLimitStore {
   child(options: object): RouteLimitStore
 }
 
-/** How @fastify/rate-limit takes a count. */
+/** The callback through which @fastify/rate-limit receives a count. */
 export type RouteLimitCallback = (error: Error | null, result?: { current: number; ttl: number }) => void
 
 /** The settings of @fastify/rate-limit that matter here. */
@@ -56,9 +56,10 @@ interface RouteSettings {
 }
 
 /**
- * A rate limit for all processes together, with fixed windows. At most `limit` requests of a key pass in a window, whichever process
- * dies. A process that gets no answer from the cluster allows its share of what is left, unless `alone` is false.
- * @param name - the same in all processes, and another one for each limiter
+ * A rate limit shared by all processes, with fixed windows. At most `limit` requests per key pass in a window, even if
+ * processes die. A process that gets no answer from the cluster allows its share of what is left, unless `alone` is
+ * false.
+ * @param name - the same in all processes, and different for each limiter
  * @throws RaftError RAFT_INVALID_OPTION
  * @example
  * import { MemoryNetwork, memoryStorage } from 'helios-raft'
@@ -107,7 +108,7 @@ export function rateLimitStore(cluster: Cluster, name: string, options: OutageOp
       return count === null ? undefined : hitsOf(count)
     },
   }
-  // Express takes any function for a middleware, and the error of a class that is called names no way out.
+  // Express accepts any function as a middleware, and the error from calling a class doesn't say how to fix it.
   const apply = (): never => refuse(`the store '${name}' is no middleware: write app.use(rateLimit({ store }))`)
   return new Proxy(Object.assign(routeStoreOf(counter), ofExpress), { apply })
 }
@@ -153,7 +154,7 @@ function answer(done: RouteLimitCallback, call: () => Promise<Count | null>): vo
   call().then((result) => done(null, { current: result?.count ?? 0, ttl: Math.ceil(result?.leftMs ?? 0) }), done)
 }
 
-/** Keys come from strangers. What is long, or wouldn't come back from the log as it was, is replaced by its hash. */
+/** Keys are untrusted. A key that is long, or wouldn't come back from the log unchanged, is replaced by its hash. */
 function keyOf(given: unknown): string {
   const key = String(given)
   if (key.length < RATE_LIMITS.keyLength && isWellFormed(key)) return key

@@ -12,7 +12,7 @@ import { isCurrent, isOvertaken, isRenewal, type Stored, sessionOf } from './sto
 
 const DEFAULTS = { map: 'sessions', ttlMs: 86_400_000, maxSessions: 250_000 }
 const OPTIONS = ['Store', 'map', 'ttlMs', 'maxSessions', 'waitMs', 'alone']
-/** A later end is written once it has moved by this part of the session's time. */
+/** A later expiry is written once it has moved by this fraction of the session's lifetime. */
 const RENEWED_AFTER = 0.1
 const CLEARED_AT_ONCE = 256
 
@@ -95,7 +95,7 @@ class Sessions {
   }
 
   async get(id: string): Promise<object | null> {
-    // Also when the session is here: the middleware would write an old one back.
+    // Even when the session is here: the middleware would write an old one back.
     await this.#outage.attempt(this.#sync)
     const stored = this.#map.get(id)
     return stored !== undefined && isCurrent(stored) ? sessionOf(stored) : null
@@ -119,7 +119,7 @@ class Sessions {
     const stored = this.#map.get(id)
     if (stored === undefined) return
     const next = this.#storedOf(session)
-    // A slow request has the cookie of its beginning, which would undo a later login, or end a session that is in use.
+    // A slow request has the cookie it started with, which would undo a later login, or end a session that is in use.
     if (next.data !== stored.data || isOvertaken(stored, next)) return
     if (!isCurrent(next)) return this.destroy(id)
     if (isRenewal(stored, next)) return this.#renew(id, stored, next)
@@ -141,7 +141,10 @@ class Sessions {
     while (ids.length > 0) await Promise.all(ids.splice(-CLEARED_AT_ONCE).map((id) => this.#map.delete(id)))
   }
 
-  /** Only the end moves. If that fails, the next request tries again: one that only reads must not fail for it. */
+  /**
+   * Only the expiry changes. If that fails, the next request tries again: one that only reads must not fail because of
+   * it.
+   */
   async #renew(id: string, stored: Stored, next: Stored): Promise<void> {
     if (this.#outage.isOn || next.until - stored.until < (next.until - Date.now()) * RENEWED_AFTER) return
     // With the version, or a request that is still under way would bring back a login that was just ended.
@@ -161,11 +164,11 @@ class Sessions {
   }
 }
 
-/** Outside of the promise, so that what the callback throws is an exception, as it is with other stores. */
+/** Outside the promise, so that what the callback throws is an exception, as it is with other stores. */
 function answer<T>(call: Promise<T>, done?: (error: Error | null, result?: T) => void): void {
   call.then(
     (result) => queueMicrotask(() => done?.(null, result)),
-    // Frameworks log these errors, and whoever reads an id can take over its session.
+    // Frameworks log these errors, and anyone who reads an id can take over its session.
     (error: unknown) => queueMicrotask(() => done?.(withoutKey(error) as Error)),
   )
 }

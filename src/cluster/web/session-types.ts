@@ -7,19 +7,25 @@ export interface SessionStoreOptions<Base> extends OutageOptions {
   readonly Store?: (abstract new () => Base) | undefined
   /** The map that holds the sessions. @defaultValue 'sessions' */
   readonly map?: string | undefined
-  /** How long a session whose cookie has no end outlasts its last request, ms. @defaultValue a day */
+  /** How long a session whose cookie has no expiry is kept after its last request, ms. @defaultValue a day */
   readonly ttlMs?: number | undefined
-  /** With so many, a new one is refused with RAFT_OVERLOADED, so that visitors can't fill what all maps share. @defaultValue 250_000 */
+  /**
+   * Maximum number of sessions. Beyond it, new ones are refused with RAFT_OVERLOADED, so that visitors can't fill the
+   * space that all maps share. @defaultValue 250_000
+   */
   readonly maxSessions?: number | undefined
 }
 
-/** What the middlewares call. Errors go to `done`. The caller names the type of its sessions. */
+/** The methods that the middlewares call. Errors go to `done`. The caller specifies the type of its sessions. */
 export interface SessionStore {
-  /** Gives null if there is no such session, or its time is over. */
+  /** Passes null if the session doesn't exist or has expired. */
   get<Session>(id: string, done: (error: Error | null, session?: Session | null) => void): void
   /** The session ends at its `cookie.expires`. Its values are kept as JSON. */
   set(id: string, session: object, done?: (error: Error | null) => void): void
-  /** Takes over the cookie and its end. It does nothing if the session is gone, has other values by now, or was renewed by a later request. */
+  /**
+   * Updates the cookie and its expiry. It does nothing if the session is gone, has different values by now, or was
+   * renewed by a later request.
+   */
   touch(id: string, session: object, done?: (error: Error | null) => void): void
   destroy(id: string, done?: (error: Error | null) => void): void
   /** Each session with its `id`. */

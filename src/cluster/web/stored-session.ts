@@ -1,4 +1,4 @@
-// A session as its map holds it, and how two states of one session relate. Pure, but for the wall clock.
+// A session as its map holds it, and how two states of one session relate. Pure, except for the wall clock.
 
 export interface Stored {
   /** Both as JSON. */
@@ -19,12 +19,12 @@ const TIMES = ['expires', 'originalExpires', 'originalMaxAge']
 /** express-session computes `originalMaxAge` from the clock again at each request, so it may lose this much, ms. */
 const MAX_AGE_DRIFT_MS = 100
 
-/** The key ends by log time, which stands still without a majority. */
+/** The key ends by log time, which doesn't advance without a majority. */
 export function isCurrent({ until }: Stored): boolean {
   return until > Date.now()
 }
 
-/** Whether the cookie is the same, but for an end that is no earlier. */
+/** Whether the cookie is the same, except for an expiry that is no earlier. */
 export function isRenewal(stored: Stored, next: Stored): boolean {
   return next.until >= stored.until && settingsOf(stored) === settingsOf(next)
 }

@@ -1,5 +1,5 @@
-// What processes ask of the queues, and what they are answered. No answer holds the data of a job, because every node keeps answers until
-// they are acknowledged: a process reads the job from its own state.
+// What processes ask of the queues, and the answers they get. No answer holds the data of a job, because every node
+// keeps answers until they are acknowledged: a process reads the job from its own state.
 
 /** What a job is made of. Left out means the default. */
 export interface JobTemplate {
@@ -24,12 +24,12 @@ export interface RoomCommand {
   readonly queue: string
   readonly worker: number
   readonly room: number
-  /** They hold for the whole queue from now on, unless `room` is 0. */
+  /** They apply to the whole queue from now on, unless `room` is 0. */
   readonly atOnceInAll?: number | undefined
   readonly atOncePerGroup?: number | undefined
 }
 
-/** Names a run. With another token than that of the job it does nothing, so it may come late or twice. */
+/** Names a run. It does nothing if the token isn't the job's, so it may come late or twice. */
 interface OfRun {
   readonly queue: string
   readonly id: string
@@ -39,7 +39,7 @@ interface OfRun {
 /** How a run ended. */
 export type RunEnd =
   | { readonly how: 'done'; readonly result?: Uint8Array | undefined }
-  /** `isFinal`: whatever attempts are left. */
+  /** `isFinal`: regardless of remaining attempts. */
   | { readonly how: 'failed'; readonly error?: string; readonly stack?: string; readonly isFinal?: boolean }
   /** Its worker stopped, and the job is not to blame. */
   | { readonly how: 'returned' }

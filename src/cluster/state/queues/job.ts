@@ -25,7 +25,7 @@ export interface Run {
 export interface Job {
   readonly queue: string
   readonly id: string
-  /** Tells it from earlier and later jobs of its id. */
+  /** Distinguishes it from earlier and later jobs of its id. */
   readonly number: number
   readonly data: KeptBytes
   readonly attempts: number
@@ -61,9 +61,9 @@ export interface Moment {
 const LOW_DIGITS = 5
 const LOW_HALF: number = 36 ** LOW_DIGITS
 
-/** Of a job that was given none. */
+/** For a job that was added without one. */
 export function idOf(number: number): string {
-  // In two halves: V8 converts a number above 2^31 twenty times as slowly.
+  // In two halves: V8 converts a number above 2^31 twenty times more slowly.
   const high = Math.floor(number / LOW_HALF)
   const low = (number - high * LOW_HALF).toString(36)
   return high === 0 ? low : high.toString(36) + low.padStart(LOW_DIGITS, '0')

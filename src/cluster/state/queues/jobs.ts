@@ -43,13 +43,13 @@ export class Jobs {
     return (failed.jobs.first?.at ?? now) + REMEMBERED_MS.failed <= now ? failed.jobs.first : undefined
   }
 
-  /** In place of the job of its id, if there is one. */
+  /** Replaces the job with the same id, if there is one. */
   put(table: QueueTable, job: Job): void {
     this.load(table, job)
     this.#tell('job', job)
   }
 
-  /** The same without telling anybody. */
+  /** The same without notifying anybody. */
   load(table: QueueTable, job: Job): void {
     const before = table.jobs.get(job.id)
     if (before !== undefined) this.#count(table, before, -1)

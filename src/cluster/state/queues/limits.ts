@@ -1,4 +1,5 @@
-// The bounds and defaults of queues. All nodes apply commands by them alike, so changing one needs a new version of the state machine.
+// The bounds and defaults of queues. All nodes must apply them identically, so changing one needs a new version of the
+// state machine.
 
 /** The version of ClusterState that has queues. */
 export const QUEUES_VERSION = 2
@@ -9,9 +10,9 @@ export const QUEUE_LIMITS = {
   schedules: 10_000,
   /** Jobs that wait, run or are delayed, in all queues. */
   openJobs: 1_000_000,
-  /** Of those jobs, and of the schedules. */
+  /** Total for those jobs and the schedules. */
   openBytes: 268_435_456,
-  /** Of jobs that are done or failed, in all queues. Beyond it the oldest are forgotten. */
+  /** Total for jobs that are done or failed, in all queues. Beyond it the oldest are forgotten. */
   endedBytes: 67_108_864,
   /** The data or the result of a job, so that its command fits the default `limits.commandBytes`. */
   valueBytes: 1_000_000,
@@ -19,9 +20,9 @@ export const QUEUE_LIMITS = {
   noteSize: 8_192,
   /** Jobs that one process runs at a time: so the end of a process is bounded work. */
   jobsOfProcess: 1_000,
-  /** Of each kind at one entry. The others follow with the next ones. */
+  /** Per kind and entry. The rest follow at later entries. */
   dueAtOnce: 1_000,
-  /** A job fails when its process has ended under it that often. */
+  /** A job fails once its process has ended this many times while running it. */
   stalls: 3,
 } as const
 
@@ -33,12 +34,12 @@ export const LONGEST_RETRY_MS = 3_600_000
 
 /** How long jobs that have ended are remembered, ms. */
 export const REMEMBERED_MS = { done: 86_400_000, failed: 2_592_000_000 } as const
-/** What a job that has ended counts beside its texts and bytes, so that empty ones are bounded, too. */
+/** What an ended job counts for besides its strings and bytes, so that empty ones are bounded too. */
 export const ENDED_JOB_BYTES = 400
 
-/** Numbers go on from log time in µs, so that ids and tokens also grow over a backup that was restored. */
+/** Numbers continue from log time in µs, so that ids and tokens keep increasing across a restored backup. */
 export const NUMBERS_PER_MS = 1_000
-/** In the year 2223. After a clock that was set later than that they only count on: beyond 2^53, adding 1 changes nothing. */
+/** In the year 2223. If a clock is set later than that, they only increment: beyond 2^53, adding 1 changes nothing. */
 const LAST_TIMED_NUMBER = 8e15
 
 export function numberAfter(last: number, logTime: number): number {

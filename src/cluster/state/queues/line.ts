@@ -1,5 +1,5 @@
-// The jobs of one queue that wait or run, and which one begins next. Of a group only the first job stands in the line, and only while
-// the group has room: so finding the next job never skips over any.
+// The jobs of one queue that wait or run, and which one begins next. Only the first job of a group is in the line, and
+// only while the group has room, so finding the next job never skips over any.
 import type { Job } from './job.js'
 import { QUEUE_LIMITS } from './limits.js'
 import { SortedBlocks } from './sorted-blocks.js'
@@ -40,7 +40,7 @@ export class Line {
     for (const group of this.#busy) this.#stand(this.#headOf(group))
   }
 
-  /** Counts a job that waits or runs in, or out again. */
+  /** Adds a waiting or running job to the counts, or removes it. */
   count(job: Job, by: 1 | -1): void {
     if (job.state === 'running' && isSuspect(job)) this.#runningSuspects += by
     if (job.group !== '') this.#countInGroup(job, by)

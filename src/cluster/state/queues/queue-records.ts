@@ -1,4 +1,4 @@
-// Queues in a snapshot: each begins with what holds for all of it and its workers, and its schedules and jobs follow.
+// Queues in a snapshot: each begins with its queue-wide settings and its workers, and its schedules and jobs follow.
 import { copyOfKept, keptBytes } from '../map-value.js'
 import type { ProcessKey } from '../part.js'
 import type { Job, JobStage, Run } from './job.js'

@@ -1,4 +1,4 @@
-// One replicated queue: its jobs, workers and schedules, and what was said of the queue as a whole.
+// One replicated queue: its jobs, workers and schedules, and its queue-wide settings.
 import type { ProcessKey } from '../part.js'
 import type { JobTemplate } from './commands.js'
 import type { Job, JobStage } from './job.js'
@@ -18,7 +18,7 @@ export interface Worker {
   readonly jobs: Set<string>
 }
 
-/** Replaced and never changed, as a job is. */
+/** Replaced and never changed, like a job. */
 export interface Schedule {
   readonly queue: string
   readonly name: string
@@ -59,7 +59,7 @@ export class QueueTable {
     return !this.isPaused && (this.atOnceInAll === 0 || this.counts.running < this.atOnceInAll)
   }
 
-  /** Nothing would be lost with it: a worker brings its limits along. */
+  /** Nothing would be lost by dropping it: a worker brings its limits along. */
   get isEmpty(): boolean {
     return this.jobs.size + this.workers.size + this.schedules.size === 0 && !this.isPaused
   }

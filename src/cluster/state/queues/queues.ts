@@ -50,7 +50,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return this.#tables.values()
   }
 
-  /** The jobs that this life of a process runs, in the order in which it was given them. */
+  /** The jobs that this life of a process runs, in the order in which it received them. */
   jobsOf(process: ProcessKey): readonly Job[] {
     const all = this.#workers
       .of(process)
@@ -79,7 +79,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return answer
   }
 
-  /** The bound that these jobs would pass together; null if all of them fit. */
+  /** The bound that these jobs would exceed together; null if all of them fit. */
   limitOf(commands: readonly AddCommand[]): FullQueues | null {
     const names = new Set(commands.map(({ queue }) => queue).filter((name) => !this.#tables.has(name)))
     if (names.size > 0 && this.#tables.size + names.size > QUEUE_LIMITS.queues) return 'queues'
@@ -273,7 +273,9 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return YES
   }
 
-  /** Also when the queues are full. The run is left out while the last one still waits, so runs never pile up. */
+  /**
+   * Even when the queues are full. The run is skipped while the previous one is still waiting, so runs never pile up.
+   */
   #addRunOf(schedule: Schedule): void {
     const { queue, name, dueAt, template, lastJob } = schedule
     const table = this.#touch(queue)
@@ -283,7 +285,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     this.#schedules.advance(table, schedule, id, this.#moment())
   }
 
-  /** Hands out jobs until no free worker and no job that may begin are left side by side. */
+  /** Hands out jobs until either the free workers or the runnable jobs run out. */
   #settle(): void {
     for (const table of this.#touched) {
       while (table.isOpen) {

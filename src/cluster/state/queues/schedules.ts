@@ -26,7 +26,9 @@ export class Schedules {
     return this.#due.first
   }
 
-  /** Each start of a program says its schedules again: that neither puts a run off nor loses one that is overdue. */
+  /**
+   * Each start of a program declares its schedules again: that neither postpones a run nor loses one that is overdue.
+   */
   declare(table: QueueTable, command: ScheduleCommand, process: ProcessKey, { now, number }: Moment): void {
     const { queue, name, everyMs = 0, data, attempts, retryMs, timeoutMs, priority, group } = command
     const before = table.schedules.get(name)

@@ -23,7 +23,7 @@ export class SortedBlocks<Item> {
     return this.#size
   }
 
-  /** As `slice` of an array, for indexes from 0. It steps over whole blocks. */
+  /** Like an array's `slice`, for indexes from 0. It steps over whole blocks. */
   slice(start: number, end: number): Item[] {
     const items: Item[] = []
     let at = 0

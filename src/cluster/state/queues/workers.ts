@@ -39,7 +39,7 @@ export class Workers {
     return own.room
   }
 
-  /** Counts a job in at the worker that runs it, or out again. */
+  /** Adds a job to the count of the worker that runs it, or removes it. */
   count({ id, run }: Job, by: 1 | -1): void {
     const own = run === null ? undefined : this.get(run.process, run.worker)
     if (run === null || own === undefined) return

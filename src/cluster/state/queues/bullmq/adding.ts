@@ -1,4 +1,4 @@
-// New jobs: one, many, or a flow over several queues. A job whose id is there already isn't added, but may get a parent.
+// New jobs: one, many, or a flow over several queues. A job whose id already exists isn't added, but may get a parent.
 import type { AddedId, FullBull, JobName, NewJob, Refused } from './commands.js'
 import { deduplicate } from './deduplication.js'
 import { fits, list, wakeIfFree } from './flows.js'

@@ -14,11 +14,11 @@ import { repeat, schedule, unschedule } from './schedulers.js'
 import { Store } from './store.js'
 import { BullTable } from './table.js'
 
-/** The commands that may leave a new queue behind. `add` looks for itself, because it may name several. */
+/** The commands that may create a queue. `add` does its own check, because it may name several. */
 const MAKERS: readonly BullCommand['type'][] = ['open', 'schedule', 'meta', 'pause', 'limit']
 
 export class BullQueues implements StatePart<BullCommand, BullAnswer> {
-  /** To be read only. */
+  /** Read-only. */
   readonly store: Store = new Store()
   readonly #tell: StateNews['tell']
   #loading = new BullTable('')

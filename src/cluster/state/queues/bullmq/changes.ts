@@ -1,4 +1,4 @@
-// What can be changed of a job, or of a queue as a whole, by somebody who has no lock.
+// Changes to a job, or to a whole queue, that need no lock.
 import type { Asked, Fields, Outcome } from './commands.js'
 import { kindOf, list } from './flows.js'
 import { type BullJob, hasEnded, sizeOf } from './job.js'
@@ -7,7 +7,7 @@ import { line, toDelayed, toWaiting } from './moves.js'
 import type { Store } from './store.js'
 import type { BullTable } from './table.js'
 
-/** What a row of a log, or a setting, counts beside its text. */
+/** What a log row or a setting counts for besides its text. */
 const ROW_SIZE = 8
 
 export function changeJob(

@@ -39,7 +39,7 @@ export class Clients {
     this.#enter(own)
   }
 
-  /** Counts a job in at the client that has it, or out again. */
+  /** Adds a job to the count of the client that has it, or removes it. */
   count({ id, run }: BullJob, by: 1 | -1): void {
     const own = run === null ? undefined : this.get(run.process, run.client)
     if (run === null || own === undefined) return

@@ -1,5 +1,5 @@
-// What the backend for BullMQ asks of the state, and what it is answered. Data, options, results and progress are JSON that nothing here
-// reads. No answer holds a job, because every node keeps answers until they are acknowledged.
+// What the backend for BullMQ asks of the state, and the answers it gets. Data, options, results and progress are JSON
+// that nothing here reads. No answer holds a job, because every node keeps answers until they are acknowledged.
 
 export const STAGES = ['wait', 'prioritized', 'delayed', 'waiting-children', 'active', 'completed', 'failed'] as const
 export type Stage = (typeof STAGES)[number]
@@ -50,7 +50,7 @@ export interface NewJob extends Template {
 /** A worker, a reader of events, or whatever else takes a job. `client` is a number that the process gives to no other. */
 export interface ClientPlan {
   readonly client: number
-  /** By which BullMQ lists it. */
+  /** The name under which BullMQ lists it. */
   readonly name: string
   readonly workerName: string
   readonly maxStalls: number
@@ -62,7 +62,7 @@ export interface ClientPlan {
 /** Ends a run. */
 export interface OfRun {
   readonly id: string
-  /** 0: the caller has no lock. Left out: whoever has it. */
+  /** 0: the caller has no lock. Omitted: matches any holder. */
   readonly run?: number | undefined
   /** The client that takes the next job in this entry. */
   readonly next?: number | undefined
@@ -128,7 +128,7 @@ export type BullRequest =
   /** Jobs without a lock wait again. */
   | { readonly type: 'recover'; readonly maxStalls: number }
   | { readonly type: 'data' | 'progress'; readonly id: string; readonly value: string }
-  /** Adds the row, if there is one, and then keeps so many. */
+  /** Adds the row, if there is one, and then keeps this many rows. */
   | { readonly type: 'log'; readonly id: string; readonly row?: string | undefined; readonly keep: number }
   | { readonly type: 'postpone'; readonly id: string; readonly delay: number }
   | { readonly type: 'prioritize'; readonly id: string; readonly priority: number; readonly isLifo: boolean }
@@ -144,10 +144,10 @@ export type BullRequest =
   | { readonly type: 'remove'; readonly id: string; readonly withChildren: boolean }
   /** `prune` removes the children that are open, `detach` takes the job from its parent. */
   | { readonly type: 'prune' | 'detach'; readonly id: string }
-  /** Removes the jobs that the caller has chosen, as far as they still have these places. */
+  /** Removes the jobs that the caller has chosen, if they are still at these positions. */
   | { readonly type: 'drop'; readonly ids: readonly string[]; readonly places: readonly number[] }
   | { readonly type: 'obliterate'; readonly isForced: boolean }
-  /** Ends a key of deduplication: with `id`, only if that job has it. */
+  /** Ends a deduplication key: with `id`, only if that job has it. */
   | { readonly type: 'free'; readonly key: string; readonly id?: string | undefined }
   | Schedule
   | Repeat
@@ -159,7 +159,7 @@ export type BullRequest =
   | { readonly type: 'publish'; readonly fields: Fields }
   | { readonly type: 'trim'; readonly keep: number }
 
-/** `now` is the date of the caller, by which BullMQ counts delays and stamps jobs. */
+/** `now` is the caller's time, from which BullMQ counts delays and stamps jobs. */
 export type BullCommand = BullRequest & { readonly queue: string; readonly now: number }
 export type Asked<Type extends BullRequest['type']> = BullCommand & { readonly type: Type }
 
@@ -186,14 +186,14 @@ export interface Refused {
   readonly refused: Refusal
 }
 
-/** Of `add`, for each job: its id, or null if that is the one which was given. */
+/** From `add`, for each job: its id, or null if that is the one which was given. */
 export type AddedId = string | null | Refused
 
 /** By the type of the command. All others answer with a number: a count, or 1 for yes. Those that take a job say for how many ms none may begin. */
 export interface Outcomes {
   readonly add: readonly AddedId[]
   readonly recover: readonly string[]
-  /** Where in `ids` those stand that stay. */
+  /** The positions in `ids` of those that stay. */
   readonly drop: readonly number[]
   readonly schedule: readonly [id: string, delay: number]
   readonly repeat: string | null

@@ -1,17 +1,17 @@
-// Keys of deduplication: while a job has one, others with that key aren't added. A key ends with its job, or by log time.
+// Deduplication keys: while a job has one, others with that key aren't added. A key ends with its job, or by log time.
 import type { Deduplication, JobName } from './commands.js'
 import type { BullJob } from './job.js'
 import { enqueue, toDelayed } from './moves.js'
 import type { Store } from './store.js'
 import type { BullTable, Key } from './table.js'
 
-/** Undefined also when its time is over, and it only hasn't been removed yet. */
+/** Also undefined when it has expired but hasn't been removed yet. */
 export function keyIn(table: BullTable, name: string, logTime: number): Key | undefined {
   const key = table.keys.get(name)
   return key !== undefined && (key.until === 0 || key.until > logTime) ? key : undefined
 }
 
-/** The id of the job that stands for this new one; null if it is to be added, and has the key now. */
+/** The id of the job that takes the place of this new one; null if it is to be added, and has the key now. */
 export function deduplicate(store: Store, job: BullJob, rule: Deduplication): string | null {
   const table = store.touch(job.queue)
   const key = keyIn(table, rule.id, store.logTime)
@@ -26,7 +26,7 @@ export function deduplicate(store: Store, job: BullJob, rule: Deduplication): st
   const { jobId } = key
   const holder = table.jobs.get(jobId)
   if (rule.replaces && holder?.stage === 'delayed') {
-    // As on Redis, a parent that it has got meanwhile goes on waiting: it must not begin without that work.
+    // As on Redis, a parent that it gained in the meantime keeps waiting: it must not begin without that work.
     store.remove(holder)
     store.emitOf(holder, 'removed', 'prev', 'delayed')
     tell(job, holder)

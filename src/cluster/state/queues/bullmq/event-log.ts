@@ -2,13 +2,13 @@
 // them: so nothing that is replicated may depend on what is here.
 import { RECORD_SIZE } from './limits.js'
 
-/** Of all queues. Beyond it the oldest go. */
+/** Across all queues. Beyond it the oldest are dropped. */
 const MAX_SIZE = 33_554_432
 
 export interface BullEvent {
   readonly queue: string
   readonly number: number
-  /** Names and values in turn. */
+  /** Alternating names and values. */
   readonly fields: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-// Parents and children, also over several queues: what a parent knows of each child, and when it stops waiting for them.
+// Parents and children, possibly across queues: what a parent knows of each child, and when it stops waiting for them.
 import type { JobName } from './commands.js'
 import { type BullJob, keyOf } from './job.js'
 import { BULL_LIMITS, RECORD_SIZE } from './limits.js'
@@ -14,7 +14,7 @@ export function countOf(store: Store, parent: JobName, kind: Kind): number {
   return familyOf(store, parent)?.[kind].size ?? 0
 }
 
-/** As what its parent lists it; undefined if none does. */
+/** The kind under which its parent lists it; undefined if no parent does. */
 export function kindOf(store: Store, child: BullJob): Kind | undefined {
   const family = child.parent === null ? undefined : familyOf(store, child.parent)
   if (family === undefined) return undefined
@@ -22,7 +22,7 @@ export function kindOf(store: Store, child: BullJob): Kind | undefined {
   return KINDS.find((kind) => family[kind].has(key))
 }
 
-/** Lists a child with its parent as of that kind, and of no other. Null takes it off. */
+/** Lists a child with its parent under that kind and no other. Null removes it. */
 export function list(store: Store, child: BullJob, kind: Kind | null, value = ''): void {
   const parent = store.job(child.parent)
   if (parent === undefined) return

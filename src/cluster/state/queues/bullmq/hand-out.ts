@@ -9,7 +9,7 @@ import { toWaiting } from './moves.js'
 import type { Store } from './store.js'
 import type { BullTable, Client } from './table.js'
 
-/** BullMQ's own words: programs compare them. */
+/** BullMQ's exact wording: programs compare them. */
 const STALLED_TOO_OFTEN = 'job stalled more than allowable limit'
 
 export function open(store: Store, command: Asked<'open'>, process: ProcessKey): Outcome {
@@ -19,7 +19,7 @@ export function open(store: Store, command: Asked<'open'>, process: ProcessKey):
   return 1
 }
 
-/** Undefined unless it is open, and of that queue. */
+/** Undefined unless it is open, and belongs to that queue. */
 export function clientOf(store: Store, table: BullTable, process: ProcessKey, number: number): Client | undefined {
   const client = store.clients.get(process, number)
   return client?.table === table && !client.isClosed ? client : undefined
@@ -65,7 +65,7 @@ export function recover(store: Store, table: BullTable, maxStalls: number): read
   return jobs.map(({ id }) => id)
 }
 
-/** Its jobs wait again at once. After a close that is no stall, so deployments don't fail jobs. */
+/** Its jobs wait again at once. After a close that is not a stall, so deployments don't fail jobs. */
 export function processEnded(store: Store, process: ProcessKey, isClosed: boolean): void {
   for (const client of store.clients.of(process)) {
     store.touch(client.table.name)
@@ -79,7 +79,7 @@ export function processEnded(store: Store, process: ProcessKey, isClosed: boolea
 }
 
 /**
- * Hands out jobs until no client with room and no job that may begin are left side by side.
+ * Hands out jobs until either the clients with room or the runnable jobs run out.
  * @param author - the process whose entry this is. Any other one may be dead by now
  */
 export function settle(store: Store, table: BullTable, author: ProcessKey | null): void {
@@ -89,13 +89,13 @@ export function settle(store: Store, table: BullTable, author: ProcessKey | null
     const isLimited = table.limitedMs(table.maxOr(client.max), store.logTime) > 0
     // The end of a dead process counts a stall for a job that it never saw. That must neither add up nor fail the job.
     const mustAsk = client.process !== author && (job.stalls > 0 || client.maxStalls === 0)
-    // A process that lives sees that its client has no room any more, and asks.
+    // A live process sees that its client has no room any more, and asks.
     if (isLimited || mustAsk) store.clients.change(client, { room: 0 })
     else give(store, job, client)
   }
 }
 
-/** By the date of a worker: a producer whose clock is ahead makes no job of others early. */
+/** Uses a worker's time, so a producer whose clock is ahead doesn't make other producers' jobs run early. */
 export function promoteDue(store: Store, table: BullTable): void {
   for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
     const job = table.stages.delayed.first

@@ -19,7 +19,7 @@ export interface BullJob extends JobName {
   readonly priority: number
   readonly isLifo: boolean
   readonly parent: Parent | null
-  /** Its key of deduplication. */
+  /** Its deduplication key. */
   readonly key: string | null
   /** The scheduler that made it, and the delay that it was given then. */
   readonly scheduler: readonly [id: string, delay: number] | null
@@ -35,7 +35,7 @@ export interface BullJob extends JobName {
   readonly attemptsMade: number
   readonly attemptsStarted: number
   readonly stalls: number
-  /** Its last run ended with its process: the next worker tells of the stall. */
+  /** Its last run ended with its process: the next worker reports the stall. */
   readonly isOrphan: boolean
   readonly processedOn: number | null
   readonly processedBy: string
@@ -72,7 +72,7 @@ export function parentOf(parent: Parent | undefined): Parent | null {
   return parent === undefined ? null : { queue: parent.queue, id: parent.id, onFailure: parent.onFailure }
 }
 
-/** By which BullMQ names a job among those of all queues. */
+/** The key by which BullMQ identifies a job across all queues. */
 export function keyOf({ queue, id }: JobName): string {
   return `${queue}:${id}`
 }
@@ -81,7 +81,7 @@ export function hasEnded({ stage }: BullJob): boolean {
   return stage === 'completed' || stage === 'failed'
 }
 
-/** Of the event that tells how it has finished. */
+/** The fields of the event that reports how it finished. */
 export function endFieldsOf({ stage, result, failedReason }: BullJob): readonly string[] {
   return [...(stage === 'completed' ? ['returnvalue', result] : ['failedReason', failedReason]), 'prev', 'active']
 }

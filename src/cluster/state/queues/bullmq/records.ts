@@ -1,4 +1,4 @@
-// BullMQ's queues in a snapshot: each begins with what holds for all of it, and its clients come before its jobs.
+// BullMQ's queues in a snapshot: each begins with its queue-wide settings, and its clients come before its jobs.
 import { type ClientRecord, recordOf } from './clients.js'
 import type { Fields } from './commands.js'
 import { madeFamily } from './flows.js'

@@ -1,4 +1,5 @@
-// How a run ends: the job finishes, is tried again, or waits for something. The same entry may give its worker the next job.
+// How a run ends: the job finishes, is retried, or waits for something. The same entry may give its worker the next
+// job.
 import type { ProcessKey } from '../../part.js'
 import type { Asked, Finish, OfRun, Outcome, Refusal } from './commands.js'
 import { passKeyOn } from './deduplication.js'

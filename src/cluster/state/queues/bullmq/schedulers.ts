@@ -1,5 +1,5 @@
-// Job schedulers. Each has one job that is to come, and the worker that begins it asks for the next one. Dates of a pattern come with the
-// command: time zones differ between versions of Node.js, so nothing replicated may know them.
+// Job schedulers. Each has one upcoming job, and the worker that begins it asks for the next one. Dates of a pattern
+// come with the command: time zones differ between versions of Node.js, so nothing replicated may know them.
 import type { Outcome, Repeat, Schedule, Template } from './commands.js'
 import { type BullJob, newJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
@@ -35,7 +35,7 @@ export function schedule(store: Store, table: BullTable, command: Schedule): Out
   return [jobId, addJobOf(store, scheduler, command)]
 }
 
-/** Also when the queues are full: the scheduler would end otherwise. Its last job has begun, so jobs never pile up. */
+/** Even when the queues are full: the scheduler would end otherwise. Its last job has begun, so jobs never pile up. */
 export function repeat(store: Store, table: BullTable, command: Repeat): string | null {
   const before = table.schedulers.get(command.id)
   if (before === undefined || command.after !== before.jobId) return null
@@ -71,7 +71,7 @@ function replaceable(table: BullTable, { jobId }: Scheduler): BullJob | undefine
   return stage === 'delayed' || stage === 'prioritized' || (stage === 'wait' && !table.isPaused) ? job : undefined
 }
 
-/** Each start of a program says its schedulers again: with the same interval that puts no job off. */
+/** Each start of a program declares its schedulers again: with the same interval, that postpones no job. */
 function firstDate(now: number, command: Schedule, before: Scheduler | undefined, isPending: boolean): number {
   const { everyMs, offsetMs, startAt } = command
   if (everyMs === 0) return command.dueAt

@@ -1,5 +1,5 @@
-// All that is stored of BullMQ's queues. Every change goes through here, which keeps the orders, the sums for the bounds and the digest in
-// step. It knows no rule of BullMQ: those are functions in the files beside it.
+// The stored data of BullMQ's queues. Every change goes through here, which keeps the orders, the sums for the bounds
+// and the digest in step. It knows no rule of BullMQ: those are functions in the neighbouring files.
 import { Fingerprint } from '../../fingerprint.js'
 import { ENDED_JOB_BYTES, numberAfter } from '../limits.js'
 import { SortedBlocks } from '../sorted-blocks.js'
@@ -10,7 +10,7 @@ import { type BullJob, endFieldsOf, hasEnded, sizeOf } from './job.js'
 import { BULL_LIMITS, POINT_SIZE, RECORD_SIZE } from './limits.js'
 import { BullTable, type Head, type Key, type Scheduler } from './table.js'
 
-/** Events that a queue keeps unless it says otherwise, as in BullMQ, and those that it keeps at least: a reader must get its turn. */
+/** Events that a queue keeps by default, as in BullMQ, and the minimum it keeps, so that a reader gets its turn. */
 const KEPT_EVENTS = 10_000
 const LEAST_EVENTS = 100
 
@@ -55,7 +55,7 @@ export class Store {
     return this.lastNumber
   }
 
-  /** Makes it, if need be. */
+  /** Creates it if necessary. */
   touch(name: string): BullTable {
     let table = this.tables.get(name)
     if (table === undefined) this.tables.set(name, (table = new BullTable(name)))
@@ -67,16 +67,16 @@ export class Store {
     return name === null ? undefined : this.tables.get(name.queue)?.jobs.get(name.id)
   }
 
-  /** The bound that so much more would pass. */
+  /** The bound that adding this much would exceed. */
   limitOf({ jobs = 0, size }: { readonly jobs?: number; readonly size: number }): FullBull | null {
     if (jobs > 0 && this.open.jobs + jobs > BULL_LIMITS.openJobs) return 'openJobs'
     return size > 0 && this.open.size + size > BULL_LIMITS.openSize ? 'openSize' : null
   }
 
-  /** In place of the job of its id, if there is one. Returns the record that is stored. */
+  /** Replaces the job with the same id, if there is one. Returns the record that is stored. */
   put(job: BullJob, changes: Partial<BullJob>): BullJob {
     const table = this.touch(job.queue)
-    // With the name of the table, so that its jobs share one text.
+    // With the name of the table, so that its jobs share one string.
     const next = { ...job, ...changes, queue: table.name, revision: job.revision + 1 }
     this.load(table, next)
     return next
@@ -124,7 +124,7 @@ export class Store {
     this.#countKey(key, 1)
   }
 
-  /** @param fields - names and values in turn. @returns the number of the event */
+  /** @param fields - alternating names and values. @returns the number of the event */
   emit(queue: string, fields: readonly string[]): number {
     const number = this.number()
     this.events.add({ queue, number, fields }, keptEventsOf(this.touch(queue)))

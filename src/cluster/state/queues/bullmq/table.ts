@@ -1,4 +1,5 @@
-// One queue of BullMQ: its jobs in the order of each stage, its clients, schedulers and keys, and what holds for the queue as a whole.
+// One queue of BullMQ: its jobs in the order of each stage, its clients, schedulers and keys, and its queue-wide
+// settings.
 import type { ProcessKey } from '../../part.js'
 import { SortedBlocks } from '../sorted-blocks.js'
 import { type ClientPlan, type EndStage, type JobName, type Stage, STAGES } from './commands.js'
@@ -31,7 +32,7 @@ export interface Scheduler extends JobName {
   readonly count: number
 }
 
-/** A key of deduplication. */
+/** A deduplication key. */
 export interface Key {
   readonly queue: string
   readonly key: string
@@ -39,7 +40,7 @@ export interface Key {
   /** Log time at which it ends; 0: with its job. */
   readonly until: number
   readonly number: number
-  /** Is added when the job of the key has finished. */
+  /** Added when the job that holds the key has finished. */
   readonly next: BullJob | null
 }
 
@@ -51,7 +52,7 @@ export interface Child extends JobName {
   readonly value: string
 }
 
-/** The children of one job, by their keys, in the order in which they became of that kind. */
+/** The children of one job, by their keys, in the order in which they took on that kind. */
 export type Family = Readonly<Record<Kind, Map<string, Child>>>
 
 interface Metrics {
@@ -115,7 +116,7 @@ export class BullTable {
     return job === undefined || this.isPaused || this.isMaxed ? undefined : job
   }
 
-  /** Nothing would be lost with it. */
+  /** Nothing would be lost by dropping it. */
   get isEmpty(): boolean {
     const { lastId, meta, windowEnd } = this.head
     return (
