@@ -25,20 +25,20 @@ import { Runs } from './runs.js'
 
 /** Characters of the jobs of one entry, unless a single one has more. Each may take three bytes of the 1 MiB of a command. */
 const BATCH_SIZE = 300_000
-/** What a job takes in a command beside its texts. */
+/** What a job takes in a command besides its strings. */
 const JOB_SIZE = 100
 
 const links = new WeakMap<object, Link>()
 
 /**
- * Lets BullMQ 6 keep its queues in the cluster, in place of Redis. Give the result to `setDefaultBackendFactory` before the first Queue,
- * Worker, QueueEvents or FlowProducer is made. Their option `connection` is then ignored. Closing them leaves the cluster open, and
- * closing the cluster gives the jobs that run here five seconds.
+ * Lets BullMQ 6 keep its queues in the cluster, instead of Redis. Pass the result to `setDefaultBackendFactory` before
+ * the first Queue, Worker, QueueEvents or FlowProducer is created. Their `connection` option is then ignored. Closing
+ * them leaves the cluster open, and closing the cluster gives the jobs running here five seconds to finish.
  *
- * The first use puts version 3 of the cluster's state in force, after which no older release of helios-raft can be a member. Beside
- * BullMQ's own errors, calls reject with a RaftError: RAFT_OVERLOADED when the queues are full, RAFT_TOO_LARGE for a job or a flow that
- * doesn't fit one command, RAFT_TIMEOUT after ten seconds without a majority, and RAFT_VERSION while a member is too old or if BullMQ is
- * too new.
+ * The first use puts version 3 of the cluster's state in force, after which no older release of helios-raft can be a
+ * member. Besides BullMQ's own errors, calls reject with a RaftError: RAFT_OVERLOADED when the queues are full,
+ * RAFT_TOO_LARGE for a job or a flow that doesn't fit one command, RAFT_TIMEOUT after ten seconds without a majority,
+ * and RAFT_VERSION while a member is too old or if BullMQ is too new.
  * @throws RaftError RAFT_INVALID_OPTION: `cluster` isn't what `openCluster` resolves with, or options are given
  * @example
  * import { Queue, QueueEvents, setDefaultBackendFactory, Worker } from 'bullmq'
@@ -93,7 +93,10 @@ class Backend extends Runs implements IQueueBackend {
     return id
   }
 
-  /** Many take several entries, as they take several commands in Redis. `onJobAdded` hears of each stored one, even if this rejects. */
+  /**
+   * A large batch takes several entries, just as it takes several commands in Redis. `onJobAdded` is called for each
+   * stored job, even if this rejects.
+   */
   async addJobs(entries: readonly Entry[], onJobAdded?: (index: number, id: string) => void): Promise<string[]> {
     const jobs = entries.map(({ job, jobId, parentKeyOpts }) => newJobOf(this.qualifiedName, job, jobId, parentKeyOpts))
     const ids: (string | Refused)[] = []
@@ -146,7 +149,7 @@ class Backend extends Runs implements IQueueBackend {
     return [...(await this.ask(request, { call: 'addJobScheduler' }))]
   }
 
-  /** Tried until it is done: without its next job the scheduler would end. */
+  /** Retried until it succeeds: without its next job the scheduler would end. */
   async updateJobSchedulerNextMillis(
     id: string,
     dueAt: number,
@@ -331,7 +334,7 @@ function* batchesOf<Item>(items: readonly Item[], sizeOf: (item: Item) => number
   if (batch.length > 0) yield batch
 }
 
-/** From which `clean` counts its age. */
+/** The time from which `clean` measures its age. */
 function dateOf(job: BullJob): number {
   if (hasEnded(job) || job.stage === 'waiting-children') return job.rank
   return job.stage === 'prioritized' ? job.timestamp : (job.processedOn ?? job.timestamp)

@@ -1,6 +1,6 @@
-// A worker or a reader of events, as the cluster knows it. BullMQ's worker asks for one job after the other, and each question would be an
-// entry. So a worker that waits says once how much room it has, the entry that adds a job gives it out, and the job lies here until BullMQ
-// asks. What BullMQ doesn't ask for is given back.
+// A worker or a reader of events, as the cluster knows it. BullMQ's worker asks for one job after the other, and each
+// request would be an entry. So a worker that waits says once how much room it has, the entry that adds a job assigns
+// it, and the job is held here until BullMQ asks. What BullMQ doesn't ask for is given back.
 import type { ProcessKey } from '../cluster/state/part.js'
 import type { ClientPlan } from '../cluster/state/queues/bullmq/commands.js'
 import type { BullJob } from '../cluster/state/queues/bullmq/job.js'
@@ -10,11 +10,11 @@ import type { Timer } from '../interfaces/clock.js'
 import { accepted } from './errors.js'
 import { dateNow, type Link, type Listener } from './link.js'
 
-/** A job that lies here for that long goes back, ms: the worker is paused, or has less room than it had. */
+/** A job that is held here this long is returned, ms: the worker is paused, or has less room than it had. */
 const UNASKED_MS = 250
 /** The worker that is next asks for a delayed job when it is due, and the others that much later, ms. */
 const SECOND_MS = 250
-/** While a job is delayed the date is read that often, because it may be set, ms. */
+/** While a job is delayed the date is read this often, because the clock may be changed, ms. */
 const DATE_LOOK_MS = 1_000
 const RETRY_MS = 1_000
 /** How long a pause or a close of a worker waits for the cluster to hear of it, ms. */
@@ -38,10 +38,13 @@ export class LocalClient implements Listener {
   #opening: Promise<void> | null = null
   /** The greatest number of a run that it was given. */
   #lastRun = 0
-  /** A backend isn't told when `concurrency` is changed: this falls when jobs are left over, and grows when the worker asks for more. */
+  /**
+   * BullMQ doesn't notify a backend when `concurrency` changes: this falls when jobs are left over, and grows when the
+   * worker asks for more.
+   */
   #room: number
   #offering: Promise<void> | null = null
-  /** What the next `take` answers without asking: that long no job begins, ms. */
+  /** What the next `take` answers without asking: the time until a job may start, ms. */
   #held: number | null = null
   #waits = 0
   /** Each ends a call of `take`. */
@@ -103,7 +106,10 @@ export class LocalClient implements Listener {
     return undefined
   }
 
-  /** Sees to it that `pick` finds a job if one may begin. Resolves with the time for which the rate limit holds jobs back, ms. */
+  /**
+   * Ensures that `pick` finds a job if one may begin. Resolves with the time for which the rate limit holds jobs back,
+   * ms.
+   */
   async take(): Promise<number> {
     const held = this.#held
     this.#held = null
@@ -175,7 +181,10 @@ export class LocalClient implements Listener {
     await this.interrupt()
   }
 
-  /** A job that is on its way to a wait still runs, as with Redis. Given back, that of a scheduler would lack the one after it. */
+  /**
+   * A job that is on its way to a wait still runs, as with Redis. If returned, a scheduler's job would lack its
+   * successor.
+   */
   async #lastJob(): Promise<void> {
     this.#isStopping = true
     await this.#link.engine.life.waits.settled(Promise.resolve(this.#offering), { timeoutMs: TELL_MS })
@@ -189,7 +198,7 @@ export class LocalClient implements Listener {
     return this.#life === null ? undefined : this.#link.store.clients.get(this.#life, this.number)
   }
 
-  /** Not while nobody answers this process: the others may take it for dead. */
+  /** Not while nobody answers this process: the others may declare it dead. */
   get #mayBegin(): boolean {
     return !this.#link.isClosing && this.#link.engine.life.lease.isValid
   }
@@ -231,7 +240,7 @@ export class LocalClient implements Listener {
     return typeof outcome === 'number' ? outcome : 0
   }
 
-  /** Says that it has room, or that a delayed job is due, if need be. Returns when to look again, ms. */
+  /** Says that it has room, or that a delayed job is due, if need be. Returns when to check again, ms. */
   #offer(): number {
     const own = this.#own
     const isOccupied = this.#offering !== null || this.#inbox.size > 0 || this.#isStopping
@@ -262,7 +271,7 @@ export class LocalClient implements Listener {
   }
 
   async #giveBackIfUnasked({ run }: BullJob): Promise<void> {
-    // After an event loop that stood still, the worker gets its turn first.
+    // After the event loop was blocked, the worker gets its turn first.
     await this.#link.turn()
     this.#timer = null
     if (!this.#inbox.has(run?.number ?? 0)) return this.#watchInbox()

@@ -1,4 +1,5 @@
-// The part of a backend that stands for BullMQ's connection: the names of its queue, readiness, the stream of events, and the close.
+// The part of a backend that represents BullMQ's connection: the names of its queue, readiness, the stream of events,
+// and the close.
 import { EventEmitter } from 'node:events'
 import type { StreamReadRaw, WorkerOptions } from 'bullmq'
 import { checkName } from '../cluster/names.js'
@@ -15,7 +16,7 @@ import { guarded } from './newer-bullmq.js'
 
 /** Events that a reader gets at once. */
 const EVENTS_AT_ONCE = 1_000
-/** A worker that is to stop looks that often whether an answer may still come, ms. */
+/** How often a stopping worker checks whether an answer may still come, ms. */
 const LOOK_MS = 1_000
 
 // biome-ignore format: a list of names
@@ -24,7 +25,7 @@ const KEYS = [
   'repeat', 'limiter', 'meta', 'events', 'pc', 'marker', 'de',
 ]
 
-/** Those of a Worker, of which a Queue has some. */
+/** A Worker's options; a Queue has some of them. */
 export type BackendOptions = Omit<Partial<WorkerOptions>, 'connection'>
 
 export class Connection extends EventEmitter {
@@ -140,7 +141,7 @@ export class Connection extends EventEmitter {
     await this.#client?.interrupt()
   }
 
-  /** There is nothing to connect: the next wait is enough. */
+  /** There is nothing to connect to: the next wait is enough. */
   async reconnectBlocking(): Promise<void> {
     this.#isStopping = false
   }
@@ -176,15 +177,15 @@ export class Connection extends EventEmitter {
     return this.#client
   }
 
-  /** @throws Error as BullMQ has it, RaftError */
+  /** @throws Error in BullMQ's form, RaftError */
   protected async ask<Request extends BullRequest>(request: Request, call?: Call): Promise<OutcomeOf<Request>> {
     const id = 'id' in request ? request.id : undefined
     return accepted(await this.link.ask(this.qualifiedName, request), { id, call: request.type, ...call })
   }
 
   /**
-   * For what is tried until it is done. Without a majority that would keep a worker from closing, so one that is to stop waits only while
-   * its process has its lease. The command is still tried after that.
+   * For commands that are retried until they succeed. Without a majority that would keep a worker from closing, so a
+   * stopping worker waits only while its process has its lease. The command is still retried after that.
    * @throws RaftError RAFT_TIMEOUT
    */
   protected unlessCutOff<T>(told: Promise<T>): Promise<T> {
@@ -209,7 +210,7 @@ export function textsOf(fields: Record<string, string | number>): readonly (read
   return Object.entries(fields).map(([name, value]) => [textOf(name), textOf(value ?? '')])
 }
 
-/** In the form of Redis: ms, and a count within that ms. */
+/** In Redis's format: ms, and a count within that ms. */
 function idOfEvent(number: number): string {
   return `${Math.floor(number / NUMBERS_PER_MS)}-${number % NUMBERS_PER_MS}`
 }

@@ -1,4 +1,5 @@
-// Errors as programs for BullMQ know them. BullMQ's classes aren't imported: it goes by names, codes and texts, and so do its users.
+// Errors in the form that BullMQ programs expect. BullMQ's classes aren't imported: it goes by names, codes and
+// messages, and so do its users.
 import { isRefused, type Refusal, type Refused } from '../cluster/state/queues/bullmq/commands.js'
 import { BULL_LIMITS } from '../cluster/state/queues/bullmq/limits.js'
 import { RaftError } from '../errors.js'
@@ -7,7 +8,7 @@ export interface Call {
   /** As BullMQ names it. */
   readonly call: string
   readonly id?: string | undefined
-  /** In which the job had to be. */
+  /** The state that the job had to be in. */
   readonly stage?: string | undefined
   readonly parentKey?: string | undefined
 }

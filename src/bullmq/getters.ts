@@ -8,7 +8,7 @@ import { ignore } from '../node/platform/promises.js'
 import { Connection } from './connection.js'
 import { jsonOf } from './job-json.js'
 
-/** How long a look for a job that isn't here waits for the leader, ms. */
+/** How long a lookup of a job that isn't here waits for the leader, ms. */
 const MISSING = { timeoutMs: 1_000 }
 const CHILDREN_ON_A_PAGE = 20
 
@@ -79,7 +79,7 @@ export class Getters extends Connection {
       types.map((type) => {
         const stage = stageOf(type)
         const jobs = stage === undefined ? [] : pageOf(table.stages[stage], { start, end, asc })
-        // These two are lists in Redis, which BullMQ turns round.
+        // These two are lists in Redis, which BullMQ reverses.
         if (asc && (stage === 'wait' || stage === 'active')) jobs.reverse()
         return jobs.map(({ id }) => id) as [string]
       }),
@@ -93,7 +93,7 @@ export class Getters extends Connection {
   getRateLimitTtl(maxJobs?: number): Promise<number> {
     return this.#read((table) => {
       const [max, { logTime }] = [maxJobs || table.maxOr(0), this.link]
-      // -2 is what Redis says of a key that isn't there.
+      // -2 is what Redis returns for a missing key.
       return max > 0 ? table.limitedMs(max, logTime) : table.limitedMs(1, logTime) || -2
     })
   }
@@ -110,7 +110,7 @@ export class Getters extends Connection {
     })
   }
 
-  /** In the form of Redis, with the id of the member as the address. */
+  /** In Redis's format, with the id of the member as the address. */
   getClientList(): Promise<string[]> {
     return this.#read(({ clients }) => {
       const word = (text = ''): string => text.replace(/\s/g, '_')
@@ -234,7 +234,7 @@ function listOf<Item>(items: readonly Item[]): List<Item> {
   return { size: items.length, slice: (start, end) => items.slice(start, end) }
 }
 
-/** A range as Redis has it: with both ends, and counted from the last item where it is negative. */
+/** A range as in Redis: both ends are inclusive, and negative values count from the last item. */
 function pageOf<Item>(list: List<Item>, range: { start: number; end: number; asc: boolean }): Item[] {
   const { size } = list
   const [start, end] = [Number(range.start), Number(range.end)]

@@ -8,12 +8,12 @@ import { type BullJob, hasEnded, keyOf } from '../cluster/state/queues/bullmq/jo
 import { toWellFormed } from '../codec/plain-value.js'
 import { refuse, show } from '../option-checks.js'
 
-/** Of a reason of failure, and of all stack traces of a job together, in characters. */
+/** Maximum length of a failure reason, and of all stack traces of a job together, in characters. */
 const FAILURE_LENGTH = 65_536
 
 const FLAGS = { fails: 'fpof', continues: 'cpof', ignores: 'idof', forgets: 'rdof' } as const
 
-/** A whole number from 0 to three thousand years; 0 for what is no number. */
+/** A whole number from 0 to three thousand years; 0 for anything that isn't a number. */
 export function whole(value: unknown): number {
   return Math.max(0, Math.min(Math.trunc(Number(value)) || 0, MAX_SPAN_MS))
 }
@@ -34,7 +34,9 @@ export function templateOf(opts: JobsOptions): Template {
   return { opts: JSON.stringify(opts), ...(priority !== 0 && { priority }), ...(opts.lifo && { isLifo: true }) }
 }
 
-/** What is 0 or false is left out: each job stands in the log. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Fields that are 0 or false are omitted, because each job is written to the log. @throws RaftError RAFT_INVALID_OPTION
+ */
 export function newJobOf(queue: string, job: JobJson, id: string | undefined, family: ParentKeyOpts = {}): NewJob {
   const { opts, parent } = job
   const delay = whole(opts.delay)

@@ -1,4 +1,5 @@
-// What all backends of one cluster share in a process: the way to the replicated state, word of its changes, and the locks.
+// What all backends of one cluster share in a process: the link to the replicated state, notifications of its changes,
+// and the locks.
 import type { Engine } from '../cluster/engine.js'
 import { THIRD_VERSION } from '../cluster/state/command-form.js'
 import { THIRD_WANTED } from '../cluster/state/cluster-state.js'
@@ -28,7 +29,7 @@ export interface Listener {
   /** Whether it has a job that has begun. */
   readonly isBusy: boolean
   given(job: BullJob): void
-  /** The life of the process has ended, or a snapshot took the place of entries. */
+  /** The life of the process has ended, or a snapshot replaced entries. */
   lookAgain(): void
   withdraw(): Promise<void>
 }
@@ -38,7 +39,7 @@ export class Link {
   readonly locks: Locks = new Locks(this)
   /** By their numbers. */
   readonly clients: Map<number, Listener> = new Map()
-  /** Of BullMQ, once a Queue has told it. */
+  /** BullMQ's version, once a Queue has reported it. */
   version: string | null = null
   readonly #gate: VersionGate
   readonly #logClock: LogClock
@@ -67,7 +68,7 @@ export class Link {
     state.news.on('ended', () => this.#lookAgain())
     let before = this.store
     state.news.on('restored', () => {
-      // `waitUntilFinished` would wait for ever for an event that the snapshot has skipped.
+      // `waitUntilFinished` would wait forever for an event that the snapshot has skipped.
       this.store.recallEnds(before.lastNumber)
       before = this.store
       this.#lookAgain()
@@ -82,7 +83,7 @@ export class Link {
     return this.engine.state.parts.bullmq.store
   }
 
-  /** Whether this node has had all that the cluster had when the process came. */
+  /** Whether this node has caught up with what the cluster had when the process joined. */
   get isReady(): boolean {
     return this.#isReady
   }
@@ -114,7 +115,7 @@ export class Link {
     return this.#ready
   }
 
-  /** Programs for BullMQ count on answers that come in a later turn of the event loop, as those of a server do. */
+  /** BullMQ programs rely on answers that come in a later turn of the event loop, as those of a server do. */
   turn(): Promise<void> {
     this.#turn ??= new Promise((resolve) =>
       this.#inTurn(() => {
@@ -145,8 +146,8 @@ export class Link {
   }
 
   /**
-   * For workers: tried until it is done, and a malformed one for ever. So what comes from a user goes through `textOf` or `whole` first.
-   * Null when that life of the process is over.
+   * For workers: retried until it succeeds, which for a malformed command means forever. So user input goes through
+   * `textOf` or `whole` first. Null when that life of the process is over.
    * @throws RaftError RAFT_TOO_LARGE
    */
   async tell(life: ProcessKey, queue: string, request: BullRequest): Promise<Outcome> {
@@ -176,7 +177,10 @@ export class Link {
     for (const wake of this.#waiters.get(queue) ?? []) wake()
   }
 
-  /** The first step of a close of the cluster: no job begins any more, and those that run get their time. Null if none does. */
+  /**
+   * The first step of a close of the cluster: no job begins any more, and running jobs get time to finish. Null if none
+   * is running.
+   */
   drain(): Promise<void> | null {
     this.#isClosing = true
     const isBusy = (): boolean => [...this.clients.values()].some((client) => client.isBusy)

@@ -7,7 +7,10 @@ import { type BullRun, keyOf } from '../cluster/state/queues/bullmq/job.js'
 import type { Store } from '../cluster/state/queues/bullmq/store.js'
 import type { Timer } from '../interfaces/clock.js'
 
-/** A renewal may be late by this part of the time of its lock: in a busy process timers are, and a stall runs the job twice. */
+/**
+ * A renewal may be late by this fraction of its lock's duration: timers are late in a busy process, and a stall runs
+ * the job twice.
+ */
 const GRACE = 0.1
 
 interface Lock {
@@ -50,7 +53,7 @@ export class Locks {
     this.#all.set(key, { token, run, timer })
   }
 
-  /** False if the job isn't this process's any more, or if the others may take the process for dead by now. */
+  /** False if the job isn't this process's any more, or if the others may have declared the process dead by now. */
   renew(job: JobName, token: string, durationMs: number): boolean {
     const run = this.runOf(job, token)
     if (run === undefined || !this.#isCurrent(job, run)) return false

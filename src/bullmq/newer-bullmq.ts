@@ -1,5 +1,5 @@
-// A later release of BullMQ may call a method that the backend doesn't have. It gets an error with both versions, in place of
-// "x is not a function".
+// A later release of BullMQ may call a method that the backend doesn't have. It gets an error with both versions,
+// instead of "x is not a function".
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { RaftError } from '../errors.js'
@@ -8,8 +8,8 @@ import { RaftError } from '../errors.js'
 export const WRITTEN_FOR = '6.7.12'
 
 /**
- * Only what begins with a verb is taken for a method. Any other name stays undefined, because BullMQ and its dashboards look for optional
- * properties, and would take a function for their value.
+ * Only a name that begins with a verb is treated as a method. Any other name stays undefined, because BullMQ and its
+ * dashboards look for optional properties, and would mistake a function for their value.
  */
 const METHOD =
   /^(?!isCluster$)(add|cancel|change|check|clean|clear|count|create|delete|drain|extend|fetch|find|get|has|is|list|mark|move|promote|publish|read|release|remove|reset|retry|set|take|trim|update|upsert|wait)([A-Z]|$)/

@@ -7,14 +7,17 @@ import { Getters } from './getters.js'
 import { failureOf, jsonOf, reasonOf, textOf, whole } from './job-json.js'
 import { dateNow } from './link.js'
 
-/** BullMQ's token for a caller that ends a run whoever has its lock. */
+/** BullMQ's token for a caller that ends a run regardless of who holds its lock. */
 const ANY_TOKEN = '0'
 /** BullMQ's default. */
 const LOCK_MS = 30_000
 /** Stalls that a worker remembers until its next check. Further ones are only in the stream of events. */
 const MAX_ORPHANS = 10_000
 
-/** The job, its id, for how long the rate limit holds jobs back, and when a delayed one is due: that is looked after here. */
+/**
+ * The job, its id, for how long the rate limit holds jobs back, and when a delayed one is due: the backend handles that
+ * itself.
+ */
 type NextJob = [job: JobJson | null, id: string | 0, limitedMs: number, dueAt: 0]
 type Keep = boolean | number | KeepJobs | undefined
 type Finished = Promise<{ result: NextJob | []; finishedOn: number }>
@@ -24,12 +27,15 @@ interface Ending {
   readonly token: string
   /** As BullMQ names it. */
   readonly call: string
-  /** The worker takes the next job, has room for one as soon as this call returns, or goes on with this job's function. */
+  /**
+   * The worker takes the next job, has room for one as soon as this call returns, or continues with this job's
+   * function.
+   */
   readonly then: 'takes' | 'waits' | 'rests'
 }
 
 export class Runs extends Getters {
-  /** Ids of jobs that this worker has got after their process had ended. */
+  /** Ids of jobs that this worker received after their process had ended. */
   #orphans: string[] = []
 
   async moveToActive(token: string): Promise<NextJob> {
@@ -126,7 +132,7 @@ export class Runs extends Getters {
     return takes && this.closing === undefined && !this.link.isClosing ? 'takes' : 'rests'
   }
 
-  /** With the lock it is tried until the cluster has heard it: the job would run again otherwise. */
+  /** With the lock it is retried until the cluster has heard it: the job would run again otherwise. */
   async #end(request: BullRequest & OfRun, { token, call, then }: Ending, now = dateNow()): Promise<number> {
     const job = { queue: this.qualifiedName, id: String(request.id) }
     const run = this.link.locks.runOf(job, token)
