@@ -1,4 +1,5 @@
-// The copies of a program that is tried out: starts, kills and ends them. They share a directory, which is removed in the end.
+// The copies of a program that is tried out: starts, kills and ends them. They share a directory, which is removed at
+// the end.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -10,7 +11,7 @@ import { join, resolve } from 'node:path'
 import type { TryArguments } from './arguments.js'
 import { Lines } from './lines.js'
 
-/** What the program has to end by itself, ms. Then it is killed. */
+/** How long the program has to exit by itself, ms. Then it is killed. */
 const GRACE_MS = 5_000
 const COMMANDS = new Set(['kill', 'stop', 'start'])
 
@@ -18,7 +19,7 @@ export class Copies {
   readonly #options: TryArguments
   readonly #lines: Lines
   readonly #running = new Map<string, ChildProcess>()
-  /** Two ports for each copy: that of the cluster, and one for the program. */
+  /** Two ports for each copy: one for the cluster, and one for the program. */
   #ports: readonly number[] = []
   #directory = ''
   readonly #secret = randomBytes(24).toString('hex')
@@ -51,7 +52,7 @@ export class Copies {
     return this.#exitCode
   }
 
-  /** Does what somebody has typed. */
+  /** Runs a command that the user typed. */
   obey(line: string): void {
     const [command = '', id = ''] = line.split(/\s+/)
     if (command === '') return
@@ -66,7 +67,7 @@ export class Copies {
     child.kill(command === 'kill' ? 'SIGKILL' : 'SIGTERM')
   }
 
-  /** Lets all end, and kills those that take too long. */
+  /** Asks all copies to exit, and kills those that take too long. */
   async end(): Promise<void> {
     if (this.#isEnding) return
     this.#isEnding = true
@@ -89,7 +90,7 @@ export class Copies {
       HELIOS_RAFT_TRY: JSON.stringify(place),
     }
     const preload = new URL('copy-main.js', import.meta.url).href
-    // By the channel a copy notices when this process was killed.
+    // The channel lets a copy notice when this process is killed.
     const stdio = ['ignore', 'pipe', 'pipe', 'ipc'] as const
     const child = spawn(process.execPath, ['--import', preload, program, ...rest], { env, stdio: [...stdio] })
     this.#running.set(id, child)
@@ -116,7 +117,7 @@ export class Copies {
   }
 }
 
-/** Once for all copies, which would each print a stack. @throws Error where node finds no program either */
+/** Once for all copies, which would each print a stack. @throws Error if node wouldn't find the program either */
 function checkIsThere(program: string): void {
   try {
     createRequire(import.meta.url).resolve(resolve(program))
@@ -125,7 +126,7 @@ function checkIsThere(program: string): void {
   }
 }
 
-/** Held at once, so that all differ. */
+/** Held open at the same time, so that they all differ. */
 async function freePorts(count: number): Promise<readonly number[]> {
   const servers = Array.from({ length: count }, () => createServer())
   const ports: number[] = []

@@ -1,4 +1,5 @@
-// Loaded into each copy before the program: tells `openCluster` where its place is, and ends the copy when `helios-raft try` is gone.
+// Loaded into each copy before the program: tells `openCluster` its place in the cluster, and ends the copy when
+// `helios-raft try` is gone.
 import { rmSync } from 'node:fs'
 
 const { HELIOS_RAFT_TRY: place } = process.env

@@ -1,4 +1,4 @@
-// What the copies print, line by line, each behind the id of its copy; in colour on a terminal only.
+// What the copies print, line by line, each prefixed with the id of its copy; in colour on a terminal only.
 import type { Readable, Writable } from 'node:stream'
 import { createInterface } from 'node:readline'
 
@@ -25,7 +25,7 @@ export class Lines {
     )
   }
 
-  /** A word of `helios-raft try` itself. */
+  /** A message from `helios-raft try` itself. */
   say(text: string): void {
     process.stdout.write(`${'-'.repeat(this.#width)} | ${text}\n`)
   }

@@ -50,7 +50,9 @@ async function vote({ options }: VoteArguments): Promise<void> {
   await beThirdVote(options, (line) => console.log(line))
 }
 
-/** npx and npm run this in a shell, which ends by a signal without passing it on: nobody could stop this process then. */
+/**
+ * npx and npm run this in a shell, which exits on a signal without passing it on: nobody could stop this process then.
+ */
 function onShellGone(then: () => void): void {
   if (process.env['npm_lifecycle_event'] === undefined) return
   const parent = process.ppid
