@@ -11,7 +11,7 @@ import { type AnyRegistry, type Labels, OWN_LABELS } from './shape.js'
 export interface PrometheusOptions {
   /** Several nodes may share one. @defaultValue the global registry of prom-client */
   register?: Registry | Registry<OpenMetricsContentType> | undefined
-  /** Further labels of each sample. Nodes that share a registry need the same names. @defaultValue none */
+  /** Extra labels for each sample. Nodes that share a registry need the same label names. @defaultValue none */
   labels?: Readonly<Record<string, string>> | undefined
 }
 
@@ -21,9 +21,9 @@ const LABEL_NAME = /^(?!__)[a-zA-Z_][a-zA-Z0-9_]*$/
 const metricsOf = processWide('metrics', () => new WeakMap<AnyRegistry, RaftMetrics>())
 
 /**
- * Gives the metrics `raft_…` of a node to a registry of prom-client, each with a label `node`. Put it into the `instrumentation` of
- * one node or of several. docs/reference/metrics.md lists the metrics.
- * @throws RaftError RAFT_INVALID_OPTION; Error when the registry has other metrics of these names
+ * Registers a node's `raft_…` metrics in a prom-client registry, each with a `node` label. Add it to the
+ * `instrumentation` of one or more nodes. docs/reference/metrics.md lists the metrics.
+ * @throws RaftError RAFT_INVALID_OPTION; Error when the registry has other metrics with these names
  */
 export function prometheusInstrumentation(options: PrometheusOptions = {}): Instrumentation {
   checkObject('the argument of prometheusInstrumentation', options, '{ register, labels }')
@@ -32,7 +32,7 @@ export function prometheusInstrumentation(options: PrometheusOptions = {}): Inst
   checkMethods('register', register, ['registerMetric', 'getSingleMetric'])
   const own = checkLabels(labels)
   const metrics = metricsIn(register, Object.keys(own).sort())
-  // The transport of a node is told right behind the node itself.
+  // A node's transport is reported right after the node itself.
   let attached: { transport: object | null } = { transport: null }
   const instrumentation: Instrumentation & { readonly [INTERNALS]: (parts: { transport: object }) => void } = {
     name: 'prometheus',

@@ -1,5 +1,5 @@
-// The metrics of all nodes that share a registry. Gauges are read when somebody collects them; a node that has stopped has no
-// samples, and neither has a peer that is no member any more.
+// The metrics of all nodes that share a registry. Gauges are read when somebody collects them; a node that has stopped
+// has no samples, and neither has a peer that is no longer a member.
 import { Counter, Gauge } from 'prom-client'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import type { RaftStatus } from '../node/driver/status.js'
@@ -11,7 +11,7 @@ import { NODE_READINGS, PEER_READINGS } from './readings.js'
 const ORIGINS = ['local', 'leader'] as const
 
 interface Watched {
-  /** Of one moment for all metrics of a collection, which asks the node once. */
+  /** One reading shared by all metrics of a collection, so the node is asked once. */
   readonly status: () => RaftStatus
   /** What its transport counts, whenever that is asked for. */
   readonly transportCounts: () => Readonly<Record<string, number>>
@@ -32,7 +32,7 @@ export class RaftMetrics {
   readonly #snapshots: Counter
   readonly #grown: readonly Counter[]
 
-  /** @param labelNames - of the user. @throws Error when the registry has other metrics of these names */
+  /** @param labelNames - the user's labels. @throws Error when the registry has other metrics with these names */
   constructor(register: AnyRegistry, labelNames: readonly string[]) {
     this.#registers = [register]
     this.labelNames = labelNames
@@ -55,7 +55,7 @@ export class RaftMetrics {
     this.told = new ToldMetrics((name, help, own) => this.#shape(name, help, own))
   }
 
-  /** Returns what ends it. A node with the labels of an earlier one takes its place. */
+  /** Returns a function that removes it. A node with the labels of an earlier one takes its place. */
   watch(node: AnyRaftNode, labels: Labels, transportCounts: Watched['transportCounts']): () => void {
     const status = oncePerTurn(() => node.status())
     const watched: Watched = { status, labels, transportCounts, entries: new Growth(), commits: new Growth() }
@@ -94,7 +94,7 @@ export class RaftMetrics {
       this.told.setPeers(key, labels, peers)
     })
     node.once('configuration', () => {
-      // Told at the start, before anybody is heard, if the log isn't empty.
+      // Reported at the start, before anybody is heard, if the log isn't empty.
       const { leader, lastIndex } = node.status()
       if (leader !== null) return
       entries.skipTo(lastIndex)

@@ -9,7 +9,7 @@ export interface Reading<Args extends readonly unknown[]> {
   readonly read: (...args: Args) => number | null
 }
 
-/** Seconds, as Prometheus wants all times; infinite for what never was. */
+/** Seconds, the unit Prometheus uses for all times; infinite for something that never happened. */
 const seconds = (ms: number | null): number => (ms === null ? Number.POSITIVE_INFINITY : ms / 1_000)
 
 const STATES: Readonly<Record<RaftStatus['role'], number>> = {

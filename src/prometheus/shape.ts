@@ -4,7 +4,7 @@ import type { OpenMetricsContentType, Registry } from 'prom-client'
 export type AnyRegistry = Registry | Registry<OpenMetricsContentType>
 export type Labels = Readonly<Record<string, string>>
 
-/** Labels that a metric of this library may have beside those of the user. */
+/** Labels that a metric of this library may have besides the user's. */
 export const OWN_LABELS: readonly string[] = ['node', 'peer', 'origin', 'stage', 'code', 'consistency', 'reason', 'le']
 
 /** What all metrics of a registry have in common. */

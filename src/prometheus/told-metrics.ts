@@ -1,18 +1,18 @@
-// The metrics that a node tells of by itself: what it counts, and what it measures. Each has at most one label of its own, with few
-// values.
+// The metrics that a node reports by itself: what it counts, and what it measures. Each has at most one label of its
+// own, with few values.
 import { Counter, Histogram } from 'prom-client'
 import type { Labels, Shape } from './shape.js'
 
 /** From a tenth of a millisecond, a fast disk, to what a client waits for at most. */
 const SECONDS = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
-/** One takes less than two seconds as a rule. */
+/** One usually takes less than two seconds. */
 const ELECTION_SECONDS = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 5, 10, 30, 60]
 
 interface Kind {
   readonly name: string
   readonly help: string
   readonly label?: string
-  /** Of the label, from the start. A sample that appears with its first event has no rate for that event. */
+  /** Label values that exist from the start. A sample that appears with its first event has no rate for that event. */
   readonly values?: readonly string[]
   readonly buckets?: number[]
 }
@@ -98,7 +98,7 @@ export class ToldMetrics {
       if (kind.label !== 'peer') continue
       for (const peer of values) {
         if (!peers.includes(peer)) metric.remove({ ...labels, peer })
-        // Where processes come under new names all day, the names would pile up.
+        // If processes join under new names all day, the names would pile up.
         if (!listed.has(peer)) values.delete(peer)
       }
       for (const peer of peers) this.count(kind.name, 0, { ...labels, peer })
