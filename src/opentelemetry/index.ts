@@ -7,9 +7,12 @@ import { isError } from '../values.js'
 
 /** Options of `openTelemetryInstrumentation`. */
 export interface OpenTelemetryOptions {
-  /** Makes the spans. @defaultValue the one named `helios-raft` of the global provider */
+  /** Creates the spans. @defaultValue the one named `helios-raft` from the global provider */
   tracer?: Tracer | undefined
-  /** Also a span for each message that this node sends and that has an answer, heartbeats included. @defaultValue false */
+  /**
+   * Also creates a span for each message that this node sends and that has an answer, heartbeats included.
+   * @defaultValue false
+   */
   perMessage?: boolean | undefined
 }
 
@@ -19,9 +22,10 @@ const TRACEPARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/
 const UNRECORDED: { end(): void } = Object.freeze({ end: () => undefined })
 
 /**
- * Gives a tracer of OpenTelemetry a span for each proposal and its stages over all nodes that work on it, for elections, snapshots and
- * changes of the membership. Put it into the `instrumentation` of one node or of several. A client's call becomes a part of the span that
- * is active where it is made. docs/reference/spans.md lists the spans. Which are recorded is up to the sampler of the SDK.
+ * Creates OpenTelemetry spans for each proposal and its stages across all nodes that work on it, and for elections,
+ * snapshots and membership changes. Add it to the `instrumentation` of one or more nodes. A client's call becomes a
+ * child of the span that is active at the call site. docs/reference/spans.md lists the spans. The SDK's sampler decides
+ * which are recorded.
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function openTelemetryInstrumentation(options: OpenTelemetryOptions = {}): Instrumentation {
@@ -54,7 +58,10 @@ export function openTelemetryInstrumentation(options: OpenTelemetryOptions = {})
   }
 }
 
-/** Whether the span that is active there is recorded by nobody. Then what is below it isn't either, and the SDK needn't be asked. */
+/**
+ * Whether the span that is active there is not being recorded. Then its children aren't either, and the SDK needn't be
+ * asked.
+ */
 function isLeftOut(above: Context): boolean {
   const span = trace.getSpan(above)
   return span !== undefined && !span.isRecording() && (span.spanContext().traceFlags & TraceFlags.SAMPLED) === 0
