@@ -63,13 +63,13 @@ export function shapeCompacted(shape: LogShape, index: LogIndex): LogShape {
   }
 }
 
-/** Term of the entry at `index`, which lies in `baseIndex..lastIndex`. */
+/** Term of the entry at `index`, which is within `baseIndex..lastIndex`. */
 export function termAt(shape: LogShape, index: LogIndex): Term {
   if (index === shape.baseIndex) return shape.baseTerm
   return shape.runs.findLast((run) => run.first <= index)?.term ?? shape.baseTerm
 }
 
-/** What is wrong with a shape that was read back, in words; null when nothing is (H84). */
+/** What is wrong with a shape that was read back, as a message; null if it is valid (H84). */
 export function shapeProblem(shape: LogShape): string | null {
   const { baseIndex, baseTerm, lastIndex, runs, configurations } = shape
   if (lastIndex < baseIndex) return `the log ends at ${lastIndex}, before its base ${baseIndex}`

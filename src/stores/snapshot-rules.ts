@@ -14,7 +14,7 @@ export interface SnapshotSource {
 /** Bytes of a SHA-256. */
 export const DIGEST_BYTES = 32
 
-/** What is wrong with a meta, in words; null when nothing is. */
+/** What is wrong with a meta, as a message; null if it is valid. */
 export function metaProblem(meta: SnapshotMeta): string | null {
   const { lastIncludedIndex, lastIncludedTerm, lastIncludedTimestamp, configurationIndex, configuration } = meta
   const numbers = { lastIncludedIndex, lastIncludedTerm, configurationIndex }
@@ -28,7 +28,7 @@ export function metaProblem(meta: SnapshotMeta): string | null {
   return all.every(isMember) ? null : 'a member lacks its id or its address, or has a field of another kind'
 }
 
-/** Whether the fields are of their kinds. What they may say, the node checks. */
+/** Whether the fields have the right types. The node checks their values. */
 function isMember(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false
   const { id, address, metadata = {} } = value as Partial<Record<keyof Member, unknown>>

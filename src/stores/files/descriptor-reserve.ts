@@ -1,6 +1,6 @@
-// Descriptors that this process keeps back for its stores. A server in the same process accepts clients until it has none left, and
-// the log couldn't open its next file then. Clients are accepted on this thread, so a descriptor that changes hands within one
-// turn never goes to one of them. Opens nothing but the null device.
+// Descriptors that this process reserves for its stores. A server in the same process accepts clients until it has none
+// left, and the log couldn't open its next file then. Clients are accepted on this thread, so a descriptor that changes
+// hands within one turn never goes to one of them. Opens nothing but the null device.
 import { closeSync, openSync } from 'node:fs'
 import { devNull } from 'node:os'
 import { hasCode } from '../../values.js'
@@ -21,7 +21,7 @@ class DescriptorReserve {
   #lentCount = 0
   #timer: NodeJS.Timeout | null = null
 
-  /** The reserve is there as long as somebody holds it. */
+  /** The reserve exists as long as somebody holds it. */
   hold(): void {
     this.#holderCount += 1
     this.#refill()
@@ -52,7 +52,10 @@ class DescriptorReserve {
     this.#refillLater()
   }
 
-  /** Frees all for whoever comes first: LevelDB opens its files on other threads, so nothing can be lent to it. */
+  /**
+   * Frees them all for whatever opens a file first: LevelDB opens its files on other threads, so nothing can be lent to
+   * it.
+   */
   giveUp(): void {
     for (const spare of this.#spares.splice(0)) closeSync(spare)
     this.#refillLater()
@@ -77,7 +80,7 @@ class DescriptorReserve {
   }
 }
 
-/** One for the process, as the limit is. */
+/** One per process, like the limit. */
 export const DESCRIPTOR_RESERVE: DescriptorReserve = new DescriptorReserve()
 
 /** Up to `count`. */
@@ -86,7 +89,7 @@ function openSpares(count: number): number[] {
   try {
     while (opened.length < count) opened.push(openSync(devNull, 'r'))
   } catch {
-    // There are no more now, or the process may not open that file, as under Node's permissions.
+    // There are no more now, or the process may not open that file, as under Node's permission model.
   }
   return opened
 }

@@ -20,18 +20,24 @@ import { OwnerSocket } from './owner-socket.js'
 
 /** Time between two renewals. */
 export const BEAT_MS = 1_000
-/** Without a change for so long, an owner counts as ended. */
+/** Without a change for this long, an owner counts as ended. */
 export const SILENCE_MS = 4_000
-/** So long after a renewal nobody else can have the directory. What is left to SILENCE_MS is for a write under way. */
+/**
+ * For this long after a renewal, nobody else can have the directory. The time left until SILENCE_MS is for a write
+ * under way.
+ */
 const FRESH_MS = 2_500
-/** So long after a renewal nobody else has had the directory. The rest is for clocks that differ. */
+/** For this long after a renewal, nobody else has had the directory. The rest is for clocks that differ. */
 const ALONE_MS = 3_500
-/** Pause between two glances at another sign. The first ones are shorter, since two that start at once part quickly. */
+/**
+ * Pause between two checks of another sign. The first ones are shorter, since a race between two starting processes
+ * resolves quickly.
+ */
 const GLANCE_MS = 250
 const FIRST_GLANCE_MS = 10
 /**
- * Most of the silence that one more glance proves. When the server of the directory stands still for a while, a living
- * owner is silent, too; it needs less than so many glances to come back.
+ * The most silence that one more check can prove. When the directory's file server stalls, a live owner is silent too;
+ * it needs fewer than this many checks to come back.
  */
 const PROVEN_MS = 500
 const SIGN_LOST = 'the file by which this process shows that it lives was removed or changed'
@@ -56,8 +62,8 @@ export class DirectoryLock implements StorePlace {
   }
 
   /**
-   * Rejects with RAFT_LOCKED if the directory is in use, and names the process if it is known. Takes some seconds after
-   * an owner that ended without a word on another machine, or before this machine was started.
+   * Rejects with RAFT_LOCKED if the directory is in use, and names the process if it is known. Takes a few seconds if
+   * the previous owner ended without releasing it on another machine, or before this machine was started.
    */
   async take(): Promise<void> {
     const directory = this.#directory
@@ -107,9 +113,9 @@ interface Sight {
   /** Content of its sign. */
   readonly text: string
   readonly seenAt: number
-  /** How long the sign has had this text, as far as proven. */
+  /** How long the sign has had this text, as far as can be proven. */
   readonly silentMs: number
-  /** Once it was seen to live, it `lives` until it has `ended`. */
+  /** Once it was seen alive, it `lives` until it has `ended`. */
   readonly state: 'lives' | 'ended' | 'unknown'
 }
 
@@ -136,7 +142,7 @@ export class Claim {
   #isOwner = false
   /** When the last renewal began. */
   #renewedAt: Moment = NEVER
-  /** When the last renewal began by which everybody else is kept out. */
+  /** When the last renewal that keeps everybody else out began. */
   #safeFrom: Moment = NEVER
   #looking: Promise<void> | null = null
   /** Why nothing more may be written. */
@@ -150,7 +156,7 @@ export class Claim {
     this.#around = around
   }
 
-  /** Resolves as soon as no other process has the directory. Rejects with RAFT_LOCKED, and as the system does. */
+  /** Resolves as soon as no other process has the directory. Rejects with RAFT_LOCKED, or with the system's error. */
   async take(): Promise<void> {
     const { files, socket, machine } = this.#around
     const text = this.#nextText()
@@ -164,13 +170,13 @@ export class Claim {
     await this.#look()
     // If the sign can't be renewed, the next write tries it again and reports why.
     this.#stopBeat = machine.every(BEAT_MS, () => void this.#look().catch(() => undefined))
-    // A process of an older release that connected before we listened took our socket for an abandoned one.
+    // A process of an older release that connected before we listened mistook our socket for an abandoned one.
     if (hasSocketFile && !(await files.names()).includes(SOCKET + this.#id)) throw inUse(this.#directory)
   }
 
   /**
-   * A process that stood still may have been taken for dead. It then looks at the directory before it writes, and again
-   * before it tells that the write is done.
+   * A process that was suspended may have been presumed dead. It then checks the directory before it writes, and again
+   * before it reports that the write is done.
    */
   async guard<T>(write: () => Promise<T>): Promise<T> {
     if (!this.#isSafeFor(FRESH_MS)) await this.#confirm()
@@ -188,7 +194,7 @@ export class Claim {
     this.#end ??= noLongerOwned(this.#directory, 'it was given back')
     await this.#looking?.catch(() => undefined)
     // After a loss the sign may be that of a copy of this process, as on a cloned machine. A sign that stays costs the
-    // next owner some seconds.
+    // next owner a few seconds.
     if (isOwnSign) await this.#removeFilesOf(this.#id).catch(() => undefined)
     files.close()
     await note.remove()
@@ -208,12 +214,12 @@ export class Claim {
     }
   }
 
-  /** Resolves when nobody else can have the directory, also while a write takes that begins now. */
+  /** Resolves when nobody else can have the directory, for as long as a write that starts now takes. */
   async #confirm(): Promise<void> {
     while (!this.#isSafeFor(FRESH_MS)) await this.#look()
   }
 
-  /** Beats and writes share the look that is under way. */
+  /** Beats and writes share the check that is under way. */
   #look(): Promise<void> {
     this.#looking ??= this.#lookOnce().finally(() => {
       this.#looking = null
@@ -223,7 +229,7 @@ export class Claim {
 
   async #lookOnce(): Promise<void> {
     await this.#renew()
-    // After a longer silence another process may have taken this one for dead before it saw the renewal.
+    // After a longer silence another process may have presumed this one dead before it saw the renewal.
     if (!this.#isSafeFor(ALONE_MS)) await this.#becomeAlone()
     this.#safeFrom = this.#renewedAt
   }
@@ -249,7 +255,7 @@ export class Claim {
     }
   }
 
-  /** Does that process live? Null when its sign is gone. */
+  /** Is that process alive? Null when its sign is gone. */
   async #glanceAt(id: string, before: Sight | undefined): Promise<Sight | null> {
     const { files, socket, note, machine } = this.#around
     const askedAt = machine.now()
@@ -270,7 +276,7 @@ export class Claim {
    * and among several that start at once to the one with the lowest id. For any other it waits.
    */
   async #waitsFor(id: string, { text, state }: Sight): Promise<boolean> {
-    // If this process stood still since it looked, the other one may have come back and have the directory.
+    // If this process was suspended since it checked, the other one may have come back and have the directory.
     if (state === 'ended' && this.#isRecent(this.#renewedAt, FRESH_MS)) {
       await this.#removeFilesOf(id)
       return false

@@ -8,7 +8,7 @@ import { namesIn, openFile } from './open-file.js'
 import { shortageAdvice } from './shortage.js'
 
 const OWNER_ONLY = 0o700
-/** What systems say to a sync of a directory when they know none. A disk that fails says EIO. */
+/** The errors from systems that don't support syncing a directory. A failing disk gives EIO. */
 const NO_SUCH_SYNC = ['EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EISDIR', 'EBADF'] as const
 
 /** Writes only while the directory is still this process's. */
@@ -58,7 +58,9 @@ function unlessItExists(error: unknown): void {
   if (!hasCode(error, 'EEXIST')) throw error
 }
 
-/** Size of all files in the directory, bytes. Ignores a file that disappears meanwhile. Rejects as the system does. */
+/**
+ * Size of all files in the directory, bytes. Ignores a file that disappears meanwhile. Rejects with the system's error.
+ */
 export async function sizeOfFiles(directory: string): Promise<number> {
   const names = await namesIn(directory)
   const sizes = await Promise.all(
@@ -73,8 +75,8 @@ export async function sizeOfFiles(directory: string): Promise<number> {
 }
 
 /**
- * Makes the names in a directory durable. Returns whether the file system can do that; shares of SMB, 9p and Docker
- * Desktop may not. Rejects as the system does when it can and fails.
+ * Makes the names in a directory durable. Returns whether the file system can do that; SMB, 9p and Docker Desktop
+ * shares may not. Rejects with the system's error if a supported sync fails.
  */
 export async function syncDirectory(directory: string): Promise<boolean> {
   // Windows can't open a directory, and its renames are durable in the order of its journal.

@@ -1,4 +1,4 @@
-// Snapshots as files in one directory. Takes no lock, because the log store beside it has one. Knows which files are
+// Snapshots as files in one directory. Takes no lock, because the accompanying log store has one. Knows which files are
 // committed and which is the latest; snapshot-sink.ts writes them and snapshot-file.ts reads them. A damaged file is
 // reported and left alone. No older snapshot replaces it, because the log may begin after that one (H60).
 import { randomUUID } from 'node:crypto'
@@ -22,11 +22,11 @@ import { FileSink } from './snapshot-sink.js'
 
 /** Options of `FileSnapshotStore`. */
 export interface FileSnapshotStoreOptions {
-  /** Made with mode 0700 at the first use, if it isn't there; files have mode 0600. */
+  /** Created with mode 0700 on first use if it doesn't exist; files have mode 0600. */
   readonly directory: string
 }
 
-/** For a store of its own: nobody else may have the directory. */
+/** For a standalone store: nobody else may have the directory. */
 const UNGUARDED: DirectoryGuard = { guard: (write) => write() }
 
 const LOCAL = /^local-[0-9a-f-]+\.tmp$/
@@ -51,7 +51,7 @@ export class FileSnapshotStore implements SnapshotStore {
 
   /**
    * Touches nothing. Throws RAFT_INVALID_OPTION without a directory.
-   * @param guard - the lock of the log beside it, if there is one
+   * @param guard - the lock of the accompanying log, if there is one
    */
   constructor(options: FileSnapshotStoreOptions, guard: DirectoryGuard = UNGUARDED) {
     this.#directory = directoryOption(options.directory)

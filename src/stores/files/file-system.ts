@@ -1,5 +1,5 @@
-// What kind of file system a directory lies on, as far as it matters to a log: whether it survives a reboot, and what it
-// can make durable. Linux tells the kind by a number; elsewhere it isn't known.
+// What kind of file system a directory is on, as far as it matters to a log: whether it survives a reboot, and what it
+// can make durable. Linux reports the kind as a number; elsewhere it isn't known.
 import { statfs } from 'node:fs/promises'
 import { syncDirectory } from './directory.js'
 
@@ -20,7 +20,7 @@ export async function syncsWrites(directory: string): Promise<boolean> {
   return process.platform !== 'linux' || SYNCED.has(await typeOf(directory))
 }
 
-/** What whoever runs a node should know about the place of its log, each with what to do. */
+/** What an operator should know about the location of the log, each warning with a remedy. */
 export async function warningsAbout(directory: string): Promise<readonly string[]> {
   const type = await typeOf(directory)
   if (type === TMPFS || type === RAMFS) {

@@ -1,4 +1,4 @@
-// helios-raft/files: snapshots as files, and which kind of log lies beside them.
+// helios-raft/files: snapshots as files, and which kind of log is stored with them.
 export { FileSnapshotStore } from './file-snapshot-store.js'
 export type { FileSnapshotStoreOptions } from './file-snapshot-store.js'
 export type { DirectoryGuard } from './directory.js'

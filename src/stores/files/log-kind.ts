@@ -1,5 +1,5 @@
-// Tells which kind of log a storage directory holds. levelStorage and walStorage have separate folders for it beside
-// the same snapshots. So either would begin an empty log beside the other's, and the node would forget its votes (H1,
+// Tells which kind of log a storage directory holds. levelStorage and walStorage have separate folders for it, next to
+// the same snapshots. So either would begin an empty log next to the other's, and the node would forget its votes (H1,
 // H88). Owns the names of those folders; the stores judge what is in them.
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -28,8 +28,8 @@ export function logFolder(directory: string, kind: LogKind): string {
 }
 
 /**
- * Which kind of log a directory holds. Only the storage that wrote it, `levelStorage` or `walStorage`, can go on with
- * it. Null if neither was ever started there. Changes nothing.
+ * Which kind of log a directory holds. Only the storage that wrote it, `levelStorage` or `walStorage`, can use it. Null
+ * if neither was ever started there. Changes nothing.
  * @throws RaftError RAFT_IDENTITY when the directory holds both, RAFT_STORAGE when it can't be read
  */
 export async function logKindIn(directory: string): Promise<LogKind | null> {

@@ -14,12 +14,12 @@ const READ = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NON
 
 /** Clocks, timers and processes. */
 export interface Machine {
-  /** Monotonic, ms. It may stand still while the machine sleeps. */
+  /** Monotonic, ms. It may stop while the machine sleeps. */
   now(): number
-  /** Ms since 1970. Setting the clock costs an owner one look at the directory. */
+  /** Ms since 1970. Setting the clock costs an owner one check of the directory. */
   wallTime(): number
   sleep(ms: number): Promise<void>
-  /** Calls `tick` again and again until the returned function is called. */
+  /** Calls `tick` repeatedly until the returned function is called. */
   every(ms: number, tick: () => void): () => void
   /** False for this process: one that had its id before has ended. */
   isRunning(pid: number): boolean
@@ -46,9 +46,10 @@ export const THIS_MACHINE: Machine = {
 }
 
 /**
- * Spares a start after a kill the wait for silence. A note that says the same as the directory proves that the owner ran
- * here and that nobody wrote since, so a socket that refuses means that it has ended. Neither a name nor a boot id would
- * do: a cloned machine has both, and this note too, but the note stands still while the owner on the first machine goes on.
+ * Spares a start after a kill the wait for silence. A note that says the same as the directory proves that the owner
+ * ran here and that nobody wrote since, so a socket that refuses means that it has ended. Neither a name nor a boot id
+ * would do: a cloned machine has both, and this note too, but the note stops changing while the owner on the first
+ * machine continues.
  */
 export class MachineNote {
   /** Null where this machine has no place of its own. */
@@ -77,8 +78,8 @@ export class MachineNote {
   }
 
   /**
-   * Replaces the lines in place: older ones that stay after them do no harm. Without a note the next start takes some
-   * seconds, so no failure counts.
+   * Replaces the lines in place: older ones that stay after them do no harm. Without a note the next start takes a few
+   * seconds, so failures are ignored.
    */
   async write(text: string): Promise<void> {
     if (this.#path === null) return

@@ -1,5 +1,5 @@
-// Opens the files of the stores and lists their directories: as usual while the process has descriptors, then from the reserve, and
-// when that is empty too, as soon as one is free. Rejects as the system does.
+// Opens the files of the stores and lists their directories: as usual while the process has descriptors, then from the
+// reserve, and when that is empty too, as soon as one is free. Rejects with the system's error.
 import { close, closeSync, fdatasync, fstat, fsync, ftruncate, open, openSync, read, readdirSync, write } from 'node:fs'
 import { open as openHandle, readdir } from 'node:fs/promises'
 import { promisify } from 'node:util'
@@ -83,7 +83,7 @@ function lent(fd: number): Descriptor {
   }
 }
 
-/** A FileHandle can't be opened or closed within one turn, so this stands in for it. */
+/** A FileHandle can't be opened or closed within one turn, so this substitutes for it. */
 class LentFile implements OpenFile {
   readonly #descriptor: Descriptor
   readonly #calls = new Set<Promise<unknown>>()

@@ -16,14 +16,14 @@ export const SIGN = 'owner-'
 export const SOCKET = 'lock-'
 /** In the sign of a process that wants the directory. */
 export const STARTS = '"state":"starts"'
-/** In that of its owner. As long as the other one, since each text replaces the one before in place. */
+/** In the owner's sign. The same length as the other one, since each text replaces the one before in place. */
 export const SERVES = '"state":"serves"'
 
-/** Whoever may use the directory must be able to read whose it is. */
+/** Anyone who may use the directory must be able to read who owns it. */
 const ALL_READ = 0o644
 /**
- * The upper bits of a time in seconds that stands for a text: from 1987 on and from 1991 on. No clock is there, not even
- * that of a machine that has lost the time: those begin in 1970, 1980, 2000 or 2010.
+ * The upper bits of a time in seconds that encodes a text: from 1987 on and from 1991 on. No clock shows such a time,
+ * not even that of a machine that has lost the time: those begin in 1970, 1980, 2000 or 2010.
  */
 const TIMES = { [STARTS]: 0x4, [SERVES]: 0x5 } as const
 const STATE_SHIFT = 27
@@ -147,7 +147,7 @@ export class OwnerFiles {
     try {
       this.#spare ??= openSync(devNull, 'r')
     } catch {
-      // There is none now, or the process may not open that file, as under Node's permissions: it does without.
+      // There is none now, or the process may not open that file, as under Node's permission model: it does without.
     }
   }
 }

@@ -1,6 +1,7 @@
 // A socket in a directory, by which the processes of one machine find its owner at once. The kernel closes it with the
-// process, however it dies. Releases up to 0.1 know nothing else, so it stays beside the sign of life. Some file
-// systems know no sockets: shares of Docker Desktop, Windows drives under WSL2, SMB. There the sign is alone.
+// process, however it dies. Releases up to 0.1 support nothing else, so it is kept alongside the sign of life. Some
+// file systems don't support sockets: Docker Desktop shares, Windows drives under WSL2, SMB. There only the sign is
+// used.
 import { createHash, randomUUID } from 'node:crypto'
 import { type FileHandle, open, symlink, unlink } from 'node:fs/promises'
 import { connect, createServer, type Server } from 'node:net'
@@ -10,7 +11,7 @@ import { hasCode } from '../../values.js'
 import { lacksDescriptors } from './descriptor-reserve.js'
 import { isShortage, whenFree } from './shortage.js'
 
-/** Most bytes in the path of a socket. With the zero at its end, macOS and BSD allow 104, Linux 108. */
+/** Maximum length of a socket path, bytes. Including the final zero, macOS and BSD allow 104, Linux 108. */
 const MAX_PATH_BYTES = 103
 
 /** `refused`: nobody listens on this machine. `unknown`: it belongs to another user, or there is none. */
@@ -43,8 +44,8 @@ export class OwnerSocket {
       this.#server = await whenFree(() => listen(`${this.#root}/${name}`))
       return true
     } catch (error) {
-      // The directory takes other files, so it is sockets that it doesn't know. Each system has another code for that.
-      // Its address is no path any more when somebody looks for what is short.
+      // The directory takes other files, so it is sockets that it doesn't support. Each system has a different code for
+      // that. Its address is no path any more when somebody looks for what is short.
       if (isShortage(error)) throw Object.assign(error as Error, { path: join(this.#directory, name) })
       return false
     }
@@ -52,7 +53,7 @@ export class OwnerSocket {
 
   /** Whether a process listens at that name. Rejects when this process has no descriptor to ask with. */
   async ask(name: string): Promise<Answer> {
-    // Who has the pipe knows that nobody else had it.
+    // The holder of the pipe knows that nobody else had it.
     if (process.platform === 'win32') return 'refused'
     return await whenFree(() => answerOf(`${this.#root}/${name}`))
   }
@@ -86,10 +87,11 @@ function listen(path: string): Promise<Server> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy())
     server.once('error', reject)
-    // `exclusive`: else a worker of node:cluster has its primary listen, where the path leads elsewhere. `writableAll`:
-    // the next process, of any user, must be able to connect, to find out that a socket is abandoned.
+    // `exclusive`: otherwise a worker of node:cluster has its primary listen, where the path leads elsewhere.
+    // `writableAll`: the next process, of any user, must be able to connect, to find out that a socket is abandoned.
     server.listen({ path, exclusive: true, writableAll: true }, () => {
-      // Whoever connects while the process has no file left is lost. It has found out that the lock is held.
+      // A connection that arrives while the process has no descriptor left is lost. The caller has still learned that
+      // the lock is held.
       server.off('error', reject)
       server.on('error', () => undefined)
       // The lock must not keep the process alive.

@@ -9,7 +9,7 @@ import type { StoreIdentity } from '../../interfaces/log-store.js'
 const RECORD_VERSION = 1
 const CRC_BYTES = 4
 const HALF = 0x1_0000_0000
-/** Longest text in a record, bytes of UTF-8. */
+/** Longest string in a record, bytes of UTF-8. */
 const MAX_TEXT_BYTES = 0xffff
 const ENCODER = new TextEncoder()
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true })
@@ -142,7 +142,7 @@ export class RecordReader {
     return value
   }
 
-  /** How many items follow, of at least so many bytes each: what isn't there needs no memory (H91). */
+  /** How many items follow, each at least this many bytes long, so no memory is allocated for missing ones (H91). */
   items(itemBytes: number): number {
     const count = this.count()
     if (count * itemBytes > this.#body.byteLength - this.#offset) throw this.#damage(`it claims ${count} items`)

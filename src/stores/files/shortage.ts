@@ -1,5 +1,6 @@
-// What a machine may lack for a moment: descriptors, memory, space, inodes. A process that serves many clients runs out of files while they
-// come, and has them again when they leave. To open a file touches nothing, so it is repeated; a write or a sync never is (H78).
+// What a machine may lack for a moment: descriptors, memory, space, inodes. A process that serves many clients runs out
+// of files while they come, and has them again when they leave. Opening a file changes nothing, so it is retried; a
+// write or a sync never is (H78).
 import { statfsSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -7,9 +8,12 @@ import { hasCode } from '../../values.js'
 import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
 
 const RETRY_MS = 20
-/** Whoever needs a file waits so long for a descriptor. A node with a disk that slow hands over meanwhile. */
+/** How long an open waits for a descriptor. A node with a disk that slow hands over its leadership meanwhile. */
 const PATIENCE_MS = 10_000
-/** Inodes are what is short if fewer are free, beside so many bytes. A start that fails has removed its first files again. */
+/**
+ * Inodes count as exhausted if fewer than this are free while this many bytes still are. A start that fails has removed
+ * its first files again.
+ */
 const FEW_INODES = 16
 const SOME_BYTES = 1024 * 1024
 
@@ -21,7 +25,7 @@ export function isShortage(error: unknown): boolean {
   return lacksDescriptors(error) || hasCode(error, 'ENOMEM', 'ERR_MEMORY_ALLOCATION_FAILED', 'ENOSPC', 'EDQUOT')
 }
 
-/** What has run out, and what to do about it; null if the error of the system doesn't tell, or its own words do. */
+/** What has run out, and what to do about it; null if the system's error doesn't reveal that, or already says it. */
 export function shortageAdvice(error: unknown): string | null {
   if (hasCode(error, 'EMFILE')) return RAISE_LIMIT
   if (hasCode(error, 'ENFILE'))
@@ -64,7 +68,7 @@ export async function whenFree<T>(
   }
 }
 
-/** Rejects as `open` does when the process can't open `directory` so many times at once. */
+/** Rejects as `open` does when the process can't open `directory` this many times at once. */
 export async function needDescriptors(directory: string, count: number): Promise<void> {
   const held: FileHandle[] = []
   try {

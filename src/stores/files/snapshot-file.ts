@@ -169,7 +169,7 @@ class FileSnapshot implements StoredSnapshot {
   }
 }
 
-/** `length` bytes from `position`, in memory of their own; fewer only where the file ends. */
+/** `length` bytes from `position`, in their own memory; fewer only where the file ends. */
 export async function readExactly(handle: OpenFile, position: number, length: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(length)
   let filled = 0

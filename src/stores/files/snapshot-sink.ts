@@ -1,4 +1,4 @@
-// A snapshot file in the making: temporary until commit has written the header, synced the file, renamed it and synced
+// A snapshot file being written: temporary until commit has written the header, synced the file, renamed it and synced
 // the directory, in that order (H53). A failed write or sync ends it; nothing is retried (H78).
 import { createHash, type Hash } from 'node:crypto'
 import { rename, rm } from 'node:fs/promises'
@@ -182,8 +182,8 @@ async function openOrMake(path: string, reuse: boolean): Promise<OpenFile> {
 }
 
 /**
- * Continues with what the file holds of the same snapshot, else begins anew. Damage in it is found by the digest at
- * commit.
+ * Continues with what the file holds of the same snapshot, or else starts over. Damage in it is found by the digest
+ * check at commit.
  */
 async function begin(handle: OpenFile, header: Uint8Array, source: SnapshotSource | undefined): Promise<SinkStart> {
   const hash = createHash('sha256')

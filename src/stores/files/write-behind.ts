@@ -1,7 +1,7 @@
 // Writes a file from beginning to end in pieces. Small chunks are gathered, and one piece is written while the next one
-// fills. A writer that waited for the disk at each small chunk would mostly wait for its turn in a busy event loop. Each
-// piece goes to the disk at once, because the writes of the log wait for everything that a later sync would bring there.
-// The end is up to the owner.
+// fills. A writer that waited for the disk at each small chunk would mostly wait for its turn in a busy event loop.
+// Each piece goes to the disk at once, because the writes of the log wait for everything that a later sync would bring
+// there. Finishing the file is up to the owner.
 import type { OpenFile } from './open-file.js'
 
 /** Bytes that are written and synced at once. The rest of the node waits for the disk meanwhile. */

@@ -4,7 +4,9 @@
 const CASTAGNOLI = 0x82f63b78
 const TABLES = makeTables()
 
-/** Whether `stored`, a CRC in the masked form of LevelDB, is that of `bytes` from `from` to before `to`. */
+/**
+ * Whether `stored`, a CRC in the masked form of LevelDB, is that of `bytes` from `from` up to but not including `to`.
+ */
 export function hasCrc32c(
   bytes: Uint8Array,
   { from, to, stored }: { from: number; to: number; stored: number },
@@ -13,7 +15,7 @@ export function hasCrc32c(
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0 === stored >>> 0
 }
 
-/** CRC-32C of `bytes` from `from` to before `to`, an unsigned 32-bit integer. */
+/** CRC-32C of `bytes` from `from` up to but not including `to`, an unsigned 32-bit integer. */
 export function crc32c(bytes: Uint8Array, from: number = 0, to: number = bytes.length): number {
   let crc = ~0
   let at = from

@@ -20,7 +20,7 @@ export interface LevelRange extends BytesOptions {
   readonly limit?: number
   /** False where only the keys are wanted: values are empty then. */
   readonly values?: boolean
-  /** Most bytes that one `nextv` returns, but at least one record. Databases without native memory ignore it. */
+  /** Maximum bytes that one `nextv` returns, but at least one record. Databases without native memory ignore it. */
   readonly highWaterMarkBytes?: number
 }
 
@@ -53,8 +53,8 @@ export interface LevelDatabase {
   /** Removes everything in the range, in any number of steps, and not durably. */
   clear(options: LevelRange): Promise<void>
   /**
-   * Gives the space of removed keys in `first..last` back to the disk, while reads and writes go on. Only for databases that
-   * don't do that soon by themselves. `close` waits for it.
+   * Gives the space of removed keys in `first..last` back to the disk, while reads and writes continue. Only for
+   * databases that don't do that soon by themselves. `close` waits for it.
    */
   compactRange?(first: Uint8Array, last: Uint8Array, options: BytesOptions): Promise<void>
   /** For the node. Only for databases that know it. */

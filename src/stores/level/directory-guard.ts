@@ -19,12 +19,12 @@ import { isRangeError } from '../../values.js'
 const ROOT = 'CURRENT'
 /** What it holds until the database has been opened once. A journal is there before that ends. */
 const FIRST_ROOT = 'MANIFEST-000001\n'
-/** Files that exist only once the database has been in use: tables, its own journal, and how far it came. */
+/** Files that exist only once the database has been in use: tables, its own journal, and the note of how far it got. */
 const CONTENT: RegExp = new RegExp(`\\.(ldb|sst|log)$|^${REACHED}$`)
 /** Tables that are read at the same time. */
 const TABLES_AT_ONCE = 2
 /**
- * Bytes of tables that are verified whole at each start. This takes a new process 0.1 s, most of it to compile this
+ * Bytes of tables that are fully verified at each start. This takes a new process 0.1 s, most of it to compile this
  * code.
  */
 const VERIFIED_BYTES = 8 * 1024 * 1024

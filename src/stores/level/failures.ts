@@ -33,8 +33,8 @@ function whatIsShort(error: unknown): string | null {
 }
 
 /**
- * Whether LevelDB, or a call of ours, got no descriptor for a file. LevelDB only passes on the words of the C library,
- * which are others in Alpine Linux.
+ * Whether LevelDB, or a call of ours, got no descriptor for a file. LevelDB only passes on the C library's messages,
+ * which differ on Alpine Linux.
  */
 export function lacksFiles(error: unknown): boolean {
   return causesOf(error).some((cause) => {

@@ -1,6 +1,6 @@
-// Writes to an open LevelDB, one write at a time, and numbers the durable ones. Does what LevelDB leaves undone: it notes
-// down how far the log has come, and on macOS it syncs the journal. LevelDB goes on in another journal only when
-// something is written or it is told to compact, so while neither happens, the newest one has the last write.
+// Writes to an open LevelDB, one write at a time, and numbers the durable ones. Does what LevelDB leaves undone: it
+// records how far the log has got, and on macOS it syncs the journal. LevelDB switches to another journal only on a
+// write or a requested compaction, so while neither happens, the newest one has the last write.
 import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { hasCode } from '../../values.js'
@@ -11,7 +11,7 @@ import { Serial } from '../serial.js'
 import { journalName, journalsAmong } from './file-names.js'
 import { type Reached, ReachedFile } from './reached.js'
 
-/** Least time between two notes, ms. After a crash only a write of that time can be missing in silence. */
+/** Minimum time between two notes, ms. After a crash only a write of that time can go missing unnoticed. */
 const NOTE_MS = 1_000
 
 export interface JournalWriterOptions {
@@ -84,7 +84,7 @@ export class JournalWriter {
     })
   }
 
-  /** Runs a compaction beside the writes. At some moment of it LevelDB begins another journal. */
+  /** Runs a compaction concurrently with the writes. At some point during it LevelDB begins another journal. */
   async compact(work: () => Promise<void>): Promise<void> {
     await this.run(async () => {
       this.#compactions += 1
@@ -96,9 +96,9 @@ export class JournalWriter {
     }
   }
 
-  /** Notes down the last durable write, after the database was closed. Idempotent. */
+  /** Records the last durable write, after the database was closed. Idempotent. */
   async close(): Promise<void> {
-    // Once the database was opened anew, its newest journal is one that never had that write.
+    // Once the database has been reopened, its newest journal is one that never had that write.
     if (this.#isClosed) return
     this.#isClosed = true
     if (this.#timer !== null) clearTimeout(this.#timer)

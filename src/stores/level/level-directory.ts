@@ -13,7 +13,7 @@ import { JournalWriter, type JournalWriterOptions, newestJournal } from './journ
 import { LivingLevel, type OpenedLevel } from './living-level.js'
 import { hasCode } from '../../values.js'
 
-/** A LevelDatabase that lies in `<location>/log`. */
+/** A LevelDatabase stored in `<location>/log`. */
 export class LevelDirectory implements LevelDatabase {
   readonly location: string
   readonly supports: { readonly implicitSnapshots: boolean } = { implicitSnapshots: true }

@@ -18,7 +18,10 @@ import { processWide } from '../../process-wide.js'
 
 /** Options of `LevelLogStore`. */
 export interface LevelLogStoreOptions {
-  /** Any abstract-level (3 or later) database with implicit snapshots. The store opens and closes it, and shares it with nobody. */
+  /**
+   * Any abstract-level (3 or later) database with implicit snapshots. The store opens and closes it, and needs
+   * exclusive use of it.
+   */
   readonly database: LevelDatabase
 }
 
@@ -204,8 +207,8 @@ export class LevelLogStore implements LogStore {
   }
 
   /**
-   * By itself LevelDB keeps removed entries until it holds gigabytes (H86). Nobody waits for this, because reads would have to. If it
-   * fails, the next write says what is wrong with the disk.
+   * Left alone, LevelDB keeps removed entries until it holds gigabytes (H86). Nobody waits for this, because reads
+   * would have to. If it fails, the next write says what is wrong with the disk.
    */
   async #reclaim(): Promise<void> {
     if (this.#isReclaiming || this.#unreclaimedBytes < RECLAIM_BYTES || !this.#opened || this.#failure !== null) return

@@ -1,4 +1,4 @@
-// Everything that a node keeps, in one directory: the log in LevelDB, snapshots as files beside it. The log's lock
+// Everything that a node keeps, in one directory: the log in LevelDB, snapshots as files next to it. The log's lock
 // guards both. Owns the names in the directory, not their content.
 import { join } from 'node:path'
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
@@ -10,7 +10,7 @@ import { LevelLogStore } from './level-log-store.js'
 
 /** Options of `levelStorage`. */
 export interface LevelStorageOptions {
-  /** Made with mode 0700 when the node starts, if it isn't there. One node, one directory. */
+  /** Created with mode 0700 when the node starts if it doesn't exist. Each node needs its own directory. */
   readonly directory: string
 }
 

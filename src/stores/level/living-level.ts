@@ -1,6 +1,6 @@
-// An open LevelDB that survives a shortage of descriptors. LevelDB begins files while it writes and in the background.
-// Once it got no descriptor for one, it refuses every write until it is opened anew. Nothing of a write that it refuses
-// for that reason has reached the disk, so the write is repeated then (H78). Reads wait meanwhile.
+// An open LevelDB that survives a shortage of descriptors. LevelDB creates files while it writes and in the background.
+// Once it fails to get a descriptor for one, it refuses every write until it is reopened. Nothing of a write that it
+// refuses for that reason has reached the disk, so the write is repeated then (H78). Reads wait meanwhile.
 import type { Level } from 'level'
 import { needDescriptors, whenFree } from '../files/shortage.js'
 import type { BytesOptions, LevelDatabase, LevelIterator, LevelRange } from './database.js'
@@ -13,7 +13,7 @@ export interface OpenedLevel {
   readonly journal: JournalWriter
 }
 
-/** Most files that LevelDB and the store have open at once while they open a log. */
+/** Maximum number of files that LevelDB and the store have open at once while they open a log. */
 const OPENING_FILES = 12
 
 interface Gate {
@@ -25,9 +25,9 @@ export class LivingLevel {
   readonly #folder: string
   readonly #open: () => Promise<OpenedLevel>
   #opened: OpenedLevel
-  /** Whether LevelDB must be opened anew before it writes again. */
+  /** Whether LevelDB must be reopened before it writes again. */
   #isRefusing = false
-  /** There from the first attempt to open it anew until that ends. */
+  /** Present from the first attempt to reopen it until that ends. */
   #gate: Gate | null = null
   #iterators = 0
   #onceUnread: (() => void) | null = null
@@ -38,7 +38,7 @@ export class LivingLevel {
     this.#opened = opened
   }
 
-  /** `open` is called again where LevelDB must be opened anew. */
+  /** `open` is called again where LevelDB must be reopened. */
   static async open(folder: string, open: () => Promise<OpenedLevel>): Promise<LivingLevel> {
     return new LivingLevel(folder, open, await open())
   }

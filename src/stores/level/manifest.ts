@@ -1,5 +1,5 @@
-// LevelDB's manifest: which tables and journals make up the database now. LevelDB takes an unreadable last edit for one
-// that a crash cut off. It then doesn't notice if the files that the edit named are gone.
+// LevelDB's manifest: which tables and journals make up the database now. LevelDB mistakes an unreadable last edit for
+// one that a crash cut off. It then doesn't notice if the files that the edit named are gone.
 import { LevelReader } from './binary-reader.js'
 
 /** The database as the manifest describes it. */

@@ -1,6 +1,6 @@
-// How far a log has come, in a small file of its own beside LevelDB's. A log that has lost its end looks like one whose
-// last write a crash cut off; this file tells them apart (H81). The numbers of journals and writes only rise. So what it
-// says stays true while the log goes on, also under an older release that doesn't know it, and it is never withdrawn.
+// How far a log has got, in a small file of its own next to LevelDB's. A log that has lost its end looks like one whose
+// last write a crash cut off; this file tells them apart (H81). The numbers of journals and writes only rise. So what
+// it says stays true as the log grows, even under an older release that doesn't know it, and it is never withdrawn.
 import { constants } from 'node:fs'
 import { type FileHandle, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -33,7 +33,7 @@ export async function readReached(folder: string): Promise<Reached | null> {
   }
 }
 
-/** The file of a log that is open. Rejects as the system does. */
+/** The file of a log that is open. Rejects with the system's error. */
 export class ReachedFile {
   readonly #folder: string
   #file: FileHandle | null = null

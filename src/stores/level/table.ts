@@ -14,10 +14,10 @@ const FOOTER_BYTES = 48
 const MAGIC = [0x57, 0xfb, 0x80, 0x8b, 0x24, 0x75, 0x47, 0xdb]
 /** After each block: how it is packed (1), CRC-32C (4). */
 const TRAILER_BYTES = 5
-/** Read at once from the end, where the index and the filter lie. */
+/** Read at once from the end, where the index and the filter are. */
 const TAIL_BYTES = 48 * 1024
 
-/** Where a block lies. */
+/** The location of a block. */
 interface BlockHandle {
   readonly offset: number
   readonly bytes: number
@@ -43,7 +43,7 @@ export class Scratch {
   }
 }
 
-/** What is wrong with the table, in words; null when nothing is. Rejects as the file system does. */
+/** What is wrong with the table, as a message; null if it is intact. Rejects with the file system's error. */
 export async function tableProblem(path: string, check: TableCheck): Promise<string | null> {
   const file = await open(path, 'r')
   try {

@@ -31,7 +31,10 @@ export class MemoryLogStore implements LogStore {
     }
   }
 
-  /** In effect when it returns. Rejects with RAFT_INVARIANT, and changes nothing, when the batch doesn't fit the log. */
+  /**
+   * Takes effect before it returns. Rejects with RAFT_INVARIANT, and changes nothing, when the batch doesn't fit the
+   * log.
+   */
   async write(batch: LogWrite): Promise<void> {
     this.#requireOpen('write')
     const shape = shapeAfter(this.#shape, batch)

@@ -8,7 +8,7 @@ import { MemorySnapshotStore } from './memory-snapshot-store.js'
  * Storage that lasts as long as the process: `new RaftNode({ ...memoryStorage(), ... })`. For tests, examples and
  * browsers.
  * @throws RaftError RAFT_INVALID_OPTION when it is given options: a caller that names a directory expects its data to
- * stay
+ * persist
  */
 export function memoryStorage(): RaftStorage
 export function memoryStorage(options?: unknown): RaftStorage {

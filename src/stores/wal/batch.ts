@@ -12,7 +12,7 @@ export const BATCH_HEADER_BYTES = 24
 const NOTE_SIZE_OFFSET = 16
 const CRC_OFFSET = 20
 const HALF = 0x1_0000_0000
-/** Most bytes of note and entries in one batch. Node reads and writes less than 2 GiB at once. */
+/** Maximum bytes of note and entries in one batch. Node reads and writes less than 2 GiB at once. */
 const MAX_CONTENT_BYTES = 1024 * 1024 * 1024
 /** A buffer that one large batch needed isn't kept for the small ones that follow. */
 const KEPT_BUFFER_BYTES = 4 * 1024 * 1024
@@ -122,7 +122,7 @@ interface Wanted {
   readonly maxBytes: number
 }
 
-/** The entries of a batch, all or those that are asked for, in memory of their own. Throws RAFT_CORRUPTION. */
+/** The entries of a batch, all or those that are asked for, in their own memory. Throws RAFT_CORRUPTION. */
 export function entriesOf({ entries }: Batch, wanted?: Wanted): LogEntry[] {
   const reader = new ByteReader(wanted === undefined ? entries : partOf(entries, wanted), 'A batch of entries')
   const found: LogEntry[] = []
@@ -131,8 +131,8 @@ export function entriesOf({ entries }: Batch, wanted?: Wanted): LogEntry[] {
 }
 
 /**
- * Where those entries lie. Passes over the others, so that a reader that takes a large batch piece by piece doesn't
- * decode all of it for each.
+ * Where those entries are. Skips the others, so that a reader that takes a large batch piece by piece doesn't decode
+ * all of it for each.
  */
 function partOf(entries: Uint8Array, { first, last, maxBytes }: Wanted): Uint8Array {
   if (entries.byteLength < entryOverheadBytes) return entries

@@ -18,7 +18,7 @@ const SEAL_NOTE = encodeNote({ isSealed: true })
 /** Free files that are kept for reuse, since a compaction frees several at once. Any more are removed. */
 const MAX_SPARES = 8
 
-/** Whether all that a batch says is that the log goes on in the next segment. */
+/** Whether a batch says only that the log continues in the next segment. */
 export function isSeal(batch: Uint8Array): boolean {
   const note = batch.subarray(BATCH_HEADER_BYTES)
   return note.byteLength === SEAL_NOTE.byteLength && note.every((byte, at) => byte === SEAL_NOTE[at])
@@ -78,7 +78,7 @@ export class Journal {
   readonly #encoder = new BatchEncoder()
   readonly #reached: ReachedFile
   /**
-   * The last batch of each segment but the newest: it says that the log goes on in the next one. Every segment keeps
+   * The last batch of each segment but the newest: it says that the log continues in the next one. Every segment keeps
    * room for it.
    */
   readonly #seal = new BatchEncoder().encode(draftOf(SEAL_NOTE, []))
@@ -121,11 +121,11 @@ export class Journal {
     return this.#end.offset + sizeBytes + this.#seal.byteLength <= this.#end.segment.sizeBytes
   }
 
-  /** Goes on in `segment + 1`, with room for a batch of that size. Its first batch must say what came before. */
+  /** Continues in `segment + 1`, with room for a batch of that size. Its first batch must say what came before. */
   async advance(sizeBytes: number): Promise<void> {
     const next = await this.#takeNext(SEGMENT_HEADER_BYTES + sizeBytes + this.#seal.byteLength)
-    // Only now that the next segment's name is durable: if the log is said to go on there and the segment is missing,
-    // something was lost.
+    // Only now that the next segment's name is durable: if the log is said to continue there and the segment is
+    // missing, something was lost.
     if (this.#end !== null && !this.#end.isSealed) await this.append(this.#seal)
     await this.#file?.close()
     this.#file = next.file
@@ -150,7 +150,7 @@ export class Journal {
     return { segment, offset }
   }
 
-  /** Notes outside of the segments how far the log has come, so that a start notices when its end is missing. */
+  /** Notes outside the segments how far the log has got, so that a start notices when its end is missing. */
   async noteEnd(committed?: LogPosition): Promise<void> {
     if (this.#end === null) return
     const { segment, batchNumber } = this.#end
@@ -221,7 +221,7 @@ export class Journal {
     await this.#reached.close()
   }
 
-  /** The result stays in `#next`, where `close` finds it, until the log goes on there. */
+  /** The result stays in `#next`, where `close` finds it, until the log continues there. */
   async #takeNext(sizeBytes: number): Promise<Ready> {
     const next = await this.#next?.catch(unlessShort)
     if (next !== null && next !== undefined) {
@@ -258,8 +258,8 @@ export class Journal {
 }
 
 /**
- * If there were no descriptors, memory or space to make a segment in advance, it is made from the beginning when it is needed. No
- * other failure is repeated (H78, H86).
+ * If there were no descriptors, memory or space to make a segment in advance, it is made from scratch when it is
+ * needed. No other failure is retried (H78, H86).
  */
 function unlessShort(error: unknown): null {
   if (isShortage(error)) return null

@@ -25,7 +25,7 @@ export interface LogFiles {
   rename(from: string, to: string): Promise<void>
   /** The name may come back after a power cut. */
   remove(name: string): Promise<void>
-  /** 32 bits that tell a new log from all others. */
+  /** 32 bits that distinguish a new log from all others. */
   newSeed(): number
   /**
    * Calls back once, in about a second, and doesn't keep the process alive for it. The log then notes how far it has
@@ -38,7 +38,7 @@ export interface LogFiles {
 /** A file whose size never changes. */
 export interface LogFile {
   readonly sizeBytes: number
-  /** Up to `sizeBytes` bytes from `position` on, fewer only at the end of the file, in memory of their own. */
+  /** Up to `sizeBytes` bytes from `position` on, fewer only at the end of the file, in their own memory. */
   read(position: number, sizeBytes: number): Promise<Uint8Array<ArrayBuffer>>
   /** Durable when it resolves. The caller doesn't change `bytes` before that. */
   write(position: number, bytes: Uint8Array): Promise<void>

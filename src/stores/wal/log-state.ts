@@ -4,7 +4,7 @@ import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import type { LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import { EMPTY_SHAPE, isConfiguration, type LogShape, restoredShape, shapeAfter, shapeCompacted } from '../log-shape.js'
 
-/** The entries from `first` to the next piece, or the end of the log, lie in the segment of that number. */
+/** The entries from `first` to the next piece, or the end of the log, are in the segment with that number. */
 export interface Piece {
   readonly first: LogIndex
   readonly segment: number

@@ -1,4 +1,4 @@
-// What a batch says beside its entries: hard state, identity, and a new beginning of the log. The first batch of a
+// What a batch says besides its entries: hard state, identity, and a new beginning of the log. The first batch of a
 // segment also says everything that the segments before it say, so that a start reads only one segment. Owns the order
 // of the fields.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
@@ -20,7 +20,7 @@ import type { Change, LogState } from './log-state.js'
 export interface Note extends Omit<Change, 'entries'> {
   /** The state before this batch. Only in the first batch of each segment. */
   readonly checkpoint?: LogState
-  /** The log goes on in the next segment. If that is missing, it was lost. */
+  /** The log continues in the next segment. If that is missing, it was lost. */
   readonly isSealed?: boolean
 }
 

@@ -1,7 +1,8 @@
-// How far the log has come, in a small file of its own. Segments can't tell a log that lost its end from a shorter one;
-// this file can. It names a batch that was durable before, so it never has to be withdrawn: whatever is written later, by
-// this release or by an older one that knows nothing of the file, has a higher number (H81, H88). A second record in
-// the same write says how far the log is committed. An older release leaves that one as it is, and it stays true as well.
+// How far the log has got, in a small file of its own. Segments can't tell a log that lost its end from a shorter one;
+// this file can. It names a batch that was durable before, so it never has to be withdrawn: whatever is written later,
+// by this release or by an older one that knows nothing of the file, has a higher number (H81, H88). A second record in
+// the same write says how far the log is committed. An older release leaves that one as it is, and it stays true as
+// well.
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { RecordReader, RecordWriter } from '../files/record.js'
 import { isShortage } from '../files/shortage.js'
@@ -23,7 +24,7 @@ const UNFINISHED_NAME = 'reached.new'
 const KEY: Uint8Array = new TextEncoder().encode(NAME)
 const COMMITTED_KEY: Uint8Array = new TextEncoder().encode('committed')
 const FILE_BYTES = 512
-/** A record of three numbers. Both lie in one sector, which is written whole. */
+/** A record of three numbers. Both are in one sector, which is written whole. */
 const RECORD_BYTES = 29
 
 /**

@@ -1,6 +1,6 @@
 // Finds the log at a start. The newest segment that holds anything describes the whole log, so that no start reads more
-// than that segment. A torn write at its end is cut. Damage before something valid, a missing segment, or an end that is
-// known to have been further, is RAFT_CORRUPTION with file and offset, and nothing is changed (H81, H88).
+// than that segment. A torn write at its end is cut. Damage before something valid, a missing segment, or a log that is
+// known to have been longer, is RAFT_CORRUPTION with file and offset, and nothing is changed (H81, H88).
 import { RaftError, textOf } from '../../errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { damaged } from '../files/failures.js'
@@ -151,7 +151,7 @@ function checkHeader(
   throw new RaftError('RAFT_VERSION', `${text}. Start a release at least as new as the one that wrote it.`)
 }
 
-/** The end of the log, when it lies in this segment; null when nothing was ever written there. */
+/** The end of the log, when it is in this segment; null when nothing was ever written there. */
 async function readEnd(files: LogFiles, segment: Segment): Promise<End | null> {
   const file = await files.open(segment.name)
   try {
@@ -169,7 +169,7 @@ async function findEnd(file: LogFile, segment: Segment, place: string): Promise<
     const { offset, endOffset, number: batchNumber } = batch
     end = { end: { segment, offset: endOffset, batchNumber, isSealed }, state, lastBatch: { offset, endOffset } }
   })
-  // Else it would be thought to be null still.
+  // Otherwise the compiler would assume that it is still null.
   const found = end as End | null
   const offset = found?.end.offset ?? SEGMENT_HEADER_BYTES
   const later = await laterBatch(file, { offset, mark, number: found === null ? -1 : found.end.batchNumber + 1 })

@@ -1,6 +1,7 @@
-// Reads the batches of a segment in order, a piece of the file at a time, so that neither a start nor a first read keeps
-// the event loop for longer than a piece takes. Also tells whether anything valid follows the first damage: a torn
-// write, which was never acknowledged and is cut, has nothing behind it; damage to acknowledged writes has (H81, H123).
+// Reads the batches of a segment in order, a piece of the file at a time, so that neither a start nor a first read
+// blocks the event loop for longer than a piece takes. Also tells whether anything valid follows the first damage: a
+// torn write, which was never acknowledged and is cut, has nothing after it; damage to acknowledged writes does (H81,
+// H123).
 import { type Batch, BATCH_HEADER_BYTES, readBatch, sizeOfBatch } from './batch.js'
 import type { LogFile } from './log-files.js'
 import { SEGMENT_HEADER_BYTES } from './segment-header.js'
@@ -50,7 +51,7 @@ export async function eachBatch(file: LogFile, mark: number, take: (batch: Batch
   const window = new BatchWindow(file, mark, SCAN_BYTES)
   let number: number | null = null
   for (let offset = SEGMENT_HEADER_BYTES; ; ) {
-    // To wait for each of a hundred thousand small batches would cost more than to read them.
+    // Awaiting each of a hundred thousand small batches would cost more than reading them.
     const batch: Batch | null = window.find(offset) ?? (await window.batchAt(offset))
     if (batch === null || (number !== null && batch.number !== number + 1)) return
     take(batch)
@@ -76,7 +77,7 @@ export async function laterBatch(
     const bytes = Buffer.from(read.buffer, read.byteOffset, read.byteLength)
     for (let at = bytes.indexOf(beginning); at !== -1; at = bytes.indexOf(beginning, at + 1)) {
       const sizeBytes = Math.max(BATCH_HEADER_BYTES, sizeOfBatch(bytes.subarray(at), mark))
-      // What doesn't fit into the file is no batch, and isn't read for that.
+      // What doesn't fit into the file can't be a batch, so it isn't read.
       if (from + at + sizeBytes > file.sizeBytes) continue
       const isHere = at + sizeBytes <= bytes.byteLength
       const batch = isHere ? readBatch(bytes, at, { mark, offset: from }) : await window.batchAt(from + at)

@@ -15,7 +15,7 @@ interface Point {
   readonly offset: number
 }
 
-/** Least bytes between two points: a read may pass over so many in vain. */
+/** Minimum bytes between two points: a read may have to skip this many. */
 const POINT_BYTES = 64 * 1024
 
 /** Entries that a read has found, up to its limit. */
@@ -112,7 +112,7 @@ export class Segment {
     return this.#points ?? []
   }
 
-  /** What the batch says beside its entries. */
+  /** What the batch says besides its entries. */
   noteOf(batch: Batch, place: string): Note {
     return decodeNote(batch.note, (reason) => this.damage(place, `the batch at byte ${batch.offset}: ${reason}`))
   }

@@ -17,8 +17,7 @@ import { encodeNote } from './note.js'
 import { recover } from './recovery.js'
 
 /**
- * Size of a segment file unless `segmentBytes` says otherwise. The file is filled once in advance, then used again and
- * again.
+ * Size of a segment file unless `segmentBytes` says otherwise. The file is filled once in advance, then reused.
  */
 const SEGMENT_BYTES: number = 16 * 1024 * 1024
 const LEAST_SEGMENT_BYTES = 4096
@@ -26,7 +25,7 @@ const MOST_SEGMENT_BYTES = 1024 * 1024 * 1024
 
 /** Options of `WalLogStore`. */
 export interface WalLogStoreOptions {
-  /** Made with mode 0700 when the store is opened, if it isn't there. It belongs to this log alone. */
+  /** Created with mode 0700 when the store is opened if it doesn't exist. It belongs to this log alone. */
   readonly directory: string
   /** Size of one file of the log, 4 KiB to 1 GiB. There are usually two or more. @defaultValue 16 MiB */
   readonly segmentBytes?: number | undefined
@@ -126,7 +125,7 @@ export class WalLogStore implements LogStore {
     })
   }
 
-  /** Goes to the disk with the next note of how far the log came: within a second, or at `close`. */
+  /** Goes to the disk with the next note of how far the log got: within a second, or at `close`. */
   async noteCommitted({ index, term }: LogPosition): Promise<void> {
     this.#usable('noteCommitted')
     this.#committed = { index, term }
@@ -140,8 +139,8 @@ export class WalLogStore implements LogStore {
       if (journal === null) return
       try {
         if (this.#failure === null) await this.#noteEnd()
-        // Adds a valid batch after the last entry, so that damage to that entry can't be taken for a torn write, also by
-        // an older release.
+        // Adds a valid batch after the last entry, so that damage to that entry can't be mistaken for a torn write,
+        // even by an older release.
         if (this.#failure === null) await this.#commit({})
       } finally {
         this.#journal = null
@@ -154,7 +153,8 @@ export class WalLogStore implements LogStore {
    * Stores a change as one batch. Nearly always that is one durable write where the last one ended. A batch that doesn't
    * fit there begins the next segment, and then also carries the state before it, so that a start reads only that segment.
    *
-   * - The change doesn't fit the log or can't be encoded: it is refused before anything is touched, and the store goes on.
+   * - The change doesn't fit the log or can't be encoded: it is refused before anything is touched, and the store
+   *   remains usable.
    * - The disk fails, or another process has the directory: the store refuses every call from then on (H78).
    * - The machine crashes: the next start finds the whole batch, or cuts off what there is of it (H81).
    */
@@ -186,7 +186,7 @@ export class WalLogStore implements LogStore {
     this.#noteEndSoon()
   }
 
-  /** So that after a crash, too, a start knows how far the log came, but for the last moment. */
+  /** So that even after a crash, a start knows how far the log got, except for the last moment. */
   #noteEndSoon(): void {
     if (this.#willNoteEnd || this.#files.inAWhile === undefined) return
     this.#willNoteEnd = true

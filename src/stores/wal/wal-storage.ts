@@ -1,4 +1,4 @@
-// Everything that a node keeps, in one directory: the log in append-only files, snapshots beside it. Owns the names in
+// Everything that a node keeps, in one directory: the log in append-only files, snapshots next to it. Owns the names in
 // the directory, not their content.
 import { join } from 'node:path'
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
