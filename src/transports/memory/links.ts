@@ -6,11 +6,11 @@ import { checkKeys } from '../../option-checks.js'
 
 /** Options of `MemoryNetwork`. */
 export interface MemoryNetworkOptions {
-  /** Decides latencies and losses. @defaultValue 1 */
+  /** Seeds the random latencies and losses. @defaultValue 1 */
   seed?: number | undefined
   /** How long a message takes, ms, or a range for it. Within a lane no message overtakes another. @defaultValue 0 */
   latencyMs?: number | readonly [min: number, max: number] | undefined
-  /** Share of messages that are lost, 0 to 1. @defaultValue 0 */
+  /** Fraction of messages that are lost, 0 to 1. @defaultValue 0 */
   lossRatio?: number | undefined
 }
 

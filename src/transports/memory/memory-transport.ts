@@ -24,7 +24,7 @@ const MAX_QUEUED_BYTES = 16 * 1024 * 1024
 /** Time after a refused hello before the next attempt, ms. */
 const REFUSED_RETRY_MS = 100
 
-/** What one run knows of the run of another node. */
+/** What one run knows about the run of another node. */
 interface Link {
   readonly peer: MemoryTransport
   queuedBytes: number

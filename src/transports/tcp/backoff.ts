@@ -1,6 +1,6 @@
-// When a peer may be dialled again: exponential, capped and jittered, so that a restarted node isn't met by all at
-// once. A connection counts as a success only if it lived for a while. So a node that is refused right after the hello
-// also waits longer and longer.
+// When a peer may be dialled again: exponential, capped and jittered, so that a restarted node isn't hit by all its
+// peers at once. A connection counts as a success only if it lived for a while. So a node that is refused right after
+// the hello also waits longer and longer.
 
 const FIRST_MS = 50
 const MAX_MS = 1000
@@ -15,7 +15,7 @@ export class Backoff {
     this.#random = random
   }
 
-  /** Earliest time to dial again, on the clock of `failed`; 0 when nothing speaks against dialling. */
+  /** Earliest time to dial again, on the clock of `failed`; 0 if it may be dialled now. */
   get retryAtMs(): number {
     return this.#retryAtMs
   }

@@ -1,6 +1,6 @@
 // One socket: first a hello both ways, then frames of messages, and pings when either end is silent (H95). Tells its
 // owner who the peer is, what came, and how the connection ended. The owner decides which connection is used for what.
-// Everything sent within one turn leaves in one system call.
+// Everything sent within one turn goes out in one system call.
 import { decodeMessage } from '../../codec/message-codec.js'
 import { MAX_HELLO_BYTES } from '../../codec/hello.js'
 import type { Message } from '../../core/messages.js'
@@ -37,20 +37,20 @@ export interface Ending {
 export interface ConnectionOwner {
   readonly platform: Pick<TcpPlatform, 'now' | 'after' | 'rules'>
   readonly maxPayloadBytes: number
-  /** Read anew for each connection. */
+  /** Read again for each connection. */
   ownHello(): Uint8Array
   /** Returns the id of the peer. Throws to refuse it. */
   accept(connection: Connection, hello: Uint8Array): NodeId
   onEstablished(connection: Connection): void
   onMessage(connection: Connection, message: Message): void
-  /** Called once, whoever ended the connection, but not after `shutdown` or `abandon`. */
+  /** Called once, whichever side ended the connection, but not after `shutdown` or `abandon`. */
   onEnded(connection: Connection, ending: Ending): void
 }
 
-/** Errors of the network between us, not the peer's will. */
+/** Errors of the network between us, as opposed to a deliberate close by the peer. */
 const NETWORK_ERRORS: ReadonlySet<string> = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'ENETDOWN'])
 
-/** In place of the code of an error: an earlier release shows it as one. */
+/** Sent instead of an error code: an earlier release shows it as one. */
 const CREDENTIALS_CHANGED = 'CREDENTIALS_CHANGED'
 
 /** The same for a node that asks who is at an address, and reaches itself. The question ends with it as its reason. */
@@ -123,7 +123,7 @@ export class Connection {
     return this.#socket.proof ?? { way: 'plain' }
   }
 
-  /** The way that is tried or was taken; null while nothing is known of the other end. */
+  /** The security mode being tried or in use; null while nothing is known of the other end. */
   get way(): Way | null {
     return this.#socket.way ?? null
   }
@@ -172,7 +172,8 @@ export class Connection {
     this.#wasHeard = false
     this.#muteSweeps += 1
     this.#answerPings()
-    // On a slow line the sender's own pings wait behind what it sends, so it has to be told that its bytes arrive.
+    // On a slow line the sender's own pings wait behind what it sends, so it needs confirmation that its bytes are
+    // arriving.
     const owesSign = this.#silentSweeps === 0 && this.#owner.platform.rules.tellsOfArrival(this.#muteSweeps)
     if (!this.isEstablished) {
       if (this.#silentSweeps < HELLO_SWEEPS) return
@@ -194,9 +195,9 @@ export class Connection {
   }
 
   /**
-   * Ends it because its credentials are not accepted any more, and says so: a peer that only saw the connection end would take this node
-   * for dead, and elect another leader. What the peer sends until it has read that is still heard, so nothing is lost on the way.
-   * Resolves when the socket is closed: by the peer, or after STOP_GRACE_MS.
+   * Ends it because its credentials are not accepted any more, and says so: a peer that only saw the connection end
+   * would presume this node dead, and elect another leader. What the peer sends until it has read that is still heard,
+   * so nothing is lost on the way. Resolves when the socket is closed: by the peer, or after STOP_GRACE_MS.
    */
   dismiss(reason: string): Promise<void> {
     if (this.#state === 'ended') return Promise.resolve()
@@ -208,13 +209,13 @@ export class Connection {
     return closed
   }
 
-  /** Ends it at once, without a word to the owner: a newer connection has taken its place. */
+  /** Ends it at once, without notifying the owner: a newer connection has taken its place. */
   abandon(): void {
     this.#state = 'ended'
     this.#socket.destroy()
   }
 
-  /** Ends it without a word to the owner. What was sent has STOP_GRACE_MS to leave. */
+  /** Ends it without notifying the owner. What was sent has STOP_GRACE_MS to leave. */
   shutdown(): Promise<void> {
     const wasEstablished = this.isEstablished
     if (wasEstablished) this.#flush()

@@ -1,20 +1,22 @@
 // Counts what a transport refused or dropped, and warns of it. A warning of one kind comes at most every ten seconds,
-// because strangers decide how often there is a reason for it.
+// because outsiders control how often it is triggered.
 import { oneLine } from '../../values.js'
 
-/** Counted since the transport was made. */
+/** Counted since the transport was created. */
 export interface TcpCounters {
   /** Connections closed for a frame that was damaged, too long or not a message. */
   readonly rejectedFrames: number
   /** Connections closed because the hello was wrong, or came from another node than the one dialled. */
   readonly rejectedHellos: number
-  /** Certificates that were refused: unknown authority, expired, withdrawn, of another node or cluster, or none at all. */
+  /**
+   * Certificates that were refused: unknown authority, expired, revoked, for another node or cluster, or none at all.
+   */
   readonly rejectedCertificates: number
   /** Connections closed because the other end didn't know the secret. */
   readonly rejectedSecrets: number
   /** Connections closed because the other end spoke without TLS. */
   readonly rejectedPlain: number
-  /** Times that changed files held no credentials that fit together, so that the old ones went on. */
+  /** Times that changed files held no consistent credentials, so the old ones stayed in use. */
   readonly failedReloads: number
   /** Connections closed because no hello came within 5 s. */
   readonly lateHellos: number
@@ -56,7 +58,7 @@ export class Ledger {
     unsendableMessages: 0,
   }
   readonly #now: () => number
-  /** When there last was a warning of a kind, and how often it was kept since. */
+  /** When a warning of a kind was last given, and how often it has been suppressed since. */
   readonly #warned = new Map<string, { readonly atMs: number; unsaid: number }>()
 
   /** `now` is monotonic, ms. */
@@ -84,7 +86,7 @@ export class Ledger {
     }
     this.#warned.set(kind, { atMs: now, unsaid: 0 })
     const unsaid = last?.unsaid ?? 0
-    // Names from hellos and certificates are in it.
+    // It contains names from hellos and certificates.
     this.#onWarning(oneLine(unsaid > 0 ? `${warning} (and ${unsaid} more like it)` : warning))
   }
 }

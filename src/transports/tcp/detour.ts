@@ -1,6 +1,6 @@
 // Bulk on a connection that control uses too. Little of it is on its way at a time, so that control never waits long
 // behind it (H94). And what goes elsewhere later waits until this has arrived, because a leader refuses a forwarded
-// proposal that an earlier one comes after (H115).
+// proposal that has overtaken an earlier one (H115).
 import type { Connection } from './connection.js'
 import { MAX_SHARED_BULK_BYTES, MOVE_PATIENCE_MS } from './limits.js'
 

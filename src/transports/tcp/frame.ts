@@ -17,7 +17,7 @@ const VERSION = 1
 /** Magic and version. */
 const FIRST_BYTES = (MAGIC << 8) | VERSION
 const CRC_OFFSET = 8
-/** A number on the wire never gets another meaning. */
+/** A number on the wire never changes its meaning. */
 const KINDS: readonly FrameKind[] = ['controlHello', 'bulkHello', 'message', 'ping', 'pong', 'refused']
 /** First memory for a frame that did not come in one piece. */
 const FIRST_BODY_BYTES = 128 * 1024
@@ -52,7 +52,7 @@ export function makeFrame(kind: FrameKind, payload: Uint8Array = new Uint8Array(
 }
 
 interface FrameHandler {
-  /** Largest payload that may come now, bytes; asked anew for each frame. */
+  /** Largest payload that may come now, bytes; asked again for each frame. */
   maxPayloadBytes(): number
   /** `payload` is valid within the call only. Returns false when nothing more is wanted. */
   onFrame(kind: FrameKind, payload: Uint8Array): boolean
@@ -102,8 +102,8 @@ export class FrameParser {
   }
 
   /**
-   * Nearly all frames arrive whole: they are read where they lie, up to the first one that is cut or has anything wrong with it. Returns
-   * where that one begins.
+   * Nearly all frames arrive whole: they are read in place, up to the first one that is incomplete or has anything
+   * wrong with it. Returns where that one begins.
    */
   #pushWhole(chunk: Uint8Array): number {
     const size = chunk.length

@@ -1,6 +1,6 @@
-// All connections of a started transport: who may open one, which peer and lane it belongs to, and what the node is
-// told of it. Knows peers only by the id of their hello, in a Map, so that one peer's faults and names never touch
-// another's (H103). The node is told of peers in a microtask, never within its own call of `send` (H99).
+// All connections of a started transport: who may open one, which peer and lane it belongs to, and what is reported to
+// the node. Knows peers only by the id of their hello, in a Map, so that one peer's faults and names never touch
+// another's (H103). The node is notified about peers in a microtask, never within its own call of `send` (H99).
 import { decodeHello } from '../../codec/hello.js'
 import { encodeMessageAfter, messageLane } from '../../codec/message-codec.js'
 import type { AppendEntries, Message } from '../../core/messages.js'
@@ -43,7 +43,7 @@ export class Hub implements ConnectionOwner {
   readonly #leaving = new Set<Connection>()
   readonly #halfOpen = new HalfOpen()
   readonly #nextWays = new NextWays()
-  /** Connections that hold a place in `#halfOpen`, each with the address that it counts for. */
+  /** Connections that hold a slot in `#halfOpen`, each with the address that it counts for. */
   readonly #places = new Map<Connection, string>()
   readonly #timer: Timer
   /** The last message with entries and its frame: a leader mostly says the same to all followers. */
@@ -140,7 +140,7 @@ export class Hub implements ConnectionOwner {
       this.#connections.add(asked.connection)
       answer = await asked.answer
       this.#connections.delete(asked.connection)
-      // Where nobody is, no other way leads to somebody.
+      // If nobody is there, another security mode won't help.
       if (answer.id !== null || asked.connection.way === null || answer.reason === ITSELF) break
     }
     return answer
@@ -154,7 +154,8 @@ export class Hub implements ConnectionOwner {
     const { local, gate } = this.#context
     // Before the node hears of it: it acts on what a hello says.
     gate.check(connection.proof, hello, local.clusterId)
-    // A name may stand for this node too, also by an address that it can't know as its own, such as a forwarded port.
+    // A name may resolve to this node too, even through an address that it can't know as its own, such as a forwarded
+    // port.
     if (this.#questionCount > 0 && Buffer.compare(hello, local.hello) === 0)
       throw new OwnHello('it is this node itself')
     const said = local.accept(new Uint8Array(hello))
@@ -166,14 +167,14 @@ export class Hub implements ConnectionOwner {
       this.#endOthers(connection, { id, run: runIn(hello) })
       return id
     }
-    // Who is there has proven it, and is reached there as long as nobody knows better.
+    // The node that answered has proven its identity, and is reached there until a better address is known.
     this.#peer(id).foundAt(connection.remote)
     throw identityError(`the node at ${connection.remote} is '${id}', not '${expected}': check the addresses of both`)
   }
 
   /**
-   * Ends the connections of any other store with this id, so that nothing it says is taken for the new store's word
-   * (H19), and those that an earlier start of the peer has left, which may never tell that they are dead (H95).
+   * Ends the connections of any other store with this id, so that nothing it says is attributed to the new store (H19),
+   * and those that an earlier start of the peer has left, which may never show that they are dead (H95).
    */
   #endOthers(connection: Connection, { id, run }: { readonly id: NodeId; readonly run: string | null }): void {
     if (run === null) return

@@ -13,7 +13,7 @@ export interface LaneContext {
   readonly name: LaneName
   readonly platform: Pick<TcpPlatform, 'now' | 'after' | 'rules'>
   readonly places: Places
-  /** Most bytes of frames that wait. */
+  /** Maximum bytes of waiting frames. */
   readonly maxQueuedBytes: number
   readonly other: () => Lane
   /** Begins to dial; null when `address` can't be dialled. */

@@ -1,9 +1,12 @@
-// Every limit of the TCP transport that isn't an option.
+// Every limit of the TCP transport that isn't configurable.
 
-/** Connections that haven't sent a hello yet, in all and by remote address; more are refused. */
+/** Connections that haven't sent a hello yet, in total and per remote address; more are refused. */
 export const MAX_HALF_OPEN: number = 64
 export const MAX_HALF_OPEN_PER_ADDRESS: number = 8
-/** The place of a connection on which TLS led to nothing is free again after this time, ms, or a little later: some 100 attempts a second in all. */
+/**
+ * The slot of a connection whose TLS handshake failed is free again after this time, ms, or a little later: about 100
+ * attempts a second in total.
+ */
 export const REFUSED_REST_MS: number = 100
 /** Accepted connections in all: 64 members with two lanes each, and as many again that are being replaced. */
 export const MAX_ACCEPTED: number = 256
@@ -12,7 +15,7 @@ export const MAX_CONTROL_QUEUED_BYTES: number = 1024 * 1024
 /** No pong is sent while this much waits, so that answers don't pile up for a peer that doesn't read. */
 export const MAX_QUEUED_BEFORE_PONG_BYTES: number = 64 * 1024
 
-/** How often deadlines and silence are looked at, ms. */
+/** How often deadlines and silence are checked, ms. */
 export const SWEEP_MS: number = 500
 // Silence is counted in sweeps, not in time: after a stall of this process one sweep runs, not ten, and what came in
 // meanwhile is read before the next (H105).
@@ -22,7 +25,7 @@ export const HELLO_SWEEPS: number = 10
 export const PING_SWEEPS: number = 4
 /** An end that only receives gives a sign of life this often: 1.5 s. */
 export const MUTE_SWEEPS: number = 3
-/** Silence after which the other end is taken for dead: 6 s. */
+/** Silence after which the other end is presumed dead: 6 s. */
 export const SILENT_SWEEPS: number = 12
 /** Idle time before the kernel asks, ms. The pings above are quicker; this finds what they can't. */
 export const KEEP_ALIVE_MS: number = 15_000
@@ -31,18 +34,21 @@ export const STOP_GRACE_MS: number = 500
 /** A peer without connections is forgotten after this time, ms. */
 export const FORGET_AFTER_MS: number = 60_000
 
-/** How often the files of credentials are looked at, ms. */
+/** How often credential files are checked, ms. */
 export const LOOK_AT_FILES_MS: number = 1000
 
-/** A name is taken to mean what it meant before when there is no answer after this time, ms. */
+/** A name keeps its previous addresses if a lookup gets no answer within this time, ms. */
 export const KNOWN_NAME_MS: number = 500
 /** The same for a name that was never known: then the dial fails. */
 export const UNKNOWN_NAME_MS: number = 5000
-/** A lookup without an answer is taken for lost after this time, ms, and the name is looked up anew. */
+/** A lookup without an answer is considered lost after this time, ms, and the name is looked up again. */
 export const LOST_LOOKUP_MS: number = 30_000
-/** Names whose meaning is remembered, those looked up last. */
+/** Number of names whose addresses are cached; the most recently looked up are kept. */
 export const MAX_KNOWN_NAMES: number = 256
-/** Addresses of one name at which a node asks in one attempt to join. Of more, others are drawn each time. */
+/**
+ * Addresses of one name at which a node asks in one attempt to join. If there are more, they are picked at random each
+ * time.
+ */
 export const MAX_ADDRESSES_OF_NAME: number = 32
 
 /**

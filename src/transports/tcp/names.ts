@@ -1,6 +1,6 @@
-// Looks names up, also on a day when that hangs or fails. A name is looked up once at a time, however often it is dialled, because each
-// lookup holds a thread that the whole process shares. And it is taken to mean what it meant before when no answer comes: whoever is
-// there proves by its hello whether it is the right one.
+// Looks up names, coping with lookups that hang or fail. A name has one lookup at a time, however often it is dialled,
+// because each lookup holds a thread that the whole process shares. If no answer comes, the previous result is used:
+// the hello proves whether the right node is there.
 import dns, { type LookupOptions } from 'node:dns'
 import { KNOWN_NAME_MS, LOST_LOOKUP_MS, MAX_KNOWN_NAMES, UNKNOWN_NAME_MS } from './limits.js'
 
@@ -23,7 +23,7 @@ export class Names {
   readonly #known = new Map<string, Answer>()
   readonly #lookups = new Map<string, Lookup>()
 
-  /** All that a name stands for; nothing if that isn't known. Waits only briefly: a late answer counts for the next call. */
+  /** All addresses of a name; none if they aren't known. Waits only briefly: a late answer counts for the next call. */
   all(host: string): Promise<readonly string[]> {
     return new Promise((resolve) => {
       const done: Done = (_, found) =>
@@ -58,7 +58,7 @@ export class Names {
   #begin(question: string, host: string, options: LookupOptions): Lookup {
     const lookup: Lookup = { begunAtMs: performance.now(), waiting: new Set() }
     this.#lookups.set(question, lookup)
-    // By way of the module, so that a program that replaced `dns.lookup` is heard.
+    // Through the module, so that a program's replacement of `dns.lookup` is used.
     dns.lookup(host, options, (error: NodeJS.ErrnoException | null, ...answer: Answer) => {
       if (this.#lookups.get(question) === lookup) this.#lookups.delete(question)
       if (error === null) this.#remember(question, answer)

@@ -18,7 +18,7 @@ export interface TcpTransportOptions extends TcpCredentials {
   maxQueuedBytes?: number | undefined
   /**
    * Called with one line about something that was refused, such as a wrong hello or a damaged frame. At most one line
-   * of a kind in ten seconds. Must not throw. @defaultValue none; `counters` has the numbers
+   * of each kind every ten seconds. Must not throw. @defaultValue none; `counters` has the numbers
    */
   onWarning?: ((warning: string) => void) | undefined
 }
@@ -76,7 +76,7 @@ export function resolveOptions(options: TcpTransportOptions): ResolvedTcpOptions
   })
 }
 
-/** Refuses none at all where other machines reach the port. @throws RaftError RAFT_INVALID_OPTION */
+/** Refuses to go without credentials if other machines can reach the port. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveCredentials(given: TcpCredentials, isLoopback: boolean, listenText: string): TcpCredentials {
   checkCredentials(given)
   const { tls, secret, insecure = false } = given
@@ -88,7 +88,7 @@ export function resolveCredentials(given: TcpCredentials, isLoopback: boolean, l
   return { tls, secret, insecure }
 }
 
-/** Whether it takes messages from whoever reaches the port. */
+/** Whether it accepts messages from anyone who can reach the port. */
 export function acceptsPlain({ tls, secret, insecure }: TcpCredentials): boolean {
   return insecure === true || (tls === undefined && secret === undefined)
 }

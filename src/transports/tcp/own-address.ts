@@ -7,7 +7,7 @@ import { refuse } from '../../option-checks.js'
 import { Names } from './names.js'
 import { formatHostPort, type HostPort, isLoopbackHost, parseHostPort } from './options.js'
 
-/** How long a name or a route may be missing, as while a machine starts, and the pause between two looks, ms. */
+/** How long a name or a route may be missing, as while a machine starts, and the pause between two checks, ms. */
 const PATIENCE_MS = 30_000
 const PAUSE_MS = 500
 /** What the system takes to reach its own loopback. */
@@ -53,7 +53,7 @@ async function sourcesTowards({ host, port }: HostPort, names: Names): Promise<r
   return sources.filter((source) => source !== null)
 }
 
-/** To connect a socket for datagrams only chooses its route. Null if there is none. */
+/** Connecting a datagram socket only chooses its route. Null if there is none. */
 function sourceTowards({ host, port }: HostPort): Promise<string | null> {
   const family = isIP(host)
   const socket = dgram.createSocket({

@@ -20,7 +20,7 @@ export class Places {
     this.#platform = platform
   }
 
-  /** The sender names these from now on, the likeliest first. Returns whether they are news. */
+  /** The sender names these from now on, the likeliest first. Returns whether they have changed. */
   name(address: string, others: readonly string[]): boolean {
     if (address === this.#address && isSameList(others, this.#others)) return false
     this.#address = address
@@ -37,7 +37,7 @@ export class Places {
     return [...new Set([this.#right, ...places])]
   }
 
-  /** Another one after each change of what `has` says. */
+  /** Changes whenever the result of `has` changes. */
   get version(): number {
     return this.#version
   }
@@ -80,7 +80,7 @@ export class Places {
   #backoffOf(address: string): Backoff {
     const known = this.#backoffs.get(address)
     if (known !== undefined) return known
-    // Of places that nobody names any more.
+    // For places that nobody names any more.
     for (const place of this.#backoffs.keys()) if (!this.has(place)) this.#backoffs.delete(place)
     const backoff = new Backoff(() => this.#platform.random())
     this.#backoffs.set(address, backoff)

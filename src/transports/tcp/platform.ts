@@ -1,5 +1,6 @@
-// All that the transport takes from the machine: sockets, time and chance. The simulator gives it others, so that the same code runs on
-// virtual sockets and a virtual clock. Not part of the public API: reached by a symbol in the options.
+// All that the transport takes from the machine: sockets, time and randomness. The simulator gives it others, so that
+// the same code runs on virtual sockets and a virtual clock. Not part of the public API: reached by a symbol in the
+// options.
 import { type AddressInfo, connect, createServer, type NetConnectOpts } from 'node:net'
 import type { Timer } from '../../interfaces/clock.js'
 import { after, monotonicNow } from '../../timers.js'
@@ -18,7 +19,7 @@ export interface TcpSocket {
   readonly remotePort?: number | undefined
   /** What the other end has proven; nothing on a plain socket. */
   readonly proof?: Proof | null
-  /** The way that is tried or was taken; nothing on a plain socket. */
+  /** The security mode being tried or in use; nothing on a plain socket. */
   readonly way?: Way | null
   readonly closed: boolean
   /** Bytes that were written and that the kernel has not taken yet. */
@@ -48,13 +49,15 @@ export interface TcpPlatform {
   connect(place: HostPort): TcpSocket
   /** Rejects with an error that has a `code` when the place can't be bound. */
   listen(place: HostPort, onSocket: (socket: TcpSocket) => void): Promise<TcpServer>
-  /** The addresses that a name stands for; none if they aren't known within a moment. Left out where there are no names. */
+  /**
+   * The addresses that a name resolves to; none if they aren't known within a moment. Omitted where there are no names.
+   */
   lookUp?(host: string): Promise<readonly string[]>
   /** Monotonic, ms. */
   now(): number
   /** Fires once. */
   after(ms: number, fire: () => void): Timer
-  /** Fires again and again. */
+  /** Fires repeatedly. */
   every(ms: number, fire: () => void): Timer
   /** From [0, 1). */
   random(): number

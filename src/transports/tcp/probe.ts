@@ -4,12 +4,12 @@ import type { NodeId } from '../../core/types.js'
 import { Connection, type ConnectionOwner, type Dialled } from './connection.js'
 import type { TcpSocket } from './platform.js'
 
-/** `reason`: why nobody was found, or the other node than the one that was asked for. */
+/** `reason`: why nobody was found, or why the node found isn't the expected one. */
 export type ProbeAnswer = { readonly id: NodeId } | { readonly id: null; readonly reason: string }
 
 export interface Probe {
   readonly connection: Connection
-  /** Resolves when the socket is closed, whoever ended it. */
+  /** Resolves when the socket is closed, whichever side ended it. */
   readonly answer: Promise<ProbeAnswer>
 }
 

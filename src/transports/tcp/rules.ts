@@ -1,4 +1,5 @@
-// Decisions of the transport that stand alone, so that the simulator can replace one by a wrong one and see whether it notices.
+// Decisions of the transport, kept separate so that the simulator can substitute a wrong one and see whether it
+// notices.
 import type { NodeId } from '../../core/types.js'
 import { MUTE_SWEEPS } from './limits.js'
 
@@ -7,7 +8,7 @@ export interface TcpRules {
   readonly mayBorrow: () => boolean
   /** Who speaks on a connection that we dialled to reach `dialled`, where the hello says `said`. */
   readonly whoAnswered: (said: NodeId, dialled: NodeId) => NodeId
-  /** Whether an end at which bytes arrive pings, after it has sent nothing for so many sweeps. */
+  /** Whether an end at which bytes arrive pings, after it has sent nothing for this many sweeps. */
   readonly tellsOfArrival: (muteSweeps: number) => boolean
 }
 

@@ -27,7 +27,7 @@ import type { Credentials } from './security/credentials.js'
 import { Gate } from './security/gate.js'
 import { Keyring } from './security/keyring.js'
 
-/** Carries the messages of one run of one node; the next run takes a new one. */
+/** Carries the messages of one run of one node; the next run needs a new transport. */
 export class TcpTransport implements Transport {
   /** Largest message that fits a frame, bytes: `maxFrameBytes` without the header. */
   readonly maxMessageBytes: number
@@ -63,7 +63,10 @@ export class TcpTransport implements Transport {
     })
   }
 
-  /** True when other machines reach it and it takes plain connections, which nothing encrypts or authenticates. */
+  /**
+   * True when other machines can reach it and it accepts plain connections, which are neither encrypted nor
+   * authenticated.
+   */
   get isInsecure(): boolean {
     return !this.#options.isLoopback && acceptsPlain(this.#credentials)
   }
@@ -127,14 +130,16 @@ export class TcpTransport implements Transport {
     this.#hub?.send(to, message)
   }
 
-  /** Whether that peer itself answers at `address` now: on a connection that carries no messages. Never rejects. */
+  /**
+   * Whether that peer itself answers at `address` now, checked on a connection that carries no messages. Never rejects.
+   */
   async answersAt(id: NodeId, address: string): Promise<boolean> {
     return (await this.#hub?.answersAt(id, address)) ?? false
   }
 
   /**
-   * Who answers at `address` now, which may be this node itself: on a connection that carries no messages. Rejects with the reason when
-   * nobody does.
+   * Who answers at `address` now, which may be this node itself. Uses a connection that carries no messages. Rejects
+   * with the reason when nobody does.
    */
   async whoIsAt(address: string): Promise<NodeId> {
     if (this.#hub === null) throw stopped()
@@ -142,8 +147,8 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * The addresses that the name in `address` stands for now, at most 32, in random order; `address` alone if it has no name, or if that
-   * isn't known within half a second. Never rejects.
+   * The addresses that the name in `address` currently resolves to, at most 32, in random order; just `address` if it
+   * contains no name, or if the name isn't resolved within half a second. Never rejects.
    */
   async addressesOf(address: string): Promise<readonly string[]> {
     const place = parseHostPort(address)
@@ -156,8 +161,8 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * What is wrong with an address, in words; null when nothing is. Names aren't looked up, because that can fail today
-   * and work tomorrow.
+   * What is wrong with an address, as a message; null if it is valid. Names aren't looked up, because that can fail
+   * today and work tomorrow.
    */
   addressProblem(address: string): string | null {
     const place = parseHostPort(address)
@@ -166,10 +171,10 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * From now on these are the credentials, all of them: what is left out is not accepted any more. Connections that nobody could open
-   * with them end, such as those of a withdrawn certificate or a dropped secret; all others stay. Files are looked at
-   * without this.
-   * @throws RaftError RAFT_INVALID_OPTION when they are wrong: those before go on
+   * Replaces all credentials: anything left out is no longer accepted. Connections that could not be opened under the
+   * new ones are closed, such as those using a revoked certificate or a dropped secret; all others stay open. Changed
+   * files are picked up without this call.
+   * @throws RaftError RAFT_INVALID_OPTION if they are invalid; the previous ones stay in use
    */
   async updateCredentials(credentials: TcpCredentials): Promise<void> {
     if (this.#stopping !== null) throw stopped()
@@ -212,7 +217,7 @@ export class TcpTransport implements Transport {
     this.#warn(warning)
   }
 
-  /** Of what must not be missed: also when nobody has asked for warnings. */
+  /** For warnings that must not be missed, even if nobody has asked for warnings. */
   #warn(warning: string): void {
     if (this.#options.onWarning === null) process.emitWarning(warning, 'HeliosRaftWarning')
     else this.#options.onWarning(warning)

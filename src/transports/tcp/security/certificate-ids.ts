@@ -1,4 +1,4 @@
-// For which node a certificate speaks. Fails closed: names that can't be read name nobody.
+// Which node a certificate identifies. Fails closed: names that can't be read name nobody.
 import type { X509Certificate } from 'node:crypto'
 
 /** What a hello says of its sender. */
@@ -9,11 +9,13 @@ export interface Claim {
 }
 
 const RAFT_URI = /^raft:\/\/([A-Za-z0-9._-]+)\/([A-Za-z0-9._-]+)$/
-/** One name as Node prints it: what could be taken for something else stands in quotes, as JSON. */
+/** One name as Node prints it: anything ambiguous is quoted, as JSON. */
 const NAME = /([A-Za-z][A-Za-z0-9 ]*):("(?:[^"\\]|\\.)*"|[^",]*)(?:, |$)/y
 const MAX_SHOWN = 200
 
-/** What is wrong with the certificate for the sender of that hello, as a person reads it; null when it names that node. */
+/**
+ * What is wrong with the certificate for the sender of that hello, as a readable message; null when it names that node.
+ */
 export function problemOfName(certificate: X509Certificate, { nodeId, clusterId }: Claim): string | null {
   const names = namesOf(certificate)
   const uris = raftUrisOf(names)
@@ -51,7 +53,7 @@ function namesOf({ subjectAltName = '' }: X509Certificate): readonly Name[] {
     const match = NAME.exec(subjectAltName)
     if (match === null) return []
     const [, kind = '', value = ''] = match
-    // What needs quotes is no id and no URI of ours.
+    // A name that needs quotes is neither an id nor one of our URIs.
     if (!value.startsWith('"')) names.push({ kind, value })
   }
   return names

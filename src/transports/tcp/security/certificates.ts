@@ -1,4 +1,4 @@
-// The own certificate, and which certificates of others are believed for whom.
+// This node's certificate, and which peer certificates are trusted for which nodes.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { RaftError, textOf } from '../../../errors.js'
@@ -7,7 +7,7 @@ import { fingerprintsOf, type TcpTlsOptions } from './credential-options.js'
 import { CERTIFICATE_PROTOCOL } from './protocols.js'
 import type { CredentialTexts } from './text-sources.js'
 
-/** Certificates that came with a node's; more are not looked at. */
+/** Certificates that came with a node's; more are not examined. */
 const MAX_CHAIN = 8
 /** Extended key usages: that of TLS servers, and that of TLS clients. */
 const BOTH_ENDS = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2']
@@ -21,7 +21,7 @@ export class Certificates {
   readonly own: X509Certificate
   /** The cluster that it names. A node that belongs to none yet can only join that one. Empty when it names none. */
   readonly clusterId: string
-  /** What peers will not like about the own certificate, as far as this node can tell; null when it is nothing. */
+  /** What peers will not like about this node's certificate, as far as this node can tell; null if nothing. */
   readonly doubt: string | null
   readonly #authorities: readonly X509Certificate[]
   readonly #withdrawn: ReadonlySet<string>
@@ -40,7 +40,7 @@ export class Certificates {
     this.#withdrawn = fingerprintsOf(withdrawn)
     this.doubt = this.#doubtOf(own, between)
     this.#nodeIds = nodeIds
-    // Never empty: Node would believe the authorities of the system.
+    // Never empty: Node would trust the system's authorities.
     this.pems = { key, cert, ca: this.#authorities.map((each) => each.toString()) }
     try {
       this.context = createSecureContext({ ...this.pems, ...CERTIFICATE_PROTOCOL })
@@ -50,8 +50,8 @@ export class Certificates {
   }
 
   /**
-   * Why a certificate isn't accepted that was once; null when it is. Its end doesn't matter here: connections outlive it. What came with it
-   * may be in any order, and may have nothing to do with it.
+   * Why a certificate that was once accepted no longer is; null if it still is. Its expiry doesn't matter here:
+   * connections outlive it. What came with it may be in any order, and may have nothing to do with it.
    */
   problemOf(certificate: X509Certificate): string | null {
     return this.#problemWith(certificate, sentWith(certificate))
@@ -74,7 +74,7 @@ export class Certificates {
     return 'the authority of its certificate is not in tls.ca, or was withdrawn'
   }
 
-  /** No error, because peers may believe others than this node does. */
+  /** Not an error, because peers may trust different authorities than this node does. */
   #doubtOf(own: X509Certificate, between: readonly X509Certificate[]): string | null {
     const problem = this.#problemWith(own, between)
     if (problem === null) return null
@@ -82,7 +82,7 @@ export class Certificates {
     return `peers with the same options will refuse the certificate of this node, because ${problem}; ${advice}`
   }
 
-  /** Why no peer would believe this node, if it is the one of that hello; null when they would. */
+  /** Why no peer would trust this node, if it is the one of that hello; null when they would. */
   problemOfOwn(claim: Claim): string | null {
     return this.problemOfClaim(this.own, claim)
   }
@@ -119,8 +119,8 @@ function isIssuedBy(certificate: X509Certificate, authority: X509Certificate): b
 }
 
 /**
- * Where a certificate says what it is for, peers accept no other use ('any' neither), and this node both dials and is dialled. Deno's
- * `keyUsage` has words for something else ('DigitalSignature'), which say nothing here.
+ * Where a certificate says what it is for, peers accept no other use (not even 'any'), and this node both dials and is
+ * dialled. Deno's `keyUsage` has words for something else ('DigitalSignature'), which say nothing here.
  */
 function checkPurpose({ keyUsage }: X509Certificate): void {
   const purposes = (keyUsage ?? []).filter((each) => /^[\d.]+$/.test(each))
@@ -151,7 +151,7 @@ function certificatesIn(option: string, text: string): readonly [X509Certificate
   }
 }
 
-/** For a path that was given as the text; null for what is none. */
+/** For a path that was passed as the text; null if it isn't a path. */
 function adviceFor(text: string): string | null {
   return text.includes('-----BEGIN') || !/^[^\r\n]{1,255}$/.test(text)
     ? null

@@ -1,4 +1,4 @@
-// How a transport proves who it is and whom it believes: the options, and their shape. What they hold is read and judged
+// How a transport proves who it is and whom it trusts: the options, and their shape. What they hold is read and judged
 // in ./credentials.
 import type { X509Certificate } from 'node:crypto'
 import { checkFunction, checkKeys, isOptions, show } from '../../../option-checks.js'
@@ -6,51 +6,56 @@ import { RaftError } from '../../../errors.js'
 
 /**
  * A text, such as a PEM, or the path of a file that holds it. A file is read when the transport begins to listen, and
- * taken anew while it runs when it has changed.
+ * reloaded at run time whenever it changes.
  */
 export type TcpTextSource = string | Uint8Array | { readonly file: string }
 
 /**
- * Mutual TLS 1.3: each end shows a certificate, and each end checks the other's. A certificate speaks only for the node
- * that it names: by a URI `raft://CLUSTER_ID/NODE_ID` in its subject alternative names or, if it has no such URI, by a
- * DNS name that equals the id. Host names are not looked at, so a node may move.
+ * Mutual TLS 1.3: each end presents a certificate, and each end checks the other's. A certificate is valid only for the
+ * node that it names: by a URI `raft://CLUSTER_ID/NODE_ID` in its subject alternative names or, if it has no such URI,
+ * by a DNS name that equals the id. Host names are not checked, so a node may move.
  */
 export interface TcpTlsOptions {
   /** The private key of this node, PEM, not encrypted. */
   key: TcpTextSource
   /**
-   * The certificate of this node, PEM; behind it those between it and the authority, if there are any. It is used for
-   * both ends of a connection: an extended key usage, if it has one, names serverAuth and clientAuth.
+   * The certificate of this node, PEM, followed by any intermediate certificates. It is used for both ends of a
+   * connection, so an extended key usage, if present, must include serverAuth and clientAuth.
    */
   cert: TcpTextSource
   /**
-   * The authorities that are believed, one PEM behind the other. No others are, those of the system neither. To replace
-   * an authority, add the new one on every node, then replace the certificates, then take the old one away.
+   * The trusted certificate authorities, as concatenated PEMs. No others are trusted, not even the system's. To replace
+   * an authority, add the new one on every node, then replace the certificates, then remove the old one.
    */
   ca: TcpTextSource
   /**
-   * SHA-256 fingerprints of certificates that are refused, in hexadecimal, with or without colons. What an issuer has signed is refused
-   * with it. @defaultValue none
+   * SHA-256 fingerprints of certificates that are refused, in hexadecimal, with or without colons. Listing an issuer
+   * also refuses everything it has signed. @defaultValue none
    */
   withdrawn?: readonly string[] | undefined
-  /** The ids of the nodes for which a certificate speaks, in place of the rule above. @defaultValue the rule above */
+  /** The ids of the nodes that a certificate is valid for, instead of the rule above. @defaultValue the rule above */
   nodeIds?: ((certificate: X509Certificate) => readonly string[]) | undefined
 }
 
-/** What a transport shows to other nodes, and what it accepts from them. With several ways each of them is accepted. */
+/**
+ * What a transport presents to other nodes, and what it accepts from them. If several methods are configured, each is
+ * accepted.
+ */
 export interface TcpCredentials {
-  /** Certificates for both ends. The best way: it is dialled first. @defaultValue none */
+  /** Certificates for both ends. The preferred method: it is tried first when dialling. @defaultValue none */
   tls?: TcpTlsOptions | undefined
   /**
-   * A secret that all nodes share, of at least 16 characters: it encrypts, and keeps out who doesn't know it, but doesn't tell one
-   * node from another. A list, or a text of several lines, is for replacing it: the first one is shown, all are accepted.
-   * So add the new one at the end on every node, then move it to the front, then take the old one away. @defaultValue none
+   * A secret of at least 16 characters that all nodes share. It encrypts traffic and keeps out anyone who doesn't know
+   * it, but doesn't distinguish one node from another. To rotate it, use a list or a text of several lines: the first
+   * secret is presented, and all are accepted. Add the new one at the end on every node, then move it to the front,
+   * then remove the old one. @defaultValue none
    */
   secret?: TcpTextSource | readonly TcpTextSource[] | undefined
   /**
-   * Plain connections, too, from who reaches the port: nothing encrypts or authenticates them. Without `tls` and `secret`
-   * there are only these, and an address that other machines reach is refused unless this is true. Beside `tls` or
-   * `secret` it is for the time in which a cluster changes from one to the other. @defaultValue false
+   * Also accepts plain connections from anyone who can reach the port. They are neither encrypted nor authenticated.
+   * Without `tls` and `secret` all connections are plain, and an address that other machines can reach is refused
+   * unless this is true. Together with `tls` or `secret`, it is for migrating a cluster from one to the other.
+   * @defaultValue false
    */
   insecure?: boolean | undefined
 }
@@ -60,7 +65,7 @@ export const CREDENTIAL_KEYS: readonly string[] = ['tls', 'secret', 'insecure']
 const TLS_KEYS: readonly string[] = ['key', 'cert', 'ca', 'withdrawn', 'nodeIds']
 const SOURCE_ADVICE = 'a text or { file: path }'
 
-/** Looks at the shape only. Never shows a value, which may be a secret. @throws RaftError RAFT_INVALID_OPTION */
+/** Checks the shape only. Never shows a value, which may be a secret. @throws RaftError RAFT_INVALID_OPTION */
 export function checkCredentials({ tls, secret, insecure }: TcpCredentials): void {
   if (insecure !== undefined && typeof insecure !== 'boolean') {
     invalid('insecure', `is ${show(insecure)}: use true or false`)

@@ -1,5 +1,5 @@
-// The credentials in force at one time: what is shown to others, what is accepted of them, and whether a connection that
-// was opened under earlier ones could still be opened. Never changed: new ones take their place.
+// The credentials in force at one time: what is presented to others, what is accepted from them, and whether a
+// connection that was opened under earlier ones could still be opened. Never changed: new ones take their place.
 import type { X509Certificate } from 'node:crypto'
 import {
   type ConnectionOptions,
@@ -55,8 +55,8 @@ export class Credentials {
   }
 
   /**
-   * For a TLS server that completes every handshake but one with a wrong secret; the caller judges certificates. `onKey` is told which
-   * secret a client says that it has, before it has proven that.
+   * For a TLS server that completes every handshake but one with a wrong secret; the caller judges certificates.
+   * `onKey` is called with the secret that a client claims to have, before it has proven that.
    */
   serverOptions(onKey: (socket: TLSSocket, keyId: string) => void): TlsOptions {
     const pskCallback = (socket: TLSSocket, keyId: string): Buffer | null => {
@@ -69,7 +69,7 @@ export class Credentials {
     return hasKeys ? { ...common, ...EITHER_PROTOCOL, pskCallback } : { ...common, ...CERTIFICATE_PROTOCOL }
   }
 
-  /** Which secret this node shows; null without one. */
+  /** Which secret this node presents; null without one. */
   get shownKeyId(): string | null {
     return this.#keys[0]?.id ?? null
   }
@@ -86,7 +86,7 @@ export class Credentials {
     return { ...common, secureContext: this.#secretContext, pskCallback }
   }
 
-  /** The certificate that this node shows; null without one. */
+  /** The certificate that this node presents; null without one. */
   get certificate(): X509Certificate | null {
     return this.#certificates?.own ?? null
   }
@@ -96,7 +96,7 @@ export class Credentials {
     return this.#certificates?.clusterId ?? ''
   }
 
-  /** What peers will not like about it, as far as this node can tell; null when it is nothing. */
+  /** What peers will not like about it, as far as this node can tell; null if nothing. */
   get doubt(): string | null {
     return this.#certificates?.doubt ?? null
   }

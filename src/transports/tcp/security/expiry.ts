@@ -1,11 +1,11 @@
-// Says in time that the certificate of this node ends, because from then on every other node refuses it.
+// Warns in good time that this node's certificate will expire, because every other node refuses it from then on.
 import type { X509Certificate } from 'node:crypto'
 
 const DAY_MS = 86_400_000
-/** Said from here on, or from the last tenth of a certificate that doesn't last long. */
+/** Warnings start this long before expiry, or in the last tenth of a short-lived certificate's lifetime. */
 const AHEAD_MS = 14 * DAY_MS
 
-/** Why other nodes refuse it at that time of the calendar, as the end of a sentence; null when they don't. */
+/** Why other nodes refuse it at that wall-clock time, as the end of a sentence; null when they don't. */
 export function problemOfTime(certificate: X509Certificate, nowMs: number): string | null {
   const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
   if (nowMs >= from && nowMs <= to) return null
@@ -17,7 +17,7 @@ export function problemOfTime(certificate: X509Certificate, nowMs: number): stri
 export class Expiry {
   #toldAtMs = Number.NEGATIVE_INFINITY
 
-  /** What is to be said now, at most once a day; null when nothing is. `nowMs` is that of the calendar. */
+  /** The warning that is due now, at most once a day; null if there is none. `nowMs` is wall-clock time. */
   warning(certificate: X509Certificate, nowMs: number): string | null {
     const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
     if (nowMs < to - Math.min(AHEAD_MS, (to - from) / 10) || nowMs - this.#toldAtMs < DAY_MS) return null

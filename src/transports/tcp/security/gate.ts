@@ -1,5 +1,6 @@
-// Between the sockets of the machine and the connections of the transport: no end of one says or hears a word of Raft before the
-// other has proven itself in a way that the credentials in force accept. TLS begins with the byte 0x16, our frames with 'H'.
+// Between the sockets of the machine and the connections of the transport: neither end sends or receives any Raft
+// traffic before the other has proven itself in a way that the credentials in force accept. TLS begins with the byte
+// 0x16, our frames with 'H'.
 import { Duplex } from 'node:stream'
 import { connect } from 'node:tls'
 import { decodeHello } from '../../../codec/hello.js'
@@ -80,8 +81,8 @@ export class Gate {
   }
 
   /**
-   * Whether who has proven that may say this hello. Where plain connections are allowed a wrong certificate is only told,
-   * so that a change to TLS shows its mistakes before it can do harm. @throws Refusal
+   * Whether a peer with that proof may send this hello. Where plain connections are allowed, a wrong certificate is
+   * only reported, so that a migration to TLS reveals its mistakes before they can do harm. @throws Refusal
    */
   check(proof: Proof, hello: Uint8Array, ownClusterId: string): void {
     const problem = this.#credentials.problemOf(
@@ -125,8 +126,8 @@ function encrypt(guarded: GuardedSocket, raw: Duplex, credentials: Credentials, 
 }
 
 /**
- * Only a certificate speaks for one node, so only then the hello is read: nothing may come of it but this check. Its word for the cluster
- * counts only when this node knows of none.
+ * Only a certificate identifies a single node, so only then is the hello read, and only for this check. The cluster it
+ * names counts only if this node knows of none.
  */
 function claimIn({ way }: Proof, hello: Uint8Array, ownClusterId: string): Claim | null {
   if (way !== 'certificate') return null

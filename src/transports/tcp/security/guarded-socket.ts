@@ -1,5 +1,5 @@
-// A socket whose other end has to prove something first. Nothing that it says is handed on before that, and 'connect' means that
-// something may be said to it. From then on it is as any other socket.
+// A socket whose other end has to prove something first. Nothing that it says is handed on before that, and 'connect'
+// means that something may be said to it. From then on it is like any other socket.
 import { EventEmitter } from 'node:events'
 import type { TcpSocket } from '../platform.js'
 import type { Proof, Way } from './credentials.js'
@@ -11,7 +11,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
   #socket: TcpSocket
   #proof: Proof | null = null
   #way: Way | null = null
-  /** While the owner is told of a refusal: it would cut the farewell off. */
+  /** While the owner is being notified of a refusal: it would cut off the farewell. */
   #isLeaving = false
 
   constructor(raw: TcpSocket) {
@@ -27,7 +27,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
     return this.#proof
   }
 
-  /** The way that is tried or was taken; null while nothing is known of the other end. */
+  /** The security mode being tried or in use; null while nothing is known of the other end. */
   get way(): Way | null {
     return this.#way
   }
@@ -91,7 +91,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
     this.#isLeaving = false
   }
 
-  /** What happens below TLS is told by TLS. */
+  /** What happens below TLS is reported by TLS. */
   #follow(socket: TcpSocket, explain: (error: NodeJS.ErrnoException) => Error = (error) => error): void {
     const pass = (event: string, ...values: readonly unknown[]): void => {
       if (this.#socket === socket) this.emit(event, ...values)

@@ -1,4 +1,4 @@
-// Where the credentials of a transport come from: its options, later ones given by hand, and files that change. Only
+// Where the credentials of a transport come from: its options, later ones set explicitly, and files that change. Only
 // credentials that fit together take the place of those in force, so a file that is half written does no harm.
 import type { Timer } from '../../../interfaces/clock.js'
 import { RaftError, textOf } from '../../../errors.js'
@@ -24,7 +24,7 @@ export class Keyring {
   #credentials: Credentials | null = null
   /** The texts of those in force. */
   #inForce = ''
-  /** What is wrong with the files, and how many looks in a row have found that. */
+  /** What is wrong with the files, and how many checks in a row have found that. */
   #problem = { text: '', looks: 0 }
   readonly #expiry = new Expiry()
   #timer: Timer | null = null
@@ -38,7 +38,7 @@ export class Keyring {
     this.#context = context
   }
 
-  /** Reads them, and looks at their files from then on. @throws RaftError RAFT_INVALID_OPTION */
+  /** Reads them, and watches their files from then on. @throws RaftError RAFT_INVALID_OPTION */
   open(): Promise<Credentials> {
     return this.#inTurn(async () => {
       const texts = await readCredentials(this.#options)
@@ -48,7 +48,7 @@ export class Keyring {
     })
   }
 
-  /** Takes others. Those in force stay when these are wrong. @throws RaftError RAFT_INVALID_OPTION */
+  /** Replaces the credentials. The current ones stay if these are invalid. @throws RaftError RAFT_INVALID_OPTION */
   replace(options: TcpCredentials): Promise<void> {
     return this.#inTurn(async () => {
       const texts = await readCredentials(options)
@@ -95,7 +95,7 @@ export class Keyring {
   async #look(): Promise<void> {
     this.#warnOfExpiry()
     const options = this.#options
-    // A disk that hangs must not pile up looks, nor hold up what is given by hand.
+    // A disk that hangs must not pile up checks, nor hold up what is set explicitly.
     if (this.#lookedAt === options || !hasFiles(options)) return
     this.#lookedAt = options
     const reading = readCredentials(options)
@@ -106,7 +106,10 @@ export class Keyring {
     if (this.#lookedAt === options) this.#lookedAt = null
   }
 
-  /** Files are written one after the other, so what is wrong is told only when it still is at the next look, and once. */
+  /**
+   * Files are written one after the other, so a problem is reported only if it persists at the next check, and only
+   * once.
+   */
   async #takeChanges(reading: Promise<CredentialTexts>): Promise<void> {
     try {
       const texts = await reading

@@ -1,5 +1,5 @@
-// In which way an address is dialled: the best one, and the next one after a way has failed there. So a node reaches both those that
-// have changed to better credentials and those that have not yet.
+// Which security mode ("way") to dial an address with: the best one, then the next after one has failed there. So a
+// node reaches both those that have changed to better credentials and those that have not yet.
 import type { Way } from './credentials.js'
 
 /** Addresses that are remembered, those that failed last. */
@@ -15,7 +15,10 @@ export class NextWays {
     return ways[place] ?? ways[0] ?? 'plain'
   }
 
-  /** Somebody was there, and no connection came of it. Returns whether a way is left that was not tried since it last began anew. */
+  /**
+   * Somebody was there, and no connection came of it. Returns whether a way is left that was not tried since it last
+   * started over.
+   */
   failed(address: string, way: Way, ways: readonly Way[]): boolean {
     this.#failed.delete(address)
     this.#failed.set(address, way)

@@ -6,7 +6,10 @@ import type { SecureContextOptions } from 'node:tls'
 /** It has forward secrecy. */
 export const SECRET_CIPHER = 'ECDHE-PSK-CHACHA20-POLY1305'
 const CERTIFICATE_CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
-/** A resumed session would slip past a withdrawn certificate, and strangers could ask for one new handshake after the other. */
+/**
+ * A resumed session would slip past a revoked certificate, and strangers could ask for one new handshake after the
+ * other.
+ */
 const secureOptions = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION
 
 export const CERTIFICATE_PROTOCOL: SecureContextOptions = {

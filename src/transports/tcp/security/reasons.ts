@@ -25,7 +25,7 @@ export function refusalOfCertificate(code: string): Refusal {
 
 /** A client whose handshake failed. `ways`: what this node accepts. */
 export function refusalOfClient(code: string, ways: readonly Way[]): Refusal {
-  // An alert is the word of the other end.
+  // An alert comes from the other end.
   if (code.includes('_ALERT_')) return new Refusal('refusedByPeers', `it ended the TLS handshake with ${code}`)
   const isSecret = code.includes('PSK') || code.includes('BAD_RECORD_MAC') || !ways.includes('certificate')
   if (isSecret) return new Refusal('rejectedSecrets', `it does not know a secret that is accepted here (${code})`)

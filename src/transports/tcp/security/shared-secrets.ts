@@ -1,5 +1,5 @@
-// Keys of TLS from secrets that people choose. The id of a key travels in the clear, so both come from a function that is slow to
-// guess, and short secrets are refused.
+// Derives TLS keys from secrets that people choose. The id of a key travels in the clear, so both come from a function
+// that is slow to guess, and short secrets are refused.
 import { scrypt } from 'node:crypto'
 import { getCiphers } from 'node:tls'
 import { promisify } from 'node:util'
@@ -15,13 +15,13 @@ export interface SharedKey {
 const MIN_SECRET_LENGTH = 16
 const KEY_BYTES = 32
 const ID_BYTES = 16
-/** The same on all nodes, and another one for every other use of the same text. */
+/** The same on all nodes, and different for every other use of the same text. */
 const SALT = 'helios-raft tcp secret 1'
 const COST = { N: 16_384, r: 8, p: 1 } as const
 
 const derive = promisify<string, string, number, typeof COST, Buffer>(scrypt)
 
-/** One key for each line of the texts; the first is the one to show. @throws RaftError RAFT_INVALID_OPTION */
+/** One key for each line of the texts; the first is the one to present. @throws RaftError RAFT_INVALID_OPTION */
 export async function sharedKeysOf(texts: readonly string[]): Promise<readonly SharedKey[]> {
   const secrets = texts.flatMap(secretsIn)
   const advice = "make one with 'openssl rand -hex 32'"
@@ -33,7 +33,7 @@ export async function sharedKeysOf(texts: readonly string[]): Promise<readonly S
       )
     invalid(`has a secret of fewer than ${MIN_SECRET_LENGTH} characters, which can be guessed: ${advice}`)
   }
-  // Deno has none of these ciphers. Its nodes would wait for each other for ever.
+  // Deno has none of these ciphers. Its nodes would wait for each other forever.
   if (!getCiphers().includes(SECRET_CIPHER.toLowerCase())) {
     invalid("can't be used: this runtime has no TLS with shared secrets. Use certificates, by the option tls")
   }

@@ -1,4 +1,4 @@
-// The texts behind the options: given as they are, or read from their files.
+// The texts that the options refer to: given directly, or read from their files.
 import { open } from 'node:fs/promises'
 import { RaftError, textOf } from '../../../errors.js'
 import type { TcpCredentials, TcpTextSource } from './credential-options.js'

@@ -1,6 +1,6 @@
-// The accepting end of TLS for one set of credentials. A connection is handed on when its other end has proven who it is, and refused
-// otherwise, each with a reason for people. Node's TLS server doesn't say which socket it has encrypted, so that is known by the
-// address and port of the other end.
+// The accepting end of TLS for one set of credentials. A connection is handed on when its other end has proven who it
+// is, and refused otherwise, each with a readable reason. Node's TLS server doesn't say which socket it has encrypted,
+// so that is known by the address and port of the other end.
 import type { Duplex } from 'node:stream'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import { makeFrame } from '../frame.js'
@@ -21,7 +21,7 @@ export class TlsAcceptor {
   readonly #waiting = new Map<string, GuardedSocket>()
   readonly #keyIds = new WeakMap<TLSSocket, string>()
 
-  /** `onTolerated` is told of who is let in only because plain connections are. */
+  /** `onTolerated` is called for a peer that is let in only because plain connections are. */
   constructor(credentials: Credentials, onTolerated: (refusal: Refusal) => void) {
     this.#credentials = credentials
     this.#onTolerated = onTolerated
