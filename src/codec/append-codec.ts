@@ -6,7 +6,7 @@ import type { LogEntry } from '../core/types.js'
 import { entryOverheadBytes, MAX_ENTRIES_PER_MESSAGE } from './entries-field.js'
 import { integerAt, putInteger, putUint32, uint32At } from './integers.js'
 
-/** Gives memory of that size. What it holds doesn't matter: the caller writes all of it. */
+/** Returns memory of that size. What it holds doesn't matter: the caller writes all of it. */
 export type Allocate = (size: number) => Uint8Array<ArrayBuffer>
 
 /** Version, type, flags and the reserved byte. The group id follows, which is 0. */

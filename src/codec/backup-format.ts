@@ -26,7 +26,7 @@ const TRAILER_BYTES = 16 + DIGEST_BYTES
 const TYPES = ['header', 'chunk', 'trailer'] as const
 export type BackupRecordType = (typeof TYPES)[number]
 
-/** What a backup says of itself. */
+/** What a backup says about itself. */
 export interface BackupHeader {
   /** Id of the cluster that the backup was taken from; '' if it has none. */
   readonly clusterId: string

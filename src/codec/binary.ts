@@ -60,7 +60,7 @@ export class ByteWriter {
   }
 }
 
-/** Reads what a stranger wrote. Everything it throws is RAFT_CORRUPTION and says where. */
+/** Reads untrusted input. Everything it throws is RAFT_CORRUPTION and says where. */
 export class ByteReader {
   readonly #bytes: Uint8Array
   readonly #view: DataView

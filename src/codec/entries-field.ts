@@ -9,10 +9,10 @@ import { type Field, integer, milliseconds, oneOf, refuse } from './field.js'
 
 /** index 8, term 8, timestamp 8, type 1, reserved 3, length 4. */
 export const entryOverheadBytes = 32
-/** Most entries in one message; a longer list is refused before anything is allocated for it. */
+/** Maximum number of entries in one message; a longer list is refused before anything is allocated for it. */
 export const MAX_ENTRIES_PER_MESSAGE = 65_536
 
-// A number on the wire never gets another meaning.
+// A number on the wire never changes its meaning.
 const entryType: Field<LogEntry['type']> = oneOf<LogEntry['type']>(['command', 'noop', 'configuration', 'session'])
 
 export const entryList: Field<readonly LogEntry[]> = {

@@ -27,8 +27,8 @@ const TYPE_NAMES: ReadonlyMap<number, LogEntry['type']> = new Map(
 )
 
 /**
- * The record of an entry, in memory of its own. Index, term and timestamp must have been checked (`log-shape.ts`).
- * Throws RAFT_INVARIANT for a type that the format doesn't know and RAFT_TOO_LARGE above MAX_ENTRY_BYTES.
+ * The record of an entry, in its own memory. Index, term and timestamp must have been checked (`log-shape.ts`). Throws
+ * RAFT_INVARIANT for a type that the format doesn't know and RAFT_TOO_LARGE above MAX_ENTRY_BYTES.
  */
 export function encodeEntry(entry: LogEntry): Uint8Array<ArrayBuffer> {
   const { data } = entry

@@ -14,9 +14,9 @@ export interface Field<T> {
   read(reader: ByteReader, name: string): T
 }
 
-/** Most commands in one message; a longer list is refused before anything is allocated for it. */
+/** Maximum number of commands in one message; a longer list is refused before anything is allocated for it. */
 export const MAX_COMMANDS_PER_MESSAGE = 65_536
-/** What a command costs on the wire beside its payload, bytes. */
+/** What a command costs on the wire besides its payload, bytes. */
 export const commandOverheadBytes = 4
 
 /** Throws RAFT_INVARIANT: this node was about to send something that no node may say. */

@@ -5,14 +5,14 @@ import type { NodeId } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import { ByteReader, ByteWriter } from './binary.js'
 
-/** What a node says of itself. */
+/** What a node says about itself. */
 export interface Hello {
   /** Versions of the wire format that it speaks, 1 to 65535. */
   readonly minVersion: number
   readonly maxVersion: number
   /** Empty when it is not known yet. At most 128 bytes of UTF-8. */
   readonly clusterId: string
-  /** Random, drawn when the cluster was founded or recovered; empty when it is not known yet. */
+  /** Random, chosen when the cluster was created or recovered; empty when it is not known yet. */
   readonly nonce: string
   readonly nodeId: NodeId
   readonly storeId: string
@@ -21,7 +21,10 @@ export interface Hello {
   readonly bootstrapDigest: string
   /** Largest encoded message that it takes, bytes. */
   readonly maxMessageBytes: number
-  /** Tells this start of the node from any other; at most 96 bytes. Older releases ignore it, and send none. @defaultValue empty */
+  /**
+   * Distinguishes this start of the node from any other; at most 96 bytes. Older releases ignore it, and send none.
+   * @defaultValue empty
+   */
   readonly auth?: Uint8Array | undefined
 }
 

@@ -6,7 +6,7 @@ import type { MembershipChange } from '../core/membership-change.js'
 import type { Configuration } from '../core/types.js'
 import { bytes, type Field, oneOf, refuse, unencodable } from './field.js'
 
-/** Most UTF-16 code units of a text. */
+/** Maximum number of UTF-16 code units in a string. */
 const MAX_TEXT_LENGTH = 4_096
 
 export const text: Field<string> = {
@@ -26,7 +26,7 @@ export const text: Field<string> = {
   },
 }
 
-/** Lists of members, whatever they stand for. */
+/** Lists of members, whatever they represent. */
 const members: Field<Configuration | null> = {
   sizeOf: (value) => bytes.sizeOf(encoded(value)),
   write: (writer, value, name) => bytes.write(writer, encoded(value), name),

@@ -15,7 +15,7 @@ const NO_FLAGS = 0
 const ONLY_GROUP = 0
 
 /**
- * Most bytes that a message takes beside its entries, commands, members and texts with their overhead. Only an
+ * Maximum bytes that a message takes besides its entries, commands, members and texts with their overhead. Only an
  * InstallSnapshot may take more.
  */
 export const messageOverheadBytes = 96
@@ -26,8 +26,8 @@ export function encodeMessage(message: Message): Uint8Array<ArrayBuffer> {
 }
 
 /**
- * Like `encodeMessage`, with room for `prefixBytes` in front: a transport's own header goes there, so that a message costs
- * one allocation. What `allocate` gives may hold anything, and the room in front still does when this returns.
+ * Like `encodeMessage`, with room for `prefixBytes` in front: a transport's own header goes there, so that a message
+ * costs one allocation. What `allocate` returns may hold anything, and the room in front still does when this returns.
  */
 export function encodeMessageAfter(
   message: Message,
@@ -83,7 +83,7 @@ function decodeByTable(bytes: Uint8Array): Message {
   return decoded
 }
 
-/** `control` must never wait behind `bulk`, which carries entries, commands, snapshots and messages of channels (H94). */
+/** `control` must never wait behind `bulk`, which carries entries, commands, snapshots and channel messages (H94). */
 export function messageLane(message: Message): 'control' | 'bulk' {
   const { type } = message
   const isOfLog = type === 'appendEntries' || type === 'proposeRequest' || type === 'installSnapshot'

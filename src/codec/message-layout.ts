@@ -1,5 +1,5 @@
 // Which fields each message has on the wire, in their order (figure 2, thesis §6.4 and §9.6). Size, writing and reading
-// all follow from this one table, so that they can't disagree. A type number never gets another meaning.
+// all follow from this one table, so that they can't disagree. A type number never changes its meaning.
 import type { ChannelBatch } from '../core/channel-messages.js'
 import type { Message } from '../core/messages.js'
 import { checkEntries, entryList } from './entries-field.js'
@@ -24,14 +24,14 @@ type Fields<M extends Message> = { readonly [Name in Exclude<keyof M, 'type'>]: 
 export interface MessageLayout {
   readonly type: Message['type']
   readonly number: number
-  /** The version of the protocol that brought it: a peer that speaks only earlier ones would end the connection. */
+  /** The version of the protocol that introduced it: a peer that speaks only earlier ones would end the connection. */
   readonly since: number
   readonly fields: readonly (readonly [name: string, field: Field<unknown>])[]
   /** What is wrong with the fields taken together, or null. */
   readonly check: (message: Message) => string | null
 }
 
-/** The version of the protocol that brought channels. */
+/** The version of the protocol that introduced channels. */
 export const CHANNELS_SINCE = 5
 
 const forwarded = { term: integer, boot: integer, number: integer }

@@ -1,4 +1,4 @@
-// The default codec of commands: MessagePack by msgpackr, in the build that never makes code out of data, and without
+// The default codec of commands: MessagePack by msgpackr, in the build that never generates code from data, and without
 // its native part, so that every platform decodes alike (H96, H97, H102).
 import { Packr } from 'msgpackr/index-no-eval'
 import type { Codec } from '../interfaces/codec.js'
@@ -10,7 +10,7 @@ export const MSGPACK_RULES = { codec: 'msgpackCodec', bytes: true, nonFinite: tr
 // which is an entry of the log.
 const packr = new Packr({ useRecords: false, copyBuffers: true, mapsAsObjects: true })
 
-/** As `msgpackCodec.encode`, with errors by other rules. */
+/** Like `msgpackCodec.encode`, but with different rules for its errors. */
 export function encodePlain(value: unknown, rules: PlainValueRules): Uint8Array {
   return packr.pack(plainValue(value, rules))
 }

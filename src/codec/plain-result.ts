@@ -1,5 +1,6 @@
-// What a session keeps of a result. The command has run, so that nothing is refused any more: what has no plain form becomes what
-// `JSON.stringify` would make of it, or more. The same on every node, because the answers travel in snapshots.
+// What a session keeps of a result. The command has run, so nothing can be refused any more: what has no plain form
+// becomes what `JSON.stringify` would make of it, or more. The same on every node, because the answers travel in
+// snapshots.
 import { isBytes, isError, isMap, isSet } from '../values.js'
 import { MAX_DEPTH, type PlainValueRules, toWellFormed } from './plain-value.js'
 
@@ -8,7 +9,7 @@ export function plainResult(value: unknown, rules: PlainValueRules): unknown {
   return converted(value, rules, []) ?? null
 }
 
-/** @param parents - that it is part of, so that a cycle ends. */
+/** @param parents - the values that contain it, to detect cycles. */
 function converted(value: unknown, rules: PlainValueRules, parents: readonly unknown[]): unknown {
   switch (typeof value) {
     case 'string':

@@ -1,6 +1,6 @@
 // The values that a general codec may carry: those that come back from the log as they went in, on every node. Anything
-// else (a class instance, a function, a hole) is refused when it is proposed, because decoding would silently make
-// something else of it (H103, H104). Fields that are undefined are left out, as in JSON.
+// else (a class instance, a function, a hole) is refused when it is proposed, because decoding would silently turn it
+// into something else (H103, H104). Fields that are undefined are left out, as in JSON.
 import { RaftError } from '../errors.js'
 import { isBytes, isForeign, isPlainObject, withArticle } from '../values.js'
 
@@ -64,7 +64,7 @@ function checkObject(value: object, rules: PlainValueRules, path: string, depth:
   }
   if (isBytes(value)) {
     if (!rules.bytes) refuse(rules, path, 'bytes')
-    // msgpackr would take bytes of another realm for an object.
+    // msgpackr would mistake bytes from another realm for an object.
     return !isForeign(value)
   }
   if (!isPlainObject(value)) refuse(rules, path, withArticle(nameOf(value)))

@@ -1,6 +1,6 @@
 // CRC-32 (the polynomial of zlib) for modules that also run in a browser. It shows at once that a chunk of a snapshot
-// was damaged on its way, whatever carried it. zlib's own where there is one, which is seven times as fast; else plain
-// JavaScript with four tables, because a single table takes three times as long.
+// was damaged on its way, whatever carried it. zlib's own where there is one, which is seven times as fast; otherwise
+// plain JavaScript with four tables, because a single table takes three times as long.
 
 /** CRC-32 of `bytes`, an unsigned 32-bit integer. */
 export const portableCrc32: (bytes: Uint8Array) => number = ofPlatform() ?? plainCrc32

@@ -1,5 +1,6 @@
-// SHA-256 (FIPS 180-4) for modules that also run in a browser, against damage and not for secrets. Node's own where there
-// is one, which is many times as fast; else plain JavaScript, because a browser's only answers asynchronously.
+// SHA-256 (FIPS 180-4) for modules that also run in a browser, to detect damage, not to protect secrets. Node's own
+// where there is one, which is many times as fast; otherwise plain JavaScript, because a browser's only answers
+// asynchronously.
 
 /** The first 32 bits of the fractional parts of the cube roots of the first 64 primes. */
 const ROUND_CONSTANTS: Uint32Array = fractions(64, 1 / 3)
