@@ -35,7 +35,8 @@ export function templateOf(opts: JobsOptions): Template {
 }
 
 /**
- * Fields that are 0 or false are omitted, because each job is written to the log. @throws RaftError RAFT_INVALID_OPTION
+ * Fields that are 0 or false are omitted, because each job is written to the log.
+ * @throws RaftError RAFT_INVALID_OPTION
  */
 export function newJobOf(queue: string, job: JobJson, id: string | undefined, family: ParentKeyOpts = {}): NewJob {
   const { opts, parent } = job

@@ -72,7 +72,7 @@ export class Engine {
     this.rules = rules
     this.aliveMs = options.aliveMs
     state.news.report = (error) =>
-      reportError(logger, { node: node.id }, 'The cluster layer failed to hear of an entry', error)
+      reportError(logger, { node: node.id }, 'The cluster layer failed to process an entry', error)
     this.life = new Life(this.#options)
     this.jumps = new TimeJumps({ ...options, onKnown: () => this.life.waits.changed(this.jumps) })
     this.#silence = new SilenceWatch(this.#options)

@@ -106,7 +106,7 @@ export class Jobs {
   /** Whether the time of the last run is over by a jump of log time alone. */
   #isStillTaken(key: string, call: CallOptions, ownToken?: number): Promise<boolean> {
     const { life, jumps } = this.#engine
-    const what = 'the other processes to show whether log time has jumped rightly'
+    const what = 'the other processes to show whether log time has jumped correctly'
     return life.waits.until(() => jumps.isTaken(key, ownToken), { ...call, what, topic: jumps })
   }
 

@@ -89,7 +89,7 @@ export function runCoordinator(
 ): RunCoordinator {
   checkKeys(options, ['tasks', 'onLost'], 'option of runCoordinator')
   const { tasks, onLost = warnOfLost } = options
-  checkFunction('onLost', onLost, 'a function that is told of each lost run')
+  checkFunction('onLost', onLost, 'a function that is called for each lost run')
   if (typeof tasks === 'function') return new Coordinator(cluster, tasks, onLost)
   // What `cron.getTasks()` returns is kept up to date, and serves as well.
   return new Coordinator(cluster, () => tasks ?? new Map(), onLost)

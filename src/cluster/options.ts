@@ -8,15 +8,15 @@ import type { TcpCredentials, TcpTlsOptions } from '../transports/tcp/index.js'
 /** Options of `openCluster`. */
 export interface ClusterOptions {
   /**
-   * The name of this process, unique in the cluster: 1 to 64 of `A-Z a-z 0-9 . _ -`. @defaultValue the only member, or
-   * the entry of `members` that the host's name begins with, as in a StatefulSet; without a disk, the host's name plus
-   * eight random digits
+   * The name of this process, unique in the cluster: 1 to 64 of `A-Z a-z 0-9 . _ -`.
+   * @defaultValue the only member, or the entry of `members` that the host's name begins with, as in a StatefulSet;
+   * without a disk, the host's name plus eight random digits
    */
   id?: string | undefined
   /**
    * The processes that create the cluster, as ids with their addresses. Use the same list on all of them. An existing
-   * cluster keeps its own list; only the addresses are still used. @defaultValue this process alone, and others join it
-   * later
+   * cluster keeps its own list; only the addresses are still used.
+   * @defaultValue this process alone, and others join it later
    */
   members?: Readonly<Record<string, string>> | undefined
   /**
@@ -44,21 +44,22 @@ export interface ClusterOptions {
   tls?: TcpTlsOptions | undefined
   /**
    * A secret that all processes share and nobody else knows: at least 16 characters. Any address other than loopback
-   * requires this or `tls`. @defaultValue none
+   * requires this or `tls`.
+   * @defaultValue none
    */
   secret?: TcpCredentials['secret']
   /** Accepts connections from anyone who can reach the port. Only for trusted networks. @defaultValue false */
   insecure?: boolean | undefined
   /**
-   * How many processes should vote: an odd number from 1 to 9, the same on every process. @defaultValue 5, or the size
-   * of `members` or the current number of voters, if that is larger
+   * How many processes should vote: an odd number from 1 to 9, the same on every process.
+   * @defaultValue 5, or the size of `members` or the current number of voters, if that is larger
    */
   voters?: number | undefined
   /** If false, this process never gets a vote. @defaultValue whether it has a `directory` or `storage` */
   votes?: boolean | undefined
   /**
-   * The failure domain of this process, such as a rack or a data centre. Votes are spread across zones. @defaultValue
-   * none
+   * The failure domain of this process, such as a rack or a data centre. Votes are spread across zones.
+   * @defaultValue none
    */
   zone?: string | undefined
   /**
@@ -69,7 +70,8 @@ export interface ClusterOptions {
   /**
    * Closes the cluster on SIGTERM and SIGINT, and then ends the process; a second signal ends it immediately. If this
    * is a function, it is awaited before the cluster closes, for work that has to be finished first:
-   * `() => new Promise((done) => server.close(done))`. @defaultValue false
+   * `() => new Promise((done) => server.close(done))`.
+   * @defaultValue false
    */
   signals?: boolean | (() => unknown) | undefined
   /** Your own state machines, by name. Pass all of them from the very first start. @defaultValue none */

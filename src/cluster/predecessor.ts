@@ -92,6 +92,6 @@ export class Predecessor {
 
 function openAlready(folder: string): RaftError {
   const text = `This process has a cluster open in '${folder}' already: openCluster was called twice, as by a hot reload`
-  const advice = 'Keep the first one with `await (globalThis.cluster ??= openCluster(options))`, or close it before'
+  const advice = 'Keep the first one with `await (globalThis.cluster ??= openCluster(options))`, or close it first'
   return new RaftError('RAFT_LOCKED', `${text}. ${advice}.`)
 }

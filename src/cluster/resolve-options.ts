@@ -74,8 +74,8 @@ const MAX_STATES_MARK = 100
 export const TCP_CLASS: unique symbol = Symbol('TcpTransport')
 
 /**
- * @param onWarning - called for what the transport refuses. @throws RaftError RAFT_INVALID_OPTION that says what to
- * write instead
+ * @param onWarning - called for what the transport refuses.
+ * @throws RaftError RAFT_INVALID_OPTION that says what to write instead
  */
 export async function resolveClusterOptions(
   given: ClusterOptions,
@@ -203,14 +203,16 @@ function marksIn(
   const { voters, votes = !isDiskless, zone, leads } = options
   if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MOST_VOTERS && voters % 2 === 1)) {
     refuse(
-      `voters is ${show(voters)}: use 1, 3, 5, 7 or 9. An even number bears no more losses than the odd one below it`,
+      `voters is ${show(voters)}: use 1, 3, 5, 7 or 9. An even number tolerates no more failures than the odd one below it`,
     )
   }
   if (typeof votes !== 'boolean') refuse(`votes is ${show(votes)}: use true or false`)
   if (votes && isDiskless)
     refuse('votes is true, and a process without a disk would forget its votes: give it a directory')
   if (!votes && isFounder)
-    refuse('votes is false, and whoever founds the cluster votes: leave this process out of members, and give it join')
+    refuse(
+      'votes is false, but a process that creates the cluster must vote: leave this process out of members, and give it join',
+    )
   if (leads !== undefined && leads !== 'rather' && leads !== 'seldom')
     refuse(`leads is ${show(leads)}: use 'rather' or 'seldom'`)
   if (zone !== undefined) checkId('zone', zone)

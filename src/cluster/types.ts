@@ -166,8 +166,8 @@ export interface Writes {
 /** Options of `close`. */
 export interface CloseOptions {
   /**
-   * This process won't be back: it is removed, and gives up its vote even if nobody can take it over. @defaultValue
-   * false
+   * This process won't be back: it is removed, and gives up its vote even if nobody can take it over.
+   * @defaultValue false
    */
   readonly leave?: boolean | undefined
 }
@@ -300,7 +300,8 @@ export interface WatchOptions {
   /** Only keys that begin with it. @defaultValue all */
   readonly prefix?: string | undefined
   /**
-   * The last version seen. If it is too old, the first change is a `reset` with all entries. @defaultValue from now on
+   * The last version seen. If it is too old, the first change is a `reset` with all entries.
+   * @defaultValue from now on
    */
   readonly from?: number | undefined
   /** Ends the loop. */

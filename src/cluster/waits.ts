@@ -36,8 +36,8 @@ export class Waits {
   }
 
   /**
-   * Resolves with the first value that `look` returns: now, or after a change. @throws RaftError RAFT_TIMEOUT,
-   * RAFT_ABORTED, RAFT_STOPPED
+   * Resolves with the first value that `look` returns: now, or after a change.
+   * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED
    */
   async until<T>(look: Look<T>, options: WaitOptions): Promise<T> {
     const { what, timeoutMs = Number.POSITIVE_INFINITY, signal, topic } = options

@@ -28,7 +28,8 @@ export interface SnapshotContext {
   readonly signal: AbortSignal
   /**
    * Version of the rules in force at this point. Until every member can apply newer ones, a snapshot must be one that
-   * older programs can restore. @defaultValue 1
+   * older programs can restore.
+   * @defaultValue 1
    */
   readonly version?: number | undefined
 }

@@ -38,8 +38,8 @@ export class RaftMetrics {
     this.labelNames = labelNames
     this.#makeGauges()
     this.#elections = this.#counter('raft_leader_elections_total', 'Elections that this node won')
-    this.#candidacies = this.#counter('raft_candidacies_total', 'Elections that this node stood in')
-    this.#leaderChanges = this.#counter('raft_leader_changes_total', 'Leaders that this node came to know')
+    this.#candidacies = this.#counter('raft_candidacies_total', 'Elections in which this node was a candidate')
+    this.#leaderChanges = this.#counter('raft_leader_changes_total', 'New leaders that this node has seen')
     this.#snapshots = this.#counter('raft_snapshots_total', 'Snapshots made here, or received from the leader', [
       'origin',
     ])

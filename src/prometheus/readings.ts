@@ -58,7 +58,7 @@ export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
     help: 'The newest snapshot holds everything up to this index',
     read: (status) => status.snapshotIndex,
   },
-  { name: 'raft_log_size_bytes', help: 'Size of the log on its disk, about', read: (status) => status.logBytes },
+  { name: 'raft_log_size_bytes', help: 'Approximate size of the log on disk', read: (status) => status.logBytes },
   {
     name: 'raft_slowest_write_seconds',
     help: 'How long the slowest write of the log took within the last minute',

@@ -51,7 +51,7 @@ const HISTOGRAMS: readonly Kind[] = [
   { name: 'raft_log_write_seconds', help: 'Writes of the log to its disk' },
   {
     name: 'raft_election_seconds',
-    help: 'From when this node knew no leader any more until it won the election',
+    help: 'Time from when this node lost its leader until it won the election',
     buckets: ELECTION_SECONDS,
   },
 ]

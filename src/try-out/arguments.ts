@@ -3,8 +3,8 @@
 export const HELP: string = `Usage: helios-raft try [--ids a,b,c] PROGRAM [ARGUMENT...]
        helios-raft vote --help    a third vote for two servers
 
-Runs three copies of a program that calls openCluster, as one cluster on this machine: with addresses of loopback, whatever members the
-program has, and with directories that are removed in the end. INSTANCE is the id of each, and PORT a free port.
+Runs three copies of a program that calls openCluster, as one cluster on this machine: with loopback addresses, whatever members the
+program has, and with directories that are removed at the end. INSTANCE is each copy's id, and PORT a free port.
 
   --ids a,b,c   the ids of the copies, one for each: those in the members of the program
 
@@ -12,7 +12,7 @@ While it runs, type
   kill b        SIGKILL, as if its machine had lost power
   stop b        SIGTERM, as a supervisor does
   start b       starts it again, with the data that it had
-  quit          ends all, as Ctrl+C does`
+  quit          ends all copies, as Ctrl+C does`
 
 export interface TryArguments {
   readonly ids: readonly string[]

@@ -5,22 +5,22 @@ import { textOf } from '../errors.js'
 
 export const VOTE_HELP: string = `Usage: helios-raft vote --join HOST:PORT --directory DIR [OPTION...]
 
-Runs a small member that votes and works on nothing, so that a cluster of two servers goes on when one of them fails. Run it on a third
-machine, and upgrade it with the servers. A program that has states of its own runs itself there instead.
+Runs a small member that votes but does no work, so that a cluster of two servers continues when one of them fails. Run it on a third
+machine, and upgrade it with the servers. If your program has its own states, run the program there instead.
 
   --join HOST:PORT         the address of a server; may be given several times
-  --members ID=HOST:PORT,… in place of --join, to found the cluster with the servers: the same members as they have
+  --members ID=HOST:PORT,… instead of --join, to create the cluster with the servers: the same members as they have
   --directory DIR          where it keeps its data; must outlive the process
   --id ID                  its name in the cluster (default: vote)
   --listen HOST:PORT       default: its address in --members, else a free port on the address from which it reaches the server
   --secret-file FILE       holds the secret of the cluster
   --tls-key FILE, --tls-cert FILE, --tls-ca FILE
-                           its key, its certificate and the authority, where the servers use tls
-  --insecure               where the servers have insecure: true
-  --zone NAME              what fails together with this machine
-  --alive-ms MS            where the servers have another aliveMs than 10000
+                           its key, its certificate and the authority, if the servers use tls
+  --insecure               if the servers have insecure: true
+  --zone NAME              the failure domain of this machine
+  --alive-ms MS            if the servers have an aliveMs other than 10000
 
-SIGTERM and Ctrl+C close it in good order.`
+SIGTERM and Ctrl+C close it cleanly.`
 
 export interface VoteArguments {
   readonly options: ClusterOptions
@@ -52,7 +52,7 @@ export function voteArgumentsOf(
     if (values.help === true) return { help: true }
     const { join, members, directory, id = 'vote', listen, insecure, zone } = values
     if (join === undefined && members === undefined) throw new Error('give --join, the address of a server')
-    if (directory === undefined) throw new Error('give --directory: whoever votes has to remember it')
+    if (directory === undefined) throw new Error('give --directory: a voter has to store its votes')
     const secret = values['secret-file'] === undefined ? undefined : { file: values['secret-file'] }
     const tls = tlsOf({ key: values['tls-key'], cert: values['tls-cert'], ca: values['tls-ca'] })
     const place = { id, join, members: membersOf(members), listen, zone }

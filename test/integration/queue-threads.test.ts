@@ -92,6 +92,6 @@ it('takes no job if the module is no good, and says why', async () => {
   await writeFile(join(directory, 'job.mjs'), 'export function run() {}')
   const { id } = await queue.add({})
   queue.work(pathToFileURL(join(directory, 'job.mjs')))
-  expect(await logged).toMatch(/could not be loaded.*its default export is no function/)
+  expect(await logged).toMatch(/could not be loaded.*its default export is not a function/)
   expect([queue.get(id)?.failures, cluster.queues()[0]?.room]).toEqual([0, 0])
 })

@@ -110,7 +110,7 @@ describe('new credentials of a TcpTransport', () => {
     cleanups.push(release)
     await writeFile(join(folder, 'other'), 'written meanwhile')
     release()
-    expect(await listening).toMatch(/no ordinary file/)
+    expect(await listening).toMatch(/not a regular file/)
   })
 
   it.skipIf(process.platform === 'win32')('are taken by hand while the files of the old ones hang', async () => {
@@ -156,7 +156,9 @@ describe('new credentials of a TcpTransport', () => {
     await send(b, a)
     await write({ cert: A_OF_OTHER.cert })
     await until(() => a.warnings.length > 0, 'it is told')
-    expect(a.warnings).toEqual([expect.stringMatching(/not taken, the old ones go on: .* tls\.key is not the key/)])
+    expect(a.warnings).toEqual([
+      expect.stringMatching(/not taken, the old ones stay in use: .* tls\.key is not the key/),
+    ])
     expect(a.transport.counters.failedReloads).toBe(1)
     await write({ key: A_OF_OTHER.key, ca: A.ca + other.cert })
     // Only the new authority has issued the certificate of c, which believes nobody else.

@@ -20,7 +20,7 @@ export class ClusterChannel<M> implements Channel<M> {
     this.#name = checkName('the name of a channel', name)
     const wayOut = 'send a number, a text or an object literal in its place'
     this.#rules = { ...MSGPACK_RULES, codec: `channel '${name}'`, wayOut }
-    this.#channels = channelsOfNode.get(node) ?? refuse('the node of this cluster is no RaftNode')
+    this.#channels = channelsOfNode.get(node) ?? refuse('the node of this cluster is not a RaftNode')
   }
 
   send(message: unknown, options: SendOptions = {}): void {

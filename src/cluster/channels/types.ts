@@ -22,7 +22,8 @@ export interface Channel<M> {
 /** Options of `send` of a channel. */
 export interface SendOptions {
   /**
-   * The id of the only process to send to. If no process has that id, nobody receives the message. @defaultValue all
+   * The id of the only process to send to. If no process has that id, nobody receives the message.
+   * @defaultValue all
    */
   readonly to?: string | undefined
 }

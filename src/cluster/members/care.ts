@@ -133,7 +133,7 @@ export class Care {
     )
     if (others.length === 0) return
     const text = `The option voters is ${voters ?? 'not set'} here, and another in ${named(others.map(({ id }) => id))}`
-    this.#warn('voters', `${text}: that of the leader counts, so give all the same`)
+    this.#warn('voters', `${text}: the value on the leader counts, so use the same one everywhere`)
   }
 
   #warn(topic: string, text: string): void {

@@ -70,7 +70,7 @@ export class BlockWatch {
     const job = `${named.join(' or ')}${all.length > NAMED_JOBS ? ` or one of ${all.length - NAMED_JOBS} more` : ''}`
     logger.warn(
       { node: node.id, job, blockedMs, aliveMs },
-      "The event loop stood still while a job ran. After aliveMs this process loses its locks, roles and jobs: run jobs that compute in threads, with work(new URL('./job.js', import.meta.url))",
+      "The event loop was blocked while a job ran. After aliveMs this process loses its locks, roles and jobs: run jobs that compute in threads, with work(new URL('./job.js', import.meta.url))",
     )
   }
 }

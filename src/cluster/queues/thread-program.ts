@@ -46,7 +46,7 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
     globalThis[Symbol.for('helios-raft/job thread')] = true
     const loaded = await import(url)
     work = loaded.default?.default ?? loaded.default
-    if (typeof work !== 'function') throw new Error('its default export is no function: export default async (job) => { ... }')
+    if (typeof work !== 'function') throw new Error('its default export is not a function: export default async (job) => { ... }')
   } catch (error) {
     return fail(error)
   }

@@ -21,7 +21,7 @@ export class Threads {
   constructor(url: URL, clock: Clock) {
     if (url.protocol === 'file:' && !existsSync(fileURLToPath(url.href))) {
       refuse(
-        `work is given ${url.href}, and there is no such file: name the module as it is after the build, with its ending`,
+        `work is given ${url.href}, and there is no such file: name the module as it is after the build, with its extension`,
       )
     }
     this.#url = url.href

@@ -76,7 +76,8 @@ export interface JobOptions {
 export interface AddOptions extends JobOptions {
   /**
    * Nothing is added while a job with this id is waiting, running, or done and still remembered. A failed one is
-   * replaced. @defaultValue a new one
+   * replaced.
+   * @defaultValue a new one
    */
   readonly id?: string | undefined
   /** The job starts after this delay, ms. @defaultValue 0 */
@@ -124,8 +125,8 @@ export interface RunningJob<Data> {
 /** Options of `work`. */
 export interface WorkOptions {
   /**
-   * Maximum concurrent jobs in this process, up to 1,000. @defaultValue 10; with a URL, the number of processors minus
-   * one
+   * Maximum concurrent jobs in this process, up to 1,000.
+   * @defaultValue 10; with a URL, the number of processors minus one
    */
   readonly atOnce?: number | undefined
   /** Maximum concurrent jobs across all processes. The worker that started last decides. @defaultValue no limit */

@@ -135,7 +135,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   /** A command that wasn't built here would stop every node that applies it. @throws RaftError RAFT_INVALID_OPTION */
   beforePropose(command: ClusterCommand): ClusterCommand {
     if (isCommand(command, this.#versionInForce)) return command
-    return refuse(`${show(command)} is no command of the cluster: use the methods of what openCluster returns`)
+    return refuse(`${show(command)} is not a command of the cluster: use the methods of what openCluster returns`)
   }
 
   /** Log time at which something ends; null for never. */

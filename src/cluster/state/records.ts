@@ -36,7 +36,8 @@ function framed(parts: readonly Uint8Array[], bytes: number): Uint8Array {
 }
 
 /**
- * Chunks may come in different sizes from those written. @throws RaftError RAFT_CORRUPTION: they end within a record
+ * Chunks may come in different sizes from those written.
+ * @throws RaftError RAFT_CORRUPTION: they end within a record
  */
 export async function* decodeRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {
   let pieces: Uint8Array[] = []

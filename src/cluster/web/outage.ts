@@ -43,8 +43,8 @@ export class Outage {
   }
 
   /**
-   * Null if the store has to do without an answer. @throws what the call throws, if the store may not work alone or the
-   * cluster is closed
+   * Null if the store has to do without an answer.
+   * @throws what the call throws, if the store may not work alone or the cluster is closed
    */
   async attempt<T>(call: () => Promise<T>): Promise<T | null> {
     if (this.#isOn) return null

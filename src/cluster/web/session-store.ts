@@ -41,7 +41,7 @@ export function sessionStore<Base extends object = object>(
   checkFunction('Store', Store, 'session.Store of express-session')
   // The middleware itself is a function too, and has the class as a property.
   if (Store.prototype === undefined || Object.hasOwn(Store, 'Store'))
-    refuse('Store is a function, but no class of stores: write { Store: session.Store }')
+    refuse('Store is a function, but not a store class: write { Store: session.Store }')
   const sessions = new Sessions(cluster, options)
   const store: SessionStore = {
     get: (id, done) => answer(sessions.get(id) as Promise<never>, done),

@@ -11,7 +11,8 @@ export interface SessionStoreOptions<Base> extends OutageOptions {
   readonly ttlMs?: number | undefined
   /**
    * Maximum number of sessions. Beyond it, new ones are refused with RAFT_OVERLOADED, so that visitors can't fill the
-   * space that all maps share. @defaultValue 250_000
+   * space that all maps share.
+   * @defaultValue 250_000
    */
   readonly maxSessions?: number | undefined
 }

@@ -3,7 +3,7 @@ import { RaftError } from '../../errors.js'
 
 /** A node that forgot a vote or an entry must not come back. */
 export const LEAVE_OFF =
-  'Leave this node off: the majority goes on without it. To have it back, remove the member, and add it again with an empty directory'
+  'Leave this node off: the majority continues without it. To bring it back, remove the member, and add it again with an empty directory'
 
 /** The error for a record that fails its checks. `place` is a directory, `record` names the record. */
 export function damaged(place: string, record: string, reason: string): RaftError {

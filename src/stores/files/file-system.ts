@@ -24,7 +24,7 @@ export async function syncsWrites(directory: string): Promise<boolean> {
 export async function warningsAbout(directory: string): Promise<readonly string[]> {
   const type = await typeOf(directory)
   if (type === TMPFS || type === RAMFS) {
-    const text = `The log in '${directory}' lies in memory (${type === TMPFS ? 'tmpfs' : 'ramfs'}): a reboot deletes it`
+    const text = `The log in '${directory}' is stored in memory (${type === TMPFS ? 'tmpfs' : 'ramfs'}): a reboot deletes it`
     return [`${text}, and with it what this node promised the others. Give it a directory on a disk.`]
   }
   if (await syncDirectory(directory)) return []

@@ -48,7 +48,7 @@ export async function refuseOtherLog(directory: string, own: LogKind): Promise<v
   const other = own === 'wal' ? 'level' : 'wal'
   if (!(await holds(directory, other))) return
   if (await holds(directory, own)) throw refusal(directory, own, other)
-  const text = `'${directory}' holds a log of ${other}Storage, and ${own}Storage would begin an empty one beside it`
+  const text = `'${directory}' holds a log of ${other}Storage, and ${own}Storage would start an empty one next to it`
   throw new RaftError(
     'RAFT_IDENTITY',
     `${text}. Use ${other}Storage({ directory }) there, or give this node another directory.`,

@@ -18,7 +18,8 @@ export interface TcpTransportOptions extends TcpCredentials {
   maxQueuedBytes?: number | undefined
   /**
    * Called with one line about something that was refused, such as a wrong hello or a damaged frame. At most one line
-   * of each kind every ten seconds. Must not throw. @defaultValue none; `counters` has the numbers
+   * of each kind every ten seconds. Must not throw.
+   * @defaultValue none; `counters` has the numbers
    */
   onWarning?: ((warning: string) => void) | undefined
 }

@@ -187,13 +187,13 @@ describe('a command', () => {
     { type: 'pause', isPaused: true, now: -1 },
     { type: 'toString' },
   ])('is refused if it is malformed: %#', (asked) => {
-    expect(propose(replica.state, asked)).toThrow('is no command of the cluster')
+    expect(propose(replica.state, asked)).toThrow('is not a command of the cluster')
   })
 
   it('is refused before version 3', () => {
     const [older, pause] = [new ClusterState(), { type: 'pause', isPaused: true }]
     older.apply(['tick'], { index: 1, term: 1, timestamp: 1, version: 2 })
-    expect(propose(older, pause)).toThrow('is no command of the cluster')
+    expect(propose(older, pause)).toThrow('is not a command of the cluster')
     expect(propose(replica.state, pause)).not.toThrow()
   })
 })

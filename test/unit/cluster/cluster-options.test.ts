@@ -48,7 +48,7 @@ const WRONG: readonly (readonly [name: string, options: unknown, says: string])[
   ['votes from a variable', { join: '127.0.0.1:1', votes: 'false' }, "votes is 'false': use true or false"],
   ['a vote without a disk', { join: '127.0.0.1:1', votes: true }, 'give it a directory'],
   ['a founder without a vote', { ...stored, id: 'a', members, votes: false }, 'leave this process out of members'],
-  ['a process alone without a vote', { ...stored, votes: false }, 'whoever founds the cluster votes'],
+  ['a process alone without a vote', { ...stored, votes: false }, 'creates the cluster must vote'],
   ['a founder without a disk', { id: 'a', members, join: '127.0.0.1:1' }, 'Only a process that comes in by join'],
   ['a zone that is no name', { ...stored, zone: 'rack 1' }, "zone is 'rack 1': use 1 to 64 of"],
   ['a preference that it does not know', { ...stored, leads: 'never' }, "use 'rather' or 'seldom'"],

@@ -108,7 +108,7 @@ it('runs still get tokens of their own after a clock has taken log time to the y
 
 it('a queue command is refused while version 1 is in force, and leaves no trace in its snapshots', async () => {
   const state = new ClusterState()
-  expect(() => state.beforePropose(['queues', 1, { type: 'add', queue: 'q', data }])).toThrow('no command')
+  expect(() => state.beforePropose(['queues', 1, { type: 'add', queue: 'q', data }])).toThrow('not a command')
   for await (const chunk of state.snapshot()) expect(Buffer.from(chunk).toString()).not.toMatch(/queues|writes/)
 })
 

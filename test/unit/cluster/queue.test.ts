@@ -205,7 +205,7 @@ describe('workers', () => {
     await stage.settled(Promise.all([a.add('light', { id: 'light' }), a.add('heavy', { id: 'heavy' })]))
     await stage.runUntil(() => a.counts.done === 2)
     expect(warnings).toEqual([
-      expect.stringMatching(/stood still.*new URL.*"job":"'heavy' of queue 'mails'","blockedMs":4\d\d/),
+      expect.stringMatching(/was blocked.*new URL.*"job":"'heavy' of queue 'mails'","blockedMs":4\d\d/),
     ])
   })
 })

@@ -88,7 +88,7 @@ describe('the counters of rate limits', () => {
   ])('take only commands of their form, and from version 3 on: %#', (version, command, isTaken) => {
     const propose = expect(() => new Replica(version).state.beforePropose(['rates', 1, command] as never))
     if (isTaken) propose.not.toThrow()
-    else propose.toThrow('is no command of the cluster')
+    else propose.toThrow('is not a command of the cluster')
   })
 
   it('go on from a snapshot, taken anywhere, as they do without one', async () => {

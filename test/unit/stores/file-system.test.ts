@@ -75,7 +75,7 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
       const { logStore } = walStorage({ directory: memory })
       await logStore.open()
       expect(logStore.storePlace?.warnings).toEqual([
-        expect.stringMatching(/lies in memory \(tmpfs\): a reboot deletes it/),
+        expect.stringMatching(/is stored in memory \(tmpfs\): a reboot deletes it/),
       ])
       await logStore.close()
     } finally {

@@ -49,9 +49,7 @@ it('a certificate that leads to no authority of its node is in doubt, until what
   const other = await makeAuthority()
   expect(new Certificates(OWN, OWN).doubt).toBeNull()
   const foreign = { ...OWN, ca: other.cert }
-  expect(new Certificates(foreign, foreign).doubt).toMatch(
-    /will refuse .* put those between it and its authority behind it/,
-  )
+  expect(new Certificates(foreign, foreign).doubt).toMatch(/will refuse .* put the intermediate certificates after it/)
   const both = { ...OWN, ca: other.cert + authority.cert }
   expect(new Certificates(both, both).doubt).toBeNull()
 })

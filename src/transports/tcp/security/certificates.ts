@@ -78,7 +78,7 @@ export class Certificates {
   #doubtOf(own: X509Certificate, between: readonly X509Certificate[]): string | null {
     const problem = this.#problemWith(own, between)
     if (problem === null) return null
-    const advice = 'put those between it and its authority behind it in tls.cert'
+    const advice = 'put the intermediate certificates after it in tls.cert'
     return `peers with the same options will refuse the certificate of this node, because ${problem}; ${advice}`
   }
 
@@ -135,7 +135,7 @@ function isKeyOf(certificate: X509Certificate, key: string): boolean {
   try {
     return certificate.checkPrivateKey(createPrivateKey(key))
   } catch (error) {
-    invalid('tls.key', `is no private key in PEM: ${adviceFor(key) ?? textOf(error)}`)
+    invalid('tls.key', `is not a private key in PEM: ${adviceFor(key) ?? textOf(error)}`)
   }
 }
 

@@ -30,7 +30,8 @@ export interface TcpTlsOptions {
   ca: TcpTextSource
   /**
    * SHA-256 fingerprints of certificates that are refused, in hexadecimal, with or without colons. Listing an issuer
-   * also refuses everything it has signed. @defaultValue none
+   * also refuses everything it has signed.
+   * @defaultValue none
    */
   withdrawn?: readonly string[] | undefined
   /** The ids of the nodes that a certificate is valid for, instead of the rule above. @defaultValue the rule above */
@@ -48,7 +49,8 @@ export interface TcpCredentials {
    * A secret of at least 16 characters that all nodes share. It encrypts traffic and keeps out anyone who doesn't know
    * it, but doesn't distinguish one node from another. To rotate it, use a list or a text of several lines: the first
    * secret is presented, and all are accepted. Add the new one at the end on every node, then move it to the front,
-   * then remove the old one. @defaultValue none
+   * then remove the old one.
+   * @defaultValue none
    */
   secret?: TcpTextSource | readonly TcpTextSource[] | undefined
   /**

@@ -82,7 +82,8 @@ export class Gate {
 
   /**
    * Whether a peer with that proof may send this hello. Where plain connections are allowed, a wrong certificate is
-   * only reported, so that a migration to TLS reveals its mistakes before they can do harm. @throws Refusal
+   * only reported, so that a migration to TLS reveals its mistakes before they can do harm.
+   * @throws Refusal
    */
   check(proof: Proof, hello: Uint8Array, ownClusterId: string): void {
     const problem = this.#credentials.problemOf(

@@ -126,7 +126,7 @@ export class Keyring {
       const text = textOf(error)
       this.#problem = { text, looks: text === this.#problem.text ? this.#problem.looks + 1 : 1 }
       if (this.#problem.looks !== 2) return
-      this.#context.ledger.note('failedReloads', `new credentials are not taken, the old ones go on: ${text}`)
+      this.#context.ledger.note('failedReloads', `new credentials are not taken, the old ones stay in use: ${text}`)
     }
   }
 

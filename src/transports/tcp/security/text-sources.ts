@@ -68,7 +68,7 @@ async function readBytes(path: string): Promise<Uint8Array> {
   const file = await open(path)
   try {
     const stats = await file.stat()
-    if (!stats.isFile()) throw new Error('it is no ordinary file')
+    if (!stats.isFile()) throw new Error('it is not a regular file')
     if (stats.size > MAX_FILE_BYTES) throw new Error(`it has more than ${MAX_FILE_BYTES} bytes`)
     return await file.readFile()
   } finally {
