@@ -1,4 +1,4 @@
-// `helios-raft/testing`: what the project tests itself with, for users who test what they build on it.
+// `helios-raft/testing`: the project's own test tools, for testing applications built on it.
 export type { ClusterOptions, ClusterShape, Fault, FaultKind, FaultPlan } from './cluster/fault-plan.js'
 export type { Action, SimulationOptions, SimulationReport, WorkloadStep } from './simulate/report.js'
 export { SimulationFailure } from './simulate/failure.js'

@@ -1,5 +1,5 @@
-// The only source of chance in a simulation: a 64-bit seed, forked by label into streams that don't disturb each other, so
-// that one more draw by the network changes nothing on the disks. Never used for secrets.
+// The only source of randomness in a simulation: a 64-bit seed, forked by label into streams that don't disturb each
+// other, so that one more draw by the network changes nothing on the disks. Never used for secrets.
 
 /** Largest seed, inclusive. */
 export const MAX_SEED = 0xffff_ffff_ffff_ffffn
@@ -67,7 +67,7 @@ export class SimulationRandom {
     return this.next() < probability
   }
 
-  /** One of the list, which must not be empty. */
+  /** One item of the list, which must not be empty. */
   pick<T>(list: readonly T[]): T {
     if (list.length === 0) throw new RangeError('there is nothing to pick from an empty list')
     return list[this.integer(0, list.length - 1)] as T
@@ -90,7 +90,7 @@ function halves(seed: bigint): readonly [number, number] {
   return [Number((seed >> 32n) & 0xffff_ffffn), Number(seed & 0xffff_ffffn)]
 }
 
-/** A bijection of 32 bits in which each bit of the input moves half of the output. */
+/** A bijection of 32 bits in which each bit of the input flips half of the output bits. */
 function mix(value: number): number {
   let mixed = (value + 0x6d2b79f5) | 0
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x21f0aaad)

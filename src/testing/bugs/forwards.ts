@@ -1,4 +1,4 @@
-// Seeded bugs of proposals that a follower passes on to its leader.
+// Seeded bugs of proposals that a follower forwards to its leader.
 import type { CoreState } from '../../core/state.js'
 import type { CoreEvent } from '../../core/event.js'
 import { type BugTable } from './seeded-bug.js'

@@ -12,7 +12,8 @@ export const IDENTITY_BUGS: BugTable = {
     description: 'a node that was added again campaigns by a configuration that means the store it lost',
     hazard: 'H19',
     profile: 'storage',
-    // What its leader told it of commits would stop it too, until a restart at the wrong moment, which hardly any run has.
+    // What the leader told it about commits would also stop it, unless it restarts at the wrong moment, which is very
+    // rare.
     internals: { rules: { isOwnStore: () => true, holdsKnownCommit: () => true } },
   },
   'copy-speaks-first': {

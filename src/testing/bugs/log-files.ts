@@ -9,7 +9,7 @@ export const LOG_FILE_BUGS: BugTable = {
     'H81',
     'damage in the middle of a segment is taken for a torn write, and what lies behind it is cut',
     (files) => ({
-      // The note of how far the log came would tell.
+      // The note of how far the log got would give it away.
       names: async () => (await files.names()).filter((name) => name !== 'reached'),
       open: async (name) => cutAtDamage(await files.open(name)),
     }),

@@ -1,4 +1,4 @@
-// Seeded bugs of the rules that make up for a disk that went back in time.
+// Seeded bugs of the rules that compensate for a disk that went back in time.
 import type { BugTable } from './seeded-bug.js'
 import { received, tampered, withMessage } from './tampered-core.js'
 

@@ -1,5 +1,5 @@
-// Seeded bugs of the queues of `helios-raft/cluster`: jobs that are lost, taken from a process that lives, counted wrongly, or handed
-// out against a limit.
+// Seeded bugs of the queues of `helios-raft/cluster`: jobs that are lost, taken from a live process, counted wrongly,
+// or handed out in violation of a limit.
 import type { QueueCommand } from '../../cluster/state/queues/commands.js'
 import type { Queues } from '../../cluster/state/queues/queues.js'
 import { broken } from './cluster-layer.js'

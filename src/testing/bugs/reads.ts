@@ -126,7 +126,7 @@ export const READ_BUGS: BugTable = {
   },
 }
 
-/** As etcd did, whose heartbeats carried the id of the request in place of a counter. */
+/** As etcd did, when its heartbeats carried the request id instead of a counter. */
 function namesRoundsAfterRequests({ state }: Victim): Tampering {
   const firstRounds = new Map<string, number>()
   const nameOf = ({ origin, boot, id }: CoreState['reads'][number]): string => `${origin} ${boot} ${id}`

@@ -201,7 +201,9 @@ export const REPLICATION_BUGS: BugTable = {
   },
 }
 
-/** Rules that may look at the whole state of the present node. A step of one node ends before that of another begins. */
+/**
+ * Rules that may look at the whole state of the current node. A step of one node ends before that of another begins.
+ */
 function withState(rules: (stateOf: () => CoreState) => NonNullable<Internals['rules']>): Internals {
   let current: CoreState | null = null
   const stateOf = (): CoreState => {

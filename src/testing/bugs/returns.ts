@@ -1,5 +1,5 @@
-// Seeded bugs of what a restart or an installed snapshot must bring back. Those of votes, boot counts, configurations, sessions,
-// versions and of the log itself stand with the others of their kind.
+// Seeded bugs of what a restart or an installed snapshot must bring back. Bugs about votes, boot counts,
+// configurations, sessions, versions and the log itself are listed with the others of their kind.
 import { lastTerm } from '../../core/log-trail.js'
 import type { CoreState } from '../../core/state.js'
 import type { BugTable } from './seeded-bug.js'

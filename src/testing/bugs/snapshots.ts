@@ -193,7 +193,7 @@ function withoutDamage(snapshot: StoredSnapshot | null): StoredSnapshot | null {
       try {
         yield* snapshot.read(offset)
       } catch {
-        // Takes the received part for the whole.
+        // Treats the received part as the whole snapshot.
       }
     },
   }

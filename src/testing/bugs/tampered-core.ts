@@ -53,7 +53,7 @@ export function hurry(output: Output, isHurried: (message: OutboundMessage) => b
   }
 }
 
-/** Replaces each message that leaves by the result of `alter`; null drops it. */
+/** Replaces each message that is sent with the result of `alter`; null drops it. */
 export function alterMessages(output: Output, alter: (envelope: Envelope) => OutboundMessage | null): void {
   for (const slot of ['messages', 'messagesAfterPersist'] as const) {
     for (const envelope of output[slot].splice(0)) {
@@ -92,7 +92,7 @@ class TamperedCore implements SteppedCore {
     const result = this.#core.step(altered, output)
     after?.(result, altered)
     this.#deadline = result.deadline
-    // An Output remembers the places of its messages, so no later event may be merged into a changed one.
+    // An Output remembers the positions of its messages, so no later event may be merged into a changed one.
     result.endsBatch = true
     return result
   }

@@ -1,5 +1,5 @@
-// Seeded bugs of the TCP transport: what a dial that hangs, a name that does not resolve, an address that leads elsewhere and a
-// slow line do to nodes that are careless about them.
+// Seeded bugs of the TCP transport: careless handling of hanging dials, names that don't resolve, addresses that lead
+// elsewhere, and slow links.
 import type { TcpPlatform } from '../../transports/tcp/platform.js'
 import type { TcpRules } from '../../transports/tcp/rules.js'
 import type { BugTable } from './seeded-bug.js'

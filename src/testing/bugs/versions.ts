@@ -1,4 +1,5 @@
-// Seeded bugs of versions of the state machine: who must be able to apply the next one, from where it holds, and what remembers it.
+// Seeded bugs of state machine versions: who must be able to apply the next one, where it takes effect, and what
+// remembers it.
 import { stateVersionOf } from '../../core/state-version.js'
 import type { NodeId } from '../../core/types.js'
 import { changed } from './driver.js'

@@ -1,12 +1,12 @@
-// Seeded bugs of the members of `helios-raft/cluster`: votes that are dropped or given to the wrong process, and processes that don't see
-// to their own place or their damaged disk.
+// Seeded bugs of the members of `helios-raft/cluster`: votes that are dropped or given to the wrong process, and
+// processes that don't take care of their own membership or their damaged disk.
 import type { Seen } from '../../cluster/members/seen.js'
 import { type ClusterRules, clusterRules } from '../../cluster/rules.js'
 import { HEALING, type Healing, healingOf } from '../../node/options/healing.js'
 import type { LayerBug } from '../layer/layer-bug.js'
 import type { BugTable } from './seeded-bug.js'
 
-/** Where the right rule changes nothing, such a voter loses its vote. */
+/** Where the correct rule changes nothing, such a voter loses its vote. */
 function dropping(isDropped: (voter: Seen) => boolean): LayerBug {
   const wantedVoters: ClusterRules['wantedVoters'] = (seen, wanted) => {
     const voters = seen.filter(({ votes }) => votes)
@@ -16,7 +16,7 @@ function dropping(isDropped: (voter: Seen) => boolean): LayerBug {
   return { rules: { wantedVoters } }
 }
 
-/** The right rule, with a wrong view of the members. */
+/** The correct rule, with a wrong view of the members. */
 function seeing(mistake: (member: Seen) => Partial<Seen>): LayerBug {
   const mistaken = (seen: readonly Seen[]): readonly Seen[] => seen.map((one) => ({ ...one, ...mistake(one) }))
   return { rules: { wantedVoters: (seen, wanted) => clusterRules.wantedVoters(mistaken(seen), wanted) } }

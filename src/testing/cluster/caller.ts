@@ -48,7 +48,7 @@ interface CallerOptions<Command> {
   readonly encode: (command: Command) => Uint8Array
   /** Gives the node a copy of each command, and overwrites it as soon as `propose` has returned: it belongs to the caller again (H96). */
   readonly lend?: { copy(command: Command): Command; scribble(command: Command): void } | undefined
-  /** Told of each call before it is made. */
+  /** Notified of each call before it is made. */
   readonly onCall?: ((on: NodeId, call: MadeCall<Command>) => void) | undefined
   /** Rate of the slowest clock of the cluster. Staleness and deadlines are measured by clocks that differ. */
   readonly slowestRate: number
@@ -63,7 +63,7 @@ interface Call<Command, Result, SM extends StateMachine<Command, Result>> {
   readonly timeoutMs: number
 }
 
-/** How late a call may settle after its deadline, ms. Nodes check deadlines at intervals. */
+/** How late a call may settle after its deadline, in ms. Nodes check deadlines at intervals. */
 const DEADLINE_SLACK_MS = 50
 
 /** The clients' side of a simulation. */

@@ -5,7 +5,7 @@ import type { HeldConfiguration } from '../judge/committed-log.js'
 import type { ClusterShape } from './fault-plan.js'
 import { VirtualNetwork } from '../world/virtual-network.js'
 
-/** Most voters of a simulated cluster, and most nodes. */
+/** Maximum number of voters, and of nodes, in a simulated cluster. */
 export const MAX_VOTERS = 7
 
 /** The bootstrap list. @throws RaftError RAFT_INVALID_OPTION */

@@ -1,4 +1,4 @@
-// What code that only looks may ask a simulated cluster: which nodes there are, what each holds, which one leads.
+// A read-only view of a simulated cluster: which nodes there are, what each holds, which one leads.
 import type { NodeId } from '../../core/types.js'
 import type { ConfigurationJudge } from '../judge/configuration-judge.js'
 import type { DiskPast } from '../disk/disk-past.js'
@@ -18,8 +18,8 @@ export interface ClusterView {
   readonly processes: readonly ProcessView[]
   readonly invariants: { readonly configurations: Pick<ConfigurationJudge, 'newest' | 'version'> }
   process(id: NodeId): ProcessView | null
-  /** Whether the node is in the list that the cluster is founded with. */
+  /** Whether the node is in the bootstrap list. */
   isListed(id: NodeId): boolean
-  /** Whether these nodes are enough to found the cluster. */
+  /** Whether these nodes are enough to bootstrap the cluster. */
   canFound(nodes: readonly NodeId[]): boolean
 }

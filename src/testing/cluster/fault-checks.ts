@@ -14,7 +14,7 @@ import {
 } from '../../option-checks.js'
 import { withArticle } from '../../values.js'
 
-/** Ids that a simulated cluster can have. To name one that a smaller cluster lacks is no mistake. */
+/** Ids that a simulated cluster can have. Naming one that a smaller cluster lacks is not an error. */
 const NODE_ID = /^n[1-7]$/
 
 type FieldCheck = (name: string, value: unknown) => void
@@ -24,7 +24,7 @@ const ASKED: Readonly<Record<'via' | 'timeoutMs', FieldCheck>> = {
   timeoutMs: optional(checkMs),
 }
 
-/** The fields of each type beside `type`. */
+/** The fields of each type other than `type`. */
 const FIELDS: Readonly<Record<FaultKind['type'], Readonly<Record<string, FieldCheck>>>> = {
   crash: { node: checkTarget, afterEffects: optional((name, value) => checkCount(name, value, 0)) },
   restart: { node: checkTarget },
@@ -100,7 +100,7 @@ export function checkFaultPlan(value: unknown): void {
   })
 }
 
-/** Takes a node, or one of the words that stand for a node. @throws RaftError RAFT_INVALID_OPTION */
+/** Accepts a node id, or a keyword that selects a node. @throws RaftError RAFT_INVALID_OPTION */
 export function checkTarget(name: string, value: unknown, words: readonly string[] = ['leader']): void {
   if (typeof value === 'string' && (NODE_ID.test(value) || words.includes(value))) return
   refuse(`${name} is ${show(value)}: nodes are n1 to n7; use one of them, or ${words.map(show).join(' or ')}`)

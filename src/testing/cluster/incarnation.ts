@@ -18,6 +18,6 @@ export interface Incarnation<Command, Result, SM> {
   readonly witness: Witness
   /** Pauses so far. A call may be late if there was one meanwhile. */
   pauseCount: number
-  /** Since when its clock stands still, ms of the simulation; null while it runs. */
+  /** When its clock stopped, in simulated ms; null while it runs. */
   suspendedSinceMs: number | null
 }

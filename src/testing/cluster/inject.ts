@@ -1,4 +1,5 @@
-// Carries out the faults that `fault-plan.ts` describes on a simulated cluster. Draws nothing but the disguise of a stranger.
+// Carries out the faults that `fault-plan.ts` describes on a simulated cluster. The only random choice is a stranger's
+// disguise.
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
@@ -125,7 +126,10 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
     }
   }
 
-  /** Never wipes the last listed node that wasn't wiped yet: with only empty stores the listed nodes would found a new cluster. */
+  /**
+   * Never wipes the last listed node that wasn't wiped yet: with only empty stores the listed nodes would create a new
+   * cluster.
+   */
   #wipe(process: SimulatedProcess<Command, Result, SM>): void {
     const isLeft = this.#cluster.processes.some(
       ({ id, disk }) => id !== process.id && this.#cluster.isListed(id) && !disk.wasWiped,
@@ -133,7 +137,7 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
     if (isLeft || !this.#cluster.isListed(process.id)) process.wipe()
   }
 
-  /** Does nothing if the other nodes aren't enough to go on. */
+  /** Does nothing if the cluster couldn't continue with the other nodes. */
   #harmDisk({ id }: SimulatedProcess<Command, Result, SM>, harm: () => void): void {
     const soundAfter = this.#cluster.soundIds.filter((other) => other !== id)
     if (canGoOn(this.#cluster, soundAfter)) harm()

@@ -1,16 +1,16 @@
-// The clocks of one machine: how fast they go, and how far its wall clock was set ahead. Both outlive its processes.
+// The clocks of one machine: how fast they run, and how far its wall clock was set ahead. Both outlive its processes.
 import type { SimulationRandom } from '../base/prng.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { Timeline } from '../world/timeline.js'
 import { SIMULATION_EPOCH_MS, VirtualClock } from '../world/virtual-clock.js'
 
-/** By how much the wall clock of a process may be wrong without any fault, ms. */
+/** How far a process's wall clock may be off without any fault, in ms. */
 const MAX_SKEW_MS = 500
 
 interface MachineClocksOptions {
   /** Local ms in one ms of the simulation. */
   readonly rate: number
-  /** Clock of the process that lives now, or null. */
+  /** Clock of the current process, or null. */
   readonly current: () => VirtualClock | null
   readonly record: (step: string, fields: Readonly<Record<string, number>>) => void
 }
@@ -27,7 +27,7 @@ export class MachineClocks {
     this.#record = record
   }
 
-  /** The clock of a new process. Its monotonic one begins anywhere. */
+  /** The clock of a new process. Its monotonic one starts at an arbitrary value. */
   create(timeline: Timeline, gate: ProcessGate, random: SimulationRandom): VirtualClock {
     const startsAtMs = Math.floor(random.between(0, 1_000_000))
     const skewMs = random.integer(-MAX_SKEW_MS, MAX_SKEW_MS) + this.#wallAheadMs
@@ -46,7 +46,9 @@ export class MachineClocks {
     this.#current()?.setRate(rate)
   }
 
-  /** The wall clock jumps: it is wrong by `aheadMs` from now on, which may be negative, beside the little by which it was wrong before. */
+  /**
+   * The wall clock jumps: from now on it is off by `aheadMs`, which may be negative, on top of its initial small error.
+   */
   setWall(aheadMs: number): void {
     const jumpMs = aheadMs - this.#wallAheadMs
     this.#wallAheadMs = aheadMs

@@ -1,4 +1,4 @@
-// Asks nodes of a simulated cluster for changes of the membership, as an operator would, and compares the answers with the
+// Asks nodes of a simulated cluster for membership changes, as an operator would, and compares the answers with the
 // committed log. Each call settles in time, and one that resolves was committed as it was asked for.
 import { isDeepStrictEqual } from 'node:util'
 import type { Configuration, MemberSpec, NodeId } from '../../core/types.js'
@@ -18,10 +18,10 @@ import { withArticle } from '../../values.js'
 /** How long a change may take by default, in election timeouts. */
 const CHANGE_TIMEOUTS = 20
 
-/** How late a call may settle after its deadline, ms. Nodes check deadlines at intervals. */
+/** How late a call may settle after its deadline, in ms. Nodes check deadlines at intervals. */
 const DEADLINE_SLACK_MS = 50
 
-/** Codes that mean a fault of the library, not of the request. */
+/** Codes that mean a bug in the library, not a bad request. */
 const DAMNING_CODES: readonly string[] = ['RAFT_INVARIANT', 'RAFT_CORRUPTION', 'RAFT_IDENTITY', 'RAFT_STATE_MACHINE']
 
 interface ChangesWorld {
@@ -30,7 +30,7 @@ interface ChangesWorld {
   readonly coverage: Coverage
   readonly electionTimeoutMs: number
   readonly slowestRate: number
-  /** Whether the node lost its store. The cluster then refuses it with RAFT_IDENTITY, and is right. */
+  /** Whether the node lost its store. The cluster then refuses it with RAFT_IDENTITY, which is correct. */
   readonly wasWiped: (node: NodeId) => boolean
 }
 
@@ -93,12 +93,12 @@ export class MembershipChanges {
     )
   }
 
-  /** Aborts the open calls. Changes that aren't in the log yet are called off. */
+  /** Aborts the open calls. Changes that aren't in the log yet are cancelled. */
   end(): void {
     for (const { abort } of this.#open) abort.abort(new Error('the part with faults is over'))
   }
 
-  /** Checks that every call has settled whose process ran all the time. */
+  /** Checks that every call has settled if its process ran the whole time. */
   checkSettled(): void {
     for (const { node, isHeard } of this.#open) {
       if (isHeard()) this.#world.invariants.fail('call-settles', `${node}: a change of the membership never settled`)
@@ -155,7 +155,7 @@ function isAsAsked(fault: ChangeFault, { members }: Configuration): boolean {
   const suffrageOf = (id: NodeId) => members.find((member) => member.id === id)?.suffrage
   switch (fault.type) {
     case 'add':
-      // Without a suffrage a voter is asked for. A node that isn't a member has none.
+      // The suffrage defaults to voter. A node that isn't a member has none.
       return suffrageOf(fault.node) === 'voter' || suffrageOf(fault.node) === (fault.suffrage ?? 'voter')
     case 'promote':
       return suffrageOf(fault.node) === 'voter'

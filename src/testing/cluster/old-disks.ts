@@ -1,6 +1,7 @@
-// Puts disks back to an earlier moment, and keeps that a single failure (H131). No rule can make up for an old disk together with
-// certain other failures: see "A disk that goes back in time" in docs/explanation/durability.md. So some disks are not put back,
-// and the network loses the messages that would be the second failure. All that the rules of the core must refuse is delivered.
+// Puts disks back to an earlier moment, and makes sure that this remains the only failure (H131). No rule can
+// compensate for an old disk together with certain other failures: see "A disk that goes back in time" in
+// docs/explanation/durability.md. So some disks are not put back, and the network loses the messages that would be the
+// second failure. Everything that the rules of the core must refuse is delivered.
 import type { Message, PreVote, RequestVote } from '../../core/messages.js'
 import type { NodeId, Term } from '../../core/types.js'
 import { nextBootCount } from '../../node/peers/store-identity.js'
@@ -32,7 +33,7 @@ const OF_LEADER: ReadonlySet<Message['type']> = new Set(['appendEntries', 'heart
 
 export class OldDisks {
   readonly #cluster: Machines
-  /** Of each node whose disk was put back: the latest term of which it may have forgotten its vote; 0 for none. */
+  /** For each node whose disk was put back: the latest term in which it may have forgotten its vote; 0 for none. */
   readonly #forgottenTerms = new Map<NodeId, Term>()
 
   constructor(cluster: Machines) {
@@ -40,7 +41,7 @@ export class OldDisks {
   }
 
   /**
-   * Replaces the disk of a node that is down by its copy, unless there is none or that would be a second failure.
+   * Replaces the disk of a node that is down with its copy, unless there is none or that would be a second failure.
    * @param wallMs - the earliest time that its wall clock shows at its next start
    */
   putBack({ id, disk }: Machine, wallMs: number): void {
@@ -102,7 +103,9 @@ export class OldDisks {
     return OF_LEADER.has(type) && term < forgottenTerm && machine.disk.hardState.currentTerm < forgottenTerm
   }
 
-  /** An election that the whole disk would have prevented, between two nodes of which neither was told what is missing. */
+  /**
+   * An election that an intact disk would have prevented, between two nodes neither of which was told what is missing.
+   */
   #usesForgottenEntries(from: NodeId, to: NodeId, message: Message): boolean {
     if (message.type !== 'preVote' && message.type !== 'requestVote') return false
     const pair = [this.#cluster.process(from), this.#cluster.process(to)]

@@ -32,10 +32,10 @@ export interface ProcessWorld {
   readonly onStep: (id: NodeId, event: CoreEvent, state: CoreView) => void
 }
 
-/** How a node finds its cluster, or founds it. */
+/** How a node finds its cluster, or creates it. */
 export type Place = Pick<RaftNodeOptions, 'bootstrap' | 'join' | 'joinAs' | 'addresses'>
 
-/** How each node of the cluster is made. */
+/** How each node of the cluster is created. */
 export interface ProcessOptions<Command, Result, SM extends StateMachine<Command, Result>> {
   readonly stateMachine: (host: MachineHost) => SM
   /** Called after each apply. Throws to report a violation. */
@@ -45,7 +45,7 @@ export interface ProcessOptions<Command, Result, SM extends StateMachine<Command
   readonly onLife?: ((life: Incarnation<Command, Result, SM>) => () => void) | undefined
   /** Undefined for a node that joins. */
   readonly bootstrap: readonly MemberSpec[] | undefined
-  /** Asked at each start. What it gives takes the place of `bootstrap`. */
+  /** Called at each start. Its result replaces `bootstrap`. */
   readonly placeOf?: ((id: NodeId) => Place | undefined) | undefined
   readonly electionTimeoutMs: number | undefined
   readonly heartbeatIntervalMs: number | undefined

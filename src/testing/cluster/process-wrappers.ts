@@ -23,14 +23,14 @@ export interface WrappedProcess {
   readonly random: SimulationRandom
 }
 
-/** Each takes the right part and returns what the node gets instead. */
+/** Each takes the correct part and returns what the node gets instead. */
 export interface ProcessWrappers {
   readonly logStore?: ((store: LogStore, process: WrappedProcess) => LogStore) | undefined
   /** The files under the append-only log, in runs that have one. */
   readonly logFiles?: ((files: LogFiles) => LogFiles) | undefined
   readonly snapshotStore?: ((store: SnapshotStore, process: WrappedProcess) => SnapshotStore) | undefined
   readonly transport?: ((transport: Transport, process: WrappedProcess) => Transport) | undefined
-  /** What the shipped TCP transport stands on, in runs that use it. */
+  /** The platform under the shipped TCP transport, in runs that use it. */
   readonly tcpPlatform?: ((platform: TcpPlatform) => TcpPlatform) | undefined
   readonly clock?: ((clock: Clock, process: WrappedProcess) => Clock) | undefined
   readonly stateMachine?:

@@ -1,20 +1,20 @@
-// Which nodes a simulated cluster needs now, and which are its members. Both follow from the logs of the nodes, and change
-// whenever a configuration comes into force on some node.
+// Which nodes a simulated cluster needs now, and which are its members. Both follow from the logs of the nodes, and
+// change whenever a configuration takes effect on some node.
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { ClusterView, ProcessView } from './cluster-view.js'
 import { configurationIn, type HeldConfiguration } from '../judge/committed-log.js'
 import { isQuorumOf } from '../judge/configuration-judge.js'
 import { hasLostStore } from './wiped-disk.js'
 
-/** The configuration that the leader of the latest term counts by, or else the newest that is committed. */
+/** The configuration that the leader of the latest term uses, or else the newest that is committed. */
 export function currentMembers(cluster: ClusterView): Configuration {
   const held = cluster.leader?.current?.witness.configuration ?? cluster.invariants.configurations.newest
   return held?.configuration ?? { members: [], votersOutgoing: [] }
 }
 
 /**
- * Whether the node must serve. It must be a member, with its present store, of the committed configuration and of the one that the
- * leader counts by. Before the founding it must be listed.
+ * Whether the node must serve. It must be a member, with its current store, of the committed configuration and of the
+ * one that the leader uses. Before bootstrap, it must be listed.
  */
 export function isMember(cluster: ClusterView, id: NodeId): boolean {
   const disk = cluster.process(id)?.disk
@@ -27,13 +27,13 @@ export function isMember(cluster: ClusterView, id: NodeId): boolean {
 }
 
 /**
- * Whether these nodes can go on alone, whichever of them leads. They must be a quorum of the newest committed configuration,
- * and of each later one that one of them holds. A disk that was put back counts again when it has caught up: until then the
- * others may rightly refuse to elect anybody with its help.
+ * Whether these nodes can continue on their own, whichever of them leads. They must be a quorum of the newest committed
+ * configuration, and of each later one that one of them holds. A disk that was put back counts again when it has caught
+ * up: until then the others may rightly refuse to elect anybody with its help.
  */
 export function canGoOn(cluster: ClusterView, nodes: readonly NodeId[]): boolean {
   const { newest } = cluster.invariants.configurations
-  // Until the cluster is founded, it needs every listed node.
+  // Until the cluster is created, it needs every listed node.
   if (newest === null || newest.index === 1) return cluster.canFound(nodes)
   const later = cluster.processes.flatMap((process) => {
     const held = nodes.includes(process.id) ? heldBy(process) : null
@@ -44,7 +44,7 @@ export function canGoOn(cluster: ClusterView, nodes: readonly NodeId[]): boolean
   return [newest, ...later].every(({ configuration }) => isQuorumOf(configuration, counts))
 }
 
-/** The configuration that the node has in force, or will have when it starts. */
+/** The configuration in effect on the node, now or when it starts. */
 function heldBy({ current, disk }: ProcessView): HeldConfiguration | null {
   const held = current?.witness.configuration ?? null
   if (held !== null) return held

@@ -1,4 +1,4 @@
-// Passes on what the disk of a simulated process reports of snapshots and compactions to the trace, the coverage and the judge.
+// Forwards a simulated disk's reports of snapshots and compactions to the trace, the coverage and the judge.
 import type { NodeId } from '../../core/types.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
 import type { Coverage } from '../judge/coverage.js'
@@ -23,7 +23,7 @@ interface WatchedSnapshots {
 /** The part of a DiskWatch that snapshots need. */
 export function snapshotWatch(watched: WatchedSnapshots): Pick<DiskWatch, 'onForget' | 'onSnapshot' | 'onHit'> {
   const { id, timeline, trace, coverage, invariants, policy, process } = watched
-  // Under a limit of bytes no number of entries is promised.
+  // With a byte limit, no number of entries is guaranteed.
   const kept = policy?.trailingBytes === undefined ? (policy?.trailingEntries ?? 0) : 0
   return {
     onForget: (index, isReset) => {

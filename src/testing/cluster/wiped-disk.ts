@@ -16,7 +16,10 @@ export function hasLostStore(configuration: Configuration | undefined, id: NodeI
   return expected !== undefined && expected !== disk.identity?.storeId
 }
 
-/** `by` accepted the hello of `other`, or refused it with `error`. Returns what is wrong, or null. Counts the right refusals. */
+/**
+ * `by` accepted the hello of `other`, or refused it with `error`. Returns what is wrong, or null. Counts the correct
+ * refusals.
+ */
 export function judgeHello(
   cluster: Pick<ClusterView, 'process'> & { readonly coverage: Coverage },
   { by, other, error }: { readonly by: VirtualTransport; readonly other: VirtualTransport; readonly error: unknown },
@@ -40,7 +43,7 @@ function mayBeCopy(by: VirtualTransport, other: VirtualTransport): boolean {
   return 'answersAt' in by && by.reached.has(other.id) && !by.connections.has(other)
 }
 
-/** One waits to found a cluster, and the other has set the damaged data of one aside. */
+/** One is waiting to create a cluster, and the other has set aside the damaged data of an existing one. */
 function wouldFoundAgain(by: VirtualTransport, other: VirtualTransport): boolean {
   const [own, theirs] = [by, other].map(({ local }) => (local === null ? '' : decodeHello(local.hello).bootstrapDigest))
   return own !== '' && own !== LOST_DATA && theirs === LOST_DATA

@@ -4,7 +4,7 @@ import { basename } from 'node:path'
 
 /** Copies as a careless backup does: file by file, while they are written, moved and deleted. */
 export async function copyDirectory(from: string, to: string): Promise<void> {
-  // A store keeps others out by a socket, which is no file, and by a file that keeps the next owner waiting.
+  // A store keeps others out by a socket, which is not a file, and by a file that keeps the next owner waiting.
   const filter = async (path: string): Promise<boolean> =>
     !basename(path).startsWith('owner-') && !(await lstat(path)).isSocket()
   await cp(from, to, { recursive: true, force: true, filter }).catch((error: unknown) => {

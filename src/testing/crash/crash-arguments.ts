@@ -4,13 +4,13 @@ import { parseCount, parseOptions, parseSeed, UsageError } from '../base/command
 import { CRASH_STORES } from './crash-stores.js'
 
 interface CrashArguments {
-  /** One, but for `damage` without a name. */
+  /** A single one, except for `damage` without a name. */
   readonly stores: readonly string[]
   readonly task: (typeof TASKS)[number]
-  /** How often to kill a writer or to put a disk back, or how many bits to turn. */
+  /** How often to kill a writer or to put a disk back, or how many bits to flip. */
   readonly count: number
   readonly seed: bigint
-  /** Where the logs lie; a temporary directory unless given. */
+  /** Where the logs are stored; a temporary directory by default. */
   readonly directory: string | undefined
   readonly wantsHelp: boolean
 }

@@ -4,15 +4,15 @@ import { isRaftError } from '../../errors.js'
 import { CRASH_STORES } from './crash-stores.js'
 import { judgeLog } from './log-judge.js'
 
-/** What a start made of a log. */
+/** The result of opening a log. */
 export interface Verdict {
-  /** The error of the store; null if it gave all of its entries. */
+  /** The error of the store; null if it returned all of its entries. */
   readonly said: string | null
   /** Whether that came at the start, and not when the entries were read. */
   readonly isRefused: boolean
-  /** How many of the last writes are missing without a word. */
+  /** How many of the last writes are silently missing. */
   readonly missing: number
-  /** What else is wrong without a word. */
+  /** Any other damage that the store didn't report. */
   readonly wrong: readonly string[]
 }
 

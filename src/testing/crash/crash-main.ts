@@ -1,7 +1,7 @@
-// `npm run crash`: kills a process that writes to a log store, turns bits in its files, or damages them in other ways, and
-// judges what the store says afterwards; or puts disks of a cluster back in time. Progress and violations on stderr; on stdout
-// one line of key=value, and before it a table for `--damage`. Exit code 0 if nothing was lost or invented and every node came
-// back, 1 otherwise, 2 on a wrong command line.
+// `npm run crash`: kills a process that writes to a log store, flips bits in its files, or damages them in other ways,
+// and judges what the store says afterwards; or puts disks of a cluster back in time. Progress and violations on
+// stderr; on stdout one line of key=value, and before it a table for `--damage`. Exit code 0 if nothing was lost or
+// invented and every node came back, 1 otherwise, 2 on a wrong command line.
 import { tmpdir } from 'node:os'
 import { UsageError } from '../base/command-line.js'
 import { CRASH_USAGE, parseCrashArguments } from './crash-arguments.js'

@@ -1,6 +1,6 @@
-// The process that `npm run crash` kills: `crash-writer-main.js STORE DIRECTORY [WRITES [wait]]`. Writes the numbered log
-// on and prints the number of each write once it is acknowledged, a line each. After so many writes it closes the store
-// and ends; with `wait` it says `idle` instead, and leaves the store open until it is killed.
+// The process that `npm run crash` kills: `crash-writer-main.js STORE DIRECTORY [WRITES [wait]]`. Continues the
+// numbered log and prints the number of each write once it is acknowledged, one per line. After WRITES writes it closes
+// the store and ends; with `wait` it prints `idle` instead, and leaves the store open until it is killed.
 import { setTimeout as wait } from 'node:timers/promises'
 import { CRASH_STORES } from './crash-stores.js'
 import { lastNumber, NumberedLog } from './numbered-log.js'
@@ -19,12 +19,12 @@ while (log.number < last) {
   process.stdout.write(`${log.number}\n`)
   if (compactTo === null) continue
   await compaction
-  // Runs while the next writes go on, as in a node.
+  // Runs concurrently with the next writes, as in a node.
   compaction = logStore.compact(compactTo)
 }
 await compaction
 if (end === 'wait') {
-  // Long enough for what a store does beside its writes.
+  // Long enough for the store's background work.
   await wait(IDLE_MS)
   process.stdout.write('idle\n')
   await wait(2 ** 31 - 1)

@@ -1,5 +1,5 @@
-// Damages one file of a log, each time in a fresh copy, starts again, and says what the start says and what is lost: a
-// row of a table each (H81, H88). Once with a log that was closed, once with one whose process was killed.
+// Damages one file of a log, each time in a fresh copy, starts again, and reports what the store says and what is lost,
+// one table row each (H81, H88). Once with a log that was closed, once with one whose process was killed.
 import { spawn } from 'node:child_process'
 import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -26,13 +26,13 @@ export interface DamageRow {
   /** The file, and what was done to it. */
   readonly file: string
   readonly done: string
-  /** What the start says, or a read after it. */
+  /** What the store reports on opening, or on a later read. */
   readonly says: string
-  /** What is missing without a word; null for nothing. */
+  /** What is silently missing; null if nothing is. */
   readonly lost: string | null
 }
 
-/** The writes before the older copy is taken, and all of them: so many fill more than one file. */
+/** The writes before the older copy is taken, and all of them: enough to fill more than one file. */
 const OLDER_WRITES = 38
 const WRITES = 45
 const WRITER = fileURLToPath(new URL('../../../dist/testing/crash/crash-writer-main.js', import.meta.url))

@@ -6,7 +6,7 @@ const ENDINGS: Readonly<Record<DamageRow['ending'], string>> = {
   killed: 'after `kill -9`',
 }
 
-/** One line for each thing that a start says of a file, whatever numbers are in it. */
+/** One line for each distinct message about a file, ignoring the numbers in it. */
 export function damageTable(rows: readonly DamageRow[]): string {
   const lines = new Map<string, { readonly row: DamageRow; readonly damages: Map<string, DamageRow['ending'][]> }>()
   for (const row of rows) {
@@ -31,7 +31,7 @@ export function damageTable(rows: readonly DamageRow[]): string {
   ].join('\n')
 }
 
-/** What is said only after one of the endings stands beside the rest of the file. */
+/** A message that occurs after only one of the endings is listed with the file's other rows. */
 function filesOf(rows: readonly DamageRow[], { file }: DamageRow): number {
   return rows.findIndex((row) => row.file === file)
 }

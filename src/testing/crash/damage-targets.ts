@@ -5,15 +5,15 @@ export interface DamageTarget {
   readonly name: string
   /** Matches the path in the directory of the storage. */
   readonly path: RegExp
-  /** By their names, which rise. */
+  /** Decided by file name: newer files have higher names. */
   readonly which: 'newest' | 'oldest'
-  /** A file with no more than that was made in advance, and doesn't count. */
+  /** A file with no more than that was preallocated, and doesn't count. */
   readonly headerBytes?: number
   /** What is done to it, by the names in `DAMAGES`. @defaultValue everything that makes a difference there */
   readonly damages?: readonly string[]
 }
 
-/** For files beside the one where the log ends. */
+/** For files other than the one where the log ends. */
 const SOME = [
   'deleted',
   'emptied',

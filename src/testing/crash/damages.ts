@@ -71,7 +71,7 @@ export const DAMAGES: readonly Damage[] = [
   },
 ]
 
-/** Turns one bit of a file. */
+/** Flips one bit of a file. */
 export async function turnBit(
   path: string,
   { offset, bit }: { readonly offset: number; readonly bit: number },

@@ -1,5 +1,6 @@
-// Turns one bit in the files of a closed log, each time in a fresh copy, and judges the store. Either nobody needs the bit, or the
-// store says RAFT_CORRUPTION and names the place. It must never return a wrong entry or lose one (H81, H82).
+// Flips one bit in the files of a closed log, each time in a fresh copy, and judges the store. Either the bit is
+// unused, or the store reports RAFT_CORRUPTION and names the location. It must never return a wrong entry or lose one
+// (H81, H82).
 import { cp, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isRaftError } from '../../errors.js'
@@ -22,7 +23,7 @@ interface FlipTotals {
   flips: number
   /** The store said RAFT_CORRUPTION and named the directory. */
   reported: number
-  /** The log was whole: nobody needs that bit. */
+  /** The log was intact: that bit is unused. */
   unused: number
   lost: number
   invented: number

@@ -1,6 +1,6 @@
-// Kills a process that writes to a log store, again and again, and judges what is left each time (H1, H79, H80, H84). It also copies
-// the directory while the writer runs. Such a copy isn't of one moment, so it may lack acknowledged entries, or be refused as
-// damaged. If it opens, it must be the log as it was at some moment.
+// Kills a process that writes to a log store, again and again, and judges what is left each time (H1, H79, H80, H84).
+// It also copies the directory while the writer runs. Such a copy isn't a point-in-time copy, so it may lack
+// acknowledged entries, or be refused as damaged. If it opens, it must be the log as it was at some moment.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ interface KillTotals {
   acknowledged: number
   lost: number
   invented: number
-  /** Copies that opened as a log of some moment, and those that the store called damaged. */
+  /** Copies that opened as the log at some point in time, and those that the store reported as damaged. */
   copiesOpened: number
   copiesRefused: number
 }
@@ -37,13 +37,16 @@ const WRITER = fileURLToPath(new URL('../../../dist/testing/crash/crash-writer-m
 /** Longest life of a writer after its first acknowledgement, or after its start if it is to die while it opens, ms. */
 const LIFE_MS = 300
 const OPENING_MS = 250
-/** Shares of the lives that end while the store opens, whose directory is copied, and after which a new directory begins. */
+/**
+ * Fractions of the lives that end while the store opens, whose directory is copied, and after which a new directory
+ * begins.
+ */
 const OPENING_CHANCE = 0.2
 const COPY_CHANCE = 0.5
 const FRESH_CHANCE = 0.05
 const PROGRESS_KILLS = 20
 
-/** Reports every violation to `onProgress` and counts it. The run goes on with a new directory. */
+/** Reports every violation to `onProgress` and counts it. The run continues with a new directory. */
 export async function runKills(options: KillRunOptions): Promise<KillTotals> {
   const run = new KillRun(options, await mkdtemp(join(options.directory, 'helios-crash-')))
   try {
@@ -69,7 +72,7 @@ class KillRun {
   #writer: ChildProcess | null = null
   #directory = ''
   #directories = 0
-  /** The last write that the present directory has for certain. */
+  /** The last write that is certain to be in the current directory. */
   #acknowledged = 0
 
   constructor(options: KillRunOptions, root: string) {

@@ -5,7 +5,7 @@ import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogStore, RestoredLog } from '../../interfaces/log-store.js'
 import { lastNumber, NumberedLog } from './numbered-log.js'
 
-/** What is wrong with a log, in words. */
+/** A description of what is wrong with a log. */
 export interface Judgement {
   /** The last write of which the log has a part. */
   readonly number: number
@@ -26,7 +26,7 @@ export async function judgeLog(store: LogStore, restored: RestoredLog, { least, 
   const invented: string[] = []
   if (number < least) lost.push(`the log ends with write ${number}, but ${least} was acknowledged`)
   if (number > most) {
-    // The rest can't be judged, because so many writes were never made.
+    // The rest can't be judged, because that many writes were never made.
     return { number, lost, invented: [`the log has a write ${number}, but only ${most} were begun`] }
   }
   const expected = NumberedLog.after(number)

@@ -11,7 +11,10 @@ const TERM_WRITES = 7
 const RESET_WRITES = 211
 const IDENTITY_WRITES = 31
 const MANY_ENTRIES = 200
-/** How many of four times as many writes have large entries, which make stores begin new files, every 4 MiB in LevelDB. */
+/**
+ * This many writes, out of four times as many, have large entries, which make stores begin new files, every 4 MiB in
+ * LevelDB.
+ */
 const LARGE_WRITES = 50
 const LARGE_BYTES = 40_000
 
@@ -109,7 +112,7 @@ export async function lastNumber(store: LogStore, restored: RestoredLog): Promis
   return Math.max(hardState.currentTerm, last?.timestamp ?? 0)
 }
 
-/** Each write is known by its entries, by its hard state, or by both. */
+/** Each write is identified by its entries, by its hard state, or by both. */
 function entryCountOf(number: number): number {
   if (isReset(number) || number % 5 === 3) return 0
   return number % 40 === 6 ? MANY_ENTRIES : 1 + (number % 9)

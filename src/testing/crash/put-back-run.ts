@@ -1,4 +1,5 @@
-// Puts disks of three real nodes back in time (H131). The rounds are a program beside the upgrade test, whose cluster they share.
+// Puts disks of three real nodes back in time (H131). The rounds are a program next to the upgrade test, whose cluster
+// they share.
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { json } from 'node:stream/consumers'
@@ -27,7 +28,7 @@ interface PutBackTotals {
 
 const PROGRAM = fileURLToPath(new URL('../../../test/integration/upgrade/put-backs-main.mjs', import.meta.url))
 
-/** Ends at the first round after which the cluster isn't whole again. */
+/** Ends at the first round after which the cluster doesn't fully recover. */
 export async function runPutBacks(options: PutBackOptions): Promise<PutBackTotals> {
   const { store, rounds, seed, directory, onProgress } = options
   const args = [PROGRAM, store, String(rounds), String(seed), directory]

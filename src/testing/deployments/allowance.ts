@@ -1,4 +1,5 @@
-// What a careful operator may do now: no more harm than `health()` says that the cluster bears, less the harm that it can't know of yet.
+// What a careful operator may do now: no more harm than `health()` says that the cluster tolerates, minus the harm that
+// it can't know about yet.
 import type { SimulationRandom } from '../base/prng.js'
 import { isQuorumOf } from '../judge/configuration-judge.js'
 import type { Fleet } from './fleet.js'
@@ -21,7 +22,7 @@ export class Allowance {
     return !this.#isChanging && [...fleet.pods.values()].every(isWell)
   }
 
-  /** How many more voters may fail, as a process that is picked by chance says. */
+  /** How many more voters may fail, according to a randomly picked process. */
   bears(): number {
     const fleet = this.#fleet
     const { newest } = fleet.cluster.invariants.configurations
@@ -45,7 +46,8 @@ export class Allowance {
       const other = fleet.pods.get(id)
       return other !== undefined && other !== pod && other.state === 'running' && fleet.isSound(other)
     }
-    // While votes move, the old voters and the new ones need a majority each, and `health()` tells only of the new ones.
+    // While votes move, the old voters and the new ones need a majority each, and `health()` only reports on the new
+    // ones.
     const inForce = [fleet.configuration, fleet.cluster.leader?.current?.witness.configuration?.configuration]
     return this.bears() >= 1 && inForce.every((each) => each === undefined || isQuorumOf(each, isLeft))
   }
@@ -77,7 +79,7 @@ export class Allowance {
     return pod.state === 'running' && pod.heardAtMs !== null && this.#fleet.isSound(pod)
   }
 
-  /** It failed without a word so short a time ago that the leader may still give it a vote. */
+  /** It failed silently, so recently that the leader may still give it a vote. */
   #isFresh(pod: Pod): boolean {
     const { cluster, settings } = this.#fleet
     return mayVote(pod) && pod.byeIndex === null && cluster.nowMs - pod.changedAtMs < settings.aliveMs

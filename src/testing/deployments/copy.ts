@@ -1,6 +1,7 @@
-// A second machine that starts with a copy of the disk of a process that runs (H19). Its node is a shipped one, and greets shipped ones.
-// No member may let it in: then no vote of it ever counts beside one of its original. That holds only if somebody can ask the original.
-// So a copy that can't reach its original reaches only members that are connected with it: see "A cloned machine" in durability.md.
+// A second machine that starts with a copy of the disk of a running process (H19). Its node is a shipped one, and
+// greets shipped ones. No member may let it in: that way its vote never counts in addition to the original's. This
+// works only if somebody can ask the original. So a copy that can't reach its original reaches only members that are
+// connected to the original: see "A cloned machine" in durability.md.
 import { findMember } from '../../core/configuration.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'

@@ -1,4 +1,5 @@
-// What befalls the processes of a deployment. Most of it ends by itself later, while the run goes on with something else.
+// What happens to the processes of a deployment. Most of it ends by itself later, while the run continues with
+// something else.
 import type { SimulationRandom } from '../base/prng.js'
 import type { Allowance } from './allowance.js'
 import { Copy } from './copy.js'
@@ -8,7 +9,7 @@ import type { Pod } from './pod.js'
 /** In `aliveMs`. */
 const TURN = 1
 const REPAIRED = 30
-/** Long enough for a copy to campaign, and to come back after a member's patience with its original. */
+/** Long enough for a copy to campaign, and to come back after a member has given up waiting for the original. */
 const COPY_RUNS = 2.5
 
 export class Mishaps {
@@ -23,7 +24,7 @@ export class Mishaps {
     this.#random = random
   }
 
-  /** Whoever is to come back has done so. */
+  /** Every process that is due to come back has done so. */
   get areOver(): boolean {
     return this.#open === 0
   }
@@ -104,7 +105,7 @@ export class Mishaps {
     cluster.invariants.fail('liveness', `no liveness: the old disk of ${pod.id} has not caught up`)
   }
 
-  /** Often the leader. Null if the cluster bears no harm to it. */
+  /** Often the leader. Null if the cluster can't tolerate harming it. */
   async #victim(isTime: () => boolean = () => true): Promise<Pod | null> {
     const fleet = this.#fleet
     const free = fleet.running.filter(({ hindrance }) => hindrance === null)

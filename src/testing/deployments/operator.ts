@@ -1,4 +1,5 @@
-// What is done to a cluster on purpose: deployments, restarts, scaling, and switching everything off. What isn't allowed soon is left out.
+// What is done to a cluster on purpose: deployments, restarts, scaling, and switching everything off. What isn't
+// allowed soon is skipped.
 import type { SimulationRandom } from '../base/prng.js'
 import type { Allowance } from './allowance.js'
 import type { Fleet } from './fleet.js'
@@ -24,7 +25,10 @@ export class Operator {
     this.#random = parts.random
   }
 
-  /** Replaces each process in turn. A rollout that begins in a sound cluster asks nothing but whether the new process is ready. */
+  /**
+   * Replaces each process in turn. A rollout that begins in a healthy cluster only checks whether the new process is
+   * ready.
+   */
   async roll(order: 'oneMore' | 'oneLess' | 'restartEach'): Promise<void> {
     const fleet = this.#fleet
     const isBlind = this.#allowance.isCalm && this.#allowance.bears() >= 1
@@ -62,7 +66,7 @@ export class Operator {
     await this.#close(added, true)
   }
 
-  /** The youngest process hangs, and the rollout goes on without it. */
+  /** The newest process hangs, and the rollout continues without it. */
   async rollPast(hang: (pod: Pod) => Promise<void>): Promise<void> {
     const fleet = this.#fleet
     const old = this.#random.pick(fleet.running)

@@ -1,5 +1,5 @@
-// One name in a deployment: the options that its process is started with, and what has really become of it. The judge goes by this, and
-// never by what the cluster believes.
+// One name in a deployment: the options that its process is started with, and what has really become of it. The judge
+// relies on this, never on what the cluster believes.
 import type { Marks } from '../../node/rules/marks.js'
 import type { Cluster } from '../../cluster/types.js'
 import type { NodeId } from '../../core/types.js'
@@ -8,13 +8,13 @@ export interface Pod {
   readonly id: NodeId
   readonly marks: Omit<Marks, 'voters'>
   state: 'running' | 'closing' | 'down'
-  /** Of its present life, once its node has started. */
+  /** For its current life, once its node has started. */
   cluster: Cluster | null
-  /** What keeps a process that runs from the others. */
+  /** What cuts a running process off from the others. */
   hindrance: 'cut' | 'pause' | null
-  /** When it last started, ended, or was hindered or freed, ms. */
+  /** When it last started, ended, or was hindered or freed, in ms. */
   changedAtMs: number
-  /** When the first sign of life after that was applied, ms. */
+  /** When the first sign of life after that was applied, in ms. */
   heardAtMs: number | null
   /** The entry by which its last life said goodbye. */
   byeIndex: number | null

@@ -1,11 +1,12 @@
-// Where a cluster must get by itself when nothing happens any more, in the words of the manual and not by the rule that the leader follows.
+// The state that a cluster must reach by itself once nothing more happens. It follows the manual, not the rule that the
+// leader applies.
 import type { Fleet } from './fleet.js'
 import { mayVote, type Pod } from './pod.js'
 import { GONE, LONG_GONE } from './settings.js'
 
 const DEFAULT_VOTERS = 5
 
-/** What is not yet as it must be; null if all is. */
+/** What is still wrong; null if nothing is. */
 export function unsettled(fleet: Fleet): string | null {
   const { configuration, running, cluster } = fleet
   const members = configuration.members.flatMap(({ id }) => fleet.pods.get(id) ?? [])
@@ -35,7 +36,10 @@ function problemOf(fleet: Fleet, voters: readonly Pod[]): string | null {
   return bears < possible && gone.every((pod) => isGivenUp(fleet, pod)) ? `they bear ${bears} of ${possible}` : null
 }
 
-/** Whether the run waits until nobody counts on it. A goodbye is in no snapshot, so a leader may take it for a silence. */
+/**
+ * Whether the run waits until nobody counts on it. Snapshots don't record goodbyes, so a leader may mistake one for
+ * silence.
+ */
 function isGivenUp({ settings }: Fleet, { marks, byeIndex }: Pod): boolean {
   const isKnownAsClosed = byeIndex !== null && settings.shape.options.snapshot === undefined
   return settings.patience >= (marks.votes === 'diskless' || isKnownAsClosed ? GONE : LONG_GONE)

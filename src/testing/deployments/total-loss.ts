@@ -1,10 +1,10 @@
-// The last act of some runs: all is switched off, and the founders come back with disks that are damaged or empty. They must wait for a
-// person: the first entry of a second cluster would fail `log-matching`. At least one disk is damaged, because nothing tells founders that
-// are all empty from those of a new cluster.
+// The last act of some runs: everything is switched off, and the founders come back with disks that are damaged or
+// empty. They must wait for an operator: the first entry of a second cluster would fail `log-matching`. At least one
+// disk is damaged, because founders that are all empty can't be told apart from those of a new cluster.
 import type { SimulationRandom } from '../base/prng.js'
 import type { Fleet } from './fleet.js'
 
-/** In `aliveMs`. A founding takes some round trips. */
+/** In `aliveMs`. Bootstrapping takes a few round trips. */
 const WATCHED = 1.5
 
 export async function loseAllFounders(fleet: Fleet, random: SimulationRandom): Promise<void> {

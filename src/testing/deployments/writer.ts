@@ -1,4 +1,5 @@
-// A client that writes throughout a run, each time through another process, and what it was told is written.
+// A client that writes throughout a run, each time through another process, and the writes that were acknowledged to
+// it.
 import { isRaftError, textOf } from '../../errors.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { Fleet } from './fleet.js'

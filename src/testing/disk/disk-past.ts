@@ -49,7 +49,7 @@ export class DiskPast {
     return this.stores.filter(({ identity }) => identity?.storeId === storeId)
   }
 
-  /** What the disk held before it was put back, until it has come that far again; else null. */
+  /** What the disk held before it was put back, until it has caught up again; otherwise null. */
   get forgotten(): HeldStore | null {
     const last = this.#lost.length > this.#wipedCount ? this.#lost.at(-1) : undefined
     return last !== undefined && this.#disk.held.isBehind(last) ? last : null

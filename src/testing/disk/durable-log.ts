@@ -1,17 +1,17 @@
 // The log that is durable on a simulated disk: where it begins, its entries, and how a batch, a compaction and a reset
-// change it. Time, faults and crashes are the business of the disk.
+// change it. Time, faults and crashes are handled by the disk.
 import { isConfiguration } from '../../stores/log-shape.js'
 import { termRunsOf } from '../../core/log-trail.js'
 import type { HardState, LogEntry, LogIndex, Term } from '../../core/types.js'
 import type { LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 
-/** Where a log ends, as a candidate tells it. */
+/** Where a log ends, as a candidate reports it. */
 export interface LogEnd {
   readonly lastLogIndex: LogIndex
   readonly lastLogTerm: Term
 }
 
-/** Survives with the disk that it lies on. */
+/** Survives as long as its disk does. */
 export class DurableLog {
   /** The last entry that was forgotten; 0 and term 0 for none. */
   #base: { readonly index: LogIndex; readonly term: Term }

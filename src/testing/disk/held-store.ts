@@ -1,5 +1,5 @@
-// What one store has made durable, for the judges. A disk that was wiped or put back has lost its earlier content for good. That is
-// remembered all the same, because the promises that it made were kept until then (H19, H131).
+// What one store has made durable, for the judges. A disk that was wiped or put back has lost its earlier content
+// permanently. That is remembered anyway, because the promises that it made were kept until then (H19, H131).
 import type { HardState, LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { LogWrite, StoreIdentity } from '../../interfaces/log-store.js'
 import { DurableLog } from './durable-log.js'
@@ -9,7 +9,7 @@ export class HeldStore {
   hardState: HardState
   /** Null for a store that never got one. */
   identity: StoreIdentity | null
-  /** Every vote that was ever durable. A vote holds for its term, whatever is written later. */
+  /** Every vote that was ever durable. A vote is binding for its term, whatever is written later. */
   readonly #votes: Map<Term, NodeId>
 
   /** Empty, or as `origin` is now. */
@@ -20,7 +20,7 @@ export class HeldStore {
     this.#votes = new Map(origin === undefined ? [] : origin.#votes)
   }
 
-  /** The last entry that was forgotten, behind a snapshot; 0 for none. */
+  /** The last entry that was compacted after a snapshot; 0 for none. */
   get baseIndex(): LogIndex {
     return this.log.baseIndex
   }
@@ -46,7 +46,7 @@ export class HeldStore {
     if (identity !== undefined) this.identity = identity
   }
 
-  /** Whether this store has not come as far as `other` yet: in its log, its term or its boot count. */
+  /** Whether this store is still behind `other` in its log, its term or its boot count. */
   isBehind(other: HeldStore): boolean {
     if (other.log.isAheadOf(this.log.end) || this.hardState.currentTerm < other.hardState.currentTerm) return true
     return (this.identity?.bootCount ?? 0) < (other.identity?.bootCount ?? 0)

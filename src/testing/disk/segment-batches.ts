@@ -2,7 +2,7 @@
 import { type Batch, readBatch } from '../../stores/wal/batch.js'
 import { SEGMENT_HEADER_BYTES } from '../../stores/wal/segment-header.js'
 
-/** The valid batches from the beginning of the segment on, as far as their numbers rise one by one. */
+/** The valid batches from the beginning of the segment on, as far as their numbers are consecutive. */
 export function* batchesOf(segment: Uint8Array, mark: number): Generator<Batch, void> {
   let number: number | null = null
   for (let offset = SEGMENT_HEADER_BYTES; ; ) {

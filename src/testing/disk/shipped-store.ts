@@ -17,7 +17,7 @@ type ShippedDisk = MediumReach['disk'] & {
   begin(batch: LogWrite, settle: (error: Error | null) => void, watch: WriteWatch): void
 }
 
-/** Hears what becomes of a write. */
+/** Notified of the outcome of a write. */
 export interface WriteWatch {
   readonly onCommit?: (() => void) | undefined
   readonly onLost?: (() => void) | undefined
@@ -44,7 +44,7 @@ export class ShippedStore implements LogStore {
   #writing: Promise<void> | null = null
   #takesTurns = false
   readonly #turns = new Serial()
-  /** Where the compaction under way goes to; 0 for none. */
+  /** Target index of the compaction in progress; 0 for none. */
   #compactTo: LogIndex = 0
 
   constructor(options: ShippedStoreOptions) {
@@ -100,7 +100,7 @@ export class ShippedStore implements LogStore {
     return this.#inner.close()
   }
 
-  /** Takes turns with writes, so that each change of the records can be told to belong to one or the other. */
+  /** Takes turns with writes, so that each change of the records can be attributed to one or the other. */
   #inTurn(work: () => Promise<void>): Promise<void> {
     if (!this.#takesTurns) void this.#turns.run(async () => await this.#writing).catch(() => {})
     this.#takesTurns = true

@@ -1,5 +1,5 @@
-// Holds a node to the contract of LogStore: no call after close, no close during a write, no write after one that failed.
-// It changes nothing of what the store answers.
+// Checks that a node follows the LogStore contract: no call after close, no close during a write, no write after one
+// that failed. It doesn't change the store's answers.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 

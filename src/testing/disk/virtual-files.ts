@@ -1,6 +1,6 @@
-// A directory in memory for the append-only log. It knows what is durable, and what a killed process or a power cut leaves of
-// a change under way: any sectors of a write, and any number of the latest changes of names that aren't durable yet (H80, H81, H123).
-// `FileAccess` decides whether and when a change happens. Nothing here knows a log.
+// A directory in memory for the append-only log. It knows what is durable, and what a killed process or a power cut
+// leaves of a change under way: any sectors of a write, and any number of the latest name changes that aren't durable
+// yet (H80, H81, H123). `FileAccess` decides whether and when a change happens. Nothing here knows about logs.
 import type { LogFile, LogFiles } from '../../stores/wal/log-files.js'
 
 /** A disk writes a sector as a whole or not at all. */
@@ -19,7 +19,7 @@ export interface FileAccess {
   look<T>(answer: () => T, sizeBytes?: number): Promise<T>
   /** Settles when the change was made by `commit`; rejects for one that failed. */
   change(change: FileChange): Promise<void>
-  /** As in `LogFiles`. */
+  /** Same as in `LogFiles`. */
   readonly inAWhile?: ((work: () => void) => void) | undefined
 }
 
@@ -34,7 +34,7 @@ export type FileWrite = FileChange & { readonly kind: 'write' }
 
 const ALL_SYNCED: ReadonlyMap<number, Uint8Array> = new Map()
 
-/** Names and the files that they stood for, to undo a change. */
+/** Names and the files that they referred to, to undo a change. */
 type Undo = readonly (readonly [name: string, file: number | undefined])[]
 
 export class VirtualFiles {
@@ -66,12 +66,12 @@ export class VirtualFiles {
     return this.#fileOf(this.#idOf(name)).bytes
   }
 
-  /** The disk turned some bits of one byte. */
+  /** The disk flipped some bits of one byte. */
   flip(name: string, { position, bits }: { readonly position: number; readonly bits: number }): void {
     this.overwrite(name, position, [(this.bytesOf(name)[position] ?? 0) ^ bits])
   }
 
-  /** The disk has other bytes there than it was given. */
+  /** The disk has different bytes there from those that were written. */
   overwrite(name: string, position: number, by: ArrayLike<number>): void {
     const id = this.#idOf(name)
     const { bytes, unsynced } = this.#fileOf(id)
@@ -177,7 +177,7 @@ export class VirtualFiles {
     }
   }
 
-  /** The present bytes at the place of a write; not to be changed. */
+  /** The current bytes at the position of a write; not to be changed. */
   under({ file, position, bytes }: FileWrite): Uint8Array {
     return this.#fileOf(file).bytes.subarray(position, position + bytes.byteLength)
   }

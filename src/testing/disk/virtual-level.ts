@@ -8,7 +8,7 @@ export interface LevelChange {
   readonly value: Uint8Array | null
 }
 
-/** How a database of one incarnation reaches the disk that it lies on. */
+/** How a database of one incarnation reaches the disk that it is stored on. */
 interface LevelAccess {
   /** Settles in its own time, or never if the process is dead by then. */
   later<T>(answer: () => T): Promise<T>
@@ -80,7 +80,7 @@ export class VirtualLevel {
     }
   }
 
-  /** Where the first key that is not below `key` stands. */
+  /** Position of the first key that is not below `key`. */
   #position(key: string): number {
     let low = 0
     let high = this.#keys.length
@@ -99,7 +99,7 @@ export class VirtualLevel {
   }
 }
 
-/** A key as text whose order is that of the bytes. */
+/** A key as a string that sorts in the same order as the bytes. */
 export function keyText(key: Uint8Array): string {
   return String.fromCharCode(...key)
 }

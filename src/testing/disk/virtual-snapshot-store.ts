@@ -43,7 +43,7 @@ export class VirtualSnapshotStore implements SnapshotStore {
     if (disk.snapshots.latestIndex === 0) return null
     const latest = await disk.later(gate, () => disk.snapshots.medium.latest())
     if (latest === null) return null
-    // The damage is in the head, and found now, or behind it, and found by reading.
+    // The damage is either in the header, and found now, or after it, and found when reading.
     const damage = disk.random.chance(0.5) ? disk.snapshots.damageOf(latest) : null
     if (damage !== null) throw damage
     return new VirtualStoredSnapshot(this.#access, latest)

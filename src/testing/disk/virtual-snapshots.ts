@@ -1,6 +1,6 @@
-// The snapshots on one simulated disk, and how the disk fails them (H53, H60). A crash loses what is not committed, and a commit
-// under way may have happened or not. So may a commit that failed. A committed snapshot may be damaged later. The store of each
-// incarnation does the reading and writing.
+// The snapshots on one simulated disk, and how the disk fails them (H53, H60). A crash loses what is not committed, and
+// a commit under way may or may not have happened. The same goes for a commit that failed. A committed snapshot may be
+// damaged later. The store of each incarnation does the reading and writing.
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -98,7 +98,7 @@ export class VirtualSnapshots {
     })
   }
 
-  /** @internal A commit ended well. */
+  /** @internal A commit succeeded. */
   committed(snapshot: StoredSnapshot): void {
     if (snapshot.meta.lastIncludedIndex >= this.latestIndex) {
       this.#latest = snapshot
@@ -108,7 +108,7 @@ export class VirtualSnapshots {
     this.#options.watch?.onSnapshot?.(snapshot)
   }
 
-  /** @internal Changes that a hung disk held back go on. */
+  /** @internal Resumes the changes that a hung disk held back. */
   calm(): void {
     for (const change of this.#changes) this.#finishInTime(change)
   }

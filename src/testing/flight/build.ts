@@ -1,5 +1,5 @@
-// Identifies the build of the core by a digest over its files. A core that was built from other sources may take other steps at the
-// same events, even with the same version.
+// Identifies the build of the core by a digest of its files. A core that was built from other sources may react
+// differently to the same events, even with the same version.
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

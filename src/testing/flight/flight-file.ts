@@ -1,6 +1,6 @@
-// A recording in two files, FILE and the older FILE.1, each of at most half the size. When FILE is full, it becomes FILE.1. The
-// files are written in the background, one write at a time, and never synced: what was written survives the end of the process, but
-// not of the machine. An error of the disk is reported once and ends the recording.
+// A recording in two files, FILE and the older FILE.1, each of at most half the size. When FILE is full, it becomes
+// FILE.1. The files are written in the background, one write at a time, and never synced: what was written survives a
+// process crash, but not a machine crash. A disk error is reported once and ends the recording.
 import {
   closeSync,
   fstatSync,
@@ -18,7 +18,7 @@ import { coreBuild } from './build.js'
 import { FRAME, FRAME_HEADER_BYTES, type FlightHeader, MAX_FRAME_BYTES } from './flight-format.js'
 import { type FlightSink, HEAD_SHARE } from './flight-sink.js'
 
-/** When a file is so full, it is replaced at the next opportunity. */
+/** When a file is this full, it is rotated at the next opportunity. */
 const FULL_SHARE = 0.75
 /** Longest first line of a segment. */
 const MAX_HEADER_LENGTH = 4_096
@@ -30,7 +30,7 @@ export class FlightFile implements FlightSink {
   readonly #roomBytes: number
   readonly #onTrouble: (error: unknown) => void
   #descriptor: number | null = null
-  /** Size of FILE, with what waits to be written. */
+  /** Size of FILE, including pending writes. */
   #bytes = 0
   /** How much of it is written. */
   #writtenBytes = 0
@@ -68,7 +68,10 @@ export class FlightFile implements FlightSink {
     return true
   }
 
-  /** Writes everything before it returns, so that `process.exit` may follow. A write under way is repeated at its place. */
+  /**
+   * Writes everything before it returns, so that `process.exit` may follow. A write in progress is repeated at the same
+   * offset.
+   */
   close(): void {
     if (this.#descriptor === null) return
     try {
@@ -92,7 +95,7 @@ export class FlightFile implements FlightSink {
     return `${this.#file}.1`
   }
 
-  /** Continues the file of an earlier life, without the frame that its end cut off. */
+  /** Continues the file of an earlier run, dropping a truncated last frame. */
   #open(): void {
     mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 })
     this.#descriptor = openSync(this.#file, 'a+', 0o600)
@@ -205,7 +208,7 @@ function walk(descriptor: number): Walked {
   return { sizeBytes, wholeBytes: at, isReadable }
 }
 
-/** Neither build could replay a recording of both. */
+/** Neither build could replay a recording that mixes the two. */
 function isOfThisBuild(descriptor: number, at: number): boolean {
   const text = Buffer.alloc(MAX_HEADER_LENGTH)
   const count = readSync(descriptor, text, 0, text.length, at + FRAME_HEADER_BYTES)

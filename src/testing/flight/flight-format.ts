@@ -7,14 +7,14 @@ import { LIBRARY_VERSION } from '../trace/library-version.js'
 import { coreBuild } from './build.js'
 
 export const FLIGHT_FORMAT = 'helios-raft-flight'
-/** Raised by each change that an older reader would misunderstand. */
+/** Incremented for every change that an older reader would misread. */
 export const FLIGHT_VERSION = 1
 
 /** First byte of a frame that begins a segment, or continues it. No trace begins with one of them. */
 export const FRAME: { readonly segment: 0x53; readonly records: 0x52 } = Object.freeze({ segment: 0x53, records: 0x52 })
 /** Kind, length and CRC of what follows, big-endian. */
 export const FRAME_HEADER_BYTES = 9
-/** Longest frame that a reader takes: more than any message and any state. */
+/** Longest frame that a reader accepts: more than any message and any state. */
 export const MAX_FRAME_BYTES: number = 256 * 1024 * 1024
 
 /** Content of the first line of a segment. It is JSON, so that any version can read it. */
@@ -39,7 +39,7 @@ export interface FlightOrigin {
   readonly steps: number
 }
 
-/** @throws TypeError for a value that no recorder wrote there */
+/** @throws TypeError for a value that a recorder can't have written */
 export function originOf(value: unknown): FlightOrigin {
   const { options, start, state, steps } = (value ?? {}) as Partial<FlightOrigin>
   const isWhole = isFields(options) && typeof steps === 'number' && (isFields(start) ? state === null : start === null)
@@ -47,7 +47,7 @@ export function originOf(value: unknown): FlightOrigin {
   return value as FlightOrigin
 }
 
-/** @throws TypeError for a value that no recorder wrote there */
+/** @throws TypeError for a value that a recorder can't have written */
 export function eventOf(value: unknown): CoreEvent {
   const { type, now } = (value ?? {}) as Partial<CoreEvent>
   if (typeof type !== 'string' || typeof now !== 'number') throw new TypeError('a step has no event')
@@ -63,7 +63,7 @@ export const RECORD: {
   readonly step: 0
   /** A step whose effects were added to the Output of the one before. */
   readonly joiningStep: 1
-  /** An assertion of the core failed at that event. */
+  /** An assertion in the core failed at that event. */
   readonly failed: 2
   readonly joiningFailed: 3
   /** A hash over the whole state. */

@@ -1,5 +1,6 @@
-// Reads a recording frame by frame, from chunks of bytes of any size. A recording that ends within a frame was cut off by the end of
-// its process, which is fine. Any other damage is refused with its place. The replay decides what a record means.
+// Reads a recording frame by frame, from chunks of bytes of any size. A recording that ends within a frame was cut off
+// when its process ended, which is fine. Any other damage is rejected with its offset. The replay decides what a record
+// means.
 import { crc32 } from '../../codec/crc32.js'
 import { RaftError } from '../../errors.js'
 import { LIBRARY_VERSION } from '../trace/library-version.js'
@@ -49,7 +50,7 @@ export async function* framesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
   if (offset === 0) throw damagedAt(0, 'it ends before its first whole piece')
 }
 
-/** The error for damage at that place. */
+/** The error for damage at that offset. */
 export function damagedAt(offset: number, problem: string, cause?: unknown): RaftError {
   return new RaftError('RAFT_CORRUPTION', `the recording is damaged at byte ${offset}: ${problem}`, { cause })
 }

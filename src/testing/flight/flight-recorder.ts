@@ -1,5 +1,5 @@
-// The flight recorder keeps the inputs of one node's core, in memory or in files of limited size, so that `replay` can repeat an
-// incident. It only watches: an error in it ends the recording, never the node.
+// The flight recorder keeps the inputs of one node's core, in memory or in files of limited size, so that `replay` can
+// reproduce an incident. It only observes: an error in it ends the recording, never the node.
 import { resolve } from 'node:path'
 import type { NodeId } from '../../core/index.js'
 import type { Instrumentation } from '../../node/raft-node.js'
@@ -18,13 +18,13 @@ export interface FlightRecorderOptions {
   file?: string | undefined
   /** Size of the whole recording, in memory or in both files: 64 KiB to 1 GiB. @defaultValue 16 MiB */
   maxBytes?: number | undefined
-  /** Keeps only the length of commands and chunks of snapshots, not their content. @defaultValue false */
+  /** Keeps only the length of commands and snapshot chunks, not their content. @defaultValue false */
   redactPayloads?: boolean | undefined
 }
 
 /** An Instrumentation that records. */
 export interface FlightRecorder extends Instrumentation {
-  /** Returns a copy of the present recording, for `replay`. @throws Error of the file system, with `file` */
+  /** Returns a copy of the current recording, for `replay`. @throws Error from the file system, with `file` */
   dump(): Uint8Array
 }
 
@@ -32,10 +32,11 @@ const DEFAULT_MAX_BYTES = 16 * 1024 * 1024
 const [SMALLEST_BYTES, LARGEST_BYTES] = [64 * 1024, 1024 * 1024 * 1024] as const
 
 /**
- * Records the inputs of one node's core, for `replay` by the same build. Put it into the `instrumentation` of that node. A recorder
- * belongs to one node, also after restarts. At `maxBytes` the oldest part is dropped: an eighth in memory, the older file on disk.
- * The rest can still be replayed. If the disk lags behind by half of `maxBytes`, steps are left out until it has caught up, and the
- * recording goes on from the state then. If the disk fails, the recording ends, with one warning of the node's logger.
+ * Records the inputs of one node's core, for `replay` by the same build. Add it to that node's `instrumentation`. A
+ * recorder belongs to one node, even across restarts. At `maxBytes` the oldest part is dropped: an eighth in memory,
+ * the older file on disk. The rest can still be replayed. If the disk falls behind by half of `maxBytes`, steps are
+ * skipped until it has caught up, and the recording resumes from the state at that point. If the disk fails, the
+ * recording ends, with one warning to the node's logger.
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function flightRecorder(options: FlightRecorderOptions = {}): FlightRecorder {

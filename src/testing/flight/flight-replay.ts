@@ -1,5 +1,6 @@
-// Feeds the events of a recording into the same core again, and compares its answers after each event with those of then. If a
-// segment follows the one before without a gap, its whole state is compared too. Otherwise the replay goes on from that state.
+// Feeds the events of a recording into the same core again, and compares its output after each event with the recorded
+// one. If a segment follows the one before without a gap, its whole state is compared too. Otherwise the replay
+// continues from that state.
 import { type CoreEvent, type CoreOptions, type CoreState, type NodeId, Output, RaftCore } from '../../core/index.js'
 import { hashOf } from '../trace/hash.js'
 import { type ReplayOptions, type ReplayResult, statusOf } from './replayed-status.js'
@@ -22,7 +23,7 @@ export async function replayFlight(chunks: AsyncIterable<Uint8Array>, options: R
 interface ReplayedLife {
   readonly node: NodeId
   options: CoreOptions
-  /** Null if the core could not begin, or an assertion of it failed. */
+  /** Null if the core could not start, or one of its assertions failed. */
   core: RaftCore | null
   /** Output of the last event; null between two batches. */
   output: Output | null
@@ -42,7 +43,7 @@ class FlightReplay {
     this.#options = options
   }
 
-  /** Returns whether the core does all of it again. */
+  /** Returns whether the core reproduces all of it. */
   take(frame: FlightFrame): boolean {
     if (frame.kind === FRAME.segment) return this.#segment(frame)
     this.#reader.open(frame.payload)
@@ -77,7 +78,7 @@ class FlightReplay {
     try {
       if (start !== null) life.core = new RaftCore(options, start.restored, start.now)
     } catch {
-      // If the core could not begin then either, nothing follows.
+      // If the core could not start in the recording either, nothing follows.
     }
     this.#tell(offset, { type: 'init', options, ...start })
     return true
@@ -102,7 +103,7 @@ class FlightReplay {
     return this.#step(life, event, { offset, output: joins ? life.output : null, mark })
   }
 
-  /** @param mark - null if an assertion of the core failed */
+  /** @param mark - null if an assertion in the core failed */
   #step(
     life: ReplayedLife,
     event: CoreEvent,
@@ -123,13 +124,13 @@ class FlightReplay {
     return stepMark(core.state, life.output) === mark
   }
 
-  /** The core of this life was made, or continues from a recorded state. */
+  /** The core of this life was created, or continues from a recorded state. */
   #tell(offset: number, event: unknown): void {
     this.steps += 1
     if (this.#life !== null) this.#say(offset, this.#life, event)
   }
 
-  /** What `onStep` throws goes to the caller as it is. */
+  /** Errors from `onStep` reach the caller unchanged. */
   #say(offset: number, { node, options, core }: ReplayedLife, event: unknown): void {
     const { onStep } = this.#options
     if (onStep === undefined || core === null) return

@@ -1,9 +1,9 @@
 // Where the frames of a recording go: a ring in memory, or two files. Each drops its oldest segments when it is full.
 
 export interface FlightSink {
-  /** The present segment is large enough, and another one should begin soon. */
+  /** The current segment is large enough, and another one should begin soon. */
   readonly isFull: boolean
-  /** A segment may begin. False while too much waits to be written. */
+  /** A segment may begin. False while too much data is waiting to be written. */
   readonly isReady: boolean
   /** Begins a segment. Returns false if its first frame is too large, now and later. */
   begin(head: Uint8Array<ArrayBuffer>): boolean

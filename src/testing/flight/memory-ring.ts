@@ -21,7 +21,8 @@ export class MemoryRing implements FlightSink {
   get isFull(): boolean {
     const newest = this.#segments.at(-1)
     if (newest === undefined) return false
-    // After a large beginning the segment goes on for as long again. Otherwise nearly everything written would be beginnings.
+    // After a large first frame, the segment continues for as many bytes again. Otherwise first frames would make up
+    // nearly all the output.
     return newest.bytes >= Math.max(this.#maxBytes / SEGMENTS, 2 * (newest.frames[0]?.length ?? 0))
   }
 

@@ -1,10 +1,10 @@
-// Reads what a PlainWriter wrote since its `reset`, in any number of pieces. Every length is checked against the bytes that are left
-// before memory is allocated for it, but for bytes that were left out.
+// Reads what a PlainWriter wrote since its `reset`, in any number of pieces. Every length is checked against the bytes
+// that are left before memory is allocated for it, except for redacted bytes.
 import { FIRST_SMALL, MAX_DEPTH, MAX_KNOWN, TAG } from './plain-tags.js'
 
-/** Most bytes of which only the number was kept; as many as the longest frame has. */
+/** Maximum length of redacted bytes; the same as that of the longest frame. */
 const MOST_ZEROS = 256 * 1024 * 1024
-/** All of them are the same memory, because their number alone says nothing of the size of a recording. Nobody writes to it. */
+/** They share one buffer, because their length is unrelated to the size of the recording. It is never written to. */
 let shared = new Uint8Array(0)
 
 function zeros(count: number): Uint8Array {
@@ -20,7 +20,7 @@ export class PlainReader {
   #at = 0
   #depth = 0
 
-  /** Goes on with the next piece. */
+  /** Continues with the next piece. */
   open(bytes: Uint8Array): void {
     this.#bytes = bytes
     this.#at = 0
@@ -41,7 +41,7 @@ export class PlainReader {
     return value
   }
 
-  /** @throws TypeError for bytes that no writer wrote */
+  /** @throws TypeError for bytes that a writer can't have produced */
   value(): unknown {
     const tag = this.byte()
     if (tag >= FIRST_SMALL) return tag - FIRST_SMALL
@@ -170,7 +170,7 @@ export class PlainReader {
     return count
   }
 
-  /** Returns the place after it. */
+  /** Returns the offset after it. */
   #skip(count: number): number {
     this.#need(count)
     this.#at += count

@@ -9,12 +9,12 @@ export const TAG: {
   /** A varint. */
   readonly integer: 4
   readonly float: 5
-  /** A text that comes for the first time. It gets the next number. */
+  /** A string seen for the first time. It gets the next number. */
   readonly newText: 6
   readonly knownText: 7
   readonly longText: 8
   readonly bytes: 9
-  /** Bytes whose content was left out. Only their number is there. */
+  /** Redacted bytes. Only their length is stored. */
   readonly zeros: 10
   readonly list: 11
   readonly map: 12
@@ -48,9 +48,9 @@ export const FIRST_SMALL = 32
 export const LARGEST_SMALL: number = 255 - FIRST_SMALL
 export const LARGEST_VARINT = 0x7fff_ffff
 
-/** Most texts and shapes that get a number in one segment. Later ones are written out each time. */
+/** Maximum number of strings and shapes numbered in one segment. Later ones are written out each time. */
 export const MAX_KNOWN = 4_096
-/** Longer texts are written out each time. */
+/** Longer strings are written out each time. */
 export const MAX_KNOWN_LENGTH = 64
 /** Deepest nesting. It also stops a cycle. */
 export const MAX_DEPTH = 32

@@ -1,6 +1,6 @@
-// Writes plain data as bytes: numbers, texts, bytes, lists, maps, sets and objects with any fields, in their order and with
-// `undefined`. Names of fields and short texts are written once and become numbers, so a reader has to begin at the last `reset`.
-// It keeps no reference to the data.
+// Writes plain data as bytes: numbers, strings, bytes, lists, maps, sets and objects with any fields, in their order
+// and with `undefined`. Field names and short strings are written once and become numbers, so a reader has to begin at
+// the last `reset`. It keeps no reference to the data.
 import {
   FIRST_SMALL,
   LARGEST_SMALL,
@@ -12,13 +12,13 @@ import {
 } from './plain-tags.js'
 import { isBytes, isMap, isSet, kindOf } from '../../values.js'
 
-/** A tree of the names of fields. Each node has the number of the shape that ends there, or -1. */
+/** A tree of field names. Each node has the number of the shape that ends there, or -1. */
 interface Shapes {
   readonly next: Map<string, Shapes>
   number: number
 }
 
-/** Memory that is kept from one use to the next. */
+/** Memory that is reused. */
 const KEPT_BYTES = 256 * 1024
 /** Extra room that any value may need. */
 const SLACK_BYTES = 16
@@ -132,7 +132,7 @@ export class PlainWriter {
     this.#writtenOut(TAG.newText, text)
   }
 
-  /** In UTF-16, so that no text is changed. */
+  /** In UTF-16, so that every string is preserved exactly. */
   #writtenOut(tag: number, text: string): void {
     const isNarrow = !/[^\0-\x7f]/.test(text)
     this.#counted(tag, 2 * text.length + (isNarrow ? 1 : 0))

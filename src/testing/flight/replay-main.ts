@@ -1,5 +1,6 @@
-// `npm run replay -- FILE...`: replays a trace or a recording, says where it diverged, and ends with one line of key=value on stdout.
-// Exit code 0 if the cores do every step again, 1 if one differs, 2 for a file that can't be replayed.
+// `npm run replay -- FILE...`: replays a trace or a recording, says where it diverged, and ends with one line of
+// key=value on stdout. Exit code 0 if the cores reproduce every step, 1 if one differs, 2 for a file that can't be
+// replayed.
 import { createReadStream } from 'node:fs'
 import { parseArgs } from 'node:util'
 import type { CoreEvent } from '../../core/index.js'

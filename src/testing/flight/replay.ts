@@ -7,12 +7,13 @@ import type { ReplayOptions, ReplayResult } from './replayed-status.js'
 import { TraceReplay } from './trace-replay.js'
 
 /**
- * Feeds recorded events into the same core again. They come from a trace of `simulate` or of `npm run sim -- --trace FILE`, or from a
- * `flightRecorder`: its `dump()`, or its files, the older one first. `onStep` is called after each event. In its `status`, `ready`
- * means that a leader is known and everything that is known to be committed is applied. `clusterId`, `pendingProposals` and
- * `uncommittedBytes` belong to the driver, so they are empty and 0.
- * @throws RaftError RAFT_VERSION for a trace of another format or version of the library, and for a recording of another build;
- * RAFT_CORRUPTION, which names the damaged line or byte, or where a trace was cut off. A recording may be cut off
+ * Replays recorded events on the same core. They come from a trace of `simulate` or of `npm run sim -- --trace FILE`,
+ * or from a `flightRecorder`: its `dump()`, or its files, the older one first. `onStep` is called after each event. In
+ * its `status`, `ready` means that a leader is known and everything that is known to be committed is applied.
+ * `clusterId`, `pendingProposals` and `uncommittedBytes` belong to the driver, so they are empty and 0.
+ * @throws RaftError RAFT_VERSION for a trace from another format or library version, and for a recording from another
+ * build; RAFT_CORRUPTION, which names the damaged line or byte, or where a trace was truncated. A truncated recording
+ * is accepted
  */
 export async function replay(
   trace: string | Uint8Array | AsyncIterable<Uint8Array>,

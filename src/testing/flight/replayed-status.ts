@@ -1,4 +1,4 @@
-// The status of a node in a replay, as far as its core alone knows it. The parts of the driver are empty or 0.
+// The status of a node in a replay, as far as its core alone knows it. The driver's fields are empty or 0.
 import type { CoreOptions, CoreView, NodeId } from '../../core/index.js'
 import { type RaftStatus, runningStatus } from '../../node/driver/status.js'
 
@@ -8,25 +8,28 @@ export interface ReplayedStep {
   readonly number: number
   readonly node: NodeId
   /**
-   * A `CoreEvent`, or the beginning of a core: `{ type: 'init', options, restored, now }`. In a recording also
+   * A `CoreEvent`, or the start of a core: `{ type: 'init', options, restored, now }`. In a recording also
    * `{ type: 'resume', options, steps, now }`, if the first `steps` events of that life are missing.
    */
   readonly event: unknown
-  /** As far as a core alone knows it; see `replay`. */
+  /** Only what the core itself knows; see `replay`. */
   readonly status: RaftStatus
 }
 
 /** Options of `replay`. */
 export interface ReplayOptions {
-  /** Called after each step, with the state that the node had then. */
+  /** Called after each step, with the node's state at that point. */
   readonly onStep?: ((step: ReplayedStep) => void) | undefined
 }
 
 /** What `replay` resolves with. */
 export interface ReplayResult {
-  /** Number of events that cores got, including their beginnings. */
+  /** Number of events fed to the cores, including their starts. */
   readonly steps: number
-  /** The first line of the trace, or record, at which the core does something else now. The replay ends there. Null if there is none. */
+  /**
+   * The first trace line or record at which the core now behaves differently. The replay stops there. Null if there is
+   * none.
+   */
   readonly divergedAt: number | null
 }
 

@@ -1,13 +1,14 @@
-// A mark of 32 bits for a core after a step, made of every plain field of its state and of the Output, and of the size and last item
-// of each collection. It is cheap enough for each step. If two cores go different ways, their marks differ at once or within a few
-// steps. `hashOf` compares the whole state from time to time. New fields are included automatically.
+// A 32-bit fingerprint for a core after a step, made of every plain field of its state and of the Output, and of the
+// size and last item of each collection. It is cheap enough for each step. If two cores diverge, their marks differ at
+// once or within a few steps. `hashOf` compares the whole state from time to time. New fields are included
+// automatically.
 import type { CoreView, Output } from '../../core/index.js'
 import { isBytes, isMap, isSet } from '../../values.js'
 
-/** Collections up to this size are included item by item, above all the progress of the peers. */
+/** Collections up to this size are included item by item, most importantly the progress of the peers. */
 const SMALL_SIZE = 8
 
-/** Texts that are hashed once. */
+/** Strings that are hashed once. */
 const MAX_KNOWN_TEXTS = 1_024
 const knownTexts = new Map<string, number>()
 const float = new Float64Array(1)

@@ -48,7 +48,7 @@ export class TraceReplay {
     return this.#cores.get(node)?.core.state ?? null
   }
 
-  /** Returns whether the cores do the same now. */
+  /** Returns whether the cores still behave the same. */
   take(line: TraceLine): boolean {
     const { node, body } = line
     if (CONSEQUENCES.has(body.step)) {
@@ -89,7 +89,7 @@ export class TraceReplay {
     })
   }
 
-  /** An assertion of the core failed then, and must fail again. */
+  /** An assertion in the core failed in the original run, and must fail again. */
   #failed({ node, number, body }: TraceLine): boolean {
     const held = this.#cores.get(node)
     const event = decoded({ number }, () => decodeEvent(body['event']))
@@ -102,7 +102,9 @@ export class TraceReplay {
     return false
   }
 
-  /** Gives the core the event of the line. If the core stops itself, it differs, because it didn't then. */
+  /**
+   * Feeds the line's event to the core. If the core stops itself, that is a divergence: it didn't in the original run.
+   */
   #compare({ node, number, body }: TraceLine, event: unknown, take: () => readonly StepBody[]): boolean {
     this.steps += 1
     let first: StepBody | undefined

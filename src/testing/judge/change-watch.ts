@@ -1,4 +1,4 @@
-// Checks how a leader treats requests to change the members that other nodes pass on. It must act on each once in a term,
+// Checks how a leader treats membership change requests that other nodes forward. It must act on each once per term,
 // however many copies arrive: a `remove` that acts twice may remove a member that was added again since.
 import type { CoreEvent, CoreView } from '../../core/index.js'
 
@@ -7,7 +7,7 @@ export class ChangeWatch {
   readonly #acted = new Set<string>()
   #before: CoreView['change'] = null
 
-  /** Called after each step of the core. Returns what it did wrong, in words, or null. */
+  /** Called after each step of the core. Returns a description of the violation, or null. */
   observe({ change, currentTerm }: CoreView, event: CoreEvent | null): string | null {
     const isNew = change !== null && change !== this.#before && this.#before === null
     this.#before = change

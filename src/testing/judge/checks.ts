@@ -1,11 +1,11 @@
-// The short, stable names of all checks that a simulation makes. A violation is described in words, and one of these names
-// tells which check found it. The table of seeded bugs counts by them.
+// The short, stable names of all checks that a simulation makes. A violation has a description, and one of these names
+// says which check found it. The table of seeded bugs is based on them.
 
 export type Check =
   // Figure 3 and the rules around it, after each event
   | 'election-safety'
   | 'one-vote-a-term'
-  /** A node voted in a term whose leader it had heard. */
+  /** A node voted in a term whose leader it had heard from. */
   | 'vote-after-leader'
   /** A leader of a term without the votes of a quorum of its configuration. */
   | 'elected-by-quorum'
@@ -19,16 +19,16 @@ export type Check =
   | 'committed-is-durable'
   /** A configuration that may not follow the one before it, or not yet (§6). */
   | 'legal-configuration'
-  /** A core counts by another configuration than the newest one in its log. */
+  /** A core uses a configuration other than the newest one in its log. */
   | 'configuration-in-force'
   /** An answer of an earlier term, or from before a peer was added again or lost entries, changed something. */
   | 'other-session'
-  /** A request to change the members acted a second time. */
+  /** A membership change request took effect twice. */
   | 'change-acts-once'
   /** A node refused a forwarded proposal that it had accepted. */
   | 'forward-stays-accepted'
   | 'counted-is-durable'
-  /** A leader took a whole disk, or an empty one, for one that was put back. */
+  /** A leader mistook an intact or empty disk for one that was put back. */
   | 'repaired-is-old'
   | 'log-time'
   /** Log time follows a wall clock that jumps, or waits for it. */
@@ -82,11 +82,11 @@ export type Check =
   | 'call-real-time'
   /** A command of a session was applied twice. */
   | 'session-once'
-  /** The client of a session was told something else about a command than what happened to it. */
+  /** A session's client was given a wrong account of what happened to a command. */
   | 'session-answer'
   /** A node counted more voters that hold an entry than there are. */
   | 'replica-count'
-  /** A change of the membership resolved with something else than what is committed. */
+  /** A membership change resolved with something other than what is committed. */
   | 'change-result'
   | 'known-outcome'
   | 'stale-read'
@@ -97,36 +97,36 @@ export type Check =
   // The layer of locks, roles, jobs and maps
   /** Two processes held one lock or role, or ran one job, at once. */
   | 'one-holder'
-  /** A lock, a role or a job was given with a token that is no greater than the one before it. */
+  /** A lock, a role or a job was granted with a token that is no greater than the previous one. */
   | 'token-grows'
-  /** A lock has another holder than whoever asked first and still wants it. */
+  /** A lock's holder is not the first requester that still wants it. */
   | 'granted-in-order'
   /** A job began again before its time was over. */
   | 'once-in-time'
-  /** A job of a queue was lost, added twice, or taken from a process that lives. */
+  /** A job of a queue was lost, added twice, or taken from a live process. */
   | 'job-kept'
   /** A job of a queue was tried too often, or failed too early. */
   | 'job-attempts'
-  /** A job of a queue began against a limit, or waits although a worker is free. */
+  /** A job of a queue started in violation of a limit, or waits although a worker is free. */
   | 'job-handed-out'
-  /** A watcher was told something else than what became of the map. */
+  /** A watcher was given a wrong account of what happened to the map. */
   | 'watch-complete'
   // Processes that come and go
-  /** No more was harmed than the cluster said it bears, and a majority of the voters is gone. */
+  /** A majority of the voters is gone, although the damage was within what the cluster said it tolerates. */
   | 'majority-alive'
-  /** After a change of the voters fewer may fail than before. */
+  /** After a change of voters, the cluster tolerates fewer failures than before. */
   | 'change-bears-more'
   /** A voter closed with its vote, although a spare was ready. */
   | 'vote-handed-over'
   /** A process without a disk, or with `votes: false`, has a vote. */
   | 'voter-may-vote'
-  /** The members don't get by themselves to where they should be. */
+  /** The members don't reach the expected state by themselves. */
   | 'votes-settle'
   /** Nothing happened, and a process gained or lost its vote or its place. */
   | 'votes-at-rest'
   /** A process lacks a write that was acknowledged. */
   | 'write-kept'
-  /** A copy of a member's disk spoke although it could find its original, or was let in beside it. */
+  /** A copy of a member's disk spoke although it could find its original, or was let in alongside it. */
   | 'copy-stays-out'
   /** A process started with a damaged log, and ended when it met the damage. */
   | 'damage-healed'
@@ -146,6 +146,6 @@ export type Check =
 /** What went wrong, and which check said so. */
 export interface Violation {
   readonly check: Check
-  /** In words. */
+  /** A description of the violation. */
   readonly problem: string
 }

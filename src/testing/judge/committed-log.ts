@@ -12,13 +12,13 @@ export interface JudgedEntry {
 }
 
 interface CommittedEntry extends JudgedEntry {
-  /** Term in which a node first held it committed. */
+  /** Term in which a node first considered it committed. */
   readonly committedInTerm: Term
-  /** When, ms of the simulation. */
+  /** When that happened, in simulated ms. */
   readonly committedAtMs: number
 }
 
-/** A configuration and the entry that brought it; index 0 for the bootstrap list. */
+/** A configuration and the entry that introduced it; index 0 for the bootstrap list. */
 export interface HeldConfiguration {
   readonly index: LogIndex
   readonly configuration: Configuration
@@ -31,7 +31,7 @@ export interface JudgeContext {
   fail(check: Check, problem: string): void
 }
 
-/** The configuration that an entry brings; null for any other entry. */
+/** The configuration that an entry contains; null for any other entry. */
 export function configurationIn({ index, type, data }: LogEntry): HeldConfiguration | null {
   const configuration = type === 'configuration' ? decodeConfiguration(data) : null
   return configuration === null ? null : { index, configuration }
@@ -40,7 +40,7 @@ export function configurationIn({ index, type, data }: LogEntry): HeldConfigurat
 /** Chain of the empty log. */
 export const EMPTY_CHAIN = 0x2545f491
 
-/** The chain of `entry` behind a log whose chain is `previous`. */
+/** The chain of `entry` appended to a log whose chain is `previous`. */
 export function chainOf(previous: number, entry: LogEntry): number {
   let hash = previous
   for (const word of [entry.index, entry.term, entry.type.length, Math.floor(entry.timestamp / 0x1_0000_0000)]) {
@@ -87,7 +87,7 @@ export class CommittedLog {
     return index
   }
 
-  /** The last index that was committed at `atMs` at the latest. */
+  /** The last index that was committed at or before `atMs`. */
   lastIndexAt(atMs: number): LogIndex {
     let low = 0
     let high = this.#entries.length
@@ -109,7 +109,7 @@ export class CommittedLog {
     return null
   }
 
-  /** Some node in `currentTerm` holds it committed. Returns whether it is the first, or what is wrong. */
+  /** Some node in `currentTerm` considers it committed. Returns whether it is the first, or what is wrong. */
   committed(judged: JudgedEntry, at: { currentTerm: Term; nowMs: number }): { isNew: boolean } | Violation {
     const { entry, chain } = judged
     const held = this.#entries[entry.index - 1]

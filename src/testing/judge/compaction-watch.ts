@@ -1,12 +1,12 @@
-// Checks that a leader forgets no entry that a peer which it hears still needs. The peer would have to be sent a snapshot
-// instead. That loses nothing, so no other check would notice.
+// Checks that a leader doesn't discard entries that a responsive peer still needs. The peer would have to be sent a
+// snapshot instead. That loses nothing, so no other check would notice.
 import type { CoreEvent, CoreView, LogIndex, NodeId } from '../../core/index.js'
 import { heardAt } from '../../core/progress.js'
 
 export class CompactionWatch {
   #electionTimeoutMs: number
   #baseIndex: LogIndex = 0
-  /** Peers that needed a snapshot already before the last step. */
+  /** Peers that already needed a snapshot before the last step. */
   #needSnapshot: ReadonlySet<NodeId> = new Set()
   /** When a peer counted as silent before the last step. A step that compacts may restart that count afterwards. */
   #quorumCheckSince = Number.NEGATIVE_INFINITY
@@ -16,7 +16,7 @@ export class CompactionWatch {
     this.#electionTimeoutMs = electionTimeoutMs
   }
 
-  /** Called after each step of the core. Returns what it did wrong, in words, or null. */
+  /** Called after each step of the core. Returns a description of the violation, or null. */
   observe(state: CoreView, event: CoreEvent | null): string | null {
     if (event?.type === 'reconfigure') this.#electionTimeoutMs = event.electionTimeoutMs
     const { baseIndex } = state.log

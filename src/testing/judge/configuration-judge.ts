@@ -1,12 +1,13 @@
-// Checks every configuration of a simulated cluster against §6: which may follow which, and when; by which configuration a
-// node counts; and which nodes a leader needs. It works out majorities by itself and never relies on those of the library.
+// Checks every configuration of a simulated cluster against §6: which may follow which, and when; which configuration a
+// node uses; and which nodes a leader needs. It works out majorities by itself and never relies on those of the
+// library.
 import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { HeldConfiguration, JudgeContext } from './committed-log.js'
 
 /** Judges one simulation. */
 export class ConfigurationJudge {
-  /** The node that founded the cluster; null before that. */
+  /** The node that created the cluster; null before that. */
   #founder: NodeId | null = null
   readonly #context: JudgeContext
   #version = 0
@@ -15,7 +16,10 @@ export class ConfigurationJudge {
     this.#context = context
   }
 
-  /** Rises whenever a configuration in force changes on some node. Answers that were worked out before are then out of date. */
+  /**
+   * Incremented whenever a configuration in effect changes on some node. Answers that were worked out before are then
+   * out of date.
+   */
   get version(): number {
     return this.#version + this.#context.committed.configurations.length
   }
@@ -48,8 +52,8 @@ export class ConfigurationJudge {
   }
 
   /**
-   * The first configuration of a log. One node founds the cluster, with itself as the only member. It may do so again only if the
-   * entry was lost before any other node had it.
+   * The first configuration of a log. One node creates the cluster, with itself as the only member. It may do so again
+   * only if the entry was lost before any other node had it.
    */
   #foundedBy(id: NodeId, { index, configuration }: HeldConfiguration, term: Term): void {
     const { committed } = this.#context
@@ -62,7 +66,7 @@ export class ConfigurationJudge {
     this.#founder = voters
   }
 
-  /** Called after each step of a core, which must count by the newest configuration in its log, committed or not (H43). */
+  /** Called after each step of a core, which must use the newest configuration in its log, committed or not (H43). */
   inForce(id: NodeId, { log, quorum }: CoreView, due: HeldConfiguration | null): void {
     const held = log.configurations.at(-1)
     if (held?.index !== due?.index) {

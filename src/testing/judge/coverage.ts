@@ -1,9 +1,9 @@
-// Counts what happened in a run. Each bucket is a named point, or a kind of step: role, event, message, outcome and state of
-// the progress. Runs that miss a bucket prove nothing about what belongs to it.
+// Counts what happened in a run. Each bucket is a named point, or a kind of step: role, event, message, outcome and
+// state of the progress. Runs that miss a bucket prove nothing about that case.
 import { type CoreEvent, type CoreView, type Message, type Output, termAt } from '../../core/index.js'
 import type { Role, Term } from '../../core/types.js'
 
-/** Counters by name; a name is words with dots between. */
+/** Counters by name; a name is a dot-separated list of words. */
 export class Coverage {
   readonly #counters = new Map<string, { count: number }>()
 
@@ -101,7 +101,7 @@ export class StepCoverage {
       this.#coverage.count(`point.laterTerm.${before.role}.${event.message.type}`)
   }
 
-  /** What a restart or a snapshot brought back is all that decides. */
+  /** Only what a restart or a snapshot restored matters here. */
   #countReturns(before: Before, state: CoreView, event: CoreEvent): void {
     if (event.type === 'snapshotInstalled') this.#installedIndex = state.log.baseIndex
     if (state.role === 'leader' && before.role !== 'leader' && before.lastIndex === this.#installedIndex)

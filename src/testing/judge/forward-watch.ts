@@ -5,7 +5,7 @@ import type { Message, NodeId } from '../../core/index.js'
 export class ForwardWatch {
   readonly #accepted = new Set<string>()
 
-  /** Called before each message leaves. Returns what is wrong with it, in words, or null. */
+  /** Called before each message leaves. Returns a description of the violation, or null. */
   onSend(to: NodeId, message: Message): string | null {
     if (message.type !== 'proposeResponse') return null
     const key = `${to} ${message.boot} ${message.number}`

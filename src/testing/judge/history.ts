@@ -1,5 +1,5 @@
-// Every call of every client: when it began, what was known then, how it ended. Judges each answer when it comes, and all of
-// them against the committed log at the end. A call must settle once, and its outcome must be true.
+// Every call of every client: when it began, what was known then, how it ended. Judges each answer when it arrives, and
+// all of them against the committed log at the end. A call must settle once, and its outcome must be true.
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { Check } from './checks.js'
@@ -216,7 +216,7 @@ export class History {
     }
   }
 
-  /** Calls on one node take effect in the order of the calls, as long as none fails in between. */
+  /** Calls on one node take effect in call order, as long as none fails in between. */
   #checkCallOrder(): void {
     const last = new Map<string, LogIndex>()
     for (const record of this.#records) {
@@ -260,7 +260,7 @@ function countCommands(committed: CommittedLog): Map<string, number> {
   return counts
 }
 
-/** Bytes that are few enough to be the arguments of one call. */
+/** Few enough bytes to pass as the arguments of one call. */
 const PIECE_BYTES = 8_192
 
 function keyOf(data: Uint8Array): string {

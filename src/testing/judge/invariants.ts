@@ -1,5 +1,6 @@
-// What must hold for the cluster as a whole after each event (figure 3): one leader a term, and one committed log, which is
-// durable on a quorum and applied once, in order and with one result. Keeps the first violation, and changes nothing.
+// What must hold for the cluster as a whole after each event (figure 3): one leader per term, and one committed log,
+// which is durable on a quorum and applied once, in order and with one result. Keeps the first violation, and changes
+// nothing.
 import { findMember } from '../../core/configuration.js'
 import { isDeepStrictEqual } from 'node:util'
 import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
@@ -32,7 +33,7 @@ export class Invariants {
   readonly committed: CommittedLog = new CommittedLog()
   readonly snapshots: SnapshotJudge = new SnapshotJudge(this)
   readonly configurations: ConfigurationJudge = new ConfigurationJudge(this)
-  /** Rises with each event of the timeline. */
+  /** Incremented with each event of the timeline. */
   eventNumber = 0
   /** Called with the first violation, when it is found. */
   onViolation: ((violation: Violation) => void) | null = null
@@ -115,7 +116,7 @@ export class Invariants {
     return this.#votes.get(`${voter} ${ordinal} ${term}`) === candidate
   }
 
-  /** A node sent its vote. It has one vote a term, also across crashes (H2, H111). */
+  /** A node sent its vote. It has one vote per term, even across crashes (H2, H111). */
   votes(id: NodeId, term: Term, candidate: NodeId): void {
     const key = this.#keyOf(id, term)
     const other = this.#votes.get(key)
@@ -130,7 +131,8 @@ export class Invariants {
   }
 
   /**
-   * A node holds an entry committed. When the first node does, a quorum must hold the entry durably, because all may crash next.
+   * A node considers an entry committed. When the first node does, a quorum must hold the entry durably, because all
+   * may crash next.
    * @param configuration - in force there; if none is known, a majority of all disks counts
    */
   commits(id: NodeId, judged: JudgedEntry, currentTerm: Term, configuration: Configuration | null = null): void {
@@ -161,7 +163,10 @@ export class Invariants {
     return (index <= store.baseIndex ? this.committed.at(index)?.entry : store.entryAt(index))?.term
   }
 
-  /** The store that the configuration names for that node. What it answered before it was lost or put back still counts (H19, H131). */
+  /**
+   * The store that the configuration names for that node. Whatever it acknowledged before it was lost or put back still
+   * counts (H19, H131).
+   */
   #storesOf(configuration: Configuration, id: NodeId): readonly HeldStore[] {
     return this.#disks.get(id)?.past.storesOf(findMember(configuration, id)?.storeId) ?? []
   }

@@ -30,7 +30,7 @@ export class JudgedLog {
     return this.#entries.map(({ entry }) => entry)
   }
 
-  /** The entry at `index`, also if the log forgot it; undefined beyond the end. */
+  /** The entry at `index`, even if the log forgot it; undefined beyond the end. */
   at(index: LogIndex): JudgedEntry | undefined {
     return index <= this.#baseIndex ? this.#committed.at(index) : this.#entries[index - this.#baseIndex - 1]
   }
@@ -40,12 +40,12 @@ export class JudgedLog {
     return this.#configurations.at(-1) ?? null
   }
 
-  /** The newest configuration in front of `index`. */
+  /** The newest configuration before `index`. */
   configurationBefore(index: LogIndex): HeldConfiguration | null {
     return this.#configurations.findLast((held) => held.index < index) ?? null
   }
 
-  /** Begins anew after the committed entry at `baseIndex`, with the configuration of that place. */
+  /** Restarts after the committed entry at `baseIndex`, with the configuration at that index. */
   reset(baseIndex: LogIndex, configuration: HeldConfiguration | null = null): void {
     this.#baseIndex = baseIndex
     this.#entries = []
@@ -55,7 +55,7 @@ export class JudgedLog {
   /** Appends the entry in place of everything from its index on. */
   append(entry: LogEntry): JudgedEntry {
     this.#entries.length = Math.min(this.#entries.length, Math.max(0, entry.index - this.#baseIndex - 1))
-    // A truncation takes configurations back (H43).
+    // A truncation rolls configurations back (H43).
     while ((this.configuration?.index ?? 0) >= entry.index) this.#configurations.pop()
     const configuration = configurationIn(entry)
     if (configuration !== null) this.#configurations.push(configuration)

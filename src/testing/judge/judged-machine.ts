@@ -22,7 +22,7 @@ export class JudgedMachine<Command, Result> implements StateMachine<Command, Res
   readonly version: number | undefined
   readonly digest?: NonNullable<StateMachine['digest']>
   readonly beforePropose?: NonNullable<StateMachine<Command, Result>['beforePropose']>
-  /** What `beforePropose` has returned. Whoever compares it with the log empties it. */
+  /** What `beforePropose` has returned. The code that compares it with the log clears it. */
   readonly prepared: Command[] = []
   #lastApplied: LogIndex = 0
 
@@ -45,7 +45,7 @@ export class JudgedMachine<Command, Result> implements StateMachine<Command, Res
 
   readonly apply = (command: Command, context: ApplyContext): Result | Promise<Result> => {
     const { id, inner, invariants, gate } = this.#options
-    // A process that died in this event still applies to the end of it. Nobody can see that, so it isn't judged.
+    // A process that died in this event keeps applying until the event ends. Nobody can see that, so it isn't judged.
     if (!gate.isDead) invariants.applies(id, this.#lastApplied, context)
     this.#lastApplied = context.index
     const result = inner.apply(command, context)

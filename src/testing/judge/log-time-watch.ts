@@ -1,5 +1,5 @@
-// Whether log time passes with the monotonic clock of its leader, a tenth faster or slower at most (H127). A wall clock may be an hour
-// wrong: log time neither follows it nor waits for it.
+// Whether log time passes with the monotonic clock of its leader, a tenth faster or slower at most (H127). A wall clock
+// may be off by an hour: log time neither follows it nor waits for it.
 import type { CoreEvent, CoreView, Output, Term } from '../../core/index.js'
 
 const SLOWEST = 0.9
@@ -8,7 +8,7 @@ const FASTEST = 1.1
 /** Timestamps are whole ms. */
 const ROUNDED_MS = 2
 
-/** A leader may follow its wall clock by a jump after it has led for so long, ms. */
+/** A leader may follow its wall clock by a jump after it has led for this long, ms. */
 const JUMPS_AFTER_MS = 300_000
 
 /** Of one incarnation of a node. */
@@ -18,7 +18,9 @@ export class LogTimeWatch {
   /** First command of the term. Nothing before it has to agree with any clock: the node may not have known how old the log was. */
   #first: { readonly atMs: number; readonly timestamp: number } | null = null
   #lastIndex = 0
-  /** Whether an entry or a snapshot has come since the start. Before that nothing but a wall clock tells how old the log is. */
+  /**
+   * Whether an entry or a snapshot has arrived since the start. Until then only a wall clock tells how old the log is.
+   */
   #hasNews = false
   #wallAheadMs = 0
 

@@ -1,5 +1,5 @@
-// Checks that a leader tells a commit to each peer that holds its whole log, at once or with a tick a millisecond later (H30). The next
-// heartbeat would cover up a mistake here, so no other check would notice.
+// Checks that a leader announces a commit to each peer that holds its whole log, at once or with a tick a millisecond
+// later (H30). The next heartbeat would cover up a mistake here, so no other check would notice.
 import type { CoreView, LogIndex, NodeId, Output } from '../../core/index.js'
 
 const LATEST_MS = 1
@@ -8,7 +8,7 @@ export class NewsWatch {
   /** What the messages of this leadership let each peer commit. */
   readonly #told = new Map<NodeId, LogIndex>()
 
-  /** Called after each step of the core. Returns what it did wrong, in words, or null. */
+  /** Called after each step of the core. Returns a description of the violation, or null. */
   observe({ role, progress, commitIndex, log, now }: CoreView, output: Output | null): string | null {
     if (role !== 'leader') this.#told.clear()
     if (role !== 'leader' || output === null) return null

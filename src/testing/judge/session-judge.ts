@@ -62,7 +62,7 @@ export class SessionJudge {
     this.#rejected.add(number)
   }
 
-  /** A session is over that never expires, and whose client asked for nothing again that it had acknowledged. */
+  /** A session ended although it never expires and its client never repeated a command that it had acknowledged. */
   lost(client: string, reason: string): void {
     this.#fail('session-answer', `the session of ${client}, which does not expire, is over: ${reason}`)
   }

@@ -14,7 +14,7 @@ interface Known {
 export class SessionWatch {
   readonly #known = new Map<NodeId, Known>()
 
-  /** Called after each step of the core. Returns what it did wrong, in words, or null. */
+  /** Called after each step of the core. Returns a description of the violation, or null. */
   observe({ role, progress, currentTerm }: CoreView, event: CoreEvent | null): string | null {
     if (role !== 'leader') {
       this.#known.clear()

@@ -68,8 +68,9 @@ export class SnapshotJudge {
   }
 
   /**
-   * A core was told of its snapshot. It keeps at most `trailingBytes` of the entries that this holds (H86). A leader may keep more
-   * for its peers, and a log that is about to be replaced is left alone, so of these it is only asked what they may forget.
+   * A core was told about its snapshot. It keeps at most `trailingBytes` of the entries that the snapshot covers (H86).
+   * A leader may keep more for its peers, and a log that is about to be replaced is left alone, so for these the judge
+   * only checks what they may discard.
    */
   keeps(id: NodeId, state: CoreView, trailingBytes: number): void {
     const { role, installing, snapshotIndex, compactableIndex, log } = state

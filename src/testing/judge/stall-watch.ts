@@ -1,5 +1,5 @@
-// Checks a node that stood still for longer than an election timeout (H16, H105). Its timers are late and prove nothing, so it must
-// not campaign or give up leadership before its peers had a whole timeout to speak.
+// Checks a node that stalled for longer than an election timeout (H16, H105). Its timers are late and prove nothing, so
+// it must not campaign or give up leadership before its peers had a whole timeout to speak.
 import type { CoreEvent, CoreView } from '../../core/index.js'
 
 export class StallWatch {

@@ -18,7 +18,7 @@ export class ToldWatch {
     return this.#commitIndex > lastLogIndex || this.#commitTerm > lastLogTerm
   }
 
-  /** Called after each step of the core. Returns what it did wrong, in words, or null. */
+  /** Called after each step of the core. Returns a description of the violation, or null. */
   observe({ currentTerm, votedFor }: CoreView, event: CoreEvent | null): string | null {
     const hasVoted = votedFor !== null && votedFor !== this.#votedFor
     this.#votedFor = votedFor

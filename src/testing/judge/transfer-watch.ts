@@ -15,7 +15,7 @@ export class TransferWatch {
     this.#electionTimeoutMs = electionTimeoutMs
   }
 
-  /** Called after each step of the core. Returns what it did wrong, in words, or null. */
+  /** Called after each step of the core. Returns a description of the violation, or null. */
   observe(state: CoreView, event: CoreEvent | null): string | null {
     if (event?.type === 'reconfigure') this.#electionTimeoutMs = event.electionTimeoutMs
     const isHandingOver = state.transfer !== null
@@ -28,13 +28,13 @@ export class TransferWatch {
     this.#lastIndex = state.log.lastIndex
     this.#wasHandingOver = isHandingOver
     if (isForNothing) return 'its disk is slow, and it hands over to a voter that holds no more than itself (H125)'
-    // A core notices a timeout at a tick, not while it takes messages.
+    // A core notices a timeout at a tick, not while it processes messages.
     const sinceMs = event?.type === 'tick' && state.transfer !== null ? state.now - state.transfer.startedAt : 0
     if (sinceMs >= this.#electionTimeoutMs) return `it still hands over after ${sinceMs} ms (H20)`
     return hasTaken && isProposal ? 'it took a proposal while it was handing over (H20)' : null
   }
 
-  /** Called before each message leaves. Returns what is wrong with it, in words, or null. */
+  /** Called before each message leaves. Returns a description of the violation, or null. */
   onSend(to: NodeId, message: Message): string | null {
     if (message.type === 'requestVote' && message.leadershipTransfer && this.#toldIn !== message.term - 1) {
       return `it asked for votes of term ${message.term} in the name of a leader that had not told it to (H20)`

@@ -1,5 +1,5 @@
-// Watches one incarnation of a node from inside and outside. It compares each step of the core and each message that leaves with
-// what is durable on the disk at that moment, and changes nothing.
+// Watches one incarnation of a node from inside and outside. It compares each step of the core and each outgoing
+// message with what is durable on the disk at that moment, and changes nothing.
 import {
   checkStep,
   type CoreEvent,
@@ -93,7 +93,7 @@ export class Witness {
     return this.#log.entries
   }
 
-  /** It leads, and a change of the membership isn't complete. */
+  /** It leads, and a membership change isn't complete. */
   get isChanging(): boolean {
     return this.#isChanging
   }
@@ -112,7 +112,7 @@ export class Witness {
     const before = this.#before
     if (before === null || event === null) this.#restore(state)
     else this.#checkStep(before, state)
-    // The log begins anew behind the snapshot.
+    // The log restarts after the snapshot.
     if (event?.type === 'snapshotInstalled' && event.outcome === 'installed') this.#resetLog(state.log.baseIndex)
     if (output !== null) this.#follow(output, state)
     const held = this.#log.lastIndex
@@ -197,7 +197,7 @@ export class Witness {
     if (message.term === hardState.currentTerm) this.#checkClaim(message)
   }
 
-  /** Only the present leader of a term sends its entries, not a node that led when they were asked for (H98, H128). */
+  /** Only the current leader of a term sends its entries, not a node that led when they were asked for (H98, H128). */
   #checkLeadership(term: Term): void {
     const { role, currentTerm } = this.#before ?? { role: 'follower', currentTerm: 0 }
     if (role === 'leader' && currentTerm === term) return
@@ -333,7 +333,10 @@ export class Witness {
       this.#fail('written-as-logged', 'its terms are not those of its entries')
   }
 
-  /** The configuration before this step. Commits of the step count by it; a configuration that the step appends holds from the next step on. */
+  /**
+   * The configuration before this step. Commits of the step use it; a configuration that the step appends applies from
+   * the next step on.
+   */
   get #countsBy(): HeldConfiguration | null {
     return this.#configuration ?? this.#invariants.configurations.newest
   }
@@ -362,7 +365,7 @@ function asksForPlace(id: NodeId, message: Message): boolean {
   return change?.type === 'add' && change.members.every((member) => member.id === id)
 }
 
-/** Whether the message asks for a vote or grants one. The pre-vote of a founding has no round and no term. */
+/** Whether the message asks for a vote or grants one. The pre-vote during bootstrap has no round and no term. */
 function isElectoral(message: Message): boolean {
   if (message.type === 'preVote' || message.type === 'requestVote') return true
   const isAnswer = message.type === 'preVoteResponse' || message.type === 'requestVoteResponse'

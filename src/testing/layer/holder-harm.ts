@@ -1,6 +1,7 @@
-// Harm to whoever holds something: its answers come late, its clock is slow and those of the others are fast, and then it is cut off, until
-// others have been given what it held. In some runs it also stands still that long. Chance alone hardly ever brings this together.
-// In a few runs a node starts with its clock ahead instead, beside one survivor, and may lead: jobs must not be free by that.
+// Harm to a process that holds something: its answers come late, its clock is slow and those of the others are fast,
+// and then it is cut off, until others have been given what it held. In some runs it also stalls for that long. This
+// combination hardly ever occurs by chance. In a few runs a node starts with its clock ahead instead, with one
+// survivor, and may lead: that must not release any jobs.
 import type { NodeId } from '../../core/types.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { HeldJudge } from './held-judge.js'

@@ -1,5 +1,6 @@
-// What became of the map by the log, and whether the copies of those who watch it are the same. A follower is what an application keeps of
-// a map in a place of its own: its copy and the last version outlive the process, and the next life goes on behind it.
+// Tracks the map according to the log, and checks that the watchers' copies match it. A follower is what an application
+// keeps of a map in its own storage: its copy and the last version outlive the process, and the next life resumes after
+// that version.
 import { isDeepStrictEqual } from 'node:util'
 import type { Change } from '../../cluster/types.js'
 import type { NodeId } from '../../core/types.js'
@@ -54,7 +55,7 @@ export class Follower {
     this.#judge = judge
   }
 
-  /** The last version that it was told of. */
+  /** The last version that it was notified of. */
   get version(): number {
     return this.#version
   }

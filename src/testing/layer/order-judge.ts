@@ -1,4 +1,4 @@
-// Who has each lock, entry by entry: always whoever asked first among those who live and still want it. Counts by the log alone.
+// Who has each lock, entry by entry: always the first requester that is alive and still wants it. Uses only the log.
 import type { Invariants } from '../judge/invariants.js'
 import type { ProcessKey } from '../../cluster/state/part.js'
 import type { AppliedEntry } from './layer-machine.js'

@@ -1,5 +1,5 @@
-// What became of each job of a queue, entry by entry: it compares the jobs before and after, and accepts only changes that the entry
-// explains. It counts by the commands alone, and searches where the state has an index.
+// What became of each job of a queue, entry by entry: it compares the jobs before and after, and accepts only changes
+// that the entry explains. It uses only the commands, and searches where the state has an index.
 import type { ProcessKey } from '../../cluster/state/part.js'
 import type { AddCommand, QueueAnswer, QueueCommand, RoomCommand } from '../../cluster/state/queues/commands.js'
 import type { Job } from '../../cluster/state/queues/job.js'
@@ -7,7 +7,7 @@ import type { Coverage } from '../judge/coverage.js'
 import type { Invariants } from '../judge/invariants.js'
 import type { AppliedEntry } from './layer-machine.js'
 
-/** As the docs have it. */
+/** As documented. */
 const MOST_STALLS = 3
 
 export class QueueJudge {
@@ -20,7 +20,7 @@ export class QueueJudge {
   readonly #workers = new Map<string, { readonly process: ProcessKey; readonly room: number }>()
   /** Tokens of the runs whose function has returned in time. */
   readonly #returned = new Set<number>()
-  /** Tokens of the runs of which their process has told. */
+  /** Tokens of the runs that their process has reported. */
   readonly #begun = new Set<number>()
   #limits: Pick<RoomCommand, 'atOnceInAll' | 'atOncePerGroup'> = {}
   #isPaused = false

@@ -10,7 +10,7 @@ interface BenchArguments {
   readonly wantsHelp: boolean
 }
 
-/** Smallest number that says something, because the claim is about a program that has warmed up. */
+/** Smallest meaningful number, because the claim is about a warmed-up program. */
 const MIN_OPERATIONS = 10_000
 const MAX_OPERATIONS = 10_000_000
 

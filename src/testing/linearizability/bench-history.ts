@@ -45,8 +45,8 @@ export function correctHistory(random: SimulationRandom, shape: HistoryShape): K
 }
 
 /**
- * Replaces the answer of one read by a value that was certainly overwritten before the read began. All values are unique, so no
- * client wrote it again. Searches from the middle of the history on.
+ * Replaces the answer of one read by a value that was certainly overwritten before the read began. All values are
+ * unique, so no client wrote it again. Searches from the middle of the history onwards.
  * @returns that read
  */
 export function plantStaleRead(history: KvOperation[]): KvOperation {

@@ -16,7 +16,7 @@ const MIN_OPERATIONS_PER_SECOND = 300_000
 const MAX_PEAK_BYTES = 300_000_000
 
 const ILLEGAL_HISTORIES = 10
-/** Operations of each of those, in parts of the big one. */
+/** Operations of each of those, as a fraction of the big one. */
 const ILLEGAL_PART = 1 / 20
 const MIX = { keyCount: 100, clientCount: 16, unknownRatio: 0.01 }
 

@@ -1,5 +1,5 @@
-// Runs one search for the history of each key. The searches take turns, with slices of time that grow, so that one endless search
-// doesn't hide another key that is easily found illegal. Only this file reads a clock.
+// Runs one search for the history of each key. The searches take turns, with growing time slices, so that one endless
+// search doesn't hide another key that is easily found illegal. Only this file reads a clock.
 import { RaftError } from '../../errors.js'
 import { checkArray, checkMethods, refuse } from '../../option-checks.js'
 import type { Operation } from './operation.js'
@@ -13,7 +13,7 @@ import { failureOf } from './smallest-window.js'
 
 /** @defaultValue of `timeoutMs` */
 const TIMEOUT_MS = 60_000
-/** Steps between two looks at the clock. */
+/** Steps between two clock checks. */
 const CLOCK_STEPS = 4_096
 /** Steps of the first slice: enough for any key without much concurrency. */
 const FIRST_SLICE_STEPS = 16_384
@@ -21,16 +21,17 @@ const FIRST_SLICE_STEPS_PER_OPERATION = 64
 const SLICE_GROWTH = 4
 
 /**
- * Searches for a legal order of `history` that respects real time: an operation that returned before another began comes first
- * (Herlihy and Wing). If one returns at the time at which another begins, they count as concurrent. An operation of unknown outcome
- * may come anywhere after its invocation, or never. Rejected ones never took effect.
+ * Searches for a legal order of `history` that respects real time: an operation that returned before another began
+ * comes first (Herlihy and Wing). If one returns at the time at which another begins, they count as concurrent. An
+ * operation of unknown outcome may come anywhere after its invocation, or never. Rejected operations never took effect.
  *
- * Memory: less than 100 bytes for each operation of the undecided keys, and at most 128 MiB for the memory of the searches, however
- * long they take. The states of the model are not included.
+ * Memory: less than 100 bytes for each operation of the undecided keys, and at most 128 MiB for the searches' memos,
+ * however long they take. The states of the model are not included.
  *
- * @param options.timeoutMs - of the search, 0 to Infinity; the verdict is `undecided` only when it ran out.
+ * @param options.timeoutMs - time limit of the search, 0 to Infinity; the verdict is `undecided` only when it expires.
  *   `@defaultValue` 60,000
- * @throws RaftError RAFT_INVALID_OPTION for an invalid time or outcome, and for a model that can't tell; also any error of the model
+ * @throws RaftError RAFT_INVALID_OPTION for an invalid time or outcome, and for a model that can't give a reliable
+ * verdict; also any error that the model throws
  */
 export function checkLinearizability<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
@@ -125,7 +126,7 @@ class Trial<State, Input, Output> {
     this.#search = null
   }
 
-  /** Once illegal. */
+  /** Set once the history is found illegal. */
   failure(): LinearizabilityResult<Input, Output>['failure'] {
     if (this.#search === null) return null
     const { furthest } = this.#search

@@ -8,9 +8,11 @@ import type { OptionalOperations } from './optional-operations.js'
 import type { PendingList } from './pending-list.js'
 import { areSame } from './unseen-write.js'
 
-/** Most 32-bit words in all memos of one check, without the states. Arrays grow to at most twice as much. */
+/**
+ * Maximum number of 32-bit words in all memos of one check, without the states. Arrays grow to at most twice as much.
+ */
 const MEMO_WORDS = 16 * 1024 * 1024
-/** Words that each configuration takes beside its sets. */
+/** Words that each configuration takes in addition to its sets. */
 const ENTRY_WORDS = 8
 const FIRST_ENTRIES = 64
 
@@ -23,7 +25,7 @@ export class MemoBudget {
   }
 }
 
-/** Where the search stands. */
+/** The current position of the search. */
 export interface Configuration<State> {
   readonly state: State
   /** Of the set of answered operations that are placed. */
@@ -52,7 +54,7 @@ export class FailedConfigurations<State> {
     this.#hasAny = new Uint8Array(pending.length + 1)
   }
 
-  /** Whether any failed while `target` was the first to return. Ask this first, because mostly none did. */
+  /** Whether any failed while `target` was the first to return. Check this first, because usually none did. */
   hasAny(target: number): boolean {
     return this.#hasAny[target] === 1
   }

@@ -4,7 +4,7 @@ import type { Operation } from './operation.js'
 import { outputOf } from './effects.js'
 import type { LinearizabilityModel } from './model.js'
 
-/** Most operations that are printed. If there are more, the last ones are. */
+/** Maximum number of operations printed. If there are more, the last ones are shown. */
 const MAX_LINES = 60
 
 interface IllegalWindow<Input, Output> {

@@ -2,8 +2,8 @@
 import type { LinearizabilityModel } from './model.js'
 
 /**
- * The same function, but its models throw a TypeError for an `op` that isn't in `operations`. Checked once for each operation of a
- * history, when its effect is asked.
+ * The same function, but its models throw a TypeError for an `op` that isn't in `operations`. Checked once for each
+ * operation of a history, when its effect is requested.
  */
 export function knowingOnly<Options extends readonly unknown[], State, Input extends { readonly op: string }, Output>(
   operations: readonly Input['op'][],

@@ -3,13 +3,16 @@ import type { Operation } from './operation.js'
 
 /**
  * What the answer of an operation says about its effect, whatever the state was:
- * - `none`: it changes no state in which this answer is possible (a read, a refused cas).
+ * - `none`: it changes no state in which this answer is possible (a read, a failed cas).
  * - `overwrites`: it is possible in every state, and always leads to the same state (a blind write).
  * - `depends`: anything else. This is always a correct answer.
  */
 export type Effect = 'none' | 'overwrites' | 'depends'
 
-/** A sequential object, which takes one operation at a time. All methods are pure: they return a new state and never change one. */
+/**
+ * A sequential object, which takes one operation at a time. All methods are pure: they return a new state and never
+ * mutate one.
+ */
 export interface LinearizabilityModel<State, Input, Output> {
   /** The state before the first operation. With `key`, each key has its own. */
   init(): State
@@ -19,7 +22,7 @@ export interface LinearizabilityModel<State, Input, Output> {
   key?(input: Input): string
   /** Whether two states are equal. @defaultValue structural equality, for plain data; it ignores private fields of classes */
   equal?(a: State, b: State): boolean
-  /** An operation in the text of a failure. @defaultValue the input and the output as they are */
+  /** Formats an operation for a failure message. @defaultValue the input and the output as they are */
   describe?(input: Input, output: Output | undefined): string
   /**
    * Makes checks faster without changing their result: reads are placed at once, and unknown writes that no read saw are left out. Any
@@ -43,8 +46,8 @@ export interface LinearizabilityFailure<Input, Output> {
   /** Empty if the model has no keys. */
   readonly key: string
   /**
-   * Operations of that key, by the time of their invocation. They have no legal order, even if each of the others may have happened
-   * at any time after its invocation, or never.
+   * Operations of that key, sorted by invocation time. They have no legal order, even if each of the others may have
+   * happened at any time after its invocation, or never.
    */
   readonly window: readonly Operation<Input, Output>[]
   /** The window as lines of a timeline. */

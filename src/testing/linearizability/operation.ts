@@ -1,12 +1,12 @@
 // One call of a history, as a client saw it.
 
-/** One call of one client, as it began and ended. Times are ms of the simulation. */
+/** One call by one client, from invocation to return. Times are in simulated ms. */
 export interface Operation<Input, Output> {
   /** Number of the client that called. */
   readonly client: number
-  /** What was asked. */
+  /** The request. */
   readonly input: Input
-  /** When the call began, ms. */
+  /** When the call began, in ms. */
   readonly invokedMs: number
   /** Infinity when unknown. */
   readonly returnedMs: number

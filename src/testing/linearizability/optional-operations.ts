@@ -52,7 +52,7 @@ export class OptionalOperations<Input, Output> {
     this.used[number] = (this.used[number] as number) + 1
   }
 
-  /** Takes back a member of the class that was placed last. */
+  /** Undoes the placement of a member of the class that was placed last. */
   takeBack(number: number): void {
     this.used[number] = (this.used[number] as number) - 1
     if (this.used[number] === 0) this.#placedCount -= 1

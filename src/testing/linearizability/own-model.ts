@@ -1,5 +1,6 @@
-// Looks at a model before the history is held against it, because a model that breaks its rules would let the history take the
-// blame, or let anything pass. One that changes its state gets copies from then on. What can't be helped is refused by name.
+// Inspects a model before the history is checked against it. A model that breaks the rules would get the history
+// blamed, or let anything pass. A model that mutates its state gets copies from then on. Any other defect is rejected
+// with a specific error.
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { refuse } from '../../option-checks.js'
 import { isPromise } from '../../values.js'
@@ -8,10 +9,10 @@ import type { LinearizabilityModel } from './model.js'
 import type { Partition } from './partition.js'
 import { areSame } from './unseen-write.js'
 
-/** Operations that a model is tried with, over all keys. */
+/** Number of operations that a model is tested with, over all keys. */
 const TRIED_OPERATIONS = 200
 
-/** Answers of the history that an operation is tried with, to learn what `step` means by undefined. */
+/** Number of outputs from the history that an operation is tested with, to learn what `step` means by undefined. */
 const TRIED_OUTPUTS = 20
 
 const NULL_STATE =
@@ -19,7 +20,7 @@ const NULL_STATE =
   'let another value stand for nothing, such as undefined or { value: null }'
 
 /**
- * The same model, or one that gives copies to a `step` that changes its state.
+ * The same model, or one that gives copies to a `step` that mutates its state.
  * @throws RaftError RAFT_INVALID_OPTION: it returns promises, or isn't deterministic
  */
 export function usableModel<State, Input, Output>(
@@ -88,14 +89,14 @@ function withCopies<State, Input, Output>(
   return withStep(model, step)
 }
 
-/** How the answers of `step` are to be read where that isn't certain. */
+/** How to interpret the results of `step` where they are ambiguous. */
 interface Doubt<State, Input, Output> {
   readonly otherwise: LinearizabilityModel<State, Input, Output>
   readonly advice: string
 }
 
 /**
- * The other way to read the answers of `step`, if there is one. A verdict that differs by it is worth nothing.
+ * The alternative interpretation of the results of `step`, if any. A verdict that depends on it is worthless.
  * @param hasVoid - whether `step` returned undefined or false
  */
 export function doubtOf<State, Input, Output>(

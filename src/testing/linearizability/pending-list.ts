@@ -15,7 +15,7 @@ export class ListMemory {
   take(sizeBytes: number): ArrayBuffer {
     const index = this.#spare.findIndex(({ byteLength }) => byteLength >= sizeBytes)
     const [buffer] = index === -1 ? [] : this.#spare.splice(index, 1)
-    // A little more than needed, because the next key may have a few operations more.
+    // A little more than needed, because the next key may have a few more operations.
     return buffer ?? new ArrayBuffer(Math.ceil(sizeBytes * 1.125))
   }
 
@@ -141,7 +141,7 @@ export class PendingList {
     this.#previousReturn[nextReturn] = previousReturn
   }
 
-  /** Puts the operation back that was lifted last. */
+  /** Puts back the operation that was lifted last. */
   unlift(operation: number): void {
     this.#previousCall[this.#nextCall[operation] as number] = operation
     this.#nextCall[this.#previousCall[operation] as number] = operation
@@ -150,7 +150,7 @@ export class PendingList {
   }
 }
 
-/** Fills `order` with the positions of the times in rising order. */
+/** Fills `order` with the positions of the times in ascending order. */
 function sortByTime(order: Int32Array, times: Float64Array): void {
   for (let at = 0; at < order.length; at++) order[at] = at
   order.sort((a, b) => {

@@ -1,12 +1,12 @@
-// The search of Wing and Gong with Lowe's memo over one partition. It places a pending operation that may come next and whose answer
-// the model allows, and goes on from there. If nothing can be placed, it takes the last one back. It keeps its own stack, so a long
-// history needs no recursion, and the search can stop after any number of steps and go on later.
+// The search of Wing and Gong with Lowe's memo over one partition. It places a pending operation that may come next and
+// whose answer the model allows, and continues from there. If nothing can be placed, it backtracks. It keeps its own
+// stack, so a long history needs no recursion, and the search can stop after any number of steps and resume later.
 //
-// The order in which it tries is what makes it fast; what it leaves out is what must be right:
+// The order of attempts makes it fast; the pruning rules are what must be correct:
 //   1. an operation that changes nothing in any state where it's possible is placed at once, and nothing else is tried:
 //      any legal order from here stays legal when that operation moves to its front;
 //   2. an optional operation isn't placed if it leads to the state that was there already, now or before one of the
-//      optional ones placed just before: without them the rest is as legal;
+//      optional ones placed just before: without them the rest is just as legal;
 //   3. what would lead to the same state without the optional operation placed just before is not placed after it;
 //   4. unseen writes (unseen-write.ts) and configurations that failed (failed-configurations.ts) are left out.
 // Among the legal orders of a history there is one with the fewest operations, and none of these rules cuts it off.
@@ -19,7 +19,7 @@ import { ListMemory, PendingList } from './pending-list.js'
 import { mix32 } from './structural.js'
 import { areSame, isUnseenWrite } from './unseen-write.js'
 
-/** What is tried at a configuration, one after the other. `target` is the operation that returns first. */
+/** What is tried at a configuration, in order. `target` is the operation that returns first. */
 const READS = 0
 const TARGET = 1
 const HELPERS_OF_TARGET = 2
@@ -31,7 +31,7 @@ const DONE = 6
 /** The memo knows that it failed. */
 const KNOWN_TO_FAIL = 7
 
-/** After so many tries of a write it is worth searching all operations for one that may have seen it. */
+/** After this many attempts at a write it is worth searching all operations for one that may have seen it. */
 const TRIES_BEFORE_LOOK = 16
 /** Replaces the number of tries afterwards. */
 const LOOKED_AT = 255
@@ -51,7 +51,7 @@ export class Search<State, Input, Output> {
   readonly #optional: OptionalOperations<Input, Output>
   /** How many optional operations were invoked before each required one returned. */
   readonly #optionalLimit: Int32Array
-  /** Of each class of optional operations, LOOKED_AT in the end. */
+  /** Attempts for each class of optional operations, or LOOKED_AT in the end. */
   readonly #tries: Uint8Array
   /** The required operations that may have seen a write; filtered when the first one asks. */
   #observers: readonly Operation<Input, Output>[] | null = null
@@ -101,7 +101,7 @@ export class Search<State, Input, Output> {
     return this.#pending.byReturn[this.#furthest] as number
   }
 
-  /** Goes on for about `stepCount` steps. Must not be called again once the search is decided. */
+  /** Runs for about `stepCount` steps. Must not be called again once the search is decided. */
   run(stepCount: number): 'ok' | 'illegal' | 'running' {
     const limit = this.#steps + stepCount
     while (this.#pending.firstReturn !== this.#pending.length) {
@@ -215,7 +215,7 @@ export class Search<State, Input, Output> {
     return this.#cursor === -1 ? this.#pending.firstCall : this.#pending.callAfter(this.#cursor)
   }
 
-  /** What the phase of the reads has not tried already; null: not here. */
+  /** What the read phase hasn't tried already; null if it can't be placed here. */
   #changedStateAfter(at: number): State | null {
     if (this.#effects[at] === NONE) return null
     const next = this.#stateAfter(at)
@@ -277,7 +277,7 @@ export class Search<State, Input, Output> {
     return next
   }
 
-  /** @param phase - in which the search goes on here if this fails */
+  /** @param phase - the phase in which the search resumes here if this fails */
   #place(placed: number, next: State, phase: number): void {
     this.#placed[this.#depth] = placed
     this.#phases[this.#depth] = phase

@@ -1,7 +1,7 @@
-// The smallest window of an illegal history: operations that have no legal order even if each of the others may or may not have
-// happened. It starts with the shortest illegal prefix by return time, and makes operations optional as long as the rest is illegal,
-// large pieces first. To remove a write would be wrong: the read that saw it would become illegal and prove nothing. Reads can be
-// removed, because no operation depends on them.
+// The smallest window of an illegal history: operations that have no legal order even if each of the others may or may
+// not have happened. It starts with the shortest illegal prefix by return time, and makes operations optional as long
+// as the rest is illegal, large pieces first. Removing a write would be wrong: the read that saw it would become
+// illegal and prove nothing. Reads can be removed, because no operation depends on them.
 import type { Operation } from './operation.js'
 import { effectsOf, NONE } from './effects.js'
 import { MemoBudget } from './failed-configurations.js'
@@ -11,7 +11,7 @@ import type { Partition } from './partition.js'
 import { ListMemory } from './pending-list.js'
 import { Search } from './search.js'
 
-/** Most steps of all searches for a smaller window together, and of one of them. */
+/** Step limits for all searches for a smaller window together, and for each one. */
 const WINDOW_STEPS = 20_000_000
 const TRIAL_STEPS = 1_000_000
 /** Cost of setting up a search, in steps for each operation. */
@@ -51,7 +51,7 @@ class WindowSearch<State, Input, Output> {
     const isInvoked = (operation: Operation<Input, Output>): boolean => operation.invokedMs <= returnedMs
     this.#model = model
     this.#culprit = culprit
-    // The same order of returns as that of the search, also among those of the same time.
+    // The same order of returns as that of the search, including ties.
     const byReturn = [...required].sort((a, b) =>
       a.returnedMs < b.returnedMs ? -1 : a.returnedMs > b.returnedMs ? 1 : 0,
     )

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isMap, isSet } from '../../values.js'
 
-/** Most items of each array or object, counted from both ends, that a hash looks at. */
+/** Maximum number of items of each array or object, counted from both ends, that a hash looks at. */
 const HASHED_ITEMS = 8
 /** How deep a hash looks. */
 const HASHED_DEPTH = 3

@@ -1,10 +1,10 @@
-// The unique-value shortcut: an unknown write is left out of the search if no operation can have seen its value. The conditions that
-// are checked here make that sound, whatever the values are:
-//   the write overwrites, so it leads to one state S from everywhere; in S no answered operation that may come after it is
-//   possible, unless it overwrites too; and no other unknown operation changes S, unless it overwrites too.
-// In any legal order that has the write, it and the unknown operations behind it that leave S alone are then followed by
-// an overwriting one or by nothing, and the order without them is as legal. A del that answered `true`, or a refused cas,
-// may have seen the write without reading it: such an operation is possible in S, so the write is kept.
+// The unique-value shortcut: an unknown write is left out of the search if no operation can have seen its value. The
+// conditions that are checked here make that sound, whatever the values are: the write overwrites, so it leads to one
+// state S from everywhere; in S no answered operation that may come after it is possible, unless it overwrites too; and
+// no other unknown operation changes S, unless it overwrites too. In any legal order that has the write, it and the
+// unknown operations after it that leave S alone are then followed by an overwriting one or by nothing, and the order
+// without them is just as legal. A del that answered `true`, or a failed cas, may have seen the write without reading
+// it: such an operation is possible in S, so the write is kept.
 import type { Operation } from './operation.js'
 import { outputOf, OVERWRITES } from './effects.js'
 import type { LinearizabilityModel } from './model.js'

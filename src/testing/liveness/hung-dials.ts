@@ -4,7 +4,7 @@ import type { StateMachine } from '../../interfaces/state-machine.js'
 import { canGoOn } from '../cluster/quorum-view.js'
 import { expectLiveness, healAll, type LivenessOptions } from './liveness.js'
 
-/** All faults must be healed before. Does nothing if the others aren't enough, or some of them aren't connected. */
+/** All faults must be healed first. Does nothing if the others aren't enough, or some of them aren't connected. */
 export async function expectServiceWithoutDials<Command, Result, SM extends StateMachine<Command, Result>>(
   options: LivenessOptions<Command, Result, SM>,
 ): Promise<void> {

@@ -1,15 +1,16 @@
-// Only one state machine hangs, and nothing else is wrong. A leader with it goes on sending heartbeats and committing, and answers nobody:
-// somebody else must lead soon (thesis §3.10). A snapshot that it never ends must be given up, or the log grows for ever.
+// Only one state machine hangs, and nothing else is wrong. A leader in that state keeps sending heartbeats and
+// committing, and answers nobody: another node must lead soon (thesis §3.10). A snapshot that it never finishes must be
+// abandoned, or the log grows forever.
 import type { RaftError } from '../../errors.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Caller } from '../cluster/caller.js'
 import type { Cluster } from '../cluster/cluster.js'
 import { canGoOn } from '../cluster/quorum-view.js'
 
-/** Election timeouts until another node leads: ten until the stall counts, one more, and what hand-overs take that came to nothing. */
+/** Election timeouts until another node leads: ten until the stall counts, one more, and time for failed hand-overs. */
 const HUNG_TIMEOUTS = 40
 
-/** How long a snapshot may hang, ms: 20 s until it is given up, on a slow clock. */
+/** How long a snapshot may hang, in ms: 20 s until it is given up, on a slow clock. */
 const HUNG_SNAPSHOT_MS = 30_000
 
 /** Client number of the call. */
@@ -20,11 +21,11 @@ interface HungMachineOptions<Command, Result, SM extends StateMachine<Command, R
   readonly caller: Caller<Command, Result, SM>
   readonly electionTimeoutMs: number
   readonly nextCommand: () => Command
-  /** From here on the state machine ends neither apply nor snapshot, until the returned function is called. */
+  /** Makes apply and snapshot hang until the returned function is called. */
   readonly hang: (stateMachine: SM) => () => void
 }
 
-/** Fails the run if a leader keeps its place while its state machine hangs. All faults must be healed before. */
+/** Fails the run if a leader stays leader while its state machine hangs. All faults must be healed first. */
 export async function expectLeaderThatApplies<Command, Result, SM extends StateMachine<Command, Result>>(
   options: HungMachineOptions<Command, Result, SM>,
 ): Promise<void> {
@@ -45,7 +46,9 @@ export async function expectLeaderThatApplies<Command, Result, SM extends StateM
   invariants.fail('liveness', `no liveness: ${leader.id} leads although its state machine has hung for ${boundMs} ms`)
 }
 
-/** Fails the run if a node waits for ever for a snapshot of a state machine that hangs. All faults must be healed before. */
+/**
+ * Fails the run if a node waits forever for a snapshot of a state machine that hangs. All faults must be healed first.
+ */
 export async function expectSnapshotGivenUp<Command, Result, SM extends StateMachine<Command, Result>>({
   cluster,
   electionTimeoutMs,

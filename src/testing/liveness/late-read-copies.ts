@@ -1,6 +1,7 @@
-// The stale read that etcd had until 2026 (its issue 20418), step by step (H65). A follower's read is answered, and copies of its request and
-// of the heartbeat answers that confirmed it stay in the network. The leader stands still and is replaced. It wakes, takes a new read, and then
-// the copies arrive. They must confirm nothing: chance alone hardly ever lines all of that up.
+// The stale read that etcd had until 2026 (its issue 20418), step by step (H65). A follower's read is answered, and
+// copies of its request and of the heartbeat answers that confirmed it stay in the network. The leader stalls and is
+// replaced. It wakes, accepts a new read, and then the copies arrive. They must confirm nothing: chance alone hardly
+// ever lines all of that up.
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
@@ -10,10 +11,10 @@ import type { SimulatedProcess } from '../cluster/simulated-process.js'
 import { VirtualNetwork } from '../world/virtual-network.js'
 import { expectLiveness, healAll, type LivenessOptions } from './liveness.js'
 
-/** Election timeouts for which the leader stands still. The others elect another one and write meanwhile. */
+/** Election timeouts for which the leader stalls. The others elect another one and write meanwhile. */
 const PAUSE_TIMEOUTS = 12
 
-/** Longer than any message takes on a calm link, ms. */
+/** Longer than any message takes on a calm link, in ms. */
 const AFTER_REQUEST_MS = 3
 
 /** Client number of these calls. */
@@ -21,7 +22,10 @@ const LATE_COPIES_CLIENT = -7
 
 type Copy = readonly [from: NodeId, message: Message]
 
-/** The judge of all calls notices a stale read. All faults must be healed before. Does nothing if a majority needs the leader. */
+/**
+ * The judge of all calls notices a stale read. All faults must be healed first. Does nothing if a majority needs the
+ * leader.
+ */
 export async function expectNoReadByLateCopies<Command, Result, SM extends StateMachine<Command, Result>>(
   options: LivenessOptions<Command, Result, SM>,
 ): Promise<void> {

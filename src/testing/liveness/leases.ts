@@ -1,4 +1,5 @@
-// With nothing wrong any more, a leader whose clients read by lease must get one: every voter promises, also one that has restarted.
+// With nothing wrong any more, a leader whose clients read by lease must get one: every voter promises, even one that
+// has restarted.
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Caller } from '../cluster/caller.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -16,7 +17,7 @@ interface LeaseOptions<Command, Result, SM extends StateMachine<Command, Result>
   readonly query: (stateMachine: SM) => unknown
 }
 
-/** Fails the run if the leader has no lease soon after a read. All faults must be healed before. */
+/** Fails the run if the leader has no lease soon after a read. All faults must be healed first. */
 export async function expectLease<Command, Result, SM extends StateMachine<Command, Result>>({
   cluster,
   caller,

@@ -17,14 +17,14 @@ interface LivenessPace {
   readonly callsPerNode: number
   /** Deadline of each call, in election timeouts. A failed call is repeated. */
   readonly callTimeouts: number
-  /** Most changes of leader meanwhile. */
+  /** Maximum number of changes of leader meanwhile. */
   readonly maxLeaderChanges: number
 }
 
 /** For calm disks and links. */
 const CALM_PACE: LivenessPace = { timeouts: 10, callsPerNode: 3, callTimeouts: 2, maxLeaderChanges: 2 }
 
-/** For disks on which each write takes longer than an election timeout, on all nodes and for ever (H125). */
+/** For disks on which each write takes longer than an election timeout, on all nodes and permanently (H125). */
 export const SLOW_DISKS_PACE: LivenessPace = { timeouts: 100, callsPerNode: 1, callTimeouts: 30, maxLeaderChanges: 6 }
 
 /** Client number of these calls. */
@@ -100,12 +100,12 @@ function catchUpMs<Command, Result, SM extends StateMachine<Command, Result>>(
   return MS_PER_RANGE * Math.ceil(entries / cluster.appendEntries)
 }
 
-/** Election timeouts within which a change of the membership must end when all nodes run. */
+/** Election timeouts within which a membership change must end when all nodes run. */
 const SETTLE_TIMEOUTS = 40
 
 /**
- * With all nodes healed and no new requests, whoever is listed must have been brought in, and an open change of the membership must end
- * and leave no joint configuration.
+ * With all nodes healed and no new requests, every listed node must have been added, and an open membership change must
+ * end and leave no joint configuration.
  */
 export async function expectSettledMembership<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
@@ -125,7 +125,7 @@ export async function expectSettledMembership<Command, Result, SM extends StateM
   cluster.invariants.fail('liveness', `no liveness: a change of the membership does not end: ${states}`)
 }
 
-/** The founder brings in whoever is listed, however often it died meanwhile. */
+/** The founder adds every listed node, however often it died meanwhile. */
 async function expectFounded<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
   electionTimeoutMs: number,

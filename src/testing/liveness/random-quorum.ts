@@ -1,5 +1,6 @@
-// The worst that may stay broken while a cluster must still work: only a random quorum is healed, and all other nodes stay
-// dead, paused or half connected for ever. Permanent one-way cuts show mistakes that faults which heal would hide (H13).
+// The worst that may stay broken while a cluster must still work: only a random quorum is healed, and all other nodes
+// stay dead, paused or half connected permanently. Permanent one-way cuts reveal bugs that temporary faults would hide
+// (H13).
 import type { NodeId } from '../../core/types.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -13,7 +14,7 @@ const REMAINS = ['dead', 'paused', 'mute', 'deaf', 'isolated', 'diskHangs', 'dis
 
 type Remains = (typeof REMAINS)[number]
 
-/** Heals a random quorum, breaks the others for ever, and returns the ids of the quorum. */
+/** Heals a random quorum, breaks the others permanently, and returns the ids of the quorum. */
 export function healRandomQuorum<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
   random: SimulationRandom,

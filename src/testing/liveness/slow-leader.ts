@@ -1,5 +1,5 @@
-// Only the leader's disk is slow, and nothing else is wrong. The others commit without it. A call must succeed or be refused, and
-// no result may get lost on its way to the follower that passed the call on (H116).
+// Only the leader's disk is slow, and nothing else is wrong. The others commit without it. A call must succeed or be
+// refused, and no result may get lost on its way to the follower that forwarded the call (H116).
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Caller, CallerAction } from '../cluster/caller.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -20,7 +20,7 @@ interface SlowLeaderOptions<Command, Result, SM extends StateMachine<Command, Re
   readonly nextCommand: () => Command
 }
 
-/** Fails the run if a call has an unknown outcome although leadership did not move. All faults must be healed before. */
+/** Fails the run if a call has an unknown outcome although leadership did not move. All faults must be healed first. */
 export async function expectResultsOfSlowLeader<Command, Result, SM extends StateMachine<Command, Result>>(
   options: SlowLeaderOptions<Command, Result, SM>,
 ): Promise<void> {

@@ -1,5 +1,6 @@
-// A follower comes back behind a line of 1 Mbit/s, and lacks an entry that takes longer to arrive than a connection may be silent. It must
-// have that entry, and a later one, in little more than the time that the line needs to carry them once (H93, H95).
+// A follower comes back over a 1 Mbit/s line, and lacks an entry that takes longer to arrive than a connection may be
+// silent. It must have that entry, and a later one, in little more than the time that the line needs to carry them once
+// (H93, H95).
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { CallerAction } from '../cluster/caller.js'
 import { canGoOn, isMember } from '../cluster/quorum-view.js'
@@ -15,7 +16,7 @@ const SPARE_TIMEOUTS = 2
 /** Client number of these calls. */
 const SLOW_LINE_CLIENT = -5
 
-/** All faults must be healed before. Does nothing if the others aren't enough without a follower. */
+/** All faults must be healed first. Does nothing if the others aren't enough without a follower. */
 export async function expectCatchUpOverSlowLine<Result, SM extends StateMachine<Uint8Array, Result>>(
   options: LivenessOptions<Uint8Array, Result, SM>,
   nextCommand: () => Uint8Array,

@@ -1,5 +1,6 @@
-// A node that hears its leader must not help to replace it (thesis §4.2.3, §9.6). One node stays half connected for many election
-// timeouts while everything else is well, and leadership must not move. Disruption needs that much time to show (H9, H13, H14).
+// A node that hears its leader must not help to replace it (thesis §4.2.3, §9.6). One node stays half connected for
+// many election timeouts while everything else is healthy, and leadership must not move. Disruption needs that much
+// time to show (H9, H13, H14).
 import type { NodeId } from '../../core/types.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -12,7 +13,7 @@ const STEADY_TIMEOUTS = 12
 /** A `deaf` node hears no other node. In the other cases only its link with the leader is cut, both ways or one way. */
 const PARTINGS = ['deaf', 'parted', 'leaderUnheard', 'unheardByLeader'] as const
 
-/** Runs for a while with one outcast. All faults must be healed before. Does nothing if a majority needs every node. */
+/** Runs for a while with one outcast. All faults must be healed first. Does nothing if a majority needs every node. */
 export async function expectSteadyLeader<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
   { electionTimeoutMs, random }: { readonly electionTimeoutMs: number; readonly random: SimulationRandom },

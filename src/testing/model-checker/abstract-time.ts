@@ -1,9 +1,10 @@
-// Time, abstracted away. The search lets a timer expire by moving a deadline or contact of the state into the past, and `forgetTime`
-// makes states equal that differ only in times. All clocks stand still at NOW, except in models of leases: there they go on together,
-// a few steps in a run, and promises are kept until they are over. The README says for each field why safety loses nothing.
+// Time, abstracted away. The search lets a timer expire by moving a deadline or contact of the state into the past, and
+// `forgetTime` makes states equal that differ only in times. All clocks are frozen at NOW, except in models of leases:
+// there they advance together, a few steps per run, and promises are kept until they expire. The README says for each
+// field why safety loses nothing.
 import type { CoreState } from '../../core/state.js'
 
-/** What every clock says at the beginning, ms. Without leases it stays so. */
+/** What every clock reads at the start, in ms. Without leases it never changes. */
 export const NOW = 1_000
 export const ELECTION_TIMEOUT_MS = 100
 export const HEARTBEAT_INTERVAL_MS = 30
@@ -67,18 +68,18 @@ export function forgetTime(state: CoreState, keeps: KeptTimes): void {
   }
 }
 
-/** Drops promises that are over. A message that was sent a lease ago promises nothing any more. */
+/** Drops expired promises. A message that was sent a lease ago promises nothing any more. */
 function forgetLeases(state: CoreState, isKept: boolean): void {
   if (state.promisedUntil <= state.now) state.promisedUntil = Number.NEGATIVE_INFINITY
   state.leaseWantedUntil = isKept ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY
 }
 
-/** The clock of this node goes on. */
+/** Advances this node's clock. */
 export function passTime(state: CoreState): void {
   state.now += TIME_STEP_MS
 }
 
-/** How often the clocks went on since the beginning. */
+/** How often the clocks have advanced since the beginning. */
 export function stepsPassed({ now }: CoreState): number {
   return (now - NOW) / TIME_STEP_MS
 }
@@ -106,7 +107,7 @@ export function expireTransfer(state: CoreState): void {
   state.transfer = { ...state.transfer, startedAt: state.now - ELECTION_TIMEOUT_MS }
 }
 
-/** The leader was last heard longer ago than it is defended. */
+/** The leader was last heard from too long ago to be defended. */
 export function expireLeaderContact(state: CoreState): void {
   state.leaderContactAt = Number.NEGATIVE_INFINITY
 }

@@ -1,4 +1,5 @@
-// The actions that can happen to one node. Each has a number, its code, so that the way to millions of states fits in memory.
+// The actions that can happen to one node. Each has a number, its code, so that the path to millions of states fits in
+// memory.
 import type { Packet } from './packet.js'
 
 export type LocalAction =
@@ -43,10 +44,13 @@ const LOCAL_ACTIONS: readonly LocalAction[] = [
   'putBack',
 ]
 
-/** Most values of a parameter: ids of reads from 1 on, positions of nodes, positions of changes and of earlier disks. */
+/**
+ * Maximum number of values of a parameter: ids of reads from 1 on, positions of nodes, positions of changes and of
+ * earlier disks.
+ */
 export const PARAMETERS = 16
 
-/** Codes of deliveries begin here; those of local actions lie below. */
+/** Codes of deliveries begin here; those of local actions are lower. */
 export const FIRST_DELIVERY: number = LOCAL_ACTIONS.length * PARAMETERS
 
 /** @param parameter - the id of a read, the node that leadership is handed to, which change, or which earlier disk; 0 for the others */

@@ -44,7 +44,7 @@ export class Canonical {
 
   /** Leaves the hash in `words`. @param extendsBase - the first packets are those of `begin` */
   hash(cluster: Cluster, extendsBase = false): void {
-    // One word of the nodes' hash chooses the permutation. Only if there is a tie, the whole cluster is compared.
+    // One word of the nodes' hash chooses the permutation. The whole cluster is compared only if there is a tie.
     const smallest = this.#smallestNodesWord(cluster)
     let isFirst = true
     this.#nodeWords.forEach((word, permutation) => {

@@ -23,7 +23,7 @@ interface StepDone {
   readonly node: number
   readonly transition: Transition
   readonly isCrash: boolean
-  /** A change of the membership was asked for. */
+  /** A membership change was requested. */
   readonly isChange: boolean
   /** Id of a read that was asked; 0 for none. */
   readonly read: number
@@ -95,7 +95,7 @@ export class ClusterChecks {
     return isSame ? number : this.#tables.history({ crashes, changes, leaders, committed, asked })
   }
 
-  /** Checks all who lead, and all whom a witness has seen leading. False if the run is left out. */
+  /** Checks all leaders, and all nodes that a witness has seen leading. False if the run is left out. */
   #checkLeaders(facts: readonly NodeFacts[], committed: readonly CommittedEntry[]): boolean {
     let areComplete = true
     for (const node of facts) {
@@ -151,7 +151,7 @@ export class ClusterChecks {
     throw new Violation('log matching', detail)
   }
 
-  /** A node that campaigns must have the pre-votes of a quorum. Not checked if pre-votes don't travel. */
+  /** A node that campaigns must have the pre-votes of a quorum. Not checked if pre-votes aren't sent. */
   #checkPreVotes(candidate: NodeFacts, node: number, packets: readonly number[]): void {
     if (!this.#tables.hasPreVotes || candidate.state.core.persistedHardState.currentTerm === candidate.term) return
     // A node that its leader told to campaign needs no pre-votes.

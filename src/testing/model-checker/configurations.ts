@@ -1,5 +1,5 @@
-// The configurations of a model: the first one, the changes that may be asked for, and the renamings of nodes that change neither.
-// The core decides when a configuration comes into force.
+// The configurations of a model: the first one, the changes that may be asked for, and the renamings of nodes that
+// change neither. The core decides when a configuration takes effect.
 import { bootstrapConfiguration } from '../../core/configuration.js'
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { LogTrail } from '../../core/log-trail.js'
@@ -34,7 +34,7 @@ export function changeTo(voters: readonly number[]): MembershipChange {
   return { type: 'set', members: configurationOf(voters).members }
 }
 
-/** By this text two configurations are the same. */
+/** A key that is equal for equal configurations. */
 export function configurationText(configuration: Configuration, name: NameOf): string {
   const { members, votersOutgoing } = configuration
   const incoming = members.map((member) => memberText(member, name)).sort()

@@ -19,7 +19,7 @@ export interface PendingWrite {
   /** Index of the first entry; 0 if there is none. */
   readonly first: LogIndex
   readonly terms: readonly Term[]
-  /** Which of the entries are configurations; rising by index. */
+  /** Which of the entries are configurations; in index order. */
   readonly configurations: readonly HeldConfiguration[]
   readonly epoch: number
   /** Longest lease promise; undefined if there is none. */
@@ -30,15 +30,15 @@ export interface PendingWrite {
 
 export interface Disk {
   readonly hardState: HardState
-  /** Longest lease ever promised, ms. It is durable before the promise leaves. */
+  /** Longest lease ever promised, in ms. It is durable before the promise leaves. */
   readonly leasePromiseMs: number
   /** The newest snapshot; null for none. */
   readonly snapshot: Snapshot | null
   /** The log begins after this index: 0, or the last entry that was compacted or replaced by a snapshot. */
   readonly baseIndex: LogIndex
-  /** Terms of the durable entries, from index 1 on. Up to the base they stand for the state of the state machine. */
+  /** Terms of the durable entries, from index 1 on. Up to the base they represent the state of the state machine. */
   readonly terms: readonly Term[]
-  /** Which of them are configurations; rising by index. */
+  /** Which of them are configurations; in index order. */
   readonly configurations: readonly HeldConfiguration[]
   /** The write under way. */
   readonly running: PendingWrite | null

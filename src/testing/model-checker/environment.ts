@@ -29,7 +29,7 @@ export class Environment {
   readonly model: Model
   readonly #rules: Rules
   readonly #guard: Partial<RemovedGuard>
-  /** The configuration that all nodes begin with; null if one of them founds the cluster. */
+  /** The configuration that all nodes begin with; null if one of them creates the cluster. */
   readonly #configuration: Configuration | null
 
   constructor(model: Model, guard: RemovedGuard | null = null) {
@@ -59,7 +59,7 @@ export class Environment {
     if (core.role === 'leader') {
       actions.push('quorumLost')
       const isLastTerm = core.currentTerm >= maxTerm
-      // Versions are asked for beside a heartbeat, also where that one is lost.
+      // Versions are requested along with a heartbeat, even if the heartbeat is lost.
       const hasEffect = heartbeats === 'any' || programs.length > 0
       if (hasEffect || (heartbeats === 'beforeLastTerm' && !isLastTerm)) actions.push('heartbeatDue')
       if (core.log.lastIndex < maxEntries) actions.push('propose')
@@ -102,8 +102,9 @@ export class Environment {
   }
 
   /**
-   * The durable term of the receiver from which on a packet is taken out of the network. If a removed guard changes what arrives, no
-   * packet is taken out, because the core might not ignore it then. Nor is one for a node whose durable term may fall.
+   * The durable term of the receiver at or above which a packet is taken out of the network. If a removed guard changes
+   * what arrives, no packet is taken out, because the core might not ignore it then. Nor is one for a node whose
+   * durable term may fall.
    */
   deadFromTerm(packet: Packet): Term {
     const isKept = this.#guard.changeEvent !== undefined || this.model.oldDisks.includes(packet.to)
@@ -205,7 +206,7 @@ export class Environment {
     return { hardState, leasePromiseMs, ...log, lastIncludedIndex, configuration, configurationEntries, founding }
   }
 
-  /** The founder is alone in what its disk holds. */
+  /** The founder's disk lists it as the only member. */
   #isStillFounding(held: readonly HeldConfiguration[]): boolean {
     return this.#configuration === null && held.length === 1 && this.model.voters > 1
   }

@@ -58,7 +58,7 @@ class Walk {
     return [...transition.sent]
   }
 
-  /** Acts, and then goes on until nothing more follows. */
+  /** Acts, and then continues until nothing more follows. */
   act(node: number, action: LocalAction): void {
     let waiting = this.step(node, localCode(action))
     this.#persistAll(waiting)
@@ -68,7 +68,7 @@ class Walk {
     }
   }
 
-  /** Delivers only votes between the leader and the voters. What the leader sends afterwards stays on its way. */
+  /** Delivers only votes between the leader and the voters. What the leader sends afterwards stays in flight. */
   elect(leader: number, voters: readonly number[]): void {
     const hasSay = (packet: number): boolean => voters.includes(this.#tables.receivers[packet] as number)
     const asked = this.step(leader, localCode('electionTimeout')).filter(hasSay)

@@ -1,6 +1,6 @@
 // Open addressing over typed arrays: millions of keys without an object for each. Both double when they are full enough.
 
-/** Share of the slots that may be in use. */
+/** Fraction of the slots that may be in use. */
 const MAX_LOAD = 0.6
 
 /** Set of hashes of HASH_WORDS = 3 words. */
@@ -21,7 +21,7 @@ export class VisitedSet {
   /** Returns whether it is new. */
   add(first: number, second: number, third: number): boolean {
     if (this.#size >= (this.#mask + 1) * MAX_LOAD) this.#grow()
-    // A slot of zeros is free; no hash is all zeros but one in 2^96.
+    // A slot of zeros is free; only one hash in 2^96 is all zeros.
     if (!this.#place(first, second, third)) return false
     this.#size += 1
     return true

@@ -15,7 +15,7 @@ export interface CommittedEntry {
 
 export interface History {
   readonly crashes: number
-  /** Changes of the membership that were asked for. */
+  /** Membership changes that were requested. */
   readonly changes: number
   /** By term - 1: the position of the node that led it; -1 for nobody. */
   readonly leaders: readonly number[]
@@ -27,7 +27,7 @@ export interface History {
 
 export const NO_HISTORY: History = { crashes: 0, changes: 0, leaders: [], committed: [], asked: [] }
 
-/** By this text two histories are the same, nodes renamed. */
+/** A key that is equal for equal histories, after renaming the nodes. */
 export function historyText(history: History, permutation: Permutation): string {
   const { crashes, changes, leaders, committed, asked } = history
   const names = leaders.map((leader) => (leader < 0 ? '-' : String(permutation[leader]))).join('')

@@ -21,38 +21,40 @@ const FEATURES: readonly string[] = [
 export interface ModelCheckOptions {
   /** 1 to 5. */
   voters: number
-  /** No election for a later term begins. */
+  /** No election starts for a term above this. */
   maxTerm: number
   /** A leader accepts no command when its log has this length. The no-op that opens each term may still be added. */
   maxEntries: number
   /** Number of crashes in one run, over all nodes. With crashes, writes take time and may be lost. @defaultValue 0 */
   crashes?: number | undefined
   /**
-   * - `preVote`: its messages travel, and voters defend their leader. Without it every pre-vote is granted.
+   * - `preVote`: pre-vote messages are sent, and voters stay loyal to their leader. Without it every pre-vote is
+   * granted.
    * - `readIndex`: one read on any node, and the heartbeats of its round.
    * - `membership`: one change, in which one voter leaves, or all but one do, which needs joint consensus.
    * - `snapshot`: any node takes a snapshot at any time, and compacts its log.
    * - `transfer`: any leader hands over to any node, and may give up.
    * - `lease`: voters promise time to their leader, all clocks take two steps of half a lease, and a node with a lease is asked to read
    *   at any moment. With `readIndex`, that read also goes by lease if there is one.
-   * - `versions`: each node begins with a program that knows version 2 of the state machine. A crash brings the one back that knows only
-   *   version 1, and the next crash that of version 2. Leaders raise the version as soon as they may.
+   * - `versions`: each node begins with a program that knows version 2 of the state machine. A crash brings back the
+   *   one that knows only version 1, and the next crash the one that knows version 2. Leaders raise the version as soon
+   *   as they may.
    * @defaultValue none
    */
   features?: readonly ModelCheckFeature[] | undefined
   /** A guard to remove, by its name in `npm run modelcheck -- --help`, or a seeded bug that replaces a rule of the core. */
   bug?: string | undefined
-  /** Most states to visit. @defaultValue 5,000,000 */
+  /** Maximum number of states to visit. @defaultValue 5,000,000 */
   maxStates?: number | undefined
 }
 
 const DEFAULT_MAX_STATES = 5_000_000
-/** As long as a lease, so that a lease from the beginning is over at the end. */
+/** The length of a lease, so that a lease granted at the start has expired by the end. */
 const LEASE_STEPS = 2
 
 /**
- * Visits every state within the bounds. A violation comes with a shortest run that leads to it.
- * @throws RangeError for bounds that no search can have, an unknown feature, or an unknown bug
+ * Visits every state within the bounds. A violation comes with the shortest run that leads to it.
+ * @throws RangeError for invalid bounds, an unknown feature, or an unknown bug
  */
 export function modelCheck(options: ModelCheckOptions): SearchResult {
   const { bug } = options

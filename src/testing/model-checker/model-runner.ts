@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads'
 import type { Model } from './model.js'
 import type { ModelWorkerMessage, ModelWorkerSettings } from './model-worker.js'
 
-/** Most threads, whatever the machine has: each holds a model in memory. */
+/** Maximum number of threads, whatever the machine has: each holds a model in memory. */
 const MAX_THREADS = 4
 
 interface RunnerOptions {

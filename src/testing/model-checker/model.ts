@@ -7,7 +7,7 @@ export interface StartDisk {
   readonly hardState: HardState
   /** Terms of the entries, from index 1 on. */
   readonly terms: readonly Term[]
-  /** Which of the entries are configurations, by their voters' positions; rising by index. @defaultValue none */
+  /** Which of the entries are configurations, by their voters' positions; in index order. @defaultValue none */
   readonly configurations?: readonly { readonly index: LogIndex; readonly voters: readonly number[] }[]
 }
 
@@ -16,7 +16,7 @@ export interface StartDisk {
  * - `disks`: every node starts with its disk. Nodes beyond the end of the list start with an empty one.
  * - `led`: the first node leads term 1, all others follow it and hold what it committed, and its next heartbeats are on their way.
  * - `elected`: as `disks`, but `leader` has just won an election among `voters`, by position, and its first entry is on its way.
- * - `unfounded`: every store is empty, and the first node may found the cluster.
+ * - `unfounded`: every store is empty, and the first node may create the cluster.
  */
 export type Start =
   | { readonly type: 'disks'; readonly disks: readonly StartDisk[] }
@@ -31,7 +31,7 @@ export type Start =
 
 export interface Model {
   readonly name: string
-  /** What it is there for, in a line. */
+  /** Its purpose, in one line. */
   readonly description: string
   /** 1 to 5, together with the learners. */
   readonly voters: number
@@ -47,8 +47,8 @@ export interface Model {
   /** Crashes in one run, over all nodes. */
   readonly crashes: number
   /**
-   * The newest version of the state machine that a node's program knows, by its life: the first is that before any crash, the last one
-   * stays. Leaders ask for versions and raise them. Empty: nobody speaks of them.
+   * The newest version of the state machine that a node's program knows, by its life: the first applies before any
+   * crash, and the last to all remaining lives. Leaders ask for versions and raise them. Empty: versions aren't used.
    */
   readonly programs: readonly number[]
   /** A crash may also wipe the disk. The node then starts without a configuration and doesn't vote. */
@@ -71,13 +71,13 @@ export interface Model {
   readonly maxChanges: number
   /** Any leader may be asked to hand over to any node, and may give up, at any time. */
   readonly transfers: boolean
-  /** The nodes that take snapshots, at any time, and compact their logs behind them. */
+  /** The nodes that take snapshots, at any time, and compact their logs afterwards. */
   readonly snapshotters: readonly number[]
   /** The nodes whose election timeout may end; null for all. */
   readonly candidates: readonly number[] | null
   /**
-   * `real`: the messages of PreVote travel, and voters defend their leader. `assumed`: a node that times out gets every pre-vote at
-   * once, and no voter defends its leader. That allows every election that PreVote could allow.
+   * `real`: PreVote messages are sent, and voters defend their leader. `assumed`: a node that times out gets every
+   * pre-vote at once, and no voter defends its leader. That allows every election that PreVote could allow.
    */
   readonly preVote: 'real' | 'assumed'
   /** `slow`: a write becomes durable at any later moment, or is lost in a crash. `instant`: within the step. */
@@ -94,15 +94,15 @@ export interface Model {
    * packet may still arrive late or never. There are far fewer sets of packets, but a counterexample has steps that it doesn't need.
    */
   readonly sendsEagerly: boolean
-  /** Most entries in one AppendEntries. */
+  /** Maximum number of entries in one AppendEntries. */
   readonly appendEntries: number
   /** Ranges in flight to one peer. */
   readonly inflightMessages: number
-  /** The search gives up beyond it. */
+  /** The search gives up beyond this limit. */
   readonly maxStates: number
 }
 
-/** Most nodes of a model. All their permutations are tried for symmetry. */
+/** Maximum number of nodes of a model. All their permutations are tried for symmetry. */
 export const MAX_NODES = 5
 
 const NAMES: readonly NodeId[] = ['a', 'b', 'c', 'd', 'e']

@@ -283,7 +283,7 @@ export function isJudged({ ignores = [] }: Partial<RemovedGuard>, { invariant }:
   return !ignores.includes(invariant)
 }
 
-/** The same for every node, but for its id and the version that its program knows. */
+/** The same for every node, except for its id and the version that its program knows. */
 export function coreOptions(model: Model, node: number, boot: number): CoreOptions {
   const { appendEntries, inflightMessages } = model
   const stateVersion = versionOfLife(model, boot)

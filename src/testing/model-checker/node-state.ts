@@ -26,7 +26,7 @@ export interface NodeState {
   readonly witness: Witness
 }
 
-/** A copy that shares nothing changeable with the original. */
+/** A copy that shares nothing mutable with the original. */
 export function cloneCore(state: CoreState): CoreState {
   const { log } = state
   return {
@@ -93,7 +93,7 @@ function progressText({ state, nextIndex, matchIndex, inflight, probeSent, ...re
   return `${sent} ${confirmedRound} ${awaitsCommit} ${toldCommit} ${addedAt} ${transfer}.${transferIndex} ${repairText(rest)}`
 }
 
-/** With whole disks nothing is ever denied and echoes are forgotten, so this tells no states apart there. */
+/** With intact disks nothing is ever denied and echoes are forgotten, so this tells no states apart there. */
 function repairText(progress: Pick<Progress, 'session' | 'deniedIndex' | 'lostEntries' | 'peerSentMs'>): string {
   const { session, deniedIndex, lostEntries: lost, peerSentMs } = progress
   const loss = lost === null ? '' : `${lost.firstIndex}-${lost.lastIndex} ${lost.isRepaired}`
@@ -121,7 +121,7 @@ function leasesText(core: CoreState, disk: Disk, name: (id: NodeId | null) => st
   return `${now} ${promised} ${promisedUntil}|${own}`
 }
 
-/** A transfer and a change of the membership that are under way. */
+/** A transfer and a membership change that are under way. */
 function leadingText(core: CoreState, name: (id: NodeId | null) => string): string {
   const { transfer, change, settledIndex, departingSince, founding } = core
   const handed = transfer === null ? '' : `${transfer.id}${name(transfer.to)}${transfer.toldAt === null ? '' : ' told'}`

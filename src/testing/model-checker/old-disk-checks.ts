@@ -9,10 +9,10 @@ import type { NodeState } from './node-state.js'
 import type { Packet } from './packet.js'
 import type { Leadership, Vote } from './witness.js'
 
-/** What the core's rules can't make up for. The README describes each. */
+/** What the core's rules can't compensate for. The README describes each. */
 export type SecondFailure = 'nobody was told' | 'only the index was told' | 'vote given again' | 'later term forgotten'
 
-/** A node with a term and a log: those of now, or those with which it was elected. */
+/** A node with a term and a log: its current ones, or those with which it was elected. */
 export interface Holder extends Leadership {
   readonly state: NodeState
 }

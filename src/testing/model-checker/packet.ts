@@ -19,7 +19,7 @@ export interface Packet {
 
 const NO_DATA = new Uint8Array(0)
 
-/** The content of a command follows from its place, because a term opens with a no-op and has one leader. */
+/** The content of a command follows from its position, because a term opens with a no-op and has one leader. */
 function entryOf(index: LogIndex, { log }: CoreState): LogEntry {
   const common = { index, term: termAt(log, index) ?? 0, timestamp: 0 } as const
   const held = log.configurations.find((each) => each.index === index)
@@ -152,8 +152,8 @@ function position({ lastLogIndex, lastLogTerm }: { lastLogIndex: LogIndex; lastL
 }
 
 /**
- * The durable term of the receiver from which on the packet can't change anything. Infinity for a packet that always has an effect.
- * Only packets without an effect are taken out of the network.
+ * The durable term of the receiver at or above which the packet can't change anything. Infinity for a packet that
+ * always has an effect. Only packets without an effect are taken out of the network.
  */
 export function deadFromTerm({ message }: Packet): Term {
   const { type, term } = message

@@ -23,7 +23,7 @@ interface ScriptHead {
   readonly first: readonly number[]
 }
 
-/** The whole way from the start. */
+/** The whole path from the start. */
 export function scriptText(tables: Tables, head: ScriptHead, steps: readonly ScriptStep[], broken: Broken): string {
   const clusterLine = (nodes: readonly number[]): string =>
     `     ${nodes.map((node) => nodeLine(tables.nodes[node] as NodeFacts)).join('   ')}`

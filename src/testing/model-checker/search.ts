@@ -23,7 +23,7 @@ export interface SearchResult {
   readonly depth: number
   /** Whether everything within the bounds was visited. */
   readonly complete: boolean
-  /** The invariant that can be violated, and a script of the shortest way there; null for none. */
+  /** The invariant that can be violated, and a script of the shortest path to the violation; null for none. */
   readonly violation: { readonly invariant: string; readonly script: string } | null
 }
 
@@ -214,7 +214,7 @@ export class Search {
     }
   }
 
-  /** All clocks go on together. No role, log or term changes, so that no invariant may break. */
+  /** All clocks advance together. No role, log or term changes, so that no invariant may break. */
   #passTime({ nodes, history, packets }: Cluster, number: number): void {
     const [first = 0] = nodes
     if (stepsPassed((this.tables.nodes[first] as NodeFacts).state.core) >= this.#model.leases) return

@@ -46,7 +46,7 @@ export function recovered(disk: Disk): Disk {
   return terms[lastIncludedIndex - 1] === lastIncludedTerm ? disk : resetLog(disk, snapshot)
 }
 
-/** By this text two snapshots are the same. */
+/** A key that is equal for equal snapshots. */
 export function snapshotText({ meta, terms }: Snapshot, name: NameOf): string {
   const { lastIncludedIndex, lastIncludedTerm, configurationIndex, configuration } = meta
   const members = `${configurationIndex}${configurationText(configuration, name)}`

@@ -54,7 +54,7 @@ export class Tables {
   readonly permutations: readonly Permutation[]
   readonly nodes: NodeFacts[] = []
   readonly packets: Packet[] = []
-  /** For each packet, the receiver, and the durable term of the receiver from which on the packet has no effect. */
+  /** For each packet, the receiver, and the durable term of the receiver at or above which the packet has no effect. */
   readonly receivers: number[] = []
   readonly deadFrom: number[] = []
   readonly mayBeLate: boolean[] = []
@@ -64,9 +64,9 @@ export class Tables {
   readonly nodeHashes: HashTable
   readonly packetHashes: HashTable
   readonly historyHashes: HashTable
-  /** Whether pre-votes travel. */
+  /** Whether pre-votes are sent. */
   readonly hasPreVotes: boolean
-  /** Whether nodes speak of versions of the state machine. */
+  /** Whether nodes exchange state machine versions. */
   readonly hasVersions: boolean
   readonly #environment: Environment
   readonly #nodeNumbers = new Map<string, number>()

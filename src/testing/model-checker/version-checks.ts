@@ -1,4 +1,4 @@
-// What must hold of the version of the state machine that is in force.
+// What must be true of the state machine version that is in effect.
 import { stateVersionOf } from '../../core/state-version.js'
 import type { CoreState } from '../../core/state.js'
 import type { HeldConfiguration } from './configurations.js'

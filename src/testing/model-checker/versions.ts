@@ -16,7 +16,7 @@ export type ToldVersions = ReadonlyMap<number, Told>
 
 export const NOTHING_TOLD: ToldVersions = new Map()
 
-/** The newest version that the program of that life knows; undefined where nobody speaks of versions. */
+/** The newest version that the program of that life knows; undefined if versions aren't used. */
 export function versionOfLife({ programs }: Pick<Model, 'programs'>, boot: number): number | undefined {
   return programs[boot - 1] ?? programs.at(-1)
 }

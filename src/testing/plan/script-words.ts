@@ -1,5 +1,5 @@
-// The words of a simulation script. A line is one fault or one call, with its time and fields as `name=value`. Printing and
-// reading stand together here, so that both know the same words.
+// The words of a simulation script. A line is one fault or one call, with its time and fields as `name=value`. Printing
+// and reading are kept together here, so that both use the same words.
 import { type Fault, FAULT_TYPES, type FaultKind } from '../cluster/fault-plan.js'
 import type { PlannedCall, PlannedCommand } from './plan.js'
 
@@ -68,7 +68,7 @@ const KINDS: Readonly<Record<FieldKind, { read: (text: string) => unknown; expec
   range: { read: rangeOf, expected: 'two numbers, as 1..20' },
 }
 
-/** A fault as it stands after its time. */
+/** A fault as written after its time. */
 export function printFault({ atMs: _atMs, type, ...fields }: Fault): string {
   return [
     type,
@@ -97,7 +97,7 @@ export function parseFault(words: readonly string[], atMs: number): Fault {
   return fault as unknown as Fault
 }
 
-/** A call as it stands after its time. */
+/** A call as written after its time. */
 export function printCall({ on, client, timeoutMs, action }: PlannedCall): string {
   const common = `on=${on} client=${client} timeoutMs=${timeoutMs}`
   if (action.type === 'propose') {
@@ -166,7 +166,7 @@ function print(value: unknown): string {
 }
 
 function numberOf(text: string): number | undefined {
-  // The sum has no -0, whose sign no text that is written keeps.
+  // Adding 0 turns -0 into 0, because the written text doesn't keep its sign.
   const value = Number(text) + 0
   return text.trim() === '' || !Number.isFinite(value) ? undefined : value
 }

@@ -1,5 +1,5 @@
-// A plan as a text that can be read, kept as a regression test and run again: prose after `#`, the seed, the settings that
-// differ from the defaults, then faults and calls by time, one a line.
+// A plan as a text that can be read, kept as a regression test and run again: prose after `#`, the seed, the settings
+// that differ from the defaults, then faults and calls by time, one per line.
 import { oneLine } from '../../values.js'
 import type { Check } from '../judge/checks.js'
 import { MAX_SEED } from '../base/prng.js'
@@ -145,7 +145,7 @@ function parseFound([, check, word, bug]: readonly string[]): SimulationPlan['fo
 
 function jsonOf(text: string): unknown {
   try {
-    // -0 is 0: no text that is written keeps its sign.
+    // -0 becomes 0, because the written text doesn't keep its sign.
     return JSON.parse(text, (_name, value: unknown) => (value === 0 ? 0 : value)) as unknown
   } catch {
     return undefined

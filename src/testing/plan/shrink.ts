@@ -1,6 +1,6 @@
-// Makes a failing plan smaller. It leaves out faults, calls, nodes and whole settings as long as the same check still fails, in a
-// limited number of runs. To leave something out also changes what the network draws, so a step that loses the failure is
-// tried with a few other seeds too.
+// Makes a failing plan smaller. It leaves out faults, calls, nodes and whole settings as long as the same check still
+// fails, in a limited number of runs. Leaving something out also changes what the network draws, so a step that loses
+// the failure is tried with a few other seeds too.
 import type { Check } from '../judge/checks.js'
 import { CALM_DISK } from '../disk/virtual-disk.js'
 import type { Fault } from '../cluster/fault-plan.js'
@@ -10,15 +10,15 @@ import { PLAN_DEFAULTS, type PlannedCall, type SimulationPlan } from './plan.js'
 /** How one run of a plan ended. */
 export interface PlanOutcome {
   readonly check: Check | null
-  /** When it ended, ms of the simulation. */
+  /** When it ended, in simulated ms. */
   readonly simulatedMs: number
 }
 
 interface ShrinkOptions {
-  /** The check that must go on failing. */
+  /** The check that must keep failing. */
   readonly check: Check
   readonly run: (plan: SimulationPlan) => Promise<PlanOutcome>
-  /** Most runs. */
+  /** Maximum number of runs. */
   readonly maxRuns: number
   /** Called after each step that made the plan smaller. */
   readonly onProgress?: ((plan: SimulationPlan, runs: number) => void) | undefined
@@ -64,7 +64,7 @@ class Shrinker {
     await this.#try(rounded(this.plan))
   }
 
-  /** Whether the plan fails with its seed. If so, it becomes the present plan. */
+  /** Whether the plan fails with its seed. If so, it becomes the current plan. */
   async fails(plan: SimulationPlan): Promise<boolean> {
     if (!this.#hasRuns) return false
     this.runs += 1

@@ -9,9 +9,9 @@ import { type Arbitrary, type FastCheck, fastCheckFor } from '../base/fast-check
 
 /** Options of `arbCluster`. */
 export interface ClusterConstraints {
-  /** Both ends included, 1 to 7. @defaultValue [1, 5] */
+  /** Inclusive range, 1 to 7. @defaultValue [1, 5] */
   voters?: readonly [min: number, max: number] | undefined
-  /** Both ends included. Voters and learners together are at most 7. @defaultValue [0, 0] */
+  /** Inclusive range. Voters and learners together are at most 7. @defaultValue [0, 0] */
   learners?: readonly [min: number, max: number] | undefined
 }
 

@@ -1,4 +1,4 @@
-// Fault plans, made of a fault and mostly its end. Shrinks towards no faults, early faults, and faults without an end.
+// Fault plans, made of a fault and usually its end. Shrinks towards no faults, early faults, and faults without an end.
 import { checkGivenKeys } from '../../option-checks.js'
 import type { NodeId } from '../../core/types.js'
 import { FAULT_TYPES, type Fault, type FaultKind, type FaultPlan } from '../cluster/fault-plan.js'
@@ -9,11 +9,11 @@ import { type Arbitrary, fastCheckFor } from '../base/fast-check.js'
 
 /** Options of `arbFaultPlan`. */
 export interface FaultPlanConstraints {
-  /** No fault happens later, ms. @defaultValue 5,000 */
+  /** No fault happens later than this, in ms. @defaultValue 5,000 */
   durationMs?: number | undefined
   /** @defaultValue 8 */
   maxFaults?: number | undefined
-  /** Nodes that faults may name besides `leader`. A fault of a node that the cluster lacks does nothing. @defaultValue n1, n2, n3 */
+  /** Nodes that faults may name besides `leader`; an absent node's faults do nothing. @defaultValue n1, n2, n3 */
   nodes?: readonly NodeId[] | undefined
   /** @defaultValue all types */
   types?: readonly Fault['type'][] | undefined

@@ -8,7 +8,7 @@ import type { Arbitrary, FastCheck } from '../base/fast-check.js'
 
 type FaultType = FaultKind['type']
 
-/** Longest pause of a process, latency of a message and duration of a write, ms. */
+/** Longest pause of a process, latency of a message and duration of a write, in ms. */
 const LONGEST_MS = { pause: 3_000, latency: 300, write: 500 } as const
 
 interface FaultConstraints {
@@ -34,7 +34,8 @@ export function endOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[]
     case 'failWrite':
     case 'wipe':
     case 'putBack':
-      // By then nobody knows which node led, so some node is restarted. That does nothing to a node that runs.
+      // By then it is unknown which node was the leader, so some node is restarted. That does nothing to a running
+      // node.
       return [{ type: 'restart', node: fault.node === 'leader' ? otherNode : fault.node }]
     case 'hangDisk':
     case 'fullDisk': {

@@ -6,7 +6,7 @@ import { type Arbitrary, checkArbitrary, type FastCheck, fastCheckFor } from '..
 
 /** Options of `arbWorkload`. */
 export interface WorkloadConstraints<Command, Query = never> {
-  /** Makes the commands. */
+  /** Generates the commands. */
   command: Arbitrary<Command>
   /** Inputs of reads. Without it there are no reads. With it, `simulate` needs the option `query` to answer them. */
   query?: Arbitrary<Query> | undefined
@@ -14,7 +14,7 @@ export interface WorkloadConstraints<Command, Query = never> {
   clients?: number | undefined
   /** @defaultValue 30 */
   maxSteps?: number | undefined
-  /** No step happens later, ms. @defaultValue 5,000 */
+  /** No step happens later than this, in ms. @defaultValue 5,000 */
   durationMs?: number | undefined
 }
 

@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from 'node:util'
 import { RaftError } from '../../errors.js'
 import { isError, isPlainObject } from '../../values.js'
 
-/** Most commands of unknown outcome at a time. With so many, no more are proposed. */
+/** Maximum number of commands of unknown outcome at a time. At this limit, no more are proposed. */
 export const MAX_UNKNOWN = 3
 
-/** Most possibilities that are kept. If there are more, the results and `check` of the model say too little. */
+/** Maximum number of possibilities kept. Any more means that the model's results and `check` reveal too little. */
 const MAX_CANDIDATES = 1_000
 
 /** Possibilities that an error shows. */
@@ -67,7 +67,9 @@ export class ModelLedger<Command, Result, Model extends object> {
     this.#candidates = this.#candidates.map(({ model, open }) => ({ model, open: new Map(open).set(number, command) }))
   }
 
-  /** Compares a state that holds all acknowledged commands. @throws the error of `check` if it refuses every possibility */
+  /**
+   * Compares a state that holds all acknowledged commands. @throws the error of `check` if it rejects every possibility
+   */
   observed(what: string, check: (model: Model) => void): void {
     this.#narrow(what, (model) => {
       try {

@@ -1,5 +1,5 @@
-// The commands that `raftCommands` generates. Each prints as the call that it makes. A command finds the ledger of its run by the
-// model object, so that a repeated run begins anew.
+// The commands that `raftCommands` generates. Each prints as the call that it makes. A command finds the ledger of its
+// run by the model object, so that a repeated run starts fresh.
 import type { AsyncCommand } from '../base/fast-check.js'
 import type { NodeId } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
@@ -8,13 +8,13 @@ import { giveUp, type LiveNode, type SimulatedCluster } from '../simulate/simula
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { ModelLedger } from './model-ledger.js'
 
-/** Deadline of each proposal and read, ms of the simulation. */
+/** Deadline of each proposal and read, in simulated ms. */
 const CALL_TIMEOUT_MS = 3_000
 
-/** How long a command waits for a node if none serves, ms of the simulation. */
+/** How long a command waits for a node if none serves, in simulated ms. */
 const START_MS = 100
 
-/** How long a healed cluster gets to elect before it is compared at the end, ms of the simulation. */
+/** How long a healed cluster has to elect a leader before the final comparison, in simulated ms. */
 const RECOVERY_MS = 5_000
 
 type Real<Command, Result> = SimulatedCluster<Command, Result>

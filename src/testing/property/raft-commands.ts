@@ -20,9 +20,9 @@ import {
 
 /** Options of `raftCommands`. */
 export interface RaftCommandsOptions<Command, Result, Model extends object> {
-  /** Makes the commands. */
+  /** Generates the commands. */
   command: Arbitrary<Command>
-  /** Does to the model what the state machine does: changes it and returns the result. Must not change `command`. */
+  /** Applies a command to the model as the state machine would, and returns the result. Must not change `command`. */
   apply(model: Model, command: Command): Result
   /** Throws unless the state machine agrees with the model. Changes neither. */
   check(model: Model, actual: StateMachine<Command, Result>): void
@@ -36,13 +36,13 @@ export interface RaftCommandsOptions<Command, Result, Model extends object> {
 
 const DEFAULT_FAULTS: readonly Fault['type'][] = ['crash', 'restart', 'partition', 'heal', 'pause', 'link']
 
-/** Longest `advance`, ms of the simulation. */
+/** Longest `advance`, in simulated ms. */
 const LONGEST_ADVANCE_MS = 2_000
 
 /**
- * Arbitraries for `fc.commands`: propose, read, compare, advance, and faults. A command fails if its result differs from that of the
- * model, or if `check` refuses the state. The state is checked after a linearizable read, after `compare`, and at the end of the
- * cluster, when all faults are healed and all nodes agree.
+ * Arbitraries for `fc.commands`: propose, read, compare, advance, and faults. A command fails if its result differs
+ * from the model's, or if `check` rejects the state. The state is checked after a linearizable read, after `compare`,
+ * and when the cluster is disposed of, when all faults are healed and all nodes agree.
  *
  * A command of unknown outcome, after a timeout for example, may have been applied, may be applied later, or never. Every
  * possibility is kept, and later results must agree with one of them. The model object of the run is the possibility in which none

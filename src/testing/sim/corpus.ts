@@ -1,5 +1,5 @@
-// The corpus: a text file with the seeds whose runs were the first to hit some bucket of the coverage, one a line with those
-// buckets. A run over these few seeds covers nearly as much as a long run.
+// The corpus: a text file with the seeds whose runs were the first to hit some bucket of the coverage, one per line
+// with those buckets. A run over these few seeds covers nearly as much as a long run.
 
 /** First lines of each corpus file. */
 export const CORPUS_HEADER =

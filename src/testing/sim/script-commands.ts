@@ -8,10 +8,10 @@ import type { SimulationPlan } from '../plan/plan.js'
 import { parseScript, printScript } from '../plan/script.js'
 import { shrinkPlan, sizeOf } from '../plan/shrink.js'
 
-/** Most runs of `--shrink` by default. */
+/** Default limit on the runs of `--shrink`. */
 export const DEFAULT_SHRINK_RUNS = 400
 
-/** What decides a run, beside its seed. */
+/** What determines a run, apart from its seed. */
 export interface RunKind {
   readonly profile: Profile
   readonly like?: bigint | undefined
@@ -29,7 +29,7 @@ interface ShrinkRequest extends RunKind {
 interface ShrinkReport {
   /** The run of the seed itself. */
   readonly result: SeedResult
-  /** Null if nothing failed, or if the plan of the run fails in another way than the run. */
+  /** Null if nothing failed, or if the plan of the run fails differently from the run. */
   readonly script: string | null
   readonly line: string
 }

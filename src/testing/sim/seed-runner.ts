@@ -8,7 +8,7 @@ import { type SeedOrder, SeedThread } from './seed-thread.js'
 /** Fewer seeds than this are run in this thread, because another one would cost more than it saves. */
 const SEEDS_WORTH_A_THREAD = 16
 
-/** Most threads, whatever the machine has. */
+/** Maximum number of threads, whatever the machine has. */
 const MAX_THREADS = 8
 
 interface SeedRange extends Omit<SeedOrder, 'seed'> {
@@ -16,7 +16,7 @@ interface SeedRange extends Omit<SeedOrder, 'seed'> {
   readonly seedCount: number
 }
 
-/** Number of threads for so many seeds. */
+/** Number of threads for this many seeds. */
 export function threadsFor(seedCount: number): number {
   return Math.max(1, Math.min(MAX_THREADS, availableParallelism(), Math.floor(seedCount / SEEDS_WORTH_A_THREAD)))
 }

@@ -1,5 +1,5 @@
-// A thread that runs one seed at a time. A run that never ends, or that takes its thread down, is a violation of its seed like any
-// other, and the next run gets a new thread: one such seed must not stop a search of days.
+// A thread that runs one seed at a time. A run that never ends, or that takes its thread down, is a violation of its
+// seed like any other, and the next run gets a new thread: one such seed must not stop a search that runs for days.
 import { Worker } from 'node:worker_threads'
 import { textOf } from '../../errors.js'
 import { brokenRun } from './guarded-run.js'

@@ -22,7 +22,7 @@ export interface SimArguments {
   /** A script to run in place of seeds. */
   readonly scriptFile: string | undefined
   readonly wantsShrink: boolean
-  /** Most runs of a shrink. */
+  /** Maximum number of runs of a shrink. */
   readonly shrinkRuns: number
   readonly wantsHelp: boolean
 }
@@ -42,7 +42,7 @@ export const SIM_USAGE: string = `usage: npm run sim -- [--seeds N] [--seed S] [
   --shrink-runs N  most runs of a shrink (default ${DEFAULT_SHRINK_RUNS})
   --script FILE  run a script in place of seeds`
 
-/** Most seeds of one command. */
+/** Maximum number of seeds of one command. */
 const MAX_SEEDS = 10_000_000
 
 /** @throws UsageError that names the argument and the value */

@@ -1,9 +1,10 @@
-// The five invariants of Raft (figure 3 of the paper), each as one function over everything that all nodes held, moment by moment. They
-// are short, to be read. The judge of the simulator checks the same after each event, without going through whole logs.
+// The five invariants of Raft (figure 3 of the paper), each as one function over everything that all nodes held, moment
+// by moment. They are kept short for readability. The simulator's judge checks the same rules after each event, without
+// going through whole logs.
 import type { LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { ClusterMoment, NodeMoment } from './cluster-moment.js'
 
-/** One rule over successive moments of a cluster. Returns what breaks it, in words, or null. */
+/** One rule over successive moments of a cluster. Returns a description of the violation, or null. */
 export type ClusterInvariant = (moments: readonly ClusterMoment[]) => string | null
 
 /** Election safety: a term has at most one leader. */
@@ -33,7 +34,7 @@ export const leaderAppendOnly: ClusterInvariant = (moments) => {
 
 /** Log matching: where two logs hold an entry of the same index and term, they are equal up to that entry. */
 export const logMatching: ClusterInvariant = (moments) => {
-  // An entry and the term before it are enough: the same is checked of the entry before.
+  // An entry and the term before it are enough: the previous entry gets the same check.
   const known = new Map<string, { readonly entry: LogEntry; readonly previousTerm: Term | undefined }>()
   for (const { id, log } of moments.flat()) {
     for (const [at, entry] of log.entries()) {

@@ -12,11 +12,11 @@ export interface NodeMoment {
   readonly currentTerm: Term
   /** Index of `log[0]`. A snapshot holds what came before. */
   readonly firstIndex: LogIndex
-  /** The entries that it has. */
+  /** The entries in its log. */
   readonly log: readonly LogEntry[]
-  /** It knows that a majority has everything up to here. */
+  /** It knows that a majority has everything up to this index. */
   readonly commitIndex: LogIndex
-  /** Its state machine has everything up to here. */
+  /** Its state machine has applied everything up to this index. */
   readonly lastApplied: LogIndex
 }
 

@@ -1,22 +1,22 @@
-// What a simulation rejects with. Whatever prints it shows the sentence first and the call that repeats it last. The long parts are
-// properties that nothing prints, because hundreds of kilobytes of trace would bury the sentence.
+// The error that a simulation rejects with. When printed, it shows the description first and the call that reproduces
+// it last. The long parts are hidden properties, because hundreds of kilobytes of trace would bury the description.
 
 /** An invariant was violated. */
 export class SimulationFailure extends Error {
-  /** The violation in words. */
+  /** A description of the violation. */
   declare readonly violation: string
-  /** Repeats the run. */
+  /** Reproduces the run. */
   readonly seed: bigint
   /** Trace of a second run of the same seed, as NDJSON for `replay`. At most its first 100,000 lines. Not printed with the error. */
   declare readonly trace: string
-  /** The call that repeats the failure. */
+  /** The call that reproduces the failure. */
   readonly command: string
   /** The smallest failing data that was found, as a call of `simulate` to paste. Otherwise the same as `command`. Not printed with the error. */
   declare readonly script: string
 
   /**
    * @param failure.command - @defaultValue a call of `simulate`
-   * @param failure.isDecided - false if a second run of the same seed ended in another way
+   * @param failure.isDecided - false if a second run of the same seed ended differently
    */
   constructor(failure: {
     violation: string
@@ -42,7 +42,7 @@ export class SimulationFailure extends Error {
       Object.defineProperty(this, name, { value, enumerable: false, writable: true, configurable: true })
   }
 
-  /** What test runners such as vitest show beside the message. They would print hidden properties too. */
+  /** What test runners such as vitest show next to the message. They would print hidden properties too. */
   toJSON(): object {
     return { seed: String(this.seed), command: this.command }
   }

@@ -7,7 +7,7 @@ import type { LinearizabilityModel, LinearizabilityResult } from '../linearizabi
 import type { Action } from './report.js'
 import type { Operation } from '../linearizability/operation.js'
 
-/** Longest search of one history, ms of the machine. */
+/** Time limit for checking one history, in real ms. */
 const SEARCH_TIMEOUT_MS = 60_000
 
 /** Fails the run if the history is illegal, or if the search found no verdict in time. */
@@ -25,7 +25,7 @@ export function judgeHistory<Command, Query, Answer>(
   }
 }
 
-/** An error of the model must not look like one of the state machine. */
+/** An error in the model must not look like one in the state machine. */
 function check<Input, Output>(
   model: LinearizabilityModel<unknown, Input, Output>,
   history: readonly Operation<Input, Output>[],

@@ -1,5 +1,6 @@
-// What a short run has no time for, on real nodes: one restarts from its snapshot, and one that was away gets a snapshot from the
-// leader. It is a small cluster of its own that applies the same commands, so the run itself, its trace and its report stay as they are.
+// Tests what a short run has no time for, on real nodes: one restarts from its snapshot, and one that was away gets a
+// snapshot from the leader. It uses a small separate cluster that applies the same commands, so the run itself, its
+// trace and its report stay as they are.
 import type { Codec } from '../../interfaces/codec.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { DEFAULTS } from '../../node/options/options.js'
@@ -10,20 +11,20 @@ import type { SimulatedProcess } from '../cluster/simulated-process.js'
 import { compareStates, type Finding, type TriedMachine } from '../states/find-fault.js'
 import { Replica } from '../states/replica.js'
 
-/** Most commands that are proposed. */
+/** Maximum number of commands proposed. */
 const MAX_COMMANDS = 100
 
-/** Longest time that one of its steps may take, ms of the simulation. */
+/** Longest time that one of its steps may take, in simulated ms. */
 const STEP_MS = 30_000
 
 export interface Rehearsal extends Finding {
-  /** Nodes that restarted from a snapshot of theirs. */
+  /** Nodes that restarted from their own snapshot. */
   readonly restarts: number
   /** Nodes that got a snapshot from another one. */
   readonly installs: number
 }
 
-/** Election timeouts after which a leader waits for nobody. */
+/** Election timeouts after which a leader no longer waits for any node. */
 const ABSENCE_TIMEOUTS = 1.5
 
 interface RehearsalOptions {
@@ -65,7 +66,7 @@ class RehearsedCluster {
     const commands = this.#tried.log.slice(0, MAX_COMMANDS).map(({ decode }) => decode())
     await this.#settled(commands.map((command) => voter.current?.node.propose(command)))
     await this.#settled([voter.current?.node.takeSnapshot()])
-    // A leader keeps its log for a node that it heard a moment ago.
+    // A leader keeps its log for a node that it heard from recently.
     await cluster.run(cluster.nowMs + ABSENCE_TIMEOUTS * this.#electionTimeoutMs)
     const original = this.#replicaOf(voter)
     learner.start()
@@ -87,7 +88,10 @@ class RehearsedCluster {
     return difference === null ? null : `${when} its state differs: ${difference}`
   }
 
-  /** Without what comes from the comparison. Snapshots that hold a time of their own may differ: that is no fault of a restore. */
+  /**
+   * Excludes faults found by the comparison. Snapshots that contain their own timestamp may differ without a faulty
+   * restore.
+   */
   #ended(): Rehearsal {
     const { violation, violatedCheck } = this.#cluster.invariants
     const fault = violation === null || violatedCheck === 'same-states' ? null : `with snapshots, ${violation}`

@@ -11,16 +11,19 @@ import type { ClusterShape, FaultPlan } from '../cluster/fault-plan.js'
 
 /** What a client does. */
 export type Action<Command, Query> =
-  /** With `session` the command runs exactly once, through a session of the client on that node. Without it the outcome may be unknown. */
+  /**
+   * With `session` the command runs exactly once, through a session of the client on that node. Without it, the outcome
+   * may be unknown.
+   */
   | { readonly type: 'propose'; readonly command: Command; readonly session?: boolean }
   | { readonly type: 'read'; readonly query: Query; readonly consistency?: ReadConsistency }
 
 export interface WorkloadStep<Command, Query = never> {
-  /** Ms of the simulation. */
+  /** In simulated ms. */
   readonly atMs: number
   /** Which client does it. */
   readonly client: number
-  /** `any` is a node that runs, drawn from the seed. A step without such a node is left out. */
+  /** `any` is a running node, chosen from the seed. The step is skipped if there is no such node. */
   readonly on: NodeId | 'leader' | 'any'
   /** What it does. */
   readonly action: Action<Command, Query>
@@ -28,9 +31,9 @@ export interface WorkloadStep<Command, Query = never> {
 
 /** Options of `simulate`. */
 export interface SimulationOptions<SM extends AnyStateMachine, Query = never, Answer = never> {
-  /** Makes a new state machine for each node and each restart. */
+  /** Creates a new state machine for each node and each restart. */
   stateMachine: () => SM
-  /** Codec of the commands. @defaultValue msgpackCodec */
+  /** Codec for the commands. @defaultValue msgpackCodec */
   codec?: Codec<CommandOf<NoInfer<SM>>> | undefined
   /** What the clients do. @defaultValue nothing */
   workload?: readonly WorkloadStep<CommandOf<NoInfer<SM>>, Query>[] | undefined
@@ -40,12 +43,12 @@ export interface SimulationOptions<SM extends AnyStateMachine, Query = never, An
   faults?: FaultPlan | undefined
   /** @defaultValue three voters with the default options of a node */
   cluster?: ClusterShape | undefined
-  /** Decides everything else, 0 to 2^64 - 1. The same seed gives the same `traceHash`. */
+  /** Determines everything else, 0 to 2^64 - 1. The same seed gives the same `traceHash`. */
   seed: number | bigint
   /** Called on each node after each apply. Throw to report a violation. */
   invariant?: ((stateMachine: NoInfer<SM>, context: ApplyContext) => void) | undefined
   /**
-   * Returns what must be equal wherever the same commands were applied, also after a restore.
+   * Returns what must be equal wherever the same commands were applied, even after a restore.
    * @defaultValue the fields of the state machine, what `query` answers, and the bytes of a snapshot
    */
   digest?: ((stateMachine: NoInfer<SM>) => unknown) | undefined
@@ -63,11 +66,12 @@ export interface SimulationOptions<SM extends AnyStateMachine, Query = never, An
    * and all must answer too. @defaultValue true
    */
   liveness?: boolean | undefined
-  /** Most events before the faults end. @defaultValue 1,000,000 */
+  /** Maximum number of events before the faults end. @defaultValue 1,000,000 */
   maxEvents?: number | undefined
   /**
-   * After a failure, leaves out faults and steps as long as the same check fails, in at most 100 more runs, about a second. The result is
-   * `SimulationFailure.script`. Turn it off in a property of fast-check, which shrinks by itself. @defaultValue true
+   * After a failure, removes faults and steps as long as the same check fails, in at most 100 more runs (about a
+   * second). The result is `SimulationFailure.script`. Turn it off in a fast-check property, which shrinks by itself.
+   * @defaultValue true
    */
   shrink?: boolean | undefined
   /** Aborts the simulation. `simulate` rejects with the reason. */
@@ -76,26 +80,26 @@ export interface SimulationOptions<SM extends AnyStateMachine, Query = never, An
 
 /** What `simulate` resolves with. */
 export interface SimulationReport<SM extends AnyStateMachine, Query = never, Answer = never> {
-  /** Repeats the run. */
+  /** Reproduces the run. */
   readonly seed: bigint
   /** How many events the run took. */
   readonly events: number
-  /** How much virtual time passed, ms. */
+  /** How much virtual time passed, in ms. */
   readonly simulatedMs: number
-  /** The same for the same options and seed, on every machine and version of Node. */
+  /** The same for the same options and seed, on every machine and Node version. */
   readonly traceHash: string
   /** How often things happened: faults, messages by type, roles. */
   readonly coverage: Readonly<Record<string, number>>
-  /** What the clients did, and what was answered: for `checkLinearizability`. */
+  /** What the clients did, and the responses they got, for `checkLinearizability`. */
   readonly history: readonly Operation<Action<CommandOf<SM>, Query>, ResultOf<SM> | Answer>[]
   /** Number of steps that are not in `history`, because their node was down or `maxEvents` was reached first. */
   readonly skippedSteps: number
   /**
-   * What was tried behind the run, on a cluster of its own with the same commands: how many nodes restarted from a snapshot, and how many
-   * got one from another node.
+   * What was tested after the run, on a separate cluster with the same commands: how many nodes restarted from a
+   * snapshot, and how many received one from another node.
    */
   readonly restored: { readonly restarts: number; readonly installs: number }
-  /** What the run could not try, or not tell, in words. Each is also a warning of the process, once. */
+  /** Describes what the run could not test or determine. Each item is also emitted once as a process warning. */
   readonly doubts: readonly string[]
   /** The state machines of the nodes that are up at the end, all applied up to the same index. */
   readonly stateMachines: ReadonlyMap<NodeId, SM>

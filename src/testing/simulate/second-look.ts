@@ -1,5 +1,6 @@
-// Applies what a simulated cluster has committed once more, apart from the cluster, and restores state machines from its snapshots.
-// A short run seldom restarts a node behind a snapshot, so without this a `restore` that forgets everything would pass.
+// Applies what a simulated cluster has committed again, outside the cluster, and restores state machines from its
+// snapshots. A short run seldom restarts a node after a snapshot, so without this a `restore` that forgets everything
+// would pass.
 import { isRaftError, textOf } from '../../errors.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
@@ -7,12 +8,12 @@ import { findFault, type TriedMachine } from '../states/find-fault.js'
 import { type Rehearsal, rehearse } from './rehearsal.js'
 import { print } from '../states/difference.js'
 
-/** Most questions of a workload that are asked. */
+/** Maximum number of workload queries that are run. */
 const MAX_QUESTIONS = 20
 
 const UNTRIED = { fault: null, restarts: 0, installs: 0 } as const
 
-/** @returns no fault if no more state machines can be had; then a doubt says so */
+/** @returns no fault if no more state machines can be created; that is reported as a doubt */
 export async function lookAgain(
   tried: TriedMachine,
   cluster: Omit<Parameters<typeof rehearse>[0], 'tried'>,
@@ -51,7 +52,7 @@ function takesSnapshots({ everyEntries, everyBytes, everyMs }: SnapshotPolicy = 
   return everyEntries !== Number.POSITIVE_INFINITY || Number.isFinite(everyBytes) || Number.isFinite(everyMs)
 }
 
-/** The questions of a workload, each once, under a name that is printed. */
+/** The distinct queries of a workload, each with a printable name. */
 export function questionsOf<SM extends AnyStateMachine, Query>(
   queries: readonly Query[],
   ask: ((stateMachine: SM, query: Query) => unknown) | undefined,

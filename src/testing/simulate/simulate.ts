@@ -36,10 +36,10 @@ const DEFAULTS = Object.freeze({
   electionTimeoutMs: 500,
 })
 
-/** What a reader has no use for behind a sentence that says more. */
+/** Text that adds nothing after a more specific sentence. */
 const DIGESTS = /: [0-9a-f]{64}, [0-9a-f]{64}$/
 
-/** Deadline of each call of the workload, ms. */
+/** Deadline of each call of the workload, in ms. */
 const CALL_TIMEOUT_MS = 5_000
 
 /** Rejects with a SimulationFailure; resolves only if every invariant and liveness hold. */
@@ -76,7 +76,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   /** What was found when its log was applied once more. */
   again: Rehearsal = { fault: null, doubts: [], restarts: 0, installs: 0 }
   readonly #caller: Caller<CommandOf<SM>, ResultOf<SM>, SM>
-  /** An error that a function of the user threw. */
+  /** An error that one of the user's functions threw. */
   #wrongOption: RaftError | null = null
 
   constructor(options: SimulationOptions<SM, Query, Answer>, seed: bigint, traceWriter: TraceWriter | null = null) {
@@ -108,7 +108,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
 
   /**
    * Resolves with what went wrong, or null.
-   * @param looksAgain - whether what was applied is tried once more if nothing went wrong
+   * @param looksAgain - whether what was applied is checked again if nothing went wrong
    */
   async run(looksAgain = true): Promise<RunViolation | null> {
     const { invariants, trace } = this.cluster
@@ -158,7 +158,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     const electionTimeoutMs = this.#options.cluster?.options.electionTimeoutMs ?? DEFAULTS.electionTimeoutMs
     const random = this.#random.fork('workload')
     cluster.startAll()
-    // Times of plans count from the founding of the cluster.
+    // Times in plans count from the creation of the cluster.
     await cluster.untilFounded()
     const beganAtMs = cluster.nowMs
     let isOver = false
@@ -229,8 +229,8 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   }
 
   /**
-   * Compares the bytes of snapshots, because results alone may hide a difference. Only nodes that applied as much are compared: without
-   * a quorum some never catch up.
+   * Compares the bytes of snapshots, because results alone may hide a difference. Only nodes that applied the same
+   * entries are compared: without a quorum some never catch up.
    */
   async #expectSameSnapshots(): Promise<void> {
     const { processes, invariants } = this.cluster
@@ -295,7 +295,10 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     return (stateMachine, context) => this.#expectNoPromise('invariant', invariant(stateMachine, context))
   }
 
-  /** Refuses a promise from these functions. Nobody would wait for it: a rejection would end the process, and it would read a later state. */
+  /**
+   * Refuses a promise from these functions. Nothing would await it: a rejection would end the process, and it would
+   * read a later state.
+   */
   #expectNoPromise<T>(name: string, returned: T): T {
     if (!isPromise(returned)) return returned
     returned.catch(() => {})

@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-// A simulated cluster that a test controls: real nodes, and virtual time that stands still until the test lets it run. Everything
-// that happens depends only on the seed and the calls of the test, in their order.
-// The reference above gets into the declarations. Without it, users whose `lib` lacks AsyncDisposable couldn't compile them.
+// A simulated cluster that a test controls: real nodes, and virtual time that advances only when the test says so.
+// Everything that happens depends only on the seed and the test's calls and their order. The reference above is copied
+// into the declarations. Without it, users whose `lib` lacks AsyncDisposable couldn't compile them.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -27,36 +27,39 @@ import { lookAgain } from './second-look.js'
 import type { Incarnation } from '../cluster/incarnation.js'
 import { TraceBuffer } from '../trace/trace-buffer.js'
 
-/** Longest time that `settle` runs the simulation for one promise, ms of the simulation. */
+/** Longest time that `settle` runs the simulation for one promise, in simulated ms. */
 const SETTLE_BOUND_MS = 60_000
 
-/** Longest time that `settleAll` waits until the nodes have applied what is committed, ms of the simulation. */
+/** Longest time that `settleAll` waits until the nodes have applied what is committed, in simulated ms. */
 const QUIESCENCE_BOUND_MS = 20_000
 
-/** Most events within one call. A cluster that needs more would never end. */
+/** Maximum number of events in one call. A cluster that needs more would never finish. */
 const MAX_EVENTS_PER_CALL = 10_000_000
 
 /** Options of `SimulatedCluster`. */
 export interface SimulatedClusterOptions<Command, Result, SM extends StateMachine<Command, Result>> {
-  /** Makes a new state machine for each node and each restart. The type is an intersection so that all three types are inferred from it. */
+  /**
+   * Creates a new state machine for each node and each restart. The type is an intersection so that all three types are
+   * inferred from it.
+   */
   stateMachine: () => SM & StateMachine<Command, Result>
   /** @defaultValue three voters with the default options of a node */
   cluster?: ClusterShape | undefined
-  /** Codec of the commands. @defaultValue msgpackCodec */
+  /** Codec for the commands. @defaultValue msgpackCodec */
   codec?: Codec<Command> | undefined
   /**
-   * Returns what must be equal wherever the same commands were applied, also after a restore.
+   * Returns what must be equal wherever the same commands were applied, even after a restore.
    * @defaultValue the fields of the state machine, and the bytes of a snapshot
    */
   digest?: ((stateMachine: NoInfer<SM>) => unknown) | undefined
-  /** Decides everything else, 0 to 2^64 - 1. */
+  /** Determines everything else, 0 to 2^64 - 1. */
   seed: number | bigint
 }
 
-/** Clusters whose test has failed already. What else is wrong would hide that. */
+/** Clusters whose test has already failed. Further errors would hide that failure. */
 const GIVEN_UP = new WeakSet<object>()
 
-/** The end of that cluster doesn't try `restore` any more. */
+/** Skips the `restore` test when that cluster is disposed of. */
 export function giveUp(cluster: object): void {
   GIVEN_UP.add(cluster)
 }
@@ -69,7 +72,7 @@ export interface LiveNode<Command, Result, SM> {
   readonly node: RaftNode<Command, Result>
   /** Its state machine. */
   readonly stateMachine: SM
-  /** Whether it has applied everything that is committed on any node. Always true of a node that isn't a member. */
+  /** Whether it has applied everything that is committed on any node. Always true for a node that isn't a member. */
   readonly isCaughtUp: boolean
 }
 
@@ -93,7 +96,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   readonly #options: SimulatedClusterOptions<Command, Result, SM>
   readonly #log: LogRecord<Command>
   readonly #endings: (() => Promise<void>)[] = []
-  /** The last call that runs time. Such calls take turns. */
+  /** The last call that advances time. Such calls run one at a time. */
   #queue: Promise<unknown> = Promise.resolve()
   /** Set once it was reported. */
   #failure: SimulationFailure | null = null
@@ -120,12 +123,12 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     this.#cluster.startAll()
   }
 
-  /** Ms of the simulation so far. */
+  /** Simulated time so far, in ms. */
   get nowMs(): number {
     return this.#cluster.nowMs
   }
 
-  /** The nodes that run, by id. After a restart a node is a new object, and calls on the old one never settle. */
+  /** The running nodes, by id. After a restart a node is a new object, and calls on the old one never settle. */
   get nodes(): ReadonlyMap<NodeId, RaftNode<Command, Result>> {
     return this.#mapOf(({ node }) => node)
   }
@@ -153,15 +156,15 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   }
 
   /**
-   * What each running node holds at this moment, for `electionSafety` and the other invariants. It copies the logs, so look at long ones
-   * from time to time only.
+   * What each running node holds at this moment, for `electionSafety` and the other invariants. It copies the logs, so
+   * use it sparingly when they are long.
    */
   look(): ClusterMoment {
     return momentOf(this.#cluster)
   }
 
   /**
-   * Runs virtual time. A promise of a node settles only within this, `settle` and `settleAll`.
+   * Advances virtual time. A node's promises settle only during this call, `settle` and `settleAll`.
    * @param ms - 0 runs what is due now
    * @throws SimulationFailure: an invariant was violated
    */
@@ -172,9 +175,10 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   }
 
   /**
-   * Runs virtual time until the promise settles, and settles in the same way. Use it for promises of nodes. A promise that waits for
-   * real I/O doesn't settle here.
-   * @throws RaftError RAFT_TIMEOUT: it is open after 60,000 ms of the simulation. SimulationFailure: an invariant was violated
+   * Advances virtual time until the promise settles, and settles in the same way. Use it for promises returned by
+   * nodes. A promise that waits for real I/O doesn't settle here.
+   * @throws RaftError RAFT_TIMEOUT: it is still pending after 60,000 simulated ms. SimulationFailure: an invariant was
+   * violated
    */
   async settle<T>(promise: Promise<T>): Promise<T> {
     if (typeof (promise as Partial<Promise<T>> | null | undefined)?.then !== 'function')
@@ -192,8 +196,8 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   }
 
   /**
-   * Runs until every live node has applied everything that is committed, but at most 20,000 ms of the simulation: behind a partition
-   * a node may never get there.
+   * Runs until every live node has applied everything that is committed, but for at most 20,000 simulated ms: a
+   * partitioned node may never catch up.
    * @throws SimulationFailure: an invariant was violated
    */
   settleAll(): Promise<void> {
@@ -201,7 +205,10 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     return this.#inTurn(() => this.#run(QUIESCENCE_BOUND_MS, isQuiet))
   }
 
-  /** Carries out a fault now. Its effects show as time runs. It does nothing if there is no such leader or running process. */
+  /**
+   * Injects a fault now. Its effects show as time advances. It does nothing if there is no such leader or running
+   * process.
+   */
   inject(fault: FaultKind): Promise<void> {
     return this.#inTurn(async () => {
       checkFaultKind('inject', fault)
@@ -209,7 +216,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     })
   }
 
-  /** Ends every fault: links and disks are calm, paused processes go on, and those that are down start. */
+  /** Ends every fault: links and disks return to normal, paused processes resume, and stopped ones restart. */
   healAll(): Promise<void> {
     return this.#inTurn(async () => healAll(this.#cluster))
   }
@@ -220,7 +227,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   }
 
   /**
-   * Stops all nodes, and then tries `snapshot` and `restore` with what they have applied. Idempotent.
+   * Stops all nodes, and then tests `snapshot` and `restore` with what they have applied. Idempotent.
    * @throws SimulationFailure: an invariant was violated, and no earlier call reported it; or a restored state machine differs
    */
   [Symbol.asyncDispose](): Promise<void> {

@@ -9,12 +9,12 @@ import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { TraceBuffer } from '../trace/trace-buffer.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
 
-/** Most runs to make the data smaller. */
+/** Maximum number of runs for shrinking the data. */
 const MAX_SHRINK_RUNS = 100
 
 /**
- * Most events in these runs together: about a second. Test runners give up after five, on a busy machine too, and then show nothing of
- * the failure. Where state machines differ the sentence says it all, and less will do.
+ * Maximum number of events in all these runs: about a second. Test runners time out after five, even on a busy machine,
+ * and then show nothing of the failure. When state machines differ, the message says it all, so fewer are enough.
  */
 const MAX_SHRINK_EVENTS = { ofStates: 3_000, ofOthers: 15_000 }
 
@@ -57,12 +57,15 @@ export async function explainFailure<SM extends AnyStateMachine, Query, Answer>(
   return failure
 }
 
-/** What a clock or a die gave is another number each time, and the sentence says already where it is from. */
+/** A value from a clock or a random source differs each time, and the message already says where it came from. */
 function withoutValues({ violation, check }: RunViolation): string {
   return check === 'same-states' ? violation.replaceAll(/\d+/g, '0') : violation
 }
 
-/** Finds the same failure with fewer faults and steps: leaves out large parts first, then one by one, until nothing more can go. */
+/**
+ * Finds the same failure with fewer faults and steps: removes large parts first, then one by one, until nothing more
+ * can go.
+ */
 async function shrink<SM extends AnyStateMachine, Query, Answer>({
   first,
   options,

@@ -1,5 +1,5 @@
-// Checks the options of `simulate` and SimulatedCluster before anything runs. A wrong option is refused by name, so that it never
-// looks like a failing state machine, or like a simulation without a violation.
+// Checks the options of `simulate` and SimulatedCluster before anything runs. An invalid option is rejected by name, so
+// that it never looks like a failing state machine, or like a simulation without a violation.
 import type { NodeId } from '../../core/types.js'
 import { checkFaultPlan, checkTarget } from '../cluster/fault-checks.js'
 import {

@@ -1,4 +1,5 @@
-// How one value differs from another, in words of the user: the smallest part that differs, by its name in his program.
+// How one value differs from another, in the user's terms: the smallest part that differs, by its name in their
+// program.
 import { inspect } from 'node:util'
 import { isMap } from '../../values.js'
 import { isAlike, isNothing, partsOf } from './own-state.js'

@@ -1,5 +1,6 @@
-// Applies a log once more, to state machines of its own, and does with them what happens to nodes: two apply the same, one is restored
-// from a snapshot in the midst, one is overtaken by a snapshot. What differs is told by its name in the user's program.
+// Applies a log once more, to state machines of its own, and does with them what happens to nodes: two apply the same,
+// one is restored from a snapshot midway, one is overtaken by a snapshot. A difference is reported by its name in the
+// user's program.
 import { isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../errors.js'
 import { isSet } from '../../values.js'
@@ -9,7 +10,7 @@ import { watchImpurity } from './impurity-watch.js'
 import { isAlike, isNothing, ownStateOf, partsOf, textOfState } from './own-state.js'
 import { Forbidden, type LoggedCommand, Replica, Untried } from './replica.js'
 
-/** Most commands that are applied again. Any beginning of a log is a log. */
+/** Most commands that are applied again. Any prefix of a log is itself a log. */
 const MAX_COMMANDS = 300
 
 /** How much later it is for the second of two state machines. */
@@ -19,7 +20,7 @@ const ON_TWO_NODES: Contrast = (one, other) => `is ${one} on one node and ${othe
 const BEFORE_AND_AFTER: Contrast = (one, other) => `was ${one} and is ${other}`
 const WITHOUT_AND_WITH: Contrast = (one, other) => `is ${one} without the restore and ${other} with it`
 
-/** Behind a difference that only a field shows. */
+/** Appended to a difference that shows only in a field. */
 const UNSEEN = ' (if that is no state, say what is by the option `digest`)'
 
 export interface TriedMachine {
@@ -38,7 +39,7 @@ export interface TriedMachine {
 export interface Finding {
   readonly fault: string | null
   readonly doubts: readonly string[]
-  /** Whether `restore` could not be tried at all. */
+  /** Whether `restore` could not be tested at all. */
   readonly isUntried?: boolean
 }
 
@@ -156,7 +157,7 @@ class Trial {
       const values = [await digest(one.stateMachine), await digest(other.stateMachine)] as const
       return isDeepStrictEqual(...values) ? null : (differenceOf('digest', values, contrast) ?? 'the digests differ')
     }
-    // Fields that may be caches, with how they differ. A difference that shows elsewhere too is none of a cache.
+    // Fields that may be caches, with how they differ. A difference that shows elsewhere too isn't due to a cache.
     const suspects = new Map<string, string>()
     const others = ownStateOf(other.stateMachine)
     for (const [name, value] of one.changed()) {
@@ -182,7 +183,7 @@ class Trial {
 
   async #snapshotThatDiffers([one, other]: readonly [Replica, Replica], contrast: Contrast): Promise<string | null> {
     const [first, again, second] = [await one.snapshot(), await laterSnapshot(one), await other.snapshot()]
-    // One that has a time or a number of its own says nothing, nor does another order.
+    // One that contains its own timestamp or number proves nothing, and neither does a different order.
     if (!hasSameBytes(first, again) || hasSameBytes(first, second)) return null
     return `what \`snapshot\` gives ${contrast(printBytes(first), printBytes(second))}`
   }
@@ -250,7 +251,7 @@ function mayBeCaches(one: unknown, other: unknown): boolean {
   })
 }
 
-/** The same commands once more, behind the others. */
+/** The same commands once more, after the others. */
 function continued(log: readonly LoggedCommand[]): readonly LoggedCommand[] {
   const { index = 0, timestamp = 0, term = 0 } = log.at(-1)?.context ?? {}
   return log.map(({ decode, context }, at) => {

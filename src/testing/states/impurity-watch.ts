@@ -1,6 +1,7 @@
-// Notices whether code reads a clock or draws random numbers, and can show it another time, as on another machine. While it runs, the
-// global sources are replaced by ones that do the same and report their use. Other code that runs meanwhile, such as a test runner, is
-// neither reported nor disturbed. A source that a variable has taken before, by `const now = Date.now`, isn't noticed.
+// Notices whether code reads a clock or draws random numbers, and can show it another time, as on another machine.
+// While it runs, the global sources are replaced by ones that do the same and report their use. Other code that runs
+// meanwhile, such as a test runner, is neither reported nor disturbed. A source that was saved in a variable earlier,
+// as in `const now = Date.now`, isn't noticed.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import * as nodeCrypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'

@@ -1,20 +1,20 @@
-// What a state machine holds, as far as it can be compared from outside: its own fields, also #private ones, and the plain data in
-// them. The text of a value is the same for values that mean the same: the order of maps, sets and lists doesn't count, because a
-// snapshot may sort them, and what is missing, null or empty is one. An instance of a class is its own affair: a tree or a heap that
-// was restored may have another shape.
+// What a state machine holds, as far as it can be compared from outside: its own fields, including #private ones, and
+// the plain data in them. The text of a value is the same for values that mean the same: the order of maps, sets and
+// lists doesn't count, because a snapshot may sort them, and missing, null and empty are treated alike. Class instances
+// aren't compared: a tree or a heap that was restored may have a different shape.
 import { isBytes, isDate, isMap, isPlainObject, isSet } from '../../values.js'
 import { privateFieldsOf } from './private-fields.js'
 
-/** Most values of a field that are looked at. */
+/** Maximum number of values of a field that are looked at. */
 const MAX_VALUES = 50_000
 
-/** Text of nothing. */
+/** The text for a missing or empty value. */
 const NOTHING = 'nothing'
 
 /** Text of what can't be compared: it has an instance of a class in it, or too many values. */
 const UNKNOWN = 'unknown'
 
-/** Names of what a right state machine may lose: it fills again, or only counts what this process did. */
+/** Names of what a correct state machine may lose: it is refilled, or only counts what this process did. */
 const NOT_STATE = /cache|memo|metric|statistic|stats|logger/i
 
 const CONTEXT_NAMES = ['index', 'term', 'timestamp', 'version']
@@ -37,7 +37,7 @@ function isPlace(value: unknown): boolean {
   return names.includes('index') && names.every((name) => CONTEXT_NAMES.includes(name))
 }
 
-/** The parts of a map or an object by their names; null of anything else. */
+/** The parts of a map or an object by their names; null for anything else. */
 export function partsOf(value: unknown): ReadonlyMap<unknown, unknown> | null {
   if (isMap(value)) return value
   const isRecord = typeof value === 'object' && value !== null && isPlainObject(value)

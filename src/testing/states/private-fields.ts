@@ -1,5 +1,6 @@
-// Reads the #private fields of an object by Node's inspector, which sees what the language hides. Without an inspector there are
-// none to see, and those of Bun and Deno don't show them. Nothing is opened: the session is one within this process.
+// Reads the #private fields of an object through Node's inspector, which sees what the language hides. Without an
+// inspector there are none to see, and those of Bun and Deno don't show them. Nothing is opened: the session is
+// internal to this process.
 import type { Session } from 'node:inspector'
 
 type Inspector = typeof import('node:inspector') & { [BAG]?: Bag }
@@ -25,7 +26,7 @@ interface PrivateProperty {
   readonly value?: RemoteValue
 }
 
-/** Name and value of each, also of those that a base class has. */
+/** Name and value of each, including those of base classes. */
 export function privateFieldsOf(object: object): readonly (readonly [name: string, value: unknown])[] {
   const inspector = (process as Partial<typeof process>).getBuiltinModule?.('node:inspector') as Inspector | undefined
   if (inspector === undefined) return []
@@ -61,7 +62,10 @@ function argumentOf({ value }: PrivateProperty): RemoteValue {
   return unserializableValue === undefined ? { value: plain } : { unserializableValue }
 }
 
-/** A session within one thread answers at once; that of Deno doesn't, and its answer is no use any more. @throws Error without an answer */
+/**
+ * A session within one thread answers at once; Deno's doesn't, and its answer is no use any more. @throws Error without
+ * an answer
+ */
 function post(session: Session, method: string, parameters: object): unknown {
   const answers: { readonly error: Error | null; readonly result: unknown }[] = []
   session.post(method, parameters, (error, result) => answers.push({ error, result }))

@@ -12,7 +12,7 @@ export interface LoggedCommand {
   readonly context: ApplyContext
 }
 
-/** Something can't be tried. The message says what, and why. */
+/** Something can't be tested. The message says what, and why. */
 export class Untried extends Error {}
 
 /** The state machine did what no state machine may do. The message says it. */
@@ -45,8 +45,8 @@ export class Replica {
   }
 
   /**
-   * The fields that `apply` has changed, by name. Others, such as what `restore` notes for itself, are no state, nor is the place in the log:
-   * the next `apply` brings it again.
+   * The fields that `apply` has changed, by name. Others, such as what `restore` notes for itself, aren't state, and
+   * neither is the log position: the next `apply` supplies it again.
    */
   changed(): ReadonlyMap<string, unknown> {
     const isChanged = ([name, value]: readonly [string, unknown]): boolean =>
@@ -76,8 +76,8 @@ export class Replica {
 
   /**
    * Returns why it failed, or null.
-   * @param chunkBytes - how the bytes arrive: stores and transports cut them anew
-   * @throws Untried: it refuses to begin, so it isn't written yet
+   * @param chunkBytes - how the bytes arrive: stores and transports split them differently
+   * @throws Untried: it refuses to begin, so it isn't implemented yet
    */
   async restore(bytes: Uint8Array, of: Replica, chunkBytes: number): Promise<string | null> {
     const { index, term, timestamp, version = 1 } = (this.#last = of.#last)

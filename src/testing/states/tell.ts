@@ -1,8 +1,8 @@
-// Says what a test could not try, or not tell, where its user reads it: a test that passes has no other place for words.
+// Reports what a test could not check or determine where the user will see it: a passing test has no other output.
 
 const TOLD = new Set<string>()
 
-/** Says it where the user reads it, each sentence once. */
+/** Reports each sentence once, where the user will see it. */
 export function tell(doubts: readonly string[]): void {
   for (const doubt of doubts) {
     if (TOLD.has(doubt)) continue

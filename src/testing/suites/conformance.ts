@@ -1,5 +1,5 @@
-// The frame of the published conformance suites: named cases, run by any test runner or all at once, and a few assertions, so
-// that a suite needs no test library. It doesn't know what is tested.
+// The framework of the published conformance suites: named cases, run by any test runner or all at once, and a few
+// assertions, so that a suite needs no test library. It doesn't know what is tested.
 import { checkFunction } from '../../option-checks.js'
 import { isRaftError, type RaftErrorCode, textOf } from '../../errors.js'
 import { isBytes } from '../../values.js'
@@ -7,19 +7,25 @@ import { isBytes } from '../../values.js'
 /** vitest's or node:test's `test`. */
 export type Run = (name: string, body: () => Promise<void>) => unknown
 
-/** How a suite makes, restarts and removes the stores that it tests. One factory object serves one case. */
+/** How a suite creates, restarts and removes the stores that it tests. One factory object serves one case. */
 export interface StoreFactory<S> {
   /** A new, empty store. The suite opens it where the interface has an `open`. */
   create(): Promise<S>
-  /** The store with what the last one left, as after a restart: a new object over the same place, or the same object again. The suite has closed the last one, or called `crash`. */
+  /**
+   * The store with the data that the previous one left, as after a restart: a new object on the same storage, or the
+   * same object again. The suite has closed the last one, or called `crash`.
+   */
   reopen(): Promise<S>
-  /** Ends the last store without closing it, as a power cut would, and drops what was not durable. The suite doesn't touch that store any more. Without it, only orderly restarts are tested. */
+  /**
+   * Abandons the current store without closing it, as a power cut would, and drops what was not durable. The suite
+   * doesn't touch that store any more. Without it, only orderly restarts are tested.
+   */
   crash?(): Promise<void>
-  /** Removes everything after the case, also if it failed. */
+  /** Removes everything after the case, even if it failed. */
   destroy?(): Promise<void>
 }
 
-/** One rule of a contract. `name` is a sentence of behaviour. */
+/** One rule of a contract. `name` describes the behaviour in one sentence. */
 export interface ConformanceCase<Subject> {
   readonly name: string
   readonly body: (subject: Subject) => Promise<void>
@@ -31,11 +37,14 @@ export function checkSuite(factory: unknown, run: unknown): void {
   if (run !== undefined) checkFunction('run', run, 'test of vitest or node:test, or nothing')
 }
 
-/** Runs each case with its own subject. With `run` it declares them there; without, it runs them in turn up to the first failure. */
+/**
+ * Runs each case with its own subject. With `run` it registers them there; without, it runs them in turn up to the
+ * first failure.
+ */
 export async function runCases<Subject>(options: {
   readonly title: string
   readonly cases: readonly ConformanceCase<Subject>[]
-  /** Makes the subject of a case, and the function that cleans up after it, also if the case fails. */
+  /** Creates the subject of a case, and the function that cleans up after it, even if the case fails. */
   readonly prepare: () => { readonly subject: Subject; readonly finish: () => Promise<void> }
   readonly run: Run | undefined
 }): Promise<void> {
@@ -50,7 +59,7 @@ export async function runCases<Subject>(options: {
       }
     }
     if (run !== undefined) {
-      // Ignore the result of the runner: that of vitest is undefined, that of node:test settles with the whole file.
+      // Ignore the runner's result: vitest returns undefined, and node:test's promise settles with the whole file.
       run(`${title}: ${name}`, test)
       continue
     }
@@ -90,7 +99,7 @@ export async function expectRejection(
   throw new Error(`${what}: expected a rejection with ${wanted}, it resolved with ${print(value)}`)
 }
 
-/** Longest text of a value in a message. */
+/** Maximum length of a value in a message. */
 const MAX_PRINTED = 2000
 
 function print(value: unknown): string {

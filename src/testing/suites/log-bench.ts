@@ -70,7 +70,7 @@ export class LogBench {
 /** For `maxBytes`: no limit. */
 export const ALL: number = Number.MAX_SAFE_INTEGER
 
-/** A command whose bytes tell its index and term. */
+/** A command whose bytes encode its index and term. */
 export function command(index: LogIndex, term: Term, sizeBytes: number = 12): LogEntry {
   const data = new Uint8Array(sizeBytes)
   for (let at = 0; at < sizeBytes; at++) data[at] = (index * 31 + term * 7 + at) % 256

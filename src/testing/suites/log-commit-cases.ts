@@ -1,4 +1,5 @@
-// The rules of `noteCommitted`, which a LogStore may leave out: then its cases pass. Sources: interfaces/log-store.ts, hazard H102.
+// The rules of `noteCommitted`, which a LogStore may omit, in which case these tests pass. Sources:
+// interfaces/log-store.ts, hazard H102.
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
 import { commands, type LogBench } from './log-bench.js'

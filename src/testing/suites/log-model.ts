@@ -1,5 +1,5 @@
-// The plainest log: an array that follows the contract of LogStore. The random case of the log store suite compares a store with
-// it. It is written from the contract, not from a store, and to be correct rather than fast.
+// The simplest log: an array that follows the contract of LogStore. The random case of the log store suite compares a
+// store with it. It is written from the contract, not from a store, and to be correct rather than fast.
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import type { LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 

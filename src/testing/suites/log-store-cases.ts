@@ -1,5 +1,5 @@
-// The rules of LogStore, one case each, in the words of its contract. A case says in its messages what it expected of
-// the store. Sources: interfaces/log-store.ts, hazards H48, H78 to H90, H96, H102.
+// The rules of LogStore, one case each, in the words of its contract. A case's messages say what it expected of the
+// store. Sources: interfaces/log-store.ts, hazards H48, H78 to H90, H96, H102.
 import type { LogEntry } from '../../core/types.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual, expectRejection, expectThat } from './conformance.js'

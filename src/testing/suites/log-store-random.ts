@@ -1,5 +1,5 @@
-// The random case of the log store suite: a sequence of calls, restarts and crashes that a seed decides, run on the
-// store and on a model, which must agree after each step. A failure names the seed that repeats it.
+// The random case of the log store suite: a sequence of calls, restarts and crashes determined by a seed, run on the
+// store and on a model, which must agree after each step. A failure names the seed that reproduces it.
 import type { LogEntry } from '../../core/types.js'
 import { textOf } from '../../errors.js'
 import type { LogWrite } from '../../interfaces/log-store.js'

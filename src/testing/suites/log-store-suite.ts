@@ -1,5 +1,5 @@
-// testLogStore: the contract of LogStore as a published conformance suite. Runs a store through the cases of log-store-cases.ts and
-// log-store-random.ts. Needs no test library, and uses nothing but the interface.
+// testLogStore: the contract of LogStore as a published conformance suite. Runs a store through the cases of
+// log-store-cases.ts and log-store-random.ts. Needs no test library, and uses only the interface.
 import type { LogStore } from '../../interfaces/log-store.js'
 import { type Run, runCases, checkSuite, type StoreFactory } from './conformance.js'
 import { LogBench } from './log-bench.js'
@@ -8,12 +8,12 @@ import { LOG_STORE_CASES } from './log-store-cases.js'
 import { randomLogCase } from './log-store-random.js'
 
 /**
- * Tests a LogStore of your own against the contract that RaftNode relies on: one test for each rule, and a random
- * sequence of calls that is compared with a model.
+ * Tests your own LogStore against the contract that RaftNode relies on: one test for each rule, and a random sequence
+ * of calls that is compared with a model.
  *
- * @param factory - makes the factory of one case; nothing is shared between cases
+ * @param factory - creates the factory for one case; nothing is shared between cases
  * @param run - `test` of vitest or node:test; without it all cases run at once and the promise rejects on the first failure, which names the case
- * @param options.seed - of the random case; a failure prints it. @defaultValue random
+ * @param options.seed - seed of the random case; a failure prints it. @defaultValue random
  * @example
  * import { MemoryLogStore } from 'helios-raft'
  * import { testLogStore } from 'helios-raft/testing'

@@ -1,21 +1,21 @@
-// A clock for nodes that a test controls: time stands still until the test lets it go on. Together with a scheduler of fast-check,
-// which decides the order in which stores and transports answer, it makes a run of real nodes repeatable.
+// A clock for nodes that a test controls: time advances only when the test says so. Together with a fast-check
+// scheduler, which decides the order in which stores and transports answer, it makes a run of real nodes repeatable.
 import { checkMs } from '../../option-checks.js'
 import { RaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
-/** `fc.scheduler()` gives one. */
+/** `fc.scheduler()` provides one. */
 export interface TaskScheduler {
-  /** Tasks that wait. */
+  /** The number of pending tasks. */
   count(): number
-  /** Lets one of the waiting tasks go on. */
+  /** Runs one of the pending tasks. */
   waitOne(): Promise<unknown>
 }
 
-/** Longest time that `settle` waits for one promise, ms of this clock. */
+/** Longest time that `settle` waits for one promise, in ms of this clock. */
 const MANUAL_SETTLE_BOUND_MS = 60_000
 
-/** Most tasks and timers within one `settle`. */
+/** Maximum number of tasks and timers within one `settle`. */
 const MAX_STEPS = 1_000_000
 
 interface Scheduled {
@@ -49,7 +49,7 @@ export class ManualClock implements Clock {
     return { cancel: () => void this.#timers.delete(timer) }
   }
 
-  /** Lets time go on. Timers fire in the order of their times, and each reads the time at which it is due. */
+  /** Advances time. Timers fire in the order of their times, and each sees the time at which it is due. */
   advance(ms: number): void {
     if (!(ms >= 0)) throw new RaftError('RAFT_INVALID_OPTION', `advance(${ms}): use a number of ms from 0 on`)
     const untilMs = this.#now + ms
@@ -64,9 +64,11 @@ export class ManualClock implements Clock {
   }
 
   /**
-   * Goes on until the promise settles, and settles in the same way. It runs the tasks of the scheduler one at a time, and lets time go
-   * on to the next timer when none waits. Between two steps other promises get a turn of the machine's event loop.
-   * @throws RaftError RAFT_TIMEOUT: it is open after 60,000 ms of this clock, or nothing is left that could settle it
+   * Runs until the promise settles, and settles in the same way. It runs the scheduler's tasks one at a time, and
+   * advances to the next timer when no task is pending. Between two steps other promises get a turn of the real event
+   * loop.
+   * @throws RaftError RAFT_TIMEOUT: it is still pending after 60,000 ms of this clock, or nothing is left that could
+   * settle it
    */
   async settle<T>(promise: Promise<T>, scheduler?: TaskScheduler): Promise<T> {
     let isSettled = false

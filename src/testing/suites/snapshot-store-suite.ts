@@ -1,14 +1,14 @@
-// testSnapshotStore: the contract of SnapshotStore as a published conformance suite. The rules are in snapshot-store-cases.ts.
-// Needs no test library, and uses nothing but the interface.
+// testSnapshotStore: the contract of SnapshotStore as a published conformance suite. The rules are in
+// snapshot-store-cases.ts. Needs no test library, and uses only the interface.
 import type { SnapshotStore } from '../../interfaces/snapshot-store.js'
 import { type Run, runCases, checkSuite, type StoreFactory } from './conformance.js'
 import { SnapshotBench } from './snapshot-bench.js'
 import { SNAPSHOT_STORE_CASES } from './snapshot-store-cases.js'
 
 /**
- * Tests a SnapshotStore of your own against the contract that RaftNode relies on: one test for each rule.
+ * Tests your own SnapshotStore against the contract that RaftNode relies on: one test for each rule.
  *
- * @param factory - makes the factory of one case; nothing is shared between cases
+ * @param factory - creates the factory for one case; nothing is shared between cases
  * @param run - `test` of vitest or node:test; without it all cases run at once and the promise rejects on the first failure, which names the case
  * @example
  * import { MemorySnapshotStore } from 'helios-raft'

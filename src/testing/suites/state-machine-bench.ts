@@ -13,10 +13,13 @@ import { isBytes, kindOf } from '../../values.js'
 /** Ms since 1970 of the first entry of each log. */
 const FIRST_TIMESTAMP = 1_700_000_000_000
 
-/** Index of the first command for `findFault`: one that no state machine counts up to, so that its place isn't taken for a number of its own. */
+/**
+ * Index of the first command for `findFault`. No state machine counts this high, so an index can't be mistaken for one
+ * of its own numbers.
+ */
 const FIRST_INDEX = 1_001
 
-/** Longest text of a state in a message. */
+/** Maximum length of a state in a message. */
 const MAX_PRINTED = 500
 
 export interface BenchOptions<Command, SM extends StateMachine<Command, unknown>> {
@@ -125,7 +128,7 @@ export class StateMachineBench<Command, SM extends StateMachine<Command, unknown
 /** One instance of the state machine, and how far it has applied. */
 export class Replica<Command, SM extends StateMachine<Command, unknown>> {
   readonly stateMachine: SM
-  /** Clocks and sources of chance that `apply` has read. */
+  /** Clocks and sources of randomness that `apply` has read. */
   readonly impurities: Set<string> = new Set()
   readonly #bench: StateMachineBench<Command, SM>
   readonly #options: BenchOptions<Command, SM>
@@ -210,7 +213,7 @@ function contextOf(index: LogIndex): ApplyContext {
 
 interface RunningSnapshot {
   readonly iterator: AsyncIterator<Uint8Array>
-  /** The first pull, under way. */
+  /** The first pull, in progress. */
   readonly first: Promise<IteratorResult<Uint8Array>>
 }
 

@@ -11,7 +11,7 @@ const DETERMINISTIC = 'apply is deterministic: no clock but context.timestamp, n
 const KEEPS_NOTHING = 'apply keeps and changes nothing of its input'
 
 const applying: readonly StateMachineCase[] = [
-  // The first, because it says what is wrong by the names of the user's program.
+  // Comes first, because it describes the fault with names from the user's program.
   rule({
     name: 'all nodes hold the same state',
     contract: 'what apply does is decided by its commands, and a snapshot holds the whole state',

@@ -1,4 +1,4 @@
-// The form of a rule of StateMachine: a name, the contract in words, and a property that fast-check tries to break.
+// The shape of a StateMachine rule: a name, the contract in words, and a property that fast-check tries to break.
 import type { Arbitrary } from '../base/fast-check.js'
 import type { ConformanceCase } from './conformance.js'
 import type { StateMachineBench } from './state-machine-bench.js'

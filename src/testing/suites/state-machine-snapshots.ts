@@ -136,7 +136,7 @@ const restores: readonly StateMachineCase[] = [
       const replica = await bench.applied(old)
       const source = await bench.applied(log)
       const stream = new BrokenStream(part(concat(await source.snapshot()), share), null)
-      // Bytes that end early may be a valid state. The state machine can't know; the stores check the length.
+      // Truncated bytes may be a valid state. The state machine can't know; the stores check the length.
       if ((await rejectionOf(replica.restore(stream.chunks(), log.length))) === null) return
       await bench.expectSame('after a restore that rejected', replica, { replica: await bench.applied(old), next })
     },
@@ -158,7 +158,7 @@ export const SNAPSHOT_CASES: readonly StateMachineCase[] = [...restores, ...snap
 interface BrokenRestore {
   readonly old: readonly unknown[]
   readonly log: readonly unknown[]
-  /** How much of the snapshot arrives, percent. */
+  /** How much of the snapshot arrives, in percent. */
   readonly share: number
   readonly next: readonly unknown[]
 }

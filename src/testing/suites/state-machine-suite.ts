@@ -10,17 +10,17 @@ import type { AnyStateMachine, CommandOf } from '../../interfaces/state-machine-
 import { type BenchOptions, StateMachineBench } from './state-machine-bench.js'
 import { STATE_MACHINE_CASES } from './state-machine-cases.js'
 
-/** What `testStateMachine` needs to know of a state machine. */
+/** What `testStateMachine` needs to know about a state machine. */
 export interface StateMachineTest<SM extends AnyStateMachine> {
-  /** Makes the commands. */
+  /** Generates the commands. */
   command: Arbitrary<CommandOf<NoInfer<SM>>>
   /** Returns what must be equal on all replicas, compared structurally. @defaultValue the fields of the state machine, and the bytes of a snapshot */
   digest?: ((stateMachine: NoInfer<SM>) => unknown) | undefined
   /** Copies commands, as the log does. @defaultValue structuredClone */
   codec?: Codec<CommandOf<NoInfer<SM>>> | undefined
-  /** Repeats a failure. @defaultValue random; each failure prints it */
+  /** Reproduces a failure. @defaultValue random; each failure prints it */
   seed?: number | undefined
-  /** Inputs for each case. @defaultValue 100 */
+  /** Number of inputs for each case. @defaultValue 100 */
   numRuns?: number | undefined
 }
 
@@ -31,10 +31,10 @@ const MAX_SEED = 0x7fff_ffff
 const DEFAULT_RUNS = 100
 
 /**
- * Tests a StateMachine of your own against the contract that RaftNode relies on: one test for each rule. A failure names
- * the rule, what was seen, the smallest log that shows it, and the seed.
+ * Tests your own StateMachine against the contract that RaftNode relies on: one test for each rule. A failure names the
+ * rule, what was seen, the smallest log that shows it, and the seed.
  *
- * @param factory - makes a new, empty state machine; instances must share nothing
+ * @param factory - creates a new, empty state machine; instances must share nothing
  * @param run - `test` of vitest or node:test; without it all cases run at once and the promise rejects on the first failure, which names the case
  * @throws RaftError RAFT_INVALID_OPTION: fast-check is not installed
  * @example

@@ -1,24 +1,24 @@
-// Tools for testTransport: nodes that consist of a transport and a record of what it told them, and waiting for a condition
-// without a sleep. It uses nothing but the Transport interface.
+// Tools for testTransport: nodes that consist of a transport and a record of what it told them, and waiting for a
+// condition without a sleep. It uses only the Transport interface.
 import { decodeHello, encodeHello } from '../../codec/hello.js'
 import type { Message, ProposeRequest, ReadIndexRequest } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 
-/** Makes a transport for a node, not yet started, and the address at which the others reach it. */
+/** Creates a transport for a node, not yet started, and the address at which the others reach it. */
 export interface TransportFactory {
   /** A second call for the same id is for the next run of that node. Its first transport has been stopped. */
   transport(id: NodeId): Promise<{ readonly transport: Transport; readonly address: string }>
-  /** Called after the case, also if it failed, when every transport is stopped. */
+  /** Called after the case, even if it failed, when every transport is stopped. */
   destroy?(): Promise<void>
 }
 
 type PeerState = 'up' | 'closed' | 'reset'
 
-/** How long the suite waits for something that must happen, ms. */
+/** How long the suite waits for something that must happen, in ms. */
 const PATIENCE_MS = 15_000
-/** Interval at which a message is sent again until it arrives, ms. A transport may lose messages. */
+/** Interval at which a message is sent again until it arrives, in ms. A transport may lose messages. */
 const REPEAT_MS = 20
 
 /** One run of a node that only listens. */
@@ -177,7 +177,7 @@ export class TransportBench {
     })
   }
 
-  /** Waits until everything on its way has arrived, by a round trip of later messages on both lanes. */
+  /** Waits until everything in flight has arrived, using a round trip of later messages on both lanes. */
   async settle(from: BenchNode, to: BenchNode): Promise<void> {
     await this.connect(from, to)
     await this.connect(to, from)

@@ -7,7 +7,7 @@ import { bulk, control, type TransportBench } from './transport-bench.js'
 import { withArticle } from '../../values.js'
 
 const MiB = 1024 * 1024
-/** A transport without a limit is tested up to here. */
+/** A transport without a limit is tested up to this size. */
 const LARGEST_TESTED_BYTES = 16 * MiB
 
 const session = { term: 7, addedAt: 2 }
@@ -227,7 +227,7 @@ async function expectArrival(
   expectEqual(arrived(), message, `the ${message.type}`)
 }
 
-/** Interval for messages that are too large to be repeated often, ms. */
+/** Interval for messages that are too large to be repeated often, in ms. */
 function once(act: () => void): () => void {
   let calls = 0
   return () => {

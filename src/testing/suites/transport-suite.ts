@@ -1,12 +1,12 @@
-// testTransport: the contract of Transport as a published conformance suite. Needs no test library, and uses nothing but the
-// interface. The loss of a message is no fault: it is sent again.
+// testTransport: the contract of Transport as a published conformance suite. Needs no test library, and uses only the
+// interface. Losing a message is not a fault: it is sent again.
 import { type Run, runCases, checkSuite } from './conformance.js'
 import { TransportBench, type TransportFactory } from './transport-bench.js'
 import { TRANSPORT_MESSAGE_CASES } from './transport-cases.js'
 import { TRANSPORT_LIFE_CASES } from './transport-life-cases.js'
 
 /**
- * Tests a Transport of your own against the contract that RaftNode relies on: one test for each rule.
+ * Tests your own Transport against the contract that RaftNode relies on: one test for each rule.
  *
  * @param factory - called once for each case; nothing is shared between cases
  * @param run - `test` of vitest or node:test; without it all cases run at once and the promise rejects on the first failure, which names the case

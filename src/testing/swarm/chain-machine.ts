@@ -1,10 +1,10 @@
-// The state machine of the simulator's own workload: a hash over every command ever applied, with its place in the log. If two
-// replicas differ in one command, its order or its count, their states differ for ever. It may take a while to apply an entry,
-// and must not be read meanwhile (H130). It overwrites every command that it gets (H96).
+// The state machine of the simulator's own workload: a hash over every command ever applied, with its place in the log.
+// If two replicas differ in one command, its order or its count, their states differ from then on. It may take a while
+// to apply an entry, and must not be read meanwhile (H130). It overwrites every command that it gets (H96).
 import type { MachineHost } from '../world/machine-host.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 
-/** Result and state: the hash, and how many commands it is over. */
+/** Result and state: the hash, and how many commands it covers. */
 export interface ChainState {
   readonly hash: number
   readonly count: number
@@ -13,7 +13,7 @@ export interface ChainState {
 /** How slow it is. Without it everything is done at once. */
 export interface ChainPace {
   readonly host: MachineHost
-  /** Share of the entries that take time. */
+  /** Fraction of the entries that take time. */
   readonly slowRatio: number
   readonly slowMs: readonly [min: number, max: number]
 }
@@ -28,7 +28,7 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
   readonly version: number
   readonly digest?: () => string
   #state: ChainState = { hash: 1, count: 0 }
-  /** Settles when apply and snapshot end again; null while they do. */
+  /** Settles when apply and snapshot stop hanging; null if they don't hang. */
   #hung: Promise<void> | null = null
 
   constructor(
@@ -50,7 +50,7 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
     this.#onApply?.(command, context)
     const { hash, count } = this.#state
     const place = stir(stir(hash, context.index), context.timestamp % 0x1_0000_0000)
-    // Other rules give another state, so nodes that change at different entries differ for ever.
+    // Other rules give another state, so nodes that change at different entries differ from then on.
     const { version = 1 } = context
     const half = version === 1 ? place : stir(place, version)
     if (this.#hung !== null) return this.#hung.then(() => this.#finish(half, count, command))
@@ -61,7 +61,7 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
     return this.#wait(pace).then(() => this.#finish(half, count, command))
   }
 
-  /** From here on neither apply nor snapshot ends, until the returned function is called. */
+  /** Makes apply and snapshot hang until the returned function is called. */
   hang(): () => void {
     let release = (): void => undefined
     this.#hung = new Promise((resolve) => {

@@ -5,7 +5,7 @@ import type { FaultKind } from '../cluster/fault-plan.js'
 
 const HOUR_MS = 3_600_000
 
-/** By how much a wall clock may be wrong for a while, ms. */
+/** By how much a wall clock may be wrong for a while, in ms. */
 const JUMPS_MS = [HOUR_MS, HOUR_MS, 60_000, 3_000, -3_000, -HOUR_MS]
 
 interface Clocked {

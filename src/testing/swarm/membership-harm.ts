@@ -1,5 +1,6 @@
-// Draws the next change of the membership for a nemesis, from the present state of the cluster. It may be asked of any node, by a
-// caller that gives up soon or never, and may make no sense, as with a real operator. `cluster/inject.ts` carries it out.
+// Draws the next membership change for a nemesis, from the current state of the cluster. It may be asked of any node,
+// by a caller that gives up soon or never, and may make no sense, as with a real operator. `cluster/inject.ts` carries
+// it out.
 import type { NodeId } from '../../core/types.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -9,12 +10,12 @@ import type { MembershipHarm } from './nemesis-kinds.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { currentMembers } from '../cluster/quorum-view.js'
 
-/** Most nodes that a whole membership is drawn from. Small clusters lose their quorum and get it back. */
+/** Maximum number of nodes that a whole membership is drawn from. Small clusters lose their quorum and get it back. */
 const MAX_REPLACED = 5
 
 interface Draw {
   readonly random: SimulationRandom
-  /** How long harm lasts that can be undone, ms. */
+  /** How long reversible harm lasts, in ms. */
   readonly longestMs: number
 }
 

@@ -43,7 +43,7 @@ export type NemesisKind =
   | 'wipe'
   | 'suspend'
   | 'suspendLeader'
-  /** The leader's clock as slow as may be, all others as fast. */
+  /** The leader's clock as slow as allowed, all others as fast as allowed. */
   | 'slewApart'
   | 'wallClock'
   | 'address'
@@ -53,19 +53,19 @@ export type NemesisKind =
   | 'installLate'
   | MembershipHarm
 
-/** Changes of the membership. `readd`: a member is removed and added again. */
+/** Membership changes. `readd`: a member is removed and added again. */
 export type MembershipHarm = 'add' | 'remove' | 'promote' | 'demote' | 'replace' | 'removeLeader' | 'readd'
 
 export interface NemesisSettings {
   /** Kinds of this run. One is picked each time, so a kind that is listed twice is twice as likely. */
   readonly kinds: readonly NemesisKind[]
-  /** Time between two faults, ms. */
+  /** Time between two faults, in ms. */
   readonly intervalMs: readonly [min: number, max: number]
-  /** How long harm lasts that can be undone, ms: downtime, partitions, pauses. */
+  /** How long reversible harm lasts, in ms: downtime, partitions, pauses. */
   readonly durationMs: readonly [min: number, max: number]
 }
 
-/** Harm to one node, whichever. */
+/** Harm to any one node. */
 export type HarmToOne = Extract<
   NemesisKind,
   | 'crashAtEffect'

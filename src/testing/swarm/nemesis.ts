@@ -1,6 +1,6 @@
-// Does harm at random. The swarm draws once which kinds of fault a run has and how often. When they come and which node they hit
-// is drawn here, from the present state of the cluster. Several faults follow the leader, because its unfinished work matters
-// most.
+// Does harm at random. The swarm draws once which kinds of fault a run has and how often. When they come and which node
+// they hit is drawn here, from the current state of the cluster. Several faults follow the leader, because its
+// unfinished work matters most.
 import type { NodeId } from '../../core/types.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -13,10 +13,10 @@ import type { HarmToOne, MembershipHarm, NemesisKind, NemesisSettings } from './
 import * as returns from './return-harm.js'
 import type { SimulationRandom } from '../base/prng.js'
 
-/** Most effects of a process that pass before it dies in the middle of one. */
+/** Maximum number of effects of a process that pass before it dies in the middle of one. */
 const MAX_EFFECTS_BEFORE_CRASH = 30
 
-/** Most effects of a process in a new role before it dies. */
+/** Maximum number of effects of a process in a new role before it dies. */
 const MAX_EFFECTS_IN_ROLE = 8
 
 /** Does harm until `end`. The caller of `end` undoes what lasts. */
@@ -138,7 +138,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
         return this.#inject({ type: kind, node })
       default:
         this.#inject({ type: kind, node })
-        // Also if nothing was being written, so that nothing failed.
+        // Even if nothing was being written, so that nothing failed.
         return this.#later(this.#settings.durationMs, () => this.#downFor([node]))
     }
   }
@@ -182,7 +182,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     this.#downFor([node])
   }
 
-  /** Wipes a disk. Mostly an operator notices, and removes the node and adds it again (H19). */
+  /** Wipes a disk. Usually an operator notices, and removes the node and adds it again (H19). */
   #wipe(node: NodeId): void {
     this.#inject({ type: 'wipe', node })
     this.#later(this.#settings.durationMs, () => this.#inject({ type: 'restart', node }))

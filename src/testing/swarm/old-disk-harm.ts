@@ -1,14 +1,14 @@
-// Disks that go back in time, in some runs of every profile, on top of whatever else the run does (H131). It has a stream of chance
-// of its own, so that the other runs stay what they are without it.
+// Disks that go back in time, in some runs of every profile, on top of whatever else the run does (H131). It has its
+// own random stream, so that the other runs are unaffected.
 import type { NodeId } from '../../core/types.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { FaultKind } from '../cluster/fault-plan.js'
 import type { Timeline } from '../world/timeline.js'
 
-/** Share of the runs that have old disks. */
+/** Fraction of the runs that have old disks. */
 const OLD_DISKS_RATIO = 0.4
 
-/** Share of the old disks that come back while the leader is cut off, so that they take part in an election. */
+/** Fraction of the old disks that come back while the leader is cut off, so that they take part in an election. */
 const LEADERLESS_RATIO = 0.4
 
 interface Harmed {
@@ -21,7 +21,7 @@ interface Harmed {
 export class OldDiskHarm {
   readonly #cluster: Harmed
   readonly #random: SimulationRandom
-  /** The election timeout, ms. */
+  /** The election timeout, in ms. */
   readonly #unitMs: number
   #isEnded = false
 

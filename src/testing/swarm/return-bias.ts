@@ -1,10 +1,10 @@
-// Some runs of a profile are about what nodes bring back: see `return-harm.ts`. They have a stream of chance of their own, so that the
-// other runs of the profile stay what they were.
+// Some runs of a profile are about what nodes bring back: see `return-harm.ts`. They have their own random stream, so
+// that the other runs of the profile are unaffected.
 import type { SimulationRandom } from '../base/prng.js'
 import { type Bent, workloadOf } from './swarm-draw.js'
 import type { Bias } from './swarm-settings.js'
 
-/** Share of such runs in a profile that has them. */
+/** Fraction of such runs in a profile that has them. */
 const RETURNS_RATIO = 0.25
 
 interface Drawn {
@@ -28,7 +28,7 @@ export function drawReturns({ bias, voters, unitMs }: Drawn, random: SimulationR
   }
 }
 
-/** Hardly anything is written, so that whoever was cut off may still be elected. */
+/** Hardly anything is written, so that a node that was cut off may still be elected. */
 function drawPromises(random: SimulationRandom, unitMs: number): Partial<Bent> {
   const intervalMs = [2.5 * unitMs, 4.5 * unitMs] as const
   return {
@@ -44,7 +44,7 @@ function drawPromises(random: SimulationRandom, unitMs: number): Partial<Bent> {
   }
 }
 
-/** Hardly anything is written, so that a node may lead before any entry has come behind its snapshot. */
+/** Hardly anything is written, so that a node may lead before any entry has arrived after its snapshot. */
 function drawInstalls(random: SimulationRandom, unitMs: number): Partial<Bent> {
   return {
     snapshot: { everyEntries: 1, trailingEntries: 0 },
@@ -63,7 +63,7 @@ function drawInstalls(random: SimulationRandom, unitMs: number): Partial<Bent> {
   }
 }
 
-/** The first leader is the founder, which dies before it has brought everybody in. */
+/** The first leader is the founder, which dies before it has added all the other nodes. */
 function drawFoundings(unitMs: number): Partial<Bent> {
   const durationMs = [unitMs / 4, unitMs] as const
   return { foundsUnderFaults: true, nemesis: { kinds: ['crashNewLeader'], intervalMs: [0, unitMs], durationMs } }

@@ -4,10 +4,10 @@ import type { NodeId } from '../../core/types.js'
 import type { FaultKind } from '../cluster/fault-plan.js'
 import type { SimulationRandom } from '../base/prng.js'
 
-/** Most effects of a new process before it dies. The first is the write of its boot count. */
+/** Maximum number of effects of a new process before it dies. The first is the write of its boot count. */
 const MAX_EFFECTS_OF_START = 6
 
-/** Most effects of an installation before the process dies in the middle of it. */
+/** Maximum number of effects of an installation before the process dies in the middle of it. */
 const MAX_EFFECTS_OF_INSTALL = 4
 
 type Span = readonly [min: number, max: number]
@@ -15,7 +15,7 @@ type Span = readonly [min: number, max: number]
 /** What a nemesis does harm with. */
 export interface Hands {
   readonly random: SimulationRandom
-  /** How long harm lasts that can be undone, ms. */
+  /** How long reversible harm lasts, in ms. */
   readonly durationMs: Span
   readonly inject: (fault: FaultKind) => void
   readonly later: (delayMs: Span, act: () => void) => void
@@ -88,7 +88,7 @@ export function crashPromised({ random, durationMs, inject, later }: Hands, { id
   })
 }
 
-/** By how much the wall clock of a node that comes back may be behind, ms. */
+/** How far behind the wall clock of a returning node may be, in ms. */
 const BEHIND_MS = 3_600_000
 
 /**

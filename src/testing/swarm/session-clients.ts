@@ -1,5 +1,6 @@
-// Clients of the simulator that write through sessions (§8). Each has one command at a time, with one number, and repeats that
-// number on any node until it knows the outcome, also when the nodes or the client itself crash. The judge compares.
+// Clients of the simulator that write through sessions (§8). Each has one command at a time, with one number, and
+// repeats that number on any node until it knows the outcome, even when the nodes or the client itself crash. The judge
+// compares.
 import { isRaftError } from '../../errors.js'
 import type { Proposed } from '../../node/options/call-options.js'
 import type { RaftNode } from '../../node/raft-node.js'
@@ -14,17 +15,17 @@ export interface SessionSettings {
   readonly clients: number
   readonly thinkMs: readonly [min: number, max: number]
   readonly timeoutMs: readonly [min: number, max: number]
-  /** How long the sessions live that expire. */
+  /** Lifetime of the sessions that expire. */
   readonly ttlMs: readonly [min: number, max: number]
-  /** Share of the clients whose sessions expire. */
+  /** Fraction of the clients whose sessions expire. */
   readonly expiringRatio: number
 }
 
-/** Share of the answered commands whose copies are counted. */
+/** Fraction of the answered commands whose copies are counted. */
 const COUNT_RATIO = 0.1
 /** Longer than any run. */
 const FOREVER_MS = 1e12
-/** Most calls of one run, to limit its length. */
+/** Maximum number of calls of one run, to limit its length. */
 const MAX_CALLS = 5_000
 
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
@@ -100,7 +101,7 @@ export class SessionClients {
       isOver = true
       this.#think(client)
     }
-    // If the process dies or pauses with the call, the client goes on elsewhere by its own clock.
+    // If the process dies or pauses with the call, the client moves on to another node after its own timeout.
     const [, longest] = this.#settings.timeoutMs
     this.#cluster.timeline.after(longest * 1.5, goOn)
     if (incarnation === null) return
@@ -110,7 +111,7 @@ export class SessionClients {
     })
   }
 
-  /** Mostly the node that it used last, as long as that runs. */
+  /** Usually the node that it used last, as long as that runs. */
   #choose(client: Client): Incarnation<Uint8Array, ChainState, ChainMachine> | null {
     const candidates = this.#cluster.processes.filter(({ isUp }) => isUp)
     if (candidates.length === 0) return null
@@ -192,7 +193,7 @@ export class SessionClients {
     if (client.pending?.number !== pending.number) return
     const { coverage } = this.#cluster
     coverage.count(`session.${error.outcome}.${error.code}`)
-    // The client relies on it, also after a repetition.
+    // The client relies on it, even after a retry.
     const isRejected = error.outcome === 'rejected'
     if (error.code === 'RAFT_SESSION_EXPIRED') {
       if (isRejected) this.#judge.rejected(pending.number)

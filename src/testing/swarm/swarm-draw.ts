@@ -13,15 +13,15 @@ export type Bent = Pick<SwarmSettings, 'links' | 'disk' | 'levelRatio' | 'walRat
   readonly sessions?: SessionSettings | undefined
   /** Each life of a node draws an election timeout of its own. */
   readonly mixesTimings?: boolean | undefined
-  /** The cluster is founded while faults go on. */
+  /** The cluster is bootstrapped while faults are happening. */
   readonly foundsUnderFaults?: boolean | undefined
-  /** Nodes speak by the shipped TCP transport. */
+  /** Nodes communicate over the shipped TCP transport. */
   readonly usesTcp?: boolean | undefined
 }
 
 export interface Draw {
   readonly random: SimulationRandom
-  /** The election timeout, ms. All other times are drawn in this unit. */
+  /** The election timeout, in ms. All other times are drawn in this unit. */
   readonly unitMs: number
   /** The run as it would be without the bias. */
   readonly drawn: Bent
@@ -30,7 +30,7 @@ export interface Draw {
 export interface SwarmBias {
   /** Sizes of the cluster. A leader that was paused fools clients only together with others, so some mistakes need larger clusters. */
   readonly voters: readonly number[]
-  /** Election timeouts, ms. @defaultValue 150 ms to 10 s */
+  /** Election timeouts, in ms. @defaultValue 150 ms to 10 s */
   readonly electionTimeoutsMs?: readonly number[] | undefined
   readonly draw: (draw: Draw) => Partial<Bent>
 }

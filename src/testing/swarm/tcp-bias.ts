@@ -43,7 +43,7 @@ export function drawTcp({ random, unitMs, drawn }: Draw): Partial<Bent> {
   }
 }
 
-/** New connections to the node fail for a while. Mostly some connection ends too, so that a new one is needed. */
+/** New connections to the node fail for a while. Usually some connection ends too, so that a new one is needed. */
 export function drawBadAddress(
   node: NodeId,
   { ids }: { readonly ids: readonly NodeId[] },

@@ -9,22 +9,22 @@ import type { SimulationRandom } from '../base/prng.js'
 
 export interface WorkloadSettings {
   readonly clients: number
-  /** Pause of a client between two calls, ms. */
+  /** Pause of a client between two calls, in ms. */
   readonly thinkMs: readonly [min: number, max: number]
   readonly timeoutMs: readonly [min: number, max: number]
-  /** Most staleness that a local read allows, ms. */
+  /** Maximum staleness that a local read allows, in ms. */
   readonly longestStalenessMs: number
-  /** Share of calls that are reads. */
+  /** Fraction of calls that are reads. */
   readonly readRatio: number
-  /** Share of the reads that go by lease. @defaultValue 0 */
+  /** Fraction of the reads that go by lease. @defaultValue 0 */
   readonly leaseRatio?: number | undefined
-  /** Most calls that a client begins at once. */
+  /** Maximum number of calls that a client begins at once. */
   readonly burst: number
   /** Extra bytes of a command. */
   readonly paddingBytes: readonly [min: number, max: number]
 }
 
-/** Most calls of one run, to limit the history. */
+/** Maximum number of calls of one run, to limit the history. */
 const MAX_CALLS = 20_000
 
 /** Name of the input of a read whose query takes its time. */
@@ -92,7 +92,7 @@ export class Workload {
         if (open === 0) this.#think(client, highest)
       })
     }
-    // If the process dies or pauses with the calls, the client goes on elsewhere by its own clock.
+    // If the process dies or pauses with the calls, the client moves on to another node after its own timeout.
     const [shortest, longest] = this.#settings.timeoutMs
     this.#cluster.timeline.after(this.#random.between(shortest, shortest + longest / 3), () => {
       if (open > 0 || calls === 0) this.#think(client, highest)

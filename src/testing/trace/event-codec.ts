@@ -39,7 +39,7 @@ function encodeBytes(bytes: Uint8Array): string {
   return btoa(characters)
 }
 
-/** What a core was made of, as plain JSON. */
+/** What a core was created from, as plain JSON. */
 export function encodeRestored(restored: RestoredState): unknown {
   return { ...restored, configurationEntries: restored.configurationEntries?.map(encodeEntry) }
 }

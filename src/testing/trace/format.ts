@@ -4,10 +4,10 @@ import type { LogIndex, NodeId, Role, Term } from '../../core/types.js'
 import { LIBRARY_VERSION } from './library-version.js'
 
 export const TRACE_FORMAT = 'helios-raft-trace'
-/** Raised by each change that an older reader would misunderstand. */
+/** Incremented for every change that an older reader would misread. */
 export const TRACE_VERSION = 1
 
-/** Longest line that a reader takes: the largest message in base64, with room. */
+/** Longest line that a reader accepts: the largest message in base64, with some margin. */
 export const MAX_LINE_BYTES: number = 64 * 1024 * 1024
 
 /** The first line. */
@@ -23,7 +23,7 @@ export interface TraceHeader {
   /** The seeded bug that the run had, or null. */
   readonly bug: string | null
   readonly cluster: unknown
-  /** Wall clock of the simulation at 0 ms, ms since 1970. Each node's clock is off by its own error. */
+  /** Wall clock of the simulation at 0 ms, in ms since 1970. Each node's clock is off by its own error. */
   readonly epochMs: number
 }
 

@@ -1,4 +1,4 @@
-// Reads files of the package, so it is alone in here: the playground's build puts the version itself in its place.
+// Reads files of the package, so it has its own module, which the playground's build replaces with the version itself.
 import { readFileSync } from 'node:fs'
 
 /** Version of this library, from its package.json. */

@@ -60,7 +60,7 @@ export class StepDescriber {
     return this.#output === output
   }
 
-  /** The core was made. */
+  /** The core was created. */
   init(start: CoreStart, state: CoreView): readonly StepBody[] {
     const view = this.#view(state)
     const { options, restored, now } = start

@@ -4,7 +4,7 @@ import { SIMULATION_EPOCH_MS } from '../world/virtual-clock.js'
 import { traceHeader } from './format.js'
 import { TraceWriter } from './trace-writer.js'
 
-/** Most lines of a trace in a failure. Later lines are left out. */
+/** Maximum number of lines of a trace in a failure. Later lines are left out. */
 const MAX_TRACE_LINES = 100_000
 
 export class TraceBuffer {

@@ -30,7 +30,7 @@ export class TraceWriter {
     sink(JSON.stringify(header))
   }
 
-  /** A core was made. */
+  /** A core was created. */
   init(atMs: number, node: NodeId, start: CoreStart, state: CoreView): void {
     const core = new StepDescriber()
     this.#cores.set(node, core)

@@ -2,21 +2,23 @@
 
 /** What every link does to messages. */
 export interface LinkFaults {
-  /** Share of messages that are lost. */
+  /** Fraction of messages that are lost. */
   readonly lossRatio: number
-  /** Share of messages with entries that are lost in addition: leaders come to power but replicate to few (figure 8). */
+  /**
+   * Fraction of messages with entries that are lost in addition: leaders come to power but replicate to few (figure 8).
+   */
   readonly bulkLossRatio: number
-  /** Share of messages that arrive twice. */
+  /** Fraction of messages that arrive twice. */
   readonly duplicateRatio: number
   readonly latencyMs: readonly [min: number, max: number]
-  /** Share of messages that take up to `straggleMs` longer: old packets that come back. */
+  /** Fraction of messages that take up to `straggleMs` longer: old packets that come back. */
   readonly straggleRatio: number
   readonly straggleMs: number
-  /** Share of ANSWERS that straggle in addition, so that they meet a later term (H4, H24, H115). @defaultValue 0 */
+  /** Fraction of ANSWERS that straggle in addition, so that they meet a later term (H4, H24, H115). @defaultValue 0 */
   readonly answerStraggleRatio?: number
   /** As with TCP, messages on one link don't overtake each other. Stragglers and second copies still do. */
   readonly keepsOrder: boolean
-  /** Share of messages that arrive damaged: the receiver can't read the frame, and ends the connection (H91). */
+  /** Fraction of messages that arrive damaged: the receiver can't read the frame, and ends the connection (H91). */
   readonly damageRatio?: number
 }
 
@@ -32,7 +34,7 @@ export const CALM_LINKS: LinkFaults = Object.freeze({
 })
 
 /**
- * What became of the address of a node, for those who dial it: nobody answers there (`silent`), its name doesn't resolve (`unknown`),
- * or another node answers there (`taken`).
+ * What became of the address of a node, for nodes that dial it: nobody answers there (`silent`), its name doesn't
+ * resolve (`unknown`), or another node answers there (`taken`).
  */
 export type AddressTrouble = 'silent' | 'unknown' | 'taken'

@@ -18,7 +18,7 @@ export function bridgeCuts([, ...rest]: readonly NodeId[]): readonly Link[] {
   )
 }
 
-/** All links but those of a ring, in which each node sees two neighbours. */
+/** All links except those of a ring, in which each node sees two neighbours. */
 export function ringCuts(ids: readonly NodeId[]): readonly Link[] {
   return ids.flatMap((from, at) =>
     ids.flatMap((to, place) => {

@@ -4,7 +4,7 @@ import type { Timeline } from './timeline.js'
 
 type GateEntry = 'timer' | 'message' | 'disk' | 'call' | 'work'
 
-/** Most entries that wait at a paused process. A pause that collects more has no bound. */
+/** Maximum number of entries that wait at a paused process. A pause that collects more has no bound. */
 export const MAX_HELD = 100_000
 
 /** The door of one incarnation of a process. */
@@ -60,8 +60,8 @@ export class ProcessGate {
   }
 
   /**
-   * Calls `reach` in place of the effect that follows the next `effectCount` ones. To kill the process there is to kill it
-   * in the middle of its work. Infinity is never.
+   * Calls `reach` in place of the effect that follows the next `effectCount` ones. This can kill the process in the
+   * middle of its work. Infinity means never.
    */
   stopAfter(effectCount: number, reach: () => void): void {
     this.#limit = { effectCount: this.#effectCount + effectCount, reach }
@@ -82,7 +82,7 @@ export class ProcessGate {
     for (const { kind, run } of [...timers, ...rest]) this.#timeline.after(0, () => this.enter(kind, run))
   }
 
-  /** For ever. Nothing reaches the process any more, and its effects reach nobody. */
+  /** Permanent. Nothing reaches the process any more, and its effects reach nobody. */
   kill(): void {
     this.#state = 'dead'
     this.#held = []

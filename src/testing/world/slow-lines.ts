@@ -1,5 +1,6 @@
-// Machines whose line carries only so many bits in a second, in each direction. Entries and snapshots wait for each other on it. Control
-// messages have a connection of their own and pass: the queue of a router, which would delay them too, is not simulated.
+// Machines whose line carries only so many bits per second, in each direction. Entries and snapshots wait for each
+// other on it. Control messages have a connection of their own and pass: the queue of a router, which would delay them
+// too, is not simulated.
 import { encodedSize, messageLane } from '../../codec/message-codec.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
@@ -19,13 +20,13 @@ export class SlowLines {
     this.#lines.set(node, { kbitPerSecond, untilMs: this.#timeline.nowMs + forMs })
   }
 
-  /** What is under way keeps its pace. */
+  /** Messages in flight keep their speed. */
   heal(): void {
     this.#lines.clear()
     this.#busyUntilMs.clear()
   }
 
-  /** How long one byte between the two takes now, ms; 0 unless one of them has a slow line. */
+  /** How long one byte between the two takes now, in ms; 0 unless one of them has a slow line. */
   msPerByte(one: NodeId, other: NodeId): number {
     return this.#lines.size === 0 ? 0 : 8 / Math.min(this.#rateOf(one), this.#rateOf(other))
   }

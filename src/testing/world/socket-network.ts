@@ -172,7 +172,7 @@ class SocketTransport extends VirtualTransport {
     }
   }
 
-  /** Tells what became of a hello, if the process that said it is still there. */
+  /** Reports the outcome of a hello, if the process that sent it is still there. */
   #judged(bytes: Uint8Array, accept: () => NodeId): NodeId {
     const { network, watch } = this.#options
     const hello = decodeHello(bytes)

@@ -1,7 +1,7 @@
 // Virtual time: a heap of events by time and number. Everything that happens in a simulation comes from it. It has no
 // relation to the clock of the machine. Between two events all promises run until none is ready.
 
-/** Most events that may wait at once. A simulation with more has a leak. */
+/** Maximum number of events that may wait at once. A simulation with more has a leak. */
 export const MAX_SCHEDULED = 1_000_000
 
 /** Something that will happen. */
@@ -29,7 +29,7 @@ export class Timeline {
     return this.#heap[0]?.atMs ?? Number.POSITIVE_INFINITY
   }
 
-  /** Calls `fire` once, at `atMs` or now if that has passed, and never within this call. Infinity is never. */
+  /** Calls `fire` once, at `atMs` or now if that has passed, and never within this call. Infinity means never. */
   schedule(atMs: number, fire: () => void): Scheduled {
     if (Number.isNaN(atMs)) throw new RangeError('an event needs a time, and NaN is none')
     const scheduled: Scheduled = { atMs: Math.max(atMs, this.#nowMs), sequence: this.#sequence++, fire, cancel }
@@ -94,7 +94,7 @@ export class Timeline {
   }
 }
 
-/** Turns between two of the machine's event loop: unhandled rejections come to light there, and others get their turn. */
+/** Number of turns between two turns of the real event loop, where unhandled rejections surface and other tasks run. */
 const TURNS_PER_YIELD = 128
 
 /** Cheaper than queueMicrotask, which makes an asynchronous resource of each callback. */

@@ -4,20 +4,20 @@ import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { ProcessGate } from './process-gate.js'
 import type { Timeline } from './timeline.js'
 
-/** Wall clock of a process without skew at the beginning of a simulation, ms since 1970. */
+/** Wall clock of a process without skew at the beginning of a simulation, in ms since 1970. */
 export const SIMULATION_EPOCH_MS = 1_700_000_000_000
 
-/** Shortest wait before a timer that woke too early looks at its clock again, ms. */
+/** Shortest wait before a timer that woke too early looks at its clock again, in ms. */
 const SHORTEST_WAIT_MS = 0.001
 
 interface VirtualClockOptions {
   readonly timeline: Timeline
   readonly gate: ProcessGate
-  /** What `now()` is when the process starts: a monotonic clock begins anywhere. */
+  /** What `now()` is when the process starts: a monotonic clock starts at an arbitrary value. */
   readonly startsAtMs: number
   /** Local ms in one ms of the simulation. */
   readonly rate: number
-  /** How far the wall clock is wrong, ms. */
+  /** How far the wall clock is off, in ms. */
   readonly skewMs: number
 }
 
@@ -45,7 +45,7 @@ export class VirtualClock implements Clock {
     return Math.floor(this.#wallMs())
   }
 
-  /** The clock goes faster or slower from now on, and with it every timer that waits. */
+  /** The clock runs faster or slower from now on, and with it every timer that waits. */
   setRate(rate: number): void {
     this.#setAnchor({ localMs: this.now(), rate })
   }
@@ -104,7 +104,7 @@ export class VirtualClock implements Clock {
     for (const retime of [...this.#waiting]) retime()
   }
 
-  /** Rounding in the conversion must not move a timer that is due now a hair later, behind other events. */
+  /** Rounding in the conversion must not delay a timer that is due now until after other events. */
   #dueMs(atMs: number): number {
     const { globalMs, localMs, rate } = this.#anchor
     return atMs <= this.now() ? this.#options.timeline.nowMs : globalMs + (atMs - localMs) / rate

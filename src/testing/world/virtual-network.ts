@@ -12,10 +12,10 @@ import type { SimulationRandom } from '../base/prng.js'
 import { SlowLines } from './slow-lines.js'
 import type { Timeline } from './timeline.js'
 
-/** Answers. A node must not take a late one for the answer to something else. */
+/** Answers. A node must not mistake a late one for the answer to something else. */
 const ANSWERS: readonly Message['type'][] = ['requestVoteResponse', 'appendEntriesResponse', 'proposeResponse']
 
-/** Most messages under way at once. Further ones are lost, as in a full queue. */
+/** Maximum number of messages under way at once. Further ones are lost, as in a full queue. */
 const MAX_IN_FLIGHT = 100_000
 
 /** Largest message that a simulated link takes, bytes. Links don't measure, but the node must respect it. */
@@ -26,7 +26,7 @@ export interface VirtualNetworkOptions {
   readonly random: SimulationRandom
   /** How a message crosses from one process to another: by value, never by reference. @defaultValue a copy */
   readonly carry?: ((message: Message) => Message) | undefined
-  /** Told of everything before it happens. */
+  /** Notified of everything before it happens. */
   readonly watch?: NetworkWatch | undefined
 }
 
@@ -85,7 +85,10 @@ export class VirtualNetwork {
     return `${id}.simulated:7000`
   }
 
-  /** The transport of a new incarnation of that node. `platform`: wraps what a shipped transport stands on, where there is one. */
+  /**
+   * The transport of a new incarnation of that node. `platform`: wraps the platform under a shipped transport, if there
+   * is one.
+   */
   transport(id: NodeId, gate: ProcessGate, _platform?: (right: TcpPlatform) => TcpPlatform): VirtualTransport {
     return new VirtualTransport(this, id, gate)
   }
@@ -118,7 +121,7 @@ export class VirtualNetwork {
     this.#clogs.set(linkOf(from, to), this.#options.timeline.nowMs + forMs)
   }
 
-  /** New connections to the node fail for a while. Open ones live on. */
+  /** New connections to the node fail for a while. Open ones stay open. */
   misleadTo(node: NodeId, trouble: AddressTrouble, forMs: number): void {
     this.#astray.set(node, { trouble, untilMs: this.#options.timeline.nowMs + forMs })
   }
@@ -140,7 +143,7 @@ export class VirtualNetwork {
     return from !== undefined && this.#isConnected(from, other)
   }
 
-  /** Ends all cuts and partitions, and what is wrong with addresses. Clogged links stay clogged until their time is over. */
+  /** Ends all cuts and partitions, and all address faults. Clogged links stay clogged until their time is over. */
   heal(): void {
     this.narrowPorts.clear()
     this.#cuts.clear()
@@ -166,7 +169,7 @@ export class VirtualNetwork {
     this.#disconnect(a, b, { tells: [a, b] })
   }
 
-  /** The process behind it died. Peers that its machine can still reach see a RST. Half of its last messages are lost. */
+  /** Its process died. Peers that its machine can still reach see a RST. Half of its last messages are lost. */
   crash(transport: VirtualTransport): void {
     const isPowerLoss = this.#options.random.chance(0.3)
     for (const peer of [...transport.connections.keys()]) {
@@ -345,7 +348,7 @@ export class VirtualTransport implements Transport {
   readonly gate: ProcessGate
   /** Connections whose ends both said hello, at most one for each node. */
   readonly connections: Map<VirtualTransport, Connection> = new Map()
-  /** Peers with a living connection, as the node was told. */
+  /** Peers with a live connection, as the node was told. */
   readonly reached: Set<NodeId> = new Set()
   readonly #network: VirtualNetwork
   #local: TransportLocal | null = null

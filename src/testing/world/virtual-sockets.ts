@@ -1,5 +1,6 @@
-// TCP between simulated machines. A connection carries bytes in order, and what is lost is sent again, so most trouble shows as
-// delay. A dial that nobody answers goes on until its owner gives up. A machine without power tells nobody that it is gone.
+// TCP between simulated machines. A connection carries bytes in order, and what is lost is sent again, so most trouble
+// shows as delay. A dial that nobody answers continues until its owner gives up. A machine without power tells nobody
+// that it is gone.
 import { EventEmitter } from 'node:events'
 import type { NodeId } from '../../core/types.js'
 import type { TcpServer, TcpSocket } from '../../transports/tcp/platform.js'
@@ -9,7 +10,7 @@ import type { Timeline } from './timeline.js'
 import type { LinkFaults } from './link-faults.js'
 import type { VirtualNetwork } from './virtual-network.js'
 
-/** What was lost is sent again after this time, ms; so is the first packet of a dial. */
+/** What was lost is sent again after this time, in ms; so is the first packet of a dial. */
 const RESEND_MS = 200
 
 /** Bytes that the kernel takes before a writer has to wait. */
@@ -202,7 +203,8 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
     const copy = new Uint8Array(bytes)
     if (random.chance(links().damageRatio ?? 0)) {
       onFault('damagedFrame')
-      // Never in a length, because a frame that seems longer than it is shows its damage only when so much has come.
+      // Never in a length, because a frame that seems longer than it is shows its damage only once that many bytes have
+      // arrived.
       const at = random.pick([0, copy.length - 1])
       copy[at] = (copy[at] ?? 0) ^ 1
     }

@@ -1,7 +1,7 @@
-// One register with compare-and-set: `read`, `write` and `cas`. No keys, nothing there at first.
+// One register with compare-and-set: `read`, `write` and `cas`. No keys, initially empty.
 import type { LinearizabilityModel } from '../model.js'
 
-/** What `models.cas` takes: one register that can also be changed by comparison. */
+/** Input of `models.cas`: one register with compare-and-set. */
 export type CasInput =
   | { readonly op: 'read' }
   | { readonly op: 'write'; readonly value: string }
@@ -9,8 +9,9 @@ export type CasInput =
 
 /**
  * A read's output is the value, or null if nothing was written yet. A cas answers true if the value was `from` and is
- * `to` now, false if it was something else; `from: null` means that nothing was there. Other outputs say nothing. A write
- * of unknown outcome may have happened or not; so may an unknown cas, which also may have found another value.
+ * `to` now, false if it was something else; `from: null` means that the register was empty. Other outputs are ignored.
+ * A write of unknown outcome may or may not have happened. The same goes for an unknown cas, which may also have found
+ * another value.
  */
 export function cas(): LinearizabilityModel<unknown, CasInput, string | boolean | null> {
   const model: LinearizabilityModel<string | undefined, CasInput, string | boolean | null> = {

@@ -1,12 +1,12 @@
-// One counter: `read` and `add`. Zero at first.
+// One counter: `read` and `add`. Initially zero.
 import type { LinearizabilityModel } from '../model.js'
 
-/** What `models.counter` takes. */
+/** Input of `models.counter`. */
 export type CounterInput = { readonly op: 'read' } | { readonly op: 'add'; readonly by: number }
 
 /**
- * A read's output is the count; an add's output is the count afterwards, or null if it doesn't say. An add of unknown
- * outcome may have happened at any time after its invocation, or not at all.
+ * A read's output is the count; an add's output is the count afterwards, or null if it isn't reported. An add of
+ * unknown outcome may have happened at any time after its invocation, or not at all.
  */
 export function counter(): LinearizabilityModel<unknown, CounterInput, number | null> {
   const model: LinearizabilityModel<number, CounterInput, number | null> = {

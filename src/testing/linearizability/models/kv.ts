@@ -1,30 +1,32 @@
-// A map of strings: `get`, `set`, `del`, `cas` and `add`, each on one key, the keys independent. Empty at first.
+// A map of strings: `get`, `set`, `del`, `cas` and `add`, each on one key; keys are independent. Initially empty.
 import type { LinearizabilityModel } from '../model.js'
 
-/** What `models.kv` takes. */
+/** Input of `models.kv`. */
 export type KvInput =
   | { readonly op: 'get' | 'del'; readonly key: string }
   | { readonly op: 'set'; readonly key: string; readonly value: string }
   | { readonly op: 'cas'; readonly key: string; readonly from: string | null; readonly to: string }
   | { readonly op: 'add'; readonly key: string; readonly by: number }
 
-/** What an operation on `models.kv` answered. */
+/** Output of an operation on `models.kv`. */
 export type KvOutput = string | number | boolean | null
 
 /** The value of one key; undefined when there is none. */
 type Value = string | undefined
 
 /**
- * | operation | outputs that are judged | others |
+ * | operation | outputs that are checked | others |
  * |---|---|---|
  * | `get` | the value as a string or, if it is a whole number, as a number; null: no such key | impossible |
- * | `set` | none | say nothing |
- * | `del` | true or a number above 0: it was there; false or 0: it wasn't | say nothing |
- * | `cas` | true or 1: the value was `from` (null: no such key) and is `to` now; false or 0: it was another one | say nothing |
- * | `add` | the sum, as a number or a string; a missing key counts as 0. null or false: the value is no whole number, nothing changed | impossible |
+ * | `set` | none | ignored |
+ * | `del` | true or a number above 0: it was there; false or 0: it wasn't | ignored |
+ * | `cas` | true or 1: the value was `from` (null: no such key) and is `to` now; false or 0: it was another one |
+ * ignored |
+ * | `add` | the sum, as a number or a string; a missing key counts as 0. null or false: the value is not an integer,
+ * nothing changed | impossible |
  *
- * An operation of unknown outcome, or whose output says nothing, had its normal effect on the value that it found. A `cas` may have
- * found another value, and an `add` something that isn't a whole number; then they changed nothing.
+ * An operation of unknown outcome, or whose output is ignored, had its normal effect on the value that it found. A
+ * `cas` may have found another value, and an `add` something that isn't a whole number; then they changed nothing.
  */
 export function kv(): LinearizabilityModel<unknown, KvInput, KvOutput> {
   const model: LinearizabilityModel<Value, KvInput, KvOutput> = {

@@ -1,19 +1,20 @@
-// Lists that only grow: `append` and `read` of the whole list, each on one key, the keys independent. Empty at first. It
-// finds more than a register with the same number of operations, because a read shows the order of all appends before it.
+// Lists that only grow: `append` and `read` of the whole list, each on one key; keys are independent. Initially empty.
+// It finds more bugs than a register with the same number of operations, because a read shows the order of all appends
+// before it.
 import type { LinearizabilityModel } from '../model.js'
 import { mix32, structuralHash } from '../structural.js'
 
-/** What `models.listAppend` takes. */
+/** Input of `models.listAppend`. */
 export interface ListAppendInput {
-  /** `read` answers with the whole list. */
+  /** `read` returns the whole list. */
   readonly op: 'append' | 'read'
   /** Names the list. */
   readonly key: string
-  /** Of an append. @defaultValue the empty string */
+  /** The item to append. @defaultValue the empty string */
   readonly value?: string
 }
 
-/** A list as its last item and what stands before it, so that all states of a search share their beginnings. */
+/** A list as its last item plus the list before it, so that all states of a search share their prefixes. */
 interface Items {
   readonly before: Items | null
   readonly value: string
@@ -25,7 +26,7 @@ const EMPTY: Items = { before: null, value: '', length: 0, hash: 0 }
 
 /**
  * A read's output is the list, the oldest item first. An append's output is the list with its item, or an empty list if
- * it doesn't say. An append of unknown outcome may have happened at any time after its invocation, or not at all.
+ * it isn't reported. An append of unknown outcome may have happened at any time after its invocation, or not at all.
  */
 export function listAppend(): LinearizabilityModel<unknown, ListAppendInput, readonly string[]> {
   const model: LinearizabilityModel<Items, ListAppendInput, readonly string[]> = {

@@ -1,25 +1,25 @@
-// One lock with fencing tokens: `acquire` and `release`. Free at first; tokens are numbers above 0.
+// One lock with fencing tokens: `acquire` and `release`. Initially free; tokens are numbers above 0.
 import type { LinearizabilityModel } from '../model.js'
 
-/** What `models.lock` takes. */
+/** Input of `models.lock`. */
 export interface LockInput {
-  /** Whether the lock is taken or given back. */
+  /** Whether the lock is acquired or released. */
   readonly op: 'acquire' | 'release'
-  /** Who does it. */
+  /** Who acquires or releases it. */
   readonly owner: string
 }
 
-/** What an operation on `models.lock` answered. */
+/** Output of an operation on `models.lock`. */
 export interface LockOutput {
-  /** Whether it did what was asked. */
+  /** Whether the operation succeeded. */
   readonly ok: boolean
-  /** Of an `acquire` that is ok. Others are not looked at. */
+  /** The token of a successful `acquire`. Ignored otherwise. */
   readonly token: number
 }
 
 interface LockState {
   readonly holder: string | null
-  /** The greatest token that is known to have been given. */
+  /** The greatest token that is known to have been issued. */
   readonly token: number
   /** An acquire of unknown outcome took the lock: nobody has seen its token, which is greater than `token`. */
   readonly isTokenUnseen: boolean
@@ -28,14 +28,14 @@ interface LockState {
 /**
  * | operation | when the lock is | must answer |
  * |---|---|---|
- * | `acquire` | free | ok, with a token that is greater than all before |
- * | `acquire` | the owner's already | ok, with the token that it has, which it keeps |
- * | `acquire` | another owner's | not ok |
- * | `release` | the owner's | ok; it is free afterwards |
- * | `release` | free, or another owner's | not ok; nothing changes |
+ * | `acquire` | free | ok, with a token greater than all earlier ones |
+ * | `acquire` | already held by this owner | ok, with its existing token |
+ * | `acquire` | held by another owner | not ok |
+ * | `release` | held by this owner | ok; it is free afterwards |
+ * | `release` | free, or held by another owner | not ok; nothing changes |
  *
- * Of unknown outcome they did what the state told them to do, or never happened. The token of such an acquire is known
- * only if its owner acquires again.
+ * An operation of unknown outcome either behaved as in the table, or never happened. The token of such an acquire is
+ * known only if its owner acquires again.
  */
 export function lock(): LinearizabilityModel<unknown, LockInput, LockOutput> {
   const model: LinearizabilityModel<LockState, LockInput, LockOutput> = {

@@ -1,12 +1,12 @@
-// One register: `read` and `write`. No keys, nothing there at first.
+// One register: `read` and `write`. No keys, initially empty.
 import type { LinearizabilityModel } from '../model.js'
 
-/** What `models.register` takes. */
+/** Input of `models.register`. */
 export type RegisterInput = { readonly op: 'read' } | { readonly op: 'write'; readonly value: string }
 
 /**
- * A read's output is the value, or null if nothing was written yet; what a write answers says nothing. A write of unknown
- * outcome may have happened at any time after its invocation, or not at all; an unknown read tells nothing.
+ * A read's output is the value, or null if nothing was written yet; a write's output is ignored. A write of unknown
+ * outcome may have happened at any time after its invocation, or not at all; an unknown read is ignored.
  */
 export function register(): LinearizabilityModel<unknown, RegisterInput, string | null> {
   const model: LinearizabilityModel<string | undefined, RegisterInput, string | null> = {

@@ -1,8 +1,9 @@
-// A map of strings whose keys may expire by log time, the only clock that a replicated state machine reads: it never goes
-// back along the log, and a key is gone when log time reaches its time. The keys are independent. Empty at first.
+// A map of strings whose keys may expire by log time, the only clock that a replicated state machine reads: it never
+// goes back along the log, and a key is gone when log time reaches its expiry time. The keys are independent. Initially
+// empty.
 import type { LinearizabilityModel } from '../model.js'
 
-/** What `models.ttlKv` takes: keys that can end by themselves. */
+/** Input of `models.ttlKv`: keys that can expire. */
 export type TtlKvInput = (
   | { readonly op: 'get' | 'del'; readonly key: string }
   | {
@@ -13,15 +14,15 @@ export type TtlKvInput = (
     }
 ) & {
   /**
-   * Log time at which it was applied, in ms: the `timestamp` that `apply` was given. Put it in when the history is made,
-   * from the answer. Left out: unknown, and only what holds for every such time is judged.
+   * Log time at which it was applied, in ms: the `timestamp` that `apply` was given. Fill it in from the response when
+   * you build the history. If omitted, the time is unknown, and only what is true for every possible time is checked.
    */
   readonly nowMs?: number | undefined
 }
 
 interface TtlState {
   readonly value: string | null
-  /** Infinity: never. NaN: nobody knows, because the time of the set isn't known. */
+  /** Infinity: never. NaN: unknown, because the time of the set isn't known. */
   readonly expiresAtMs: number
   /** Log time is at least this. */
   readonly nowMs: number
@@ -30,10 +31,10 @@ interface TtlState {
 const NOTHING_YET: TtlState = { value: null, expiresAtMs: Number.POSITIVE_INFINITY, nowMs: Number.NEGATIVE_INFINITY }
 
 /**
- * A get's output is the value, or null if there is none or it has expired (`set at + ttlMs <= nowMs`). A del's output is
- * true if there was a value, false if not; other outputs of set and del say nothing. An operation whose `nowMs` is below
- * that of one before it on the same key is impossible. Of unknown outcome a set or a del may have happened or not; its
- * `nowMs` is unknown unless given, and so is then the time at which its value expires.
+ * A get's output is the value, or null if there is none or it has expired (`set at + ttlMs <= nowMs`). A del's output
+ * is true if there was a value, false if not; other outputs of set and del are ignored. An operation whose `nowMs` is
+ * below that of an earlier one on the same key is impossible. A set or del of unknown outcome may or may not have
+ * happened. Unless its `nowMs` is given, that time is unknown, and so is the expiry time of its value.
  */
 export function ttlKv(): LinearizabilityModel<unknown, TtlKvInput, string | boolean | null> {
   const model: LinearizabilityModel<TtlState, TtlKvInput, string | boolean | null> = {
@@ -73,14 +74,15 @@ function stepSet({ nowMs }: TtlState, value: string, expiresAtMs: number): TtlSt
   return { value, expiresAtMs, nowMs }
 }
 
-/** If the value can be there still; null if not. `readMs`: the log time, if it is known. */
+/** The state if the value may still exist, otherwise null. `readMs` is the log time, if known. */
 function withValue(state: TtlState, readMs: number | undefined): TtlState | null {
   const { value, expiresAtMs, nowMs } = state
-  // At an unknown time log time may have stood still, so only the lower bound can prove that the value has expired.
+  // If the time is unknown, log time may not have advanced, so only the lower bound can prove that the value has
+  // expired.
   return value === null || expiresAtMs <= (readMs ?? nowMs) ? null : state
 }
 
-/** If the value can be gone, then without it; null if not. */
+/** The state without the value if it may be gone, otherwise null. */
 function withoutValue(state: TtlState, readMs: number | undefined): TtlState | null {
   const { value, expiresAtMs, nowMs } = state
   if (value === null) return state

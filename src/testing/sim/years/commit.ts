@@ -1,4 +1,5 @@
-// The commit that a part is about: the last one that changed what the simulator runs. So a commit of the page itself ends no part.
+// The commit that a part is about: the last one that changed what the simulator runs. So committing the page itself
+// doesn't end a part.
 import { execFileSync } from 'node:child_process'
 import { textOf } from '../../../errors.js'
 import { UsageError } from '../../base/command-line.js'

@@ -20,7 +20,10 @@ interface Line {
   readonly figures: readonly number[]
 }
 
-/** The page with a line for each of these parts, unless it has one that is further. @throws UsageError as `checkContinues` */
+/**
+ * The page with a line for each of these parts, unless it has one that is further along. @throws UsageError as
+ * `checkContinues`
+ */
 export function withParts(page: string, parts: readonly Part[]): string {
   const lines = new Map(linesOf(page).map((line) => [line.number, line]))
   for (const part of parts) {
