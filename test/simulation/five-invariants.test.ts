@@ -29,7 +29,11 @@ describe('the five invariants', () => {
   it.each([
     ['electionSafety', 'half-elects', /^n\d and n\d both lead term \d+$/],
     ['leaderAppendOnly', 'leader-replaces-entry', /^n\d leads term \d+ and replaced its entry \d+$/],
-    ['logMatching', 'previous-term-unchecked', /^n\d holds entry \d+ of term \d+ behind another entry than others$/],
+    [
+      'logMatching',
+      'previous-term-unchecked',
+      /^n\d holds entry \d+ of term \d+ after a different entry than other nodes$/,
+    ],
     ['leaderCompleteness', 'any-log-may-lead', /^n\d leads term \d+ without entry \d+, committed in term \d+$/],
     ['stateMachineSafety', 'commit-follows-leader', /^n\d and n\d applied different entries at \d+$/],
   ] as const)('%s is broken by the bug %s', async (name, bug, problem) => {

@@ -43,7 +43,7 @@ export interface FlightOrigin {
 export function originOf(value: unknown): FlightOrigin {
   const { options, start, state, steps } = (value ?? {}) as Partial<FlightOrigin>
   const isWhole = isFields(options) && typeof steps === 'number' && (isFields(start) ? state === null : start === null)
-  if (!isWhole || (start === null && !isFields(state))) throw new TypeError('a segment begins with no state')
+  if (!isWhole || (start === null && !isFields(state))) throw new TypeError('a segment begins without a state')
   return value as FlightOrigin
 }
 

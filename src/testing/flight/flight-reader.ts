@@ -62,7 +62,7 @@ export function splitSegment({ payload, offset }: FlightFrame): { header: Flight
   try {
     header = JSON.parse(new TextDecoder().decode(payload.subarray(0, Math.max(feed, 0)))) as Partial<FlightHeader>
   } catch (error) {
-    throw damagedAt(offset, 'a segment begins with no line of JSON', error)
+    throw damagedAt(offset, 'a segment does not begin with a line of JSON', error)
   }
   if (header.format !== FLIGHT_FORMAT) throw damagedAt(offset, `its format is ${String(header.format)}`)
   const { version, library, build } = header
@@ -76,7 +76,7 @@ export function splitSegment({ payload, offset }: FlightFrame): { header: Flight
   if (library !== LIBRARY_VERSION || build !== coreBuild()) {
     throw new RaftError(
       'RAFT_VERSION',
-      `the recording was made ${whose}, and this is version ${LIBRARY_VERSION}, build ${coreBuild()}, whose core may take other steps: replay it with the build that made it`,
+      `the recording was made ${whose}, and this is version ${LIBRARY_VERSION}, build ${coreBuild()}, whose core may behave differently: replay it with the build that made it`,
     )
   }
   return { header: header as FlightHeader, rest: payload.subarray(feed + 1) }

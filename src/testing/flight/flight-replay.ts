@@ -86,7 +86,7 @@ class FlightReplay {
 
   #record(offset: number): boolean {
     const life = this.#life
-    if (life === null) throw damagedAt(offset, 'it begins in the midst of a segment')
+    if (life === null) throw damagedAt(offset, 'it begins in the middle of a segment')
     this.number += 1
     const reader = this.#reader
     const kind = this.#decoded(offset, () => reader.byte())

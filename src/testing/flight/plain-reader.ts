@@ -96,7 +96,7 @@ export class PlainReader {
         }
         case TAG.knownShape: {
           const names = this.#shapes[this.#varint()]
-          if (names === undefined) throw new TypeError('an object of a shape that was never told')
+          if (names === undefined) throw new TypeError('an object of a shape that was never defined')
           return this.#object(names)
         }
         default:
@@ -127,7 +127,7 @@ export class PlainReader {
   #text(tag: number): string {
     if (tag === TAG.knownText) {
       const known = this.#texts[this.#varint()]
-      if (known === undefined) throw new TypeError('a text that was never told')
+      if (known === undefined) throw new TypeError('a text that was never defined')
       return known
     }
     if (tag !== TAG.newText && tag !== TAG.longText) throw new TypeError(`a text of the kind ${tag}`)

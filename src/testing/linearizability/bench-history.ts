@@ -61,7 +61,7 @@ export function plantStaleRead(history: KvOperation[]): KvOperation {
     history[at] = stale
     return stale
   }
-  throw new RangeError('the history has no read behind two sets of its key')
+  throw new RangeError('the history has no read after two sets of its key')
 }
 
 function lastSet(history: readonly KvOperation[], key: string, beforeMs: number): KvOperation | undefined {

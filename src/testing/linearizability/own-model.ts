@@ -16,8 +16,8 @@ const TRIED_OPERATIONS = 200
 const TRIED_OUTPUTS = 20
 
 const NULL_STATE =
-  'the state of the model is null, but null is what `step` returns for an answer that is impossible, so nobody can tell them apart: ' +
-  'let another value stand for nothing, such as undefined or { value: null }'
+  'the state of the model is null, but null is what `step` returns for an answer that is impossible, so the two are ambiguous: ' +
+  'use another value for an empty state, such as undefined or { value: null }'
 
 /**
  * The same model, or one that gives copies to a `step` that mutates its state.
@@ -82,7 +82,7 @@ function withCopies<State, Input, Output>(
 ): LinearizabilityModel<State, Input, Output> {
   const step = (state: State, input: Input, output: Output | undefined): State | null => {
     const copy = structuredClone(state)
-    if (!isDeepStrictEqual(copy, state)) refuse('step changed the state that it was given: let it return a new one')
+    if (!isDeepStrictEqual(copy, state)) refuse('step changed the state that it was given: return a new one instead')
     const next = model.step(copy, input, output)
     return next !== null && areSame(model, next, state) ? state : next
   }

@@ -86,11 +86,11 @@ const IN_WORDS: Readonly<Record<LocalAction, string>> = {
   transferOver: ' gives up handing over',
   change: ' is asked for other members',
   snapshot: ' takes a snapshot, and compacts its log',
-  install: ' goes on installing a snapshot',
-  found: ' founds the cluster',
+  install: ' continues installing a snapshot',
+  found: ' creates the cluster',
   wipe: ' crashes, and its disk is lost with it',
   readByLease: ' is asked to read, and has a lease',
-  timePasses: "'s clock, and every other one, goes on by half an election timeout",
+  timePasses: "'s clock, and every other one, advances by half an election timeout",
   putBack: ' crashes, and restarts with an earlier state of its disk',
 }
 

@@ -147,7 +147,7 @@ export class ClusterChecks {
       this.#mismatches.set(pair, mismatch)
     }
     if (mismatch === 0) return
-    const detail = `[${one.terms.join(' ')}] and [${other.terms.join(' ')}] differ at ${mismatch} and agree behind it`
+    const detail = `[${one.terms.join(' ')}] and [${other.terms.join(' ')}] differ at ${mismatch} and agree after it`
     throw new Violation('log matching', detail)
   }
 

@@ -259,7 +259,7 @@ export const MODELS: readonly Model[] = [
   {
     ...LEASED,
     name: 'lease',
-    description: 'promises are given, answered late and over, while anybody campaigns and whoever has a lease reads',
+    description: 'promises are given, answered late and over, while anybody campaigns and any node with a lease reads',
   },
   {
     ...LEASED,
@@ -292,7 +292,7 @@ export const MODELS: readonly Model[] = [
   {
     ...COMMON,
     name: 'founding',
-    description: 'one of three founds the cluster, and a node crashes at any moment',
+    description: 'one of three creates the cluster, and a node crashes at any moment',
     start: { type: 'unfounded' },
     candidates: [0],
     crashes: 1,

@@ -168,7 +168,7 @@ export const REMOVED_GUARDS: Readonly<Record<string, RemovedGuard>> = Object.fre
     rules: { mayChangeMembers: () => true },
   },
   'target-does-not-wait': {
-    description: 'whoever is told to campaign asks for votes, and counts its own, before that one is durable',
+    description: 'a node that is told to campaign asks for votes, and counts its own, before that one is durable',
     hazard: 'H6',
     model: 'transfer-slow',
     breaks: 'election safety',
@@ -219,7 +219,7 @@ export const REMOVED_GUARDS: Readonly<Record<string, RemovedGuard>> = Object.fre
     recovered: (disk) => ({ ...recovered(disk), leasePromiseMs: 0 }),
   },
   'lease-during-transfer': {
-    description: 'a leader goes on with its lease after it told another one to campaign',
+    description: 'a leader keeps using its lease after it told another one to campaign',
     hazard: 'H20, H117',
     model: 'lease-transfer',
     breaks: 'reads are linearizable',
@@ -249,7 +249,7 @@ export const REMOVED_GUARDS: Readonly<Record<string, RemovedGuard>> = Object.fre
     rules: { holdsKnownCommit: ({ lastLogIndex }, { index }) => lastLogIndex >= index },
   },
   'denial-ignored': {
-    description: 'a leader goes on counting an acknowledgement that its peer has denied',
+    description: 'a leader keeps counting an acknowledgement that its peer has denied',
     hazard: 'H131',
     model: 'old-disk',
     breaks: 'what was denied counts no more',

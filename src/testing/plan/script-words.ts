@@ -132,7 +132,7 @@ export function parseCall(words: readonly string[], atMs: number): PlannedCall {
 /** @throws ScriptWordError */
 export function parseTime(text: string | undefined): number {
   const atMs = numberOf(text ?? '')
-  if (atMs === undefined || atMs < 0) throw new ScriptWordError(`a time in ms behind 'at', not '${text ?? ''}'`)
+  if (atMs === undefined || atMs < 0) throw new ScriptWordError(`a time in ms after 'at', not '${text ?? ''}'`)
   return atMs
 }
 

@@ -131,6 +131,6 @@ export function cloneModel<Model extends object>(model: Model): Model {
 }
 
 function tooMany(): RaftError {
-  const message = `more than ${MAX_CANDIDATES} states of the model are possible: let its results or \`check\` tell more`
+  const message = `more than ${MAX_CANDIDATES} states of the model are possible: make its results or \`check\` more specific`
   return new RaftError('RAFT_OVERLOADED', message)
 }

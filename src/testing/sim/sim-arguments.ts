@@ -99,7 +99,7 @@ function checkOneRun(raw: RawArguments, seedCount: number): void {
     (wantsShrink || [raw.seed, raw.corpus, raw.profile].some((value) => value !== undefined))
   ) {
     throw new UsageError(
-      '--script runs one script, with the seed that stands in it: leave --seed, --profile, --shrink and --corpus out',
+      '--script runs one script, with the seed that it contains: leave --seed, --profile, --shrink and --corpus out',
     )
   }
   if (wantsShrink && isOfLayer(raw.profile)) {

@@ -43,7 +43,7 @@ export const logMatching: ClusterInvariant = (moments) => {
       const other = known.get(place)
       if (other !== undefined && !isSame(other.entry, entry)) return `${id} holds another ${place} than others`
       if (other?.previousTerm !== undefined && previousTerm !== undefined && other.previousTerm !== previousTerm) {
-        return `${id} holds ${place} behind another entry than others`
+        return `${id} holds ${place} after a different entry than other nodes`
       }
       known.set(place, { entry, previousTerm: previousTerm ?? other?.previousTerm })
     }

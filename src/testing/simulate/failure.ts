@@ -32,7 +32,7 @@ export class SimulationFailure extends Error {
     const { script = command } = failure
     const undecided = isDecided
       ? ''
-      : '; a second run of this seed ended in another way, so something else than the seed has an effect'
+      : '; a second run of this seed ended differently, so something other than the seed has an effect'
     const smaller = script === command ? '' : '; `script` of this error is the smallest failing call that was found'
     super(`${violation} (replay: ${command}${undecided}${smaller})`, cause === undefined ? undefined : { cause })
     this.name = 'SimulationFailure'

@@ -46,7 +46,7 @@ export class LogBench {
     const first = expected[0]?.index ?? 1
     const last = first + expected.length - 1
     if (expected.length > 0) expectEqual(await this.store.read(first, last, ALL), expected, what)
-    expectEqual(await this.store.read(last + 1, last + 10, ALL), [], `${what}, behind its end`)
+    expectEqual(await this.store.read(last + 1, last + 10, ALL), [], `${what}, past its end`)
     if (first > 1) expectEqual(await this.store.read(first - 1, last, ALL), [], `${what}, before its beginning`)
   }
 

@@ -41,7 +41,7 @@ export const LOG_COMMIT_CASES: readonly ConformanceCase<LogBench>[] = [
     await bench.store.write({ entries: commands(7, 9, 2) })
     await bench.store.compact(3)
     expectEqual((await bench.restart()).committed, { index: 5, term: 2 }, 'committed')
-    expectEqual(await bench.store.read(4, 9, 1_000), commands(4, 9, 2), 'the log after a note beside a write')
+    expectEqual(await bench.store.read(4, 9, 1_000), commands(4, 9, 2), 'the log after a note during a write')
   }),
   noting('a crash leaves one of the notes or none, never a mixture', async (bench, note) => {
     const far = 2 ** 40

@@ -99,7 +99,7 @@ const positions: readonly Case[] = [
     },
   },
   {
-    name: 'compaction goes at most to the last entry, and the log goes on from there',
+    name: 'compaction goes at most to the last entry, and the log continues from there',
     body: async (bench) => {
       await bench.open()
       await bench.store.write({ entries: [...commands(1, 3, 1), command(4, 2)] })
@@ -108,7 +108,7 @@ const positions: readonly Case[] = [
       const found = { firstIndex, lastIndex, previousTerm, termRuns }
       expectEqual(found, { firstIndex: 5, lastIndex: 4, previousTerm: 2, termRuns: [] }, 'a wholly compacted log')
       await bench.store.write({ entries: commands(5, 6, 2) })
-      await bench.expectLog(commands(5, 6, 2), 'the log that goes on')
+      await bench.expectLog(commands(5, 6, 2), 'the continued log')
     },
   },
   {

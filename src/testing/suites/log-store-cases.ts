@@ -38,7 +38,7 @@ const opening: readonly Case[] = [
     },
   },
   {
-    name: 'a second open is refused with RAFT_LOCKED, and the first one goes on (H85)',
+    name: 'a second open is refused with RAFT_LOCKED, and the first one keeps working (H85)',
     body: async (bench) => {
       await bench.open()
       await expectRejection(bench.store.open(), 'open() of an open store', 'RAFT_LOCKED')
@@ -172,7 +172,7 @@ const reading: readonly Case[] = [
       expectEqual(await store.read(18, 99, ALL), commands(18, 20, 1), 'read beyond the end')
       expectEqual(await store.read(5, 9, ALL), [], 'read from the compacted index')
       expectEqual(await store.read(1, 9, ALL), [], 'read from far before the beginning')
-      expectEqual(await store.read(21, 30, ALL), [], 'read from behind the end')
+      expectEqual(await store.read(21, 30, ALL), [], 'read past the end')
     },
   },
   {
@@ -199,7 +199,7 @@ const reading: readonly Case[] = [
     },
   },
   {
-    name: 'a read beside a running write sees the log before it or after it, whole',
+    name: 'a read during a write sees the log before it or after it, whole',
     body: async (bench) => {
       await bench.open()
       let before: readonly LogEntry[] = commands(1, 40, 1)
@@ -214,14 +214,14 @@ const reading: readonly Case[] = [
           bench.store.read(from, from + 2, ALL),
         ])
         const options = (first: number, last: number) => [before.slice(first - 1, last), after.slice(first - 1, last)]
-        expectOneOf(long, options(5, 100), `read(5, 100) beside write ${round}`)
-        expectOneOf(short, options(from, from + 2), `read(${from}, ${from + 2}) beside write ${round}`)
+        expectOneOf(long, options(5, 100), `read(5, 100) during write ${round}`)
+        expectOneOf(short, options(from, from + 2), `read(${from}, ${from + 2}) during write ${round}`)
         before = after
       }
     },
   },
   {
-    name: 'a read beside a running reset sees the old log or the new one',
+    name: 'a read during a reset sees the old log or the new one',
     body: async (bench) => {
       await bench.open()
       for (let round = 0; round < 20; round++) {
@@ -240,7 +240,7 @@ const reading: readonly Case[] = [
     },
   },
   {
-    name: 'compaction beside writes and reads loses nothing',
+    name: 'compaction during writes and reads loses nothing',
     body: async (bench) => {
       await bench.open()
       await bench.store.write({ entries: commands(1, 2500, 1) })
@@ -250,7 +250,7 @@ const reading: readonly Case[] = [
           await bench.store.write({ entries: [command(index, 2)] })
           writes.push(command(index, 2))
           const found = await bench.store.read(2450, 3000, ALL)
-          expectEqual(found, [...commands(2450, 2500, 1), ...writes], 'a read beside a compaction')
+          expectEqual(found, [...commands(2450, 2500, 1), ...writes], 'a read during a compaction')
         }
       }
       await Promise.all([bench.store.compact(2400), writing()])

@@ -89,7 +89,7 @@ const committing: readonly Case[] = [
       await writeAll(second, content)
       await second.commit()
       await second.abort()
-      await bench.expectLatest(4, content, 'latest() after an abort behind the commit')
+      await bench.expectLatest(4, content, 'latest() after an abort that follows the commit')
     },
   },
   {
@@ -165,7 +165,7 @@ const choosing: readonly Case[] = [
       const first = await running.next()
       await bench.commit(6, contentOf(10, 8))
       await bench.commit(7, contentOf(20, 9))
-      await bench.expectLatest(7, contentOf(20, 9), 'latest() beside a running read')
+      await bench.expectLatest(7, contentOf(20, 9), 'latest() during a read')
       const rest = await collect({ [Symbol.asyncIterator]: () => running })
       const found = await collect(chunksOf(first.done === true ? new Uint8Array() : first.value, rest))
       expectSame(found, content, 'the read that ran while newer snapshots were committed')
@@ -233,7 +233,7 @@ const receiving: readonly Case[] = [
     },
   },
   {
-    name: 'a partial of the same meta and digest goes on where it was after a restart or a crash',
+    name: 'a partial of the same meta and digest resumes where it stopped after a restart or a crash',
     body: async (bench) => {
       await bench.open()
       const content = contentOf(400_000, 4)
@@ -268,7 +268,7 @@ const receiving: readonly Case[] = [
         await wrong.write(contentOf(20_000, 7))
         await bench.restart()
         const sink = await bench.store.create(metaAt(9), source)
-        expectEqual(sink.writtenBytes, 0, 'writtenBytes beside a partial of another snapshot')
+        expectEqual(sink.writtenBytes, 0, 'writtenBytes with an existing partial of another snapshot')
         await sink.abort()
       }
       const sink = await bench.store.create(metaAt(9), source)

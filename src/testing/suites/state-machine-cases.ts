@@ -69,7 +69,7 @@ const applying: readonly StateMachineCase[] = [
         await replica.applyDecoded(given)
         scribble(given)
       }
-      const what = 'after the bytes of each command were overwritten behind its apply'
+      const what = 'after the bytes of each command were overwritten once it was applied'
       await bench.expectSame(what, replica, { replica: twin, next })
     },
   }),

@@ -8,7 +8,7 @@ import type { StateMachine } from '../../interfaces/state-machine.js'
 
 type AnyReplica = Replica<unknown, StateMachine<unknown, unknown>>
 
-const AS_OF_THE_CALL = 'snapshot streams the state as of the call; while the chunks are pulled, apply goes on'
+const AS_OF_THE_CALL = 'snapshot streams the state as of the call; while the chunks are pulled, apply continues'
 const WHOLE = 'restore replaces the whole state'
 const ALL_OR_NOTHING = 'when restore rejects, the old state is intact'
 
@@ -78,7 +78,7 @@ const snapshots: readonly StateMachineCase[] = [
 
 const restores: readonly StateMachineCase[] = [
   rule({
-    name: 'restoring a snapshot of any moment gives the state of that moment, and goes on alike',
+    name: 'restoring a snapshot of any moment gives the state of that moment, and behaves the same afterwards',
     contract: WHOLE,
     input: (bench) => bench.fc.record({ before: bench.log(), after: bench.log() }),
     body: async (bench, { before, after }) => {
@@ -89,7 +89,8 @@ const restores: readonly StateMachineCase[] = [
   }),
   rule({
     name: 'restore takes its bytes in chunks of any size',
-    contract: 'the chunks of a restore are cut anew by stores and transports: only their bytes in a row are the same',
+    contract:
+      'the chunks of a restore are split differently by stores and transports: only the concatenated bytes are the same',
     input: (bench) => {
       const sizes = bench.fc.array(bench.fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 })
       return bench.fc.record({ log: bench.log(), sizes })

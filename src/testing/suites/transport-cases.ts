@@ -173,7 +173,7 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportBench>[]
     },
   },
   {
-    name: 'leaves out a message beyond maxMessageBytes and goes on',
+    name: 'leaves out a message beyond maxMessageBytes and continues',
     async body(bench) {
       const [a, b] = await bench.pair()
       if (a.transport.maxMessageBytes > LARGEST_TESTED_BYTES) return

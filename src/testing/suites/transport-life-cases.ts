@@ -72,7 +72,7 @@ export const TRANSPORT_LIFE_CASES: readonly ConformanceCase<TransportBench>[] = 
     },
   },
   {
-    name: 'finds a peer again that has stopped and started, and reads the hello anew',
+    name: 'finds a peer again that has stopped and started, and reads the new hello',
     async body(bench) {
       const [a, b] = await bench.pair()
       await b.transport.stop()

@@ -53,7 +53,7 @@ function parseHeader(text: string): TraceHeader {
   if (header.library !== LIBRARY_VERSION) {
     throw new RaftError(
       'RAFT_VERSION',
-      `the trace was written by version ${String(header.library)} of the library and this is ${LIBRARY_VERSION}, which may take other steps: replay it with the version that wrote it`,
+      `the trace was written by version ${String(header.library)} of the library and this is ${LIBRARY_VERSION}, which may behave differently: replay it with the version that wrote it`,
     )
   }
   return header as TraceHeader
@@ -64,7 +64,7 @@ async function* parseLines(texts: AsyncIterator<string>): AsyncGenerator<TraceLi
   let hasEnded = false
   for (let next = await texts.next(); next.done !== true; next = await texts.next()) {
     number += 1
-    if (hasEnded) throw damaged(number, 'stands behind the end of the trace')
+    if (hasEnded) throw damaged(number, 'comes after the end of the trace')
     const line = parseLine(next.value, number)
     hasEnded = line.body.step === 'end'
     yield line
@@ -75,7 +75,7 @@ async function* parseLines(texts: AsyncIterator<string>): AsyncGenerator<TraceLi
 function parseLine(text: string, expected: number): TraceLine {
   const { number, atMs, node, ...body } = parseObject(text, expected)
   if (number !== expected) {
-    throw damaged(expected, `says that it is line ${String(number)}: lines are missing, doubled or out of order`)
+    throw damaged(expected, `says that it is line ${String(number)}: lines are missing, duplicated or out of order`)
   }
   if (typeof atMs !== 'number' || typeof node !== 'string' || typeof body['step'] !== 'string') {
     throw damaged(expected, `has no atMs, node and step: ${excerpt(text)}`)

@@ -201,7 +201,7 @@ describe('replay of a recording', () => {
     const other = await refusalOf(reworded(recording, build, '0123456789abcdef'))
     expect(other).toBe(
       `RAFT_VERSION: the recording was made by version ${library} of the library, build 0123456789abcdef, and this is version ` +
-        `${library}, build ${build}, whose core may take other steps: replay it with the build that made it`,
+        `${library}, build ${build}, whose core may behave differently: replay it with the build that made it`,
     )
     expect(await refusalOf(reworded(recording, `"library":"${library}"`, '"library":"9.9.9"'))).toMatch(
       /^RAFT_VERSION: the recording was made by version 9\.9\.9 of the library/,

@@ -151,7 +151,7 @@ describe('replay', () => {
     )
     expect(await codeOf(lines.slice(0, 70).join('\n'))).toMatch(/^RAFT_CORRUPTION: line 70 of the trace.* cut off/)
     expect(await codeOf([...lines, lines[3]].join('\n'))).toMatch(
-      new RegExp(`line ${lines.length + 1} .*behind the end`),
+      new RegExp(`line ${lines.length + 1} .*after the end`),
     )
     expect(await codeOf('')).toMatch(/^RAFT_CORRUPTION: line 1 /)
     expect(await codeOf('{"a":1}')).toMatch(/^RAFT_CORRUPTION: line 1 of the trace is not the header/)

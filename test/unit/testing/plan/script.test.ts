@@ -124,11 +124,11 @@ describe('simulation scripts', () => {
   it.each([
     ['', /^expected a line with the seed/],
     ['seed x', /^line 1: expected a seed from 0 to 18446744073709551615, not 'x'/],
-    ['seed 1\nseat 2', /^line 2: expected seed, found, set, at or a comment behind #, not 'seat'/],
+    ['seed 1\nseat 2', /^line 2: expected seed, found, set, at or a comment after #, not 'seat'/],
     ['seed 1\nset shape.nodes 3', /^line 2: expected a setting \(shape\.voters, .*, not 'shape\.nodes'/],
     ['seed 1\nset shape.voters three', /^line 2: expected a value for shape\.voters like 3, not 'three'/],
     ['seed 1\nset links.latencyMs 3', /^line 2: expected a value for links\.latencyMs like \[0\.2,2\], not '3'/],
-    ['seed 1\nat soon heal', /^line 2: expected a time in ms behind 'at', not 'soon'/],
+    ['seed 1\nat soon heal', /^line 2: expected a time in ms after 'at', not 'soon'/],
     ['seed 1\nat -1 heal', /^line 2: expected a time/],
     ['seed 1\n\n# a word\nat 5 explode node=n1', /^line 4: expected call, or a fault \(crash, .*\), not 'explode'/],
     ['seed 1\nat 5 crash', /^line 2: expected node=… with a node, as n1$/],
