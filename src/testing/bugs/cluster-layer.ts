@@ -27,7 +27,7 @@ export const CLUSTER_LAYER_BUGS: BugTable = {
   },
   'held-until-timer': {
     ...ofLock,
-    description: 'a signal aborts by a timer alone, so that a task which stood still is told that it still holds',
+    description: 'a signal aborts by a timer alone, so that a task that stalled is told that it still holds',
     layer: { breakEngine: ({ life }) => void (life.lease.controller = () => new AbortController()) },
   },
   'silence-too-short': {
@@ -63,12 +63,12 @@ export const CLUSTER_LAYER_BUGS: BugTable = {
   },
   'jobs-not-in-snapshot': {
     ...ofSnapshot,
-    description: 'a snapshot lacks the jobs that were taken, so that whoever is restored from it gives them again',
+    description: 'a snapshot lacks the jobs that were taken, so a node restored from it hands them out again',
     layer: { breakState: broken(({ orders }) => void (orders.save = () => [])) },
   },
   'token-given-again': {
     ...ofLock,
-    description: 'whoever gets a lock gets the token of the one before',
+    description: 'the new holder of a lock gets the same token as the previous one',
     layer: {
       breakState: broken(({ locks }) => {
         const apply = locks.apply.bind(locks)
@@ -97,7 +97,7 @@ export const CLUSTER_LAYER_BUGS: BugTable = {
   'watch-goes-on-behind-gap': {
     ...ofSnapshot,
     description:
-      'a watcher goes on with the next change that its node knows, although a snapshot took the place of some before it',
+      'a watcher continues with the next change that its node knows, although a snapshot took the place of some before it',
     layer: {
       breakState: (state) => {
         const table = (name: string) => state.parts.maps.table(name)

@@ -14,7 +14,7 @@ export const DRIVER_BUGS: BugTable = {
     internals: { nodeRules: { isOwnEntry: () => true } },
   },
   'appended-called-rejected': {
-    description: 'a call that ends while its command stands in a log is told that it was not applied',
+    description: 'a call that ends while its command is in a log is told that it was not applied',
     hazard: 'H36',
     internals: { nodeRules: { outcomeOfEnded: (stage) => (stage === 'forwarded' ? 'unknown' : 'rejected') } },
   },
@@ -50,7 +50,7 @@ export const DRIVER_BUGS: BugTable = {
     internals: { nodeRules: { mayQuery: ({ queryCount }, isCaughtUp) => queryCount === 0 || isCaughtUp } },
   },
   'apply-during-query': {
-    description: 'entries are applied while a query goes on',
+    description: 'entries are applied while a query is running',
     hazard: 'H130',
     internals: {
       nodeRules: { mayApply: ({ isApplying, isFetching, isHeld }) => !isApplying && !isFetching && !isHeld },
@@ -62,7 +62,7 @@ export const DRIVER_BUGS: BugTable = {
     internals: { nodeRules: { applicable: (_commitIndex, persistedIndex) => persistedIndex } },
   },
   'entry-skipped': {
-    description: 'the first command behind a restart is not applied again',
+    description: 'the first command after a restart is not applied again',
     hazard: 'H75',
     internals: {},
     wrappers: { stateMachine: (machine, { incarnation }) => (incarnation === 1 ? machine : skipsFirst(machine)) },
@@ -89,7 +89,7 @@ export const DRIVER_BUGS: BugTable = {
     internals: { nodeRules: { maySendRange: () => true } },
   },
   'large-entry-blocks': {
-    description: 'an entry that is larger than a message may be is never sent, nor what is behind it',
+    description: 'an entry that is larger than a message may be is never sent, nor is anything after it',
     hazard: 'H124, H34',
     internals: { nodeRules: { endsMessage: (_entryCount, isOverLimits) => isOverLimits } },
   },

@@ -139,7 +139,7 @@ export const ELECTION_BUGS: BugTable = {
     internals: { rules: { isSticky: () => false } },
   },
   'no-check-quorum': {
-    description: 'a leader that hears nobody goes on leading',
+    description: 'a leader that hears from nobody keeps leading',
     hazard: 'H13',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -177,7 +177,7 @@ export const ELECTION_BUGS: BugTable = {
     })),
   },
   'term-led-again-after-restart': {
-    description: 'a node that restarts goes on with the votes of the term that it was in, and may lead it twice',
+    description: 'a node that restarts keeps the votes of the term that it was in, and may lead it twice',
     hazard: 'H118',
     profile: 'shortLives',
     internals: tampered(({ state, options }) => {

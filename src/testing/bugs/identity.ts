@@ -29,7 +29,7 @@ export const IDENTITY_BUGS: BugTable = {
     internals: { nodeRules: { keepsToEarlierRun: () => false } },
   },
   'founded-twice': {
-    description: 'a founder founds the cluster although the stores of others belong to one already',
+    description: 'a founder creates a cluster although the stores of other nodes already belong to one',
     hazard: 'H112',
     profile: 'membership',
     internals: { nodeRules: { isEmptyStore: () => true } },

@@ -30,7 +30,7 @@ export const LEASE_BUGS: BugTable = {
     })),
   },
   'lease-during-transfer': {
-    description: 'a leader goes on with its lease after it told another one to campaign',
+    description: 'a leader keeps using its lease after it told another one to campaign',
     hazard: 'H20, H117',
     profile: 'lease',
     internals: tampered(({ state }) => ({

@@ -7,7 +7,7 @@ import type { BugTable, SeededBug } from './seeded-bug.js'
 export const LOG_FILE_BUGS: BugTable = {
   'segment-damage-cut': filesBug(
     'H81',
-    'damage in the middle of a segment is taken for a torn write, and what lies behind it is cut',
+    'damage in the middle of a segment is taken for a torn write, and everything after it is truncated',
     (files) => ({
       // The note of how far the log got would give it away.
       names: async () => (await files.names()).filter((name) => name !== 'reached'),

@@ -32,7 +32,7 @@ export const MEMBERSHIP_BUGS: BugTable = {
   'joint-half-elects': ruleBug('H41', 'in joint consensus a majority of the new voters elects a leader', {
     hasWon: (quorum, votes) => hasQuorum({ ...quorum, outgoing: [] }, votes),
   }),
-  'left-out-leader-stays': ruleBug('H44', 'a leader that the committed configuration leaves out goes on to lead', {
+  'left-out-leader-stays': ruleBug('H44', 'a leader that the committed configuration leaves out keeps leading', {
     mustDepart: () => false,
   }),
   'left-out-leader-counts-itself': coreBug(

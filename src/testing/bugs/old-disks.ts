@@ -10,7 +10,7 @@ export const OLD_DISK_BUGS: BugTable = {
     internals: { rules: { holdsKnownCommit: () => true } },
   },
   'match-survives-lost-entries': {
-    description: 'a leader goes on counting what a member acknowledged before its disk was put back',
+    description: 'a leader keeps counting what a member acknowledged before its disk was put back',
     hazard: 'H24, H131',
     internals: { rules: { isMatchDenied: () => false } },
   },

@@ -46,7 +46,7 @@ export const REPLICATION_BUGS: BugTable = {
     })),
   },
   'previous-term-unchecked': {
-    description: 'a follower takes entries behind one of another term than the leader says',
+    description: 'a follower accepts entries after one whose term differs from what the leader says',
     hazard: 'H25',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -169,7 +169,7 @@ export const REPLICATION_BUGS: BugTable = {
     })),
   },
   'window-stays-full': {
-    description: 'a leader waits for ever for the acknowledgement of what was lost',
+    description: 'a leader waits forever for the acknowledgement of what was lost',
     hazard: 'H29',
     internals: tampered(({ state }) => ({
       before: (event) => {

@@ -39,7 +39,7 @@ export const RETURN_BUGS: BugTable = {
     }),
   },
   'log-time-stands-still-while-down': {
-    description: 'log time goes on where it stopped after a restart, as if no time had passed since',
+    description: 'log time resumes where it stopped after a restart, as if no time had passed since',
     hazard: 'H127',
     internals: atStart((state) => {
       if (state.logTime > 0) state.isLogTimeKnown = true
@@ -78,7 +78,7 @@ export const RETURN_BUGS: BugTable = {
     }),
   },
   'installed-configuration-ignored': {
-    description: 'a follower goes on with the members that it knew before it installed a snapshot',
+    description: 'a follower keeps the members that it knew before it installed a snapshot',
     hazard: 'H59',
     profile: 'membership',
     internals: tampered(({ state }) => {

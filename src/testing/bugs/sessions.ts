@@ -9,13 +9,13 @@ export const SESSION_BUGS: BugTable = {
     internals: { nodeRules: { sequenceOfAttempt: (sequence, attempt) => sequence + attempt - 1 } },
   },
   'session-answer-not-kept': {
-    description: 'what a command of a session returned is forgotten: who asks again is told that it never ran',
+    description: 'what a command of a session returned is forgotten: a retry is told that it never ran',
     hazard: 'H114',
     profile: 'sessions',
     internals: { nodeRules: { isSessionAnswerKept: () => false } },
   },
   'sessions-not-in-snapshot': {
-    description: 'a snapshot holds the state and not the sessions: whoever is restored from it knows none',
+    description: 'a snapshot holds the state and not the sessions: a node restored from it has none',
     hazard: 'H51, H114',
     profile: 'sessions',
     internals: { nodeRules: { keepsSessionsInSnapshots: () => false } },

@@ -12,7 +12,7 @@ type Machine = StateMachine<unknown, unknown>
 export const SNAPSHOT_BUGS: BugTable = {
   'snapshot-taken-before-durable': storeBug(
     'H53',
-    'a snapshot counts as soon as its commit has begun: the log is compacted behind what a crash may take',
+    'a snapshot counts as soon as its commit has begun: the log is compacted up to a snapshot that a crash may lose',
     (store) => ({ create: async (meta, source) => hastySink(await store.create(meta, source), store) }),
   ),
   'compaction-beyond-snapshot': {
@@ -27,7 +27,7 @@ export const SNAPSHOT_BUGS: BugTable = {
     })),
   },
   'trailing-entries-not-kept': {
-    description: 'the log forgets everything behind a snapshot, the trailing entries too',
+    description: 'the log forgets everything that a snapshot covers, including the trailing entries',
     hazard: 'H58',
     profile: 'snapshots',
     internals: tampered(() => ({
@@ -61,7 +61,7 @@ export const SNAPSHOT_BUGS: BugTable = {
   ),
   'command-behind-snapshot-skipped': machineBug(
     'H51, H75',
-    'the first command behind a restored snapshot is not applied',
+    'the first command after a restored snapshot is not applied',
     (machine) => {
       let skips = false
       return {
@@ -105,7 +105,7 @@ export const SNAPSHOT_BUGS: BugTable = {
     }),
   ),
   'log-reset-at-start': {
-    description: 'the log is taken for one that ends before the snapshot, and is reset: what lay behind is lost',
+    description: 'the log is taken for one that ends before the snapshot, and is reset: the later entries are lost',
     hazard: 'H54',
     profile: 'snapshots',
     internals: {},

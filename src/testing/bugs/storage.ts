@@ -16,7 +16,7 @@ export const STORAGE_BUGS: BugTable = {
       write: (batch) => store.write(batch).catch(() => store.write(batch)),
     }),
   ),
-  'failed-write-ignored': storeBug('H78', 'the error of a write is lost: the node goes on', (store) => ({
+  'failed-write-ignored': storeBug('H78', 'the error of a write is lost: the node continues', (store) => ({
     write: (batch) => store.write(batch).catch(() => undefined),
   })),
   'write-not-synced': storeBug('H79', 'a write resolves before it is durable', (store) => {

@@ -16,7 +16,7 @@ export const TRANSFER_BUGS: BugTable = {
     internals: { rules: { takesProposals: () => true } },
   },
   'transfer-never-given-up': {
-    description: 'a leader whose target is away waits for it for ever, and so do all proposals',
+    description: 'a leader whose target is away waits for it forever, and so do all proposals',
     hazard: 'H20',
     profile: 'liveness',
     internals: { rules: { isTransferOver: () => false } },

@@ -13,7 +13,7 @@ export const TRANSPORT_BUGS: BugTable = {
     wrappers: { tcpPlatform: withRule({ mayBorrow: () => false }) },
   },
   'whoever-answers-believed': {
-    description: 'whoever answers at the address of a member is taken for that member, whatever its hello says',
+    description: 'any node that answers at the address of a member is treated as that member, whatever its hello says',
     hazard: 'H47',
     profile: 'tcp',
     internals: {},

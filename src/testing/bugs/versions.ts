@@ -34,7 +34,7 @@ export const VERSION_BUGS: BugTable = {
   },
   'version-lost-in-snapshot': {
     profile: 'snapshots',
-    description: 'behind a snapshot the first version holds again',
+    description: 'after a snapshot the first version applies again',
     hazard: 'H74, H51',
     internals: { nodeRules: { versionOfSnapshot: () => 1 } },
   },

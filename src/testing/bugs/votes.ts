@@ -83,7 +83,7 @@ export const VOTE_BUGS: BugTable = {
   'closed-spare-gets-vote': {
     ...ofVotes,
     hazard: 'H46',
-    description: 'a spare that closes ends at once, and the leader goes on to give it the vote that it had in mind',
+    description: 'a spare that closes ends at once, and the leader still gives it the vote that it had planned',
     layer: {
       breakProcess: (engine, members) => {
         const { node } = engine
@@ -100,7 +100,7 @@ export const VOTE_BUGS: BugTable = {
   },
   'gone-voter-keeps-vote': {
     ...ofVotes,
-    description: 'a voter that was killed keeps its vote beside a spare',
+    description: 'a voter that was killed keeps its vote although there is a spare',
     layer: seeing(({ isAway }) => (isAway ? { isGone: false, isLongGone: false } : {})),
   },
   'every-spare-gets-vote': {
