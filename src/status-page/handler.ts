@@ -1,5 +1,5 @@
-// Answers requests with the page, or with what this node says itself. All viewers share one look at the cluster: many of them cost
-// little more than one.
+// Answers a request with the page, or with this node's status as JSON. All viewers share one query of the cluster, so many viewers
+// cost little more than one.
 import type { Clock } from '../interfaces/clock.js'
 import { isError } from '../values.js'
 import type { Inquiry } from './inquiry.js'
@@ -8,20 +8,20 @@ import type { PageNode, Recorder } from './recorder.js'
 import { documentOf, POLICY } from './view/document.js'
 import type { PageQueue } from './view/queues.js'
 
-/** What is read of a request, which node:http, express and others have. */
+/** The part of a request that the page reads. Requests of node:http and Express fit. */
 export interface PageRequest {
   readonly method?: string | undefined
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>
 }
 
-/** What is called of a response. */
+/** The part of a response that the page uses. */
 export interface PageResponse {
   statusCode: number
   setHeader(name: string, value: string): unknown
   end(text: string): unknown
 }
 
-/** Pages that are asked for within it are the same, ms. */
+/** How long a rendered page is reused. */
 const FRESH_MS = 500
 
 const HEADERS: Readonly<Record<string, string>> = {
@@ -52,13 +52,13 @@ export class PageHandler {
     this.#options = options
   }
 
-  /** Never rejects: a server that doesn't wait for it would end with the whole node. */
+  /** Never rejects: if the server doesn't await it, a rejection would end the process. */
   async answer(request: PageRequest, response: PageResponse): Promise<void> {
     try {
       await this.#answer(request, response)
     } catch (error) {
       response.statusCode = 500
-      response.end(`The page could not be made: ${isError(error) ? error.message : String(error)}\n`)
+      response.end(`The page could not be rendered: ${isError(error) ? error.message : String(error)}\n`)
     }
   }
 
@@ -81,7 +81,7 @@ export class PageHandler {
     const { clock } = this.#options
     if (this.#page === null || clock.now() >= this.#freshUntil) {
       const page = this.#make()
-      // However long it takes, nobody asks the others again meanwhile.
+      // Only one query runs at a time, however long it takes.
       this.#freshUntil = Number.POSITIVE_INFINITY
       this.#page = page.finally(() => {
         this.#freshUntil = clock.now() + FRESH_MS
@@ -94,15 +94,17 @@ export class PageHandler {
     const { node, recorder, inquiry, clock, queues } = this.#options
     const { configuration } = node.status()
     const others = configuration.members.filter(({ id }) => id !== node.id)
+    const askedAt = clock.wallTime()
     const answers = inquiry === null ? null : await inquiry.ask(others)
     const overview = overviewOf(node.status(), answers)
-    const away = overview.members.flatMap(({ member, standing }) => (standing.kind === 'away' ? member.id : []))
-    if (overview.leader !== null) recorder.observe(overview.leader, away)
+    const { leader, self } = overview
+    // A remote leader answered at the start of the query, which a silent member then held up.
+    if (leader !== null) recorder.observe(leader, leader === self ? clock.wallTime() : askedAt)
     return documentOf(overview, recorder, { now: clock.now(), wallTime: clock.wallTime(), queues: queues() })
   }
 }
 
-/** Only who names JSON, and not HTML before it, is given that. */
+/** True if the header lists JSON, and lists it before HTML. */
 function prefersJson(accept: string): boolean {
   const [json, html] = [accept.indexOf('application/json'), accept.indexOf('text/html')]
   return json >= 0 && (html < 0 || json < html)

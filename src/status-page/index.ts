@@ -1,4 +1,5 @@
-// helios-raft/status-page: a page that shows a cluster to people, for any HTTP server.
+// helios-raft/status-page: a status page of the cluster, for any HTTP server.
+import type { Clock } from '../interfaces/clock.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import { checkFunction, checkGivenKeys, checkMethods, checkMs, checkObject, isOptions } from '../option-checks.js'
 import { PageHandler, type PageRequest, type PageResponse } from './handler.js'
@@ -8,18 +9,18 @@ import type { PageQueue } from './view/queues.js'
 
 export type { MembersToAsk, Others, PageNode, PageQueue, PageRequest, PageResponse }
 
-/** What `openCluster` returns. Given that in place of its node, the page shows the queues, too. */
+/** What `openCluster` returns. Pass it instead of its node, and the page also shows the queues. */
 export interface PageCluster {
   /** The node of this process. */
   readonly node: PageNode
-  /** Called for each page that is made. */
+  /** Called each time the page is rendered. */
   queues(): readonly PageQueue[]
 }
 
 /** Options of `statusPage`. */
 export interface StatusPageOptions {
   /**
-   * Gives the statuses of the other members, or promises of them, in any order; what rejects or comes too late is left out.
+   * Returns the statuses of the other members, or promises of them, in any order. Rejected and late ones are left out.
    * @defaultValue the page shows what this node knows, and says so
    */
   others?: Others | undefined
@@ -28,13 +29,21 @@ export interface StatusPageOptions {
 }
 
 const TIMEOUT_MS = 1_000
-/** Pages of one node share what was recorded: a page that is made anew for each request must not add listeners each time. */
+/** Its timers don't keep the process alive. */
+const backgroundClock: Clock = {
+  ...systemClock,
+  schedule(atMs, fire) {
+    const timer = setTimeout(fire, Math.max(0, atMs - systemClock.now())).unref()
+    return { cancel: () => clearTimeout(timer) }
+  },
+}
+/** Pages of the same node share a recorder, so that calling `statusPage` for each request doesn't add listeners each time. */
 const recorders = new WeakMap<PageNode, Recorder>()
 
 /**
- * Makes a page of the cluster, with a verdict in words: a handler for node:http, express and whatever else has their requests and
- * responses, at any path. It answers each GET that it is given: with the page, or with the status of this node as JSON where that is what
- * the request accepts. It asks for no password: whoever reaches it sees ids, addresses and metadata of the members.
+ * Creates a request handler that serves a status page, for node:http, Express and compatible servers, at any path. A GET request gets
+ * the page, or this node's status if it asks for JSON. There is no authentication: anyone who can reach the page sees the ids, addresses
+ * and metadata of the members.
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function statusPage(
@@ -47,10 +56,10 @@ export function statusPage(
   checkObject('the second argument of statusPage', options, '{ others, timeoutMs }')
   checkGivenKeys(options, ['others', 'timeoutMs'], 'option of statusPage')
   const { others, timeoutMs = TIMEOUT_MS } = options
-  if (others !== undefined) checkFunction('others', others, 'a function that gives the statuses of the other members')
+  if (others !== undefined) checkFunction('others', others, 'a function that returns the statuses of the other members')
   const inquiry = others === undefined ? null : new Inquiry(others, checkMs('timeoutMs', timeoutMs))
   let recorder = recorders.get(node)
-  if (recorder === undefined) recorders.set(node, (recorder = new Recorder(node, systemClock)))
+  if (recorder === undefined) recorders.set(node, (recorder = new Recorder(node, backgroundClock)))
   const handler = new PageHandler({
     node,
     recorder,

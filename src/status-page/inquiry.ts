@@ -1,33 +1,35 @@
-// Asks the other members what they say of themselves, each within the same deadline: one that hangs holds nobody up.
+// Asks the other members for their statuses. All share one deadline, so a member that hangs can't block the page.
 import type { Member } from '../core/types.js'
 import type { RaftStatus } from '../node/driver/status.js'
-import { isError, isPromise } from '../values.js'
+import { hasCode, isError, isPromise } from '../values.js'
 import { isStatus } from './told-status.js'
 
-/** What `others` may use. */
+/** The argument of `others`. */
 export interface MembersToAsk {
-  /** All members that this node knows, without itself. */
+  /** All members that this node knows, except itself. */
   readonly members: readonly Member[]
-  /** Aborted when nobody waits any more. */
+  /** Aborted when the page stops waiting. */
   readonly signal: AbortSignal
 }
 
-/** Gives the statuses of the other members, in any order. One that rejects or comes too late is left out. */
+/** Returns the statuses of the other members, in any order. Rejected and late ones are left out. */
 export type Others = (asked: MembersToAsk) => readonly unknown[] | Promise<readonly unknown[]>
 
 export interface Answers {
   readonly statuses: readonly RaftStatus[]
-  /** Why nobody could be asked, in words; null when they were. */
+  /** How many connections were refused: nothing listens there. A frozen process still accepts connections. */
+  readonly refusals: number
+  /** Why the others could not be asked; null if they were. */
   readonly problem: string | null
 }
 
-/** A function that never ends would otherwise be called again and again, and fill the memory. */
+/** Without a limit, requests that never settle would fill the memory. */
 const MOST_OPEN = 256
 
 export class Inquiry {
   readonly #others: Others
   readonly #timeoutMs: number
-  /** Questions without an end. */
+  /** Requests that have not settled. */
   #open = 0
 
   constructor(others: Others, timeoutMs: number) {
@@ -38,7 +40,7 @@ export class Inquiry {
   /** Never rejects. */
   async ask(members: readonly Member[]): Promise<Answers> {
     if (this.#open >= MOST_OPEN)
-      return failed(`${this.#open} earlier questions have not ended: let them end when their signal is aborted.`)
+      return failed(`${this.#open} earlier requests are still pending. Cancel them when their signal aborts.`)
     const stop = new AbortController()
     const late = Symbol('late')
     let timer: ReturnType<typeof setTimeout> | undefined
@@ -49,19 +51,21 @@ export class Inquiry {
       const given = this.#others({ members, signal: stop.signal })
       const list = isPromise(given) ? await Promise.race([this.#count(given), deadline]) : given
       if (list === late) return failed(`they did not answer within ${this.#timeoutMs} ms.`)
-      if (!Array.isArray(list)) return failed('others gave no list of statuses.')
+      if (!Array.isArray(list)) return failed('others did not return an array.')
+      let refusals = 0
+      const onError = (error: unknown): void => void (refusals += Number(isRefusal(error)))
       const answers = await Promise.all(
         list.map(async (each: unknown) => {
-          const answer = isPromise(each) ? this.#count(each).catch(() => null) : each
+          const answer = isPromise(each) ? this.#count(each).catch(onError) : each
           return Promise.race([answer, deadline])
         }),
       )
-      return { statuses: answers.filter(isStatus), problem: null }
+      return { statuses: answers.filter(isStatus), refusals, problem: null }
     } catch (error) {
       return failed(isError(error) ? error.message : String(error))
     } finally {
       clearTimeout(timer)
-      stop.abort(new Error('the page did not wait any longer'))
+      stop.abort(new Error('the page stopped waiting'))
     }
   }
 
@@ -74,5 +78,11 @@ export class Inquiry {
 }
 
 function failed(problem: string): Answers {
-  return { statuses: [], problem }
+  return { statuses: [], refusals: 0, problem }
+}
+
+/** `fetch` and most other clients wrap the system's error in `cause`. The depth is limited because causes can form a cycle. */
+function isRefusal(error: unknown, depth: number = 4): boolean {
+  if (!isError(error) || depth === 0) return false
+  return hasCode(error, 'ECONNREFUSED') || isRefusal(error.cause, depth - 1)
 }

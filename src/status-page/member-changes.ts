@@ -1,8 +1,8 @@
-// Two configurations side by side: who came, who went, whose vote or place has changed.
+// Compares two configurations: who was added or removed, and whose vote or address changed.
 import type { Configuration, Member } from '../core/types.js'
 import { named } from '../node/diagnosis/finding.js'
 
-/** @param before - null for the one that the node knew when it began. In words; empty when only metadata differ */
+/** The changes as text; empty if only metadata differs. @param before - null if `now` is the first configuration */
 export function changesBetween(before: Configuration | null, now: Configuration): string {
   if (before === null) return `The members are ${named(now.members.map(({ id }) => id))}`
   const earlier = new Map(before.members.map((member) => [member.id, member]))
@@ -11,13 +11,21 @@ export function changesBetween(before: Configuration | null, now: Configuration)
     now.members.filter((member) => has(member, earlier.get(member.id))).map(({ id }) => id)
   const changes: readonly (readonly [ids: readonly string[], one: string, many: string])[] = [
     [changed((_, held) => held === undefined), 'was added', 'were added'],
-    [changed(({ suffrage }, held) => suffrage === 'voter' && held?.suffrage === 'learner'), 'may vote', 'may vote'],
+    [
+      changed(({ suffrage }, held) => suffrage === 'voter' && held?.suffrage === 'learner'),
+      'became a voter',
+      'became voters',
+    ],
     [
       changed(({ suffrage }, held) => suffrage === 'learner' && held?.suffrage === 'voter'),
-      'may vote no longer',
-      'may vote no longer',
+      'is no longer a voter',
+      'are no longer voters',
     ],
-    [changed(({ address }, held) => held !== undefined && held.address !== address), 'has moved', 'have moved'],
+    [
+      changed(({ address }, held) => held !== undefined && held.address !== address),
+      'has a new address',
+      'have new addresses',
+    ],
     [before.members.filter(({ id }) => !present.has(id)).map(({ id }) => id), 'was removed', 'were removed'],
   ]
   return changes

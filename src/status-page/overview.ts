@@ -1,8 +1,8 @@
-// What the page says, as plain data: the statuses of all that answered, put together member by member. Pure.
+// The content of the page as plain data: the statuses of all nodes that answered, combined member by member. Pure.
 import type { Member, NodeId } from '../core/types.js'
 import { diagnose } from '../node/diagnosis/diagnose.js'
 import { type Evidence, evidenceOf, isRunning } from '../node/diagnosis/evidence.js'
-import type { Finding } from '../node/diagnosis/finding.js'
+import { duration, type Finding, named } from '../node/diagnosis/finding.js'
 import { mayStayAway } from '../node/diagnosis/votes.js'
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
@@ -10,59 +10,79 @@ import { marksOf } from '../node/rules/marks.js'
 import type { Answers } from './inquiry.js'
 import { type Standing, standingOf } from './standing.js'
 
-/** One member, by its own words and those of its leader. */
+/** One member, as it reports itself and as the leader sees it. */
 export interface MemberView {
   readonly member: Member
   readonly standing: Standing
-  /** What it says itself; null where it wasn't asked, or says nothing. */
+  /** Its own status; null if it wasn't asked or didn't answer. */
   readonly own: RaftStatus | null
-  /** What the leader says of it; null for the leader itself, and while no leader is heard. */
+  /** The leader's view of it; null for the leader itself, and without a status of the leader. */
   readonly peer: PeerStatus | null
-  /** Committed entries that it lacks; null while nobody knows. */
+  /** Committed entries that it lacks; null if unknown. */
   readonly lag: number | null
 }
 
 export interface Overview {
-  /** The node whose page it is. */
+  /** The node that serves the page. */
   readonly self: RaftStatus
-  /** Null unless it is among those that answered, with a quorum. */
+  /** Null unless the leader answered and has a quorum. */
   readonly leader: RaftStatus | null
   readonly leaderId: NodeId | null
   readonly term: number
   /** Whether writes are possible, as far as is known. */
   readonly isWorking: boolean
   readonly findings: readonly Finding[]
-  /** The leader, the other voters, spares, the rest, and last those that are away; by id among these. */
+  /** In this order, then by id: the leader, other voters, spares, other learners, members that are away. */
   readonly members: readonly MemberView[]
-  /** Whether this node alone was heard, because the page was given no `others`. */
+  /** Whether the page has no `others`, and so knows only this node's status. */
   readonly isAlone: boolean
-  /** Why the others could not be asked; null when they were. */
+  /** Why the others could not be asked; null if they were. */
   readonly problem: string | null
 }
 
 /** @param answers - null when the page can't ask the others */
 export function overviewOf(self: RaftStatus, answers: Answers | null): Overview {
-  // This node knows best what it says itself.
+  // This node's own status is fresher than any copy among the answers.
   const statuses = [self, ...(answers?.statuses ?? []).filter(({ id }) => id !== self.id)]
   const evidence = evidenceAround(self, statuses)
   const leader = evidence?.leader ?? null
   const nodes = [...(evidence?.nodes.values() ?? [])]
   const leaderId = leader?.id ?? nodes.filter(isRunning).find(({ quorumOk }) => quorumOk)?.leader?.id ?? null
-  const members = evidence === null ? [] : membersOf(evidence, { leaderId, isAsked: answers !== null })
+  const findings = diagnose(statuses)
+  const missed = findings.flatMap(({ kind, members }) => (kind === 'down' ? members : []))
+  // Answers come in any order, so a refusal can be attributed only if every member without an answer was refused.
+  const unanswered = self.configuration.members.filter(({ id }) => !statuses.some((status) => status.id === id))
+  const isRefused = answers !== null && answers.refusals >= Math.max(1, unanswered.length)
+  const known = { leaderId, isAsked: answers !== null, isRefused, missed }
+  const members = evidence === null ? [] : membersOf(evidence, known)
   return {
     self,
     leader,
     leaderId,
     term: leader?.currentTerm ?? Math.max(0, ...nodes.map(({ currentTerm }) => currentTerm)),
     isWorking: leaderId !== null,
-    findings: diagnose(statuses),
+    findings: findings.map((finding) => aboutSilence(finding, members)),
     members,
     isAlone: answers === null,
     problem: answers?.problem ?? null,
   }
 }
 
-/** Of the cluster that this node belongs to, even where more nodes of another one have answered. */
+/** `diagnose` counts every member that nobody hears as down. The page says "down" only if it knows that the process is gone. */
+function aboutSilence(finding: Finding, members: readonly MemberView[]): Finding {
+  const concerned = members.filter(({ member }) => finding.members.includes(member.id))
+  if (finding.kind !== 'down' || !concerned.some(({ standing }) => standing.kind === 'silent')) return finding
+  const [who, peer] = [named(finding.members), concerned[0]?.peer ?? null]
+  const [is, it] = concerned.length === 1 ? ['is', 'It'] : ['are', 'They']
+  const since = typeof peer?.lastContactMs === 'number' ? `for ${duration(peer.lastContactMs)}` : 'since the election'
+  const cause =
+    peer === null
+      ? `There is no leader, because ${who} ${is} silent and the other voters are not a majority.`
+      : `${who} is silent: the leader has not heard from it ${since}.`
+  return { ...finding, cause: `${cause} ${it} may be frozen, unreachable or no longer running.` }
+}
+
+/** The evidence for this node's cluster, even if more nodes of another cluster answered. */
 function evidenceAround(self: RaftStatus, statuses: readonly RaftStatus[]): Evidence | null {
   const evidence = evidenceOf(statuses)
   return evidence?.strangers.includes(self) === true ? evidenceAround(self, evidence.strangers) : evidence
@@ -71,12 +91,15 @@ function evidenceAround(self: RaftStatus, statuses: readonly RaftStatus[]): Evid
 interface Known {
   readonly leaderId: NodeId | null
   readonly isAsked: boolean
+  readonly isRefused: boolean
+  /** Members that `diagnose` reports as missing. */
+  readonly missed: readonly NodeId[]
 }
 
 function membersOf(evidence: Evidence, known: Known): readonly MemberView[] {
   const { nodes, leader, configuration } = evidence
   const present = new Set(configuration.members.map(({ id }) => id))
-  // Whoever leaves in a joint change still votes.
+  // During a joint change, members that are leaving still vote.
   const leaving = configuration.votersOutgoing.filter(({ id }) => !present.has(id))
   const listed = [...configuration.members, ...leaving]
   const strangers = [...nodes.values()].filter(({ id }) => !listed.some((member) => member.id === id))
@@ -86,14 +109,15 @@ function membersOf(evidence: Evidence, known: Known): readonly MemberView[] {
     const peer = leader?.peers.find(({ id }) => id === member.id) ?? null
     const isMember = listed.includes(member)
     const { id, suffrage } = member
-    const standing = standingOf({ id, suffrage, isMember, mayStayAway: mayStayAway(id, evidence), own, peer, ...known })
+    const absence = { mayStayAway: mayStayAway(id, evidence), isMissed: known.missed.includes(id) }
+    const standing = standingOf({ id, suffrage, isMember, own, peer, ...absence, ...known })
     return { member, standing, own, peer, lag: lagOf(leader, peer) }
   })
   const rank = (view: MemberView): string => `${groupOf(view, known)}${view.member.id}`
   return views.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
 }
 
-/** Among many processes the few that the cluster depends on come first. */
+/** The few members that the cluster depends on come first. */
 function groupOf({ member, standing }: MemberView, { leaderId }: Known): number {
   if (member.id === leaderId) return 0
   if (member.suffrage === 'voter') return 1
@@ -101,7 +125,7 @@ function groupOf({ member, standing }: MemberView, { leaderId }: Known): number 
   return marksOf(member)?.votes === 'may' ? 2 : 3
 }
 
-/** Before it has heard a member, a new leader doesn't know what that holds. */
+/** A new leader doesn't know a member's log until it has heard from it. */
 function lagOf(leader: RaftStatus | null, peer: PeerStatus | null): number | null {
   return leader === null || peer === null || peer.lastContactMs === null
     ? null

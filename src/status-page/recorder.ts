@@ -1,12 +1,13 @@
-// Remembers what a status alone doesn't tell: what happened lately, and how many entries each second had. Listens to the node, and
-// looks at what viewers have asked for. It never listens to `fatal`: an error that nobody else takes must go to stderr.
-import type { Configuration, LogIndex, Member, NodeId } from '../core/types.js'
+// Records what a single status can't show: recent events, and the number of entries in each second. It never listens to `fatal`,
+// because an error that nobody else handles must go to stderr.
+import type { Configuration, LogIndex, Member } from '../core/types.js'
 import type { Clock } from '../interfaces/clock.js'
-import type { PeerStatus } from '../node/driver/peer-status.js'
+import { isRunning } from '../node/diagnosis/evidence.js'
 import type { RaftStatus } from '../node/driver/status.js'
 import type { RaftNodeEvents } from '../node/driver/node-events.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { changesBetween } from './member-changes.js'
+import { PeerWatch } from './peer-watch.js'
 import { Series } from './series.js'
 import { type EventKind, Timeline } from './timeline.js'
 import { count } from './view/words.js'
@@ -14,71 +15,70 @@ import { count } from './view/words.js'
 /** The part of a RaftNode that the page needs. */
 export type PageNode = Pick<AnyRaftNode, 'id' | 'status' | 'on'>
 
-type Standing = 'heard' | 'silent' | 'refused'
+/** How often a leader samples its own status. No event reports that a peer fell silent or came back. */
+const SAMPLE_MS = 1_000
 
 export class Recorder {
   readonly #node: PageNode
   readonly #clock: Clock
+  readonly #peers: PeerWatch
+  /** When the recording began, ms since 1970. */
+  readonly sinceMs: number
   readonly timeline: Timeline = new Timeline()
-  /** Entries that this node has applied in each second. */
+  /** Entries that this node applied in each second. */
   readonly entries: Series = new Series()
-  /** What the leader said in each second about how long a commit takes, ms. Elsewhere it is known while somebody looks. */
+  /** The leader's commit latency in each second, ms. A follower learns it only while somebody views the page. */
   readonly commitMs: Series = new Series()
   #appliedIndex: LogIndex | null = null
   #second = Number.NaN
-  /** Not while it catches up: that is no work of clients. */
+  /** Entries that are applied while the node catches up are not client load. */
   #isReady = false
+  #isLeader: boolean
+  #isSampling = false
+  /** Having no leader is normal until the first election. */
+  #hadLeader: boolean
   #members: Configuration | null = null
-  #standings: ReadonlyMap<NodeId, Standing> = new Map()
 
   constructor(node: PageNode, clock: Clock) {
     this.#node = node
     this.#clock = clock
+    this.sinceMs = clock.wallTime()
+    this.#peers = new PeerWatch(this.timeline)
+    const { leader, configuration } = node.status()
+    this.#hadLeader = leader !== null
+    this.#isLeader = leader?.id === node.id
+    // A node that is already running has announced its members, so the next configuration is a change.
+    if (this.#hadLeader) this.#members = configuration
     node.on('applied', (index) => this.#onApplied(index))
     node.on('role', (change) => this.#onRole(change))
-    node.on('leader', (leader, term) => this.#onLeader(leader, term))
-    node.on('configuration', (configuration) => this.#onConfiguration(configuration))
+    node.on('leader', (member, term) => this.#onLeader(member, term))
+    node.on('configuration', (members) => this.#onConfiguration(members))
     node.on('snapshot', (meta, origin) => {
-      const index = count(meta.lastIncludedIndex)
       if (origin === 'leader') this.#appliedIndex = meta.lastIncludedIndex
-      const what = origin === 'leader' ? 'got a snapshot from its leader' : 'took a snapshot'
-      this.#note('snapshot', `'${node.id}' ${what}, which holds everything up to entry ${index}`, 'snapshot')
+      const what = origin === 'leader' ? 'received a snapshot from the leader' : 'took a snapshot'
+      this.#note('snapshot', `'${node.id}' ${what}, up to entry ${count(meta.lastIncludedIndex)}`, 'snapshot')
     })
     node.on('diverged', ({ index }) => {
-      this.#note(
-        'trouble',
-        `Members have different states after the same entries, at entry ${count(index)}`,
-        'diverged',
-      )
+      this.#note('trouble', `Members have different states after applying entry ${count(index)}`, 'diverged')
     })
+    this.#sampleSoon()
   }
 
-  /**
-   * The leader's status, as a viewer is about to see it.
-   * @param away - members whose silence is no event: each deployment leaves some behind
-   */
-  observe({ commitMs, peers }: RaftStatus, away: readonly NodeId[]): void {
-    if (typeof commitMs === 'number') this.commitMs.set(this.#clock.now(), commitMs)
-    const standings = new Map<NodeId, Standing>()
-    for (const peer of peers.filter(({ id }) => !away.includes(id))) {
-      const before = this.#standings.get(peer.id)
-      const standing = standingOf(peer) ?? before
-      if (standing === undefined) continue
-      standings.set(peer.id, standing)
-      if (standing !== before) this.#onStanding(peer, standing, before)
-    }
-    this.#standings = standings
+  /** @param atMs - when the leader reported this status, ms since 1970 */
+  observe(leader: RaftStatus, atMs: number): void {
+    if (typeof leader.commitMs === 'number') this.commitMs.set(this.#clock.now(), leader.commitMs)
+    this.#peers.observe(leader, atMs)
   }
 
-  #onStanding({ id, lastContactMs }: PeerStatus, standing: Standing, before: Standing | undefined): void {
-    if (standing === 'refused') return this.#note('trouble', `The leader refuses to talk to '${id}'`)
-    if (standing === 'heard') {
-      if (before !== undefined) this.#note('relief', `The leader hears '${id}' again`)
-      return
-    }
-    if (lastContactMs === null) return this.#note('trouble', `The leader does not hear '${id}'`)
-    const atMs = this.#clock.wallTime() - lastContactMs
-    this.timeline.add({ atMs, kind: 'trouble', text: `The leader heard '${id}' for the last time`, topic: null })
+  #sampleSoon(): void {
+    if (this.#isSampling || !this.#isLeader) return
+    this.#isSampling = true
+    this.#clock.schedule(this.#clock.now() + SAMPLE_MS, () => {
+      this.#isSampling = false
+      const status = this.#node.status()
+      if (status.role === 'leader') this.observe(status, this.#clock.wallTime())
+      if (isRunning(status)) this.#sampleSoon()
+    })
   }
 
   #onApplied(index: LogIndex): void {
@@ -86,9 +86,7 @@ export class Recorder {
     const second = Math.floor(now / 1_000)
     if (second !== this.#second) {
       this.#second = second
-      const { ready, commitMs } = this.#node.status()
-      this.#isReady = ready
-      if (typeof commitMs === 'number') this.commitMs.set(now, commitMs)
+      this.#isReady = this.#node.status().ready
     }
     if (this.#appliedIndex !== null && this.#isReady) this.entries.add(now, Math.max(0, index - this.#appliedIndex))
     this.#appliedIndex = index
@@ -96,13 +94,21 @@ export class Recorder {
 
   #onRole({ role, previous, term, reason }: RaftNodeEvents['role'][0]): void {
     const { id } = this.#node
-    if (role === 'candidate') this.#note('election', `'${id}' stands for election in term ${count(term)}`, 'election')
-    if (previous === 'leader') this.#note('trouble', `'${id}' leads no longer: ${reason}`)
+    if (role === 'candidate') this.#note('election', `'${id}' started an election for term ${count(term)}`, 'election')
+    if (previous === 'leader' && this.#hadLeader) this.#note('election', `'${id}' stepped down: ${reason}`)
   }
 
   #onLeader(leader: Member | null, term: number): void {
-    if (leader === null) this.#note('trouble', `'${this.#node.id}' knows no leader`, 'leaderless')
-    else this.#note('leader', `'${leader.id}' leads, in term ${count(term)}`)
+    const { id } = this.#node
+    this.#isLeader = leader?.id === id
+    if (leader === null) {
+      if (this.#hadLeader) this.#note('trouble', `'${id}' has no leader`, 'leaderless')
+      return
+    }
+    this.#hadLeader = true
+    this.#note('leader', `'${leader.id}' became the leader in term ${count(term)}`)
+    this.#peers.onElection(term, this.#clock.wallTime())
+    this.#sampleSoon()
   }
 
   #onConfiguration(configuration: Configuration): void {
@@ -114,11 +120,4 @@ export class Recorder {
   #note(kind: EventKind, text: string, topic: string | null = null): void {
     this.timeline.add({ atMs: this.#clock.wallTime(), kind, text, topic })
   }
-}
-
-/** Null while it can't be told: a new leader has not heard everybody yet. */
-function standingOf({ refusal, silent, lastContactMs }: PeerStatus): Standing | null {
-  if (typeof refusal === 'string') return 'refused'
-  if (silent === true) return 'silent'
-  return lastContactMs === null ? null : 'heard'
 }

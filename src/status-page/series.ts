@@ -1,4 +1,4 @@
-// One number for each of the last seconds, in a fixed place.
+// One number for each recent second, in a ring buffer.
 
 /** How far back the curves go. */
 export const SECONDS = 120
@@ -18,7 +18,7 @@ export class Series {
     this.#values[second % SECONDS] = value
   }
 
-  /** The oldest first, without the second that is under way; null for nothing. */
+  /** Oldest first, without the current second; null where nothing was recorded. */
   last(nowMs: number): readonly (number | null)[] {
     const second = this.#turn(nowMs)
     return Array.from({ length: SECONDS - 1 }, (_, at) => {
@@ -27,7 +27,7 @@ export class Series {
     })
   }
 
-  /** Forgets what is too old, and gives the second that is under way. */
+  /** Drops expired values and returns the current second. */
   #turn(nowMs: number): number {
     const second = Math.floor(nowMs / 1_000)
     for (let each = Math.max(this.#newest + 1, second - SECONDS + 1); each <= second; each += 1)

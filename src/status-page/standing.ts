@@ -1,10 +1,10 @@
-// What a member does now, in one word and a shape: by what it says itself, and what its leader says of it. Pure.
+// The state of a member as a label and a shape, from its own status and the leader's view of it. Pure.
 import type { Member, NodeId } from '../core/types.js'
 import { isUnderRepair } from '../node/diagnosis/old-disks.js'
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
 
-/** Whoever lacks entries for so long is behind; less happens to everybody, ms. */
+/** A member that lacks entries for this long is behind. Shorter lags are normal. */
 const BEHIND_MS = 2_000
 
 export interface Standing {
@@ -15,14 +15,15 @@ export interface Standing {
     | 'behind'
     | 'candidate'
     | 'cutOff'
+    | 'silent'
     | 'down'
     | 'away'
     | 'refused'
     | 'outside'
     | 'unknown'
-  /** For people. */
+  /** The label on the page. */
   readonly word: string
-  /** Whether the leader hears it, or it leads. */
+  /** Whether it is the leader or in contact with it. */
   readonly isHeard: boolean
 }
 
@@ -30,8 +31,12 @@ export interface StandingFacts {
   readonly id: NodeId
   readonly suffrage: Member['suffrage']
   readonly isMember: boolean
-  /** Whether nobody misses it. */
+  /** Whether its absence is harmless. */
   readonly mayStayAway: boolean
+  /** Whether a finding reports it as missing. */
+  readonly isMissed: boolean
+  /** Whether the connection was refused, if it didn't answer. */
+  readonly isRefused: boolean
   readonly own: RaftStatus | null
   readonly peer: PeerStatus | null
   readonly leaderId: NodeId | null
@@ -42,9 +47,9 @@ export interface StandingFacts {
 export function standingOf(facts: StandingFacts): Standing {
   const { id, isMember, own, peer, leaderId } = facts
   if (own?.role === 'failed') return standing('down', 'Failed')
-  if (own?.role === 'stopped') return absence(facts, 'Stopped')
+  if (own?.role === 'stopped') return facts.mayStayAway ? standing('away', 'Away') : standing('down', 'Stopped')
   if (typeof peer?.refusal === 'string') return standing('refused', 'Refused')
-  if (!isMember) return standing('outside', 'No member')
+  if (!isMember) return standing('outside', 'Not a member')
   if (id === leaderId) return standing('leader', 'Leader', true)
   if (peer !== null) return byLeader(facts, peer)
   return byItself(facts)
@@ -52,25 +57,28 @@ export function standingOf(facts: StandingFacts): Standing {
 
 function byLeader(facts: StandingFacts, peer: PeerStatus): Standing {
   const { own, suffrage } = facts
-  if (peer.silent === true) return own === null ? absence(facts, 'Down') : standing('cutOff', 'Cut off')
+  if (peer.silent === true) return own === null ? absence(facts) : standing('cutOff', 'Cut off')
   if (isUnderRepair(peer)) return standing('behind', 'Being repaired', true)
-  if (peer.state === 'snapshot') return standing('behind', 'Gets a snapshot', true)
+  if (peer.state === 'snapshot') return standing('behind', 'Receiving a snapshot', true)
   if ((peer.behindMs ?? 0) >= BEHIND_MS) return standing('behind', 'Behind', true)
   return suffrage === 'learner' ? standing('learner', 'Learner', true) : standing('follower', 'Follower', true)
 }
 
-/** No leader says anything of it. */
-function byItself({ own, suffrage, isAsked }: StandingFacts): Standing {
-  if (own === null) return standing('unknown', isAsked ? 'No answer' : 'Not asked')
-  if (own.standstill) return standing('candidate', 'Waits for a leader')
-  if (own.role === 'candidate' || own.role === 'preCandidate') return standing('candidate', 'Wants to lead')
-  if (own.role === 'leader') return standing('cutOff', 'Leads nobody')
-  if (!own.quorumOk) return standing('candidate', 'Waits for a leader')
+/** Without the leader's view of it. */
+function byItself(facts: StandingFacts): Standing {
+  const { own, suffrage, isAsked, isMissed } = facts
+  if (own === null) return isMissed ? absence(facts) : standing('unknown', isAsked ? 'No answer' : 'Not asked')
+  if (own.standstill) return standing('candidate', 'Waiting for a leader')
+  if (own.role === 'candidate' || own.role === 'preCandidate') return standing('candidate', 'Candidate')
+  if (own.role === 'leader') return standing('cutOff', 'Leader without a majority')
+  if (!own.quorumOk) return standing('candidate', 'Waiting for a leader')
   return suffrage === 'learner' ? standing('learner', 'Learner', true) : standing('follower', 'Follower', true)
 }
 
-function absence({ mayStayAway }: StandingFacts, word: string): Standing {
-  return mayStayAway ? standing('away', 'Away') : standing('down', word)
+/** Silence alone doesn't show that a process has ended: it may be frozen, or the network may be. */
+function absence({ mayStayAway, isRefused }: StandingFacts): Standing {
+  if (mayStayAway) return standing('away', 'Away')
+  return isRefused ? standing('down', 'Down') : standing('silent', 'Silent')
 }
 
 function standing(kind: Standing['kind'], word: string, isHeard: boolean = false): Standing {

@@ -1,16 +1,17 @@
-// What happened lately, in words, the newest first. Holds little, however long the node runs.
+// Recent events, newest first. Its size is bounded, however long the node runs.
 
-/** What an event is about; each has a shape of its own. */
+/** Each kind has its own shape on the page. */
 export type EventKind = 'leader' | 'election' | 'members' | 'snapshot' | 'trouble' | 'relief'
 
 export interface PageEvent {
   /** Wall clock, ms since 1970. */
   readonly atMs: number
+  /** Set if the exact time is unknown: it happened between this time and `atMs`. Null if there is no lower bound. */
+  readonly afterMs?: number | null
   readonly kind: EventKind
   readonly text: string
   /**
-   * Events of one topic that follow each other are one: an election may begin again and again, and would drive out everything else.
-   * Null for none.
+   * Consecutive events with the same topic are merged, so that repeated elections don't push out everything else. Null never merges.
    */
   readonly topic: string | null
 }
@@ -30,7 +31,7 @@ export class Timeline {
   }
 
   add(event: PageEvent): void {
-    // Something may have been noticed later than it happened.
+    // An event may be noticed after later ones.
     const at = this.#events.findIndex(({ atMs }) => atMs <= event.atMs)
     const before = at < 0 ? this.#events.length : at
     const earlier = this.#events[before]

@@ -1,15 +1,15 @@
-// What the function `others` gives may come from another machine, or from another program: only what is a status is taken for one.
+// Validates what `others` returns, which may come from another machine or another program.
 import type { RaftStatus } from '../node/driver/status.js'
 
 type Fields = Readonly<Record<string, unknown>>
 type Check = (value: unknown) => boolean
 
 const MOST = 2 ** 52
-/** Of two configurations of 64, and some that have just left. */
+/** Enough for two configurations of 64 members, plus some that have just left. */
 const MOST_MEMBERS = 256
 const MOST_CONNECTED = 4_096
 const isText: Check = (value) => typeof value === 'string'
-/** Of a larger number of ms there is no date, and indexes and terms end before it. */
+/** A larger number of ms is not a valid date, and indexes and terms stay below it. */
 const isNumber: Check = (value) => typeof value === 'number' && Math.abs(value) <= MOST
 const isFlag: Check = (value) => typeof value === 'boolean'
 const isMissing: Check = (value) => value === undefined || value === null
@@ -17,7 +17,7 @@ const maybe =
   (check: Check): Check =>
   (value) =>
     isMissing(value) || check(value)
-/** No list of a status is longer, and the work for one grows with the square of its length: the node would stand still meanwhile. */
+/** No real status has a longer list. The work is quadratic in its length and would block the node. */
 const listOf =
   (check: Check, most: number = MOST_MEMBERS): Check =>
   (value) =>
@@ -46,7 +46,7 @@ const isPeer = having({
   lostEntries: maybe(having({ firstIndex: isNumber, lastIndex: isNumber, isRepaired: isFlag })),
 })
 
-/** Older releases leave out what `maybe` stands at. */
+/** Older releases omit the fields marked `maybe`. */
 const isWhole = having({
   id: isText,
   role: isText,

@@ -1,4 +1,4 @@
-// A number over the last two minutes, as bars.
+// A bar chart of one number over the last two minutes.
 import { html, type Markup } from './markup.js'
 import { SECONDS } from '../series.js'
 
@@ -6,7 +6,7 @@ import { SECONDS } from '../series.js'
 const WIDTH = 2
 const HEIGHT = 32
 
-/** @param values - one for each second, the oldest first. @param name - for those who don't see it */
+/** @param values - one for each second, oldest first. @param name - for screen readers */
 export function curve(values: readonly (number | null)[], name: string): Markup {
   const bars = Array.from({ length: Math.ceil(values.length / WIDTH) }, (_, at) => {
     const known = values.slice(at * WIDTH, (at + 1) * WIDTH).filter((value) => value !== null)
@@ -15,7 +15,7 @@ export function curve(values: readonly (number | null)[], name: string): Markup 
   const highest = Math.max(0, ...bars.map((bar) => bar ?? 0))
   const path = bars.flatMap((bar, at) => {
     if (bar === null || bar === 0) return []
-    // What is there can be seen.
+    // Even the smallest value stays visible.
     const height = Math.max(1, Math.round((bar / highest) * HEIGHT * 10) / 10)
     return `M${at * WIDTH} ${HEIGHT}v-${height}h1.5V${HEIGHT}z`
   })

@@ -1,4 +1,4 @@
-// The whole page, and the policy by which a browser runs nothing else in it.
+// The whole page, and the content security policy that allows only its own script and style.
 import { createHash } from 'node:crypto'
 import type { Overview } from '../overview.js'
 import type { Recorder } from '../recorder.js'
@@ -13,9 +13,9 @@ import { STYLE } from './style.js'
 import { verdict, verdictOf } from './verdict.js'
 
 const [SCRIPT_HASH, STYLE_HASH] = [SCRIPT, STYLE].map(hashOf)
-/** Tells a page of another release from this one. */
+/** Distinguishes this page from that of another release. */
 const PAGE = hashOf(`${SCRIPT}${STYLE}${ALL_SHAPES.text}`)
-const ICONS = { good: '#0b62b8', warn: '#d98200', bad: '#c3342b' }
+const ICONS = { good: '#0a7a55', warn: '#d98200', bad: '#c3342b' }
 
 /** For the header Content-Security-Policy. */
 export const POLICY: string = [
@@ -30,7 +30,7 @@ export const POLICY: string = [
 ].join('; ')
 
 interface Moment {
-  /** Of the clock of the recorder, ms. */
+  /** On the recorder's clock, ms. */
   readonly now: number
   /** Since 1970, ms. */
   readonly wallTime: number
@@ -40,24 +40,25 @@ interface Moment {
 export function documentOf(overview: Overview, recorder: Recorder, { now, wallTime, queues = [] }: Moment): string {
   const { id, clusterId } = overview.self
   const { tone, title } = verdictOf(overview)
+  const time = `${new Date(wallTime).toISOString().slice(11, 19)} UTC`
   return html`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>${title} – ${id}</title>
 <meta name="viewport" content="width=device-width"><meta name="robots" content="noindex">
 <link rel="icon" href="${iconOf(tone)}"><style>${new Markup(STYLE)}</style></head>
 <body>${ALL_SHAPES}
 <header><div><h1>Raft cluster</h1><p>${clusterId === '' ? 'As' : `Cluster ${clusterId}, as`} ${id} sees it</p></div>
-<div class="live"><p id="live" role="status">As of ${new Date(wallTime).toISOString().slice(11, 19)} UTC. Load the page again for news.</p><button id="pause" type="button" hidden>Pause</button></div></header>
-<main data-page="${PAGE}">${verdict(overview)}
+<div class="live"><p id="live" role="status">As of ${time}. Reload the page to update it.</p><button id="pause" type="button" hidden>Pause</button></div></header>
+<main data-page="${PAGE}" data-time="${time}" data-id="${id}">${verdict(overview)}
 ${figures(overview, recorder, now)}
 ${membersTable(overview)}
-${queuesTable(queues)}${logsTable(overview)}
-${events(recorder.timeline, id, wallTime)}
+${queuesTable(queues, overview.self.quorumOk)}${logsTable(overview)}
+${events(recorder, { id, now: wallTime, isHealthy: tone === 'good' })}
 ${metadataTable(overview)}</main>
 <script>${new Markup(SCRIPT)}</script></body></html>
 `.text
 }
 
-/** A sign in the tab. A browser that is given none asks for a file. */
+/** The icon of the tab. Without an inline icon the browser would request a file. */
 function iconOf(tone: keyof typeof ICONS): string {
   const sign = { good: 'm9 17 5 5 9-11', warn: 'M16 8v9M16 23v.5', bad: 'm10 10 12 12m0-12L10 22' }[tone]
   const drawing =

@@ -1,18 +1,42 @@
-// What happened lately, the newest first.
-import type { Timeline } from '../timeline.js'
+// Recent events, newest first.
+import type { Recorder } from '../recorder.js'
+import type { PageEvent } from '../timeline.js'
 import { html, type Markup } from './markup.js'
 import { shape } from './shapes.js'
 import { duration, moment } from './words.js'
 
-/** @param now - wall clock, ms since 1970 */
-export function events({ events: list }: Timeline, id: string, now: number): Markup {
-  const items = list.map(({ atMs, kind, text, times }) => {
-    const often = times === 1 ? null : html` <small>${times} times</small>`
-    const age = now - atMs < 1_000 ? 'now' : `${duration(Math.round((now - atMs) / 1_000) * 1_000)} ago`
-    return html`<li>${shape(kind)}<time datetime="${new Date(atMs).toISOString()}">${moment(atMs, now)}<small>${age}</small></time><span>${text}${often}</span></li>
+interface EventsOptions {
+  /** The node that recorded them. */
+  readonly id: string
+  /** Ms since 1970. */
+  readonly now: number
+  /** Trouble that is over is shown in grey, so that a healthy page has no warning colours. */
+  readonly isHealthy: boolean
+}
+
+export function events({ timeline, sinceMs }: Recorder, { id, now, isHealthy }: EventsOptions): Markup {
+  const items = timeline.events.map((event) => {
+    const often = event.times === 1 ? null : html` <small>${event.times} times</small>`
+    return html`<li>${shape(event.kind)}${timeOf(event, now)}<span>${event.text}${often}${doubtOf(event, now)}</span></li>
 `
   })
+  const list =
+    items.length === 0
+      ? html`<p>None yet. Elections, membership changes, snapshots and outages will be listed here.</p>`
+      : html`<ol class="${isHealthy ? 'events over' : 'events'}">${items}</ol>`
   return html`<section aria-labelledby="events"><h2 id="events">Recent events</h2>
-<p class="note">As '${id}' saw them, in UTC.</p>
-${items.length === 0 ? html`<p>Nothing has happened since the page is there.</p>` : html`<ol class="events">${items}</ol>`}</section>`
+<p class="note">Recorded by '${id}' since ${moment(sinceMs, now)}. Times are UTC.</p>
+${list}</section>`
+}
+
+function timeOf({ atMs, afterMs }: PageEvent, now: number): Markup {
+  const age = now - atMs < 1_000 ? 'just now' : `${duration(Math.round((now - atMs) / 1_000) * 1_000)} ago`
+  const text =
+    afterMs === undefined ? html`${moment(atMs, now)}<small>${age}</small>` : html`before ${moment(atMs, now)}`
+  return html`<time datetime="${new Date(atMs).toISOString()}">${text}</time>`
+}
+
+function doubtOf({ afterMs }: PageEvent, now: number): Markup | null {
+  if (afterMs === undefined) return null
+  return html` <small>${afterMs === null ? 'exact time unknown' : `some time after ${moment(afterMs, now)}`}</small>`
 }

@@ -1,7 +1,7 @@
-// HTML as a value of its own: `html` escapes every text that is put into it, so that what users and nodes have told stays text.
+// A type for HTML. `html` escapes every string that is interpolated, so that text from users and other nodes can't become markup.
 import { oneLine } from '../../values.js'
 
-/** Nobody reads more of an id or an address than that, and a node may have told anything. */
+/** Longer strings are cut off, because another node can send anything. */
 const MOST_CHARACTERS = 1_000
 
 const ENTITIES: Readonly<Record<string, string>> = {
@@ -12,7 +12,7 @@ const ENTITIES: Readonly<Record<string, string>> = {
   "'": '&#39;',
 }
 
-/** Made by `html` alone, or of constants. */
+/** Create it only with `html` or from constants. */
 export class Markup {
   readonly text: string
 
@@ -23,7 +23,7 @@ export class Markup {
 
 type Part = string | number | null | Markup | readonly Markup[]
 
-/** A template of HTML. Null leaves nothing behind. */
+/** An HTML template. Null renders as nothing. */
 export function html(constants: TemplateStringsArray, ...parts: readonly Part[]): Markup {
   return new Markup(constants.map((constant, at) => constant + textOf(parts[at] ?? null)).join(''))
 }

@@ -1,4 +1,5 @@
-// The members as two tables: who does what, and how large the logs are. On a phone each row is a card.
+// The tables of members: their states, their logs and their metadata. On a phone each row is a card.
+import { isRunning } from '../../node/diagnosis/evidence.js'
 import { voteWords } from '../../node/diagnosis/votes.js'
 import { marksOf, withoutMarks } from '../../node/rules/marks.js'
 import type { MemberView, Overview } from '../overview.js'
@@ -8,18 +9,22 @@ import { type Cell, table, tableRow } from './table.js'
 import { bytes, count, counted, duration } from './words.js'
 
 const UNKNOWN = '–'
+const LOG_COLUMNS = ['Committed', 'Applied', 'Log', 'Snapshot', 'Slowest write']
 
 export function membersTable(overview: Overview): Markup {
   const rows = overview.members.map((view) => row(view, cellsOf(view, overview)))
   return table('members', 'Members', ['Member', 'State', 'Follows', 'Term', 'Lag', 'Last heard', 'Round trip'], rows)
 }
 
-export function logsTable({ members }: Overview): Markup {
-  const rows = members.filter(({ own }) => own !== null).map((view) => row(view, logCellsOf(view), false))
-  return table('logs', 'Logs', ['Member', 'Committed', 'Applied', 'Log', 'Snapshot', 'Slowest write'], rows)
+/** A member without a status keeps its row: during an outage it is the one that the reader looks for. */
+export function logsTable({ members, isAlone }: Overview): Markup {
+  const rows = members
+    .filter(({ standing }) => standing.kind !== 'away')
+    .map((view) => row(view, logCellsOf(view, isAlone), false))
+  return table('logs', 'Logs', ['Member', ...LOG_COLUMNS], rows)
 }
 
-/** What the application has told of the members; null where it has told nothing. */
+/** The application's metadata of the members; null if there is none. */
 export function metadataTable({ members }: Overview): Markup | null {
   const rows = members.flatMap((view) => {
     const facts = Object.entries(withoutMarks(view.member)).sort(([a], [b]) => (a < b ? -1 : 1))
@@ -41,17 +46,17 @@ function cellsOf(view: MemberView, { leaderId }: Overview): readonly Cell[] {
   return [
     ['State', html`<span class="standing">${shape(standing.kind)}${standing.word}</span>${voteOf(view)}`],
     ['Follows', standing.kind === 'leader' ? 'nobody' : html`<span class="name">${follows ?? UNKNOWN}</span>`],
-    ['Term', own === null ? UNKNOWN : count(own.currentTerm)],
+    ['Term', own !== null && isRunning(own) ? count(own.currentTerm) : UNKNOWN],
     ['Lag', lagOf(view)],
     ['Last heard', standing.kind === 'leader' || !peer ? UNKNOWN : heardOf(peer.lastContactMs)],
-    ['Round trip', typeof peer?.roundTripMs === 'number' ? duration(peer.roundTripMs) : UNKNOWN],
+    ['Round trip', standing.isHeard && typeof peer?.roundTripMs === 'number' ? duration(peer.roundTripMs) : UNKNOWN],
   ]
 }
 
 function voteOf({ member, standing }: MemberView): readonly Markup[] {
   const marks = marksOf(member)
   if (standing.kind === 'outside' || (standing.kind === 'learner' && marks === null)) return []
-  // Only the number of the leader counts.
+  // Only the leader's setting has an effect.
   const wanted = standing.kind === 'leader' ? marks?.voters : undefined
   const words = [...voteWords(member), ...(wanted ? [`keeps ${counted(wanted, 'voter', 'voters')}`] : [])]
   return words.map((word) => html`<small class="vote">${word}</small>`)
@@ -66,14 +71,24 @@ function lagOf({ standing, lag, peer }: MemberView): string | Markup {
 }
 
 function heardOf(lastContactMs: number | null): string {
-  return lastContactMs === null ? 'not in this term' : `${duration(Math.round(lastContactMs))} ago`
+  return lastContactMs === null ? 'before this term' : `${duration(Math.round(lastContactMs))} ago`
 }
 
-function logCellsOf({ own }: MemberView): readonly Cell[] {
-  if (own === null) return []
+function missingLogOf({ standing, own, peer }: MemberView, isAlone: boolean): Markup {
+  const isTrouble = standing.kind === 'silent' || standing.kind === 'down'
+  const why = isTrouble || own !== null ? standing.word : isAlone ? 'Not asked' : 'No answer'
+  const last =
+    peer === null || peer.lastContactMs === null ? '' : ` It has acknowledged entry ${count(peer.matchIndex)}.`
+  return html`<span class="missing">${why}.</span>${last === '' && isTrouble ? ' Its log is unknown.' : last}`
+}
+
+function logCellsOf(view: MemberView, isAlone: boolean): readonly Cell[] {
+  const { own } = view
+  // The status of a node that isn't running has zeros in place of its log.
+  if (own === null || !isRunning(own)) return [['', missingLogOf(view, isAlone), LOG_COLUMNS.length]]
   const { commitIndex, lastApplied, firstIndex, lastIndex, logBytes, snapshotIndex, snapshotBytes, slowestWriteMs } =
     own
-  const size = typeof logBytes === 'number' ? html`<small>${bytes(logBytes)}</small>` : null
+  const size = typeof logBytes === 'number' ? html`<small>${bytes(logBytes)} on disk</small>` : null
   return [
     ['Committed', count(commitIndex)],
     ['Applied', count(lastApplied)],

@@ -1,12 +1,15 @@
-// What runs in the browser: asks for the page again every two seconds, and takes over what has changed. Everything is made on the
-// server, so it works without this, too. What the reader has focused, selected or scrolled stays as it is.
+// The script in the browser. It fetches the page every two seconds and patches what has changed, which preserves focus, selection and
+// scroll position. The server renders everything, so the page also works without it.
 
 export const SCRIPT = `'use strict'
 const EVERY_MS = 2000
-const PATIENCE_MS = 10000
+const LATE_MS = 4000
+const TIMEOUT_MS = 10000
 const live = document.getElementById('live')
 const button = document.getElementById('pause')
-// An address with a password in it can't be fetched.
+const icon = document.querySelector('link[rel=icon]')
+const shown = document.querySelector('main').dataset
+// fetch() rejects a URL that contains a password.
 const address = new URL(location.pathname + location.search, location.origin)
 let isPaused = false
 let isStale = false
@@ -30,29 +33,35 @@ function show(text) {
   document.body.classList.toggle('stale', isStale)
 }
 
+function showStale() {
+  isStale = true
+  document.title = 'No answer – ' + shown.id
+  show('No answer from ' + shown.id + '. This is the state at ' + shown.time + '. Trying again.')
+}
+
 async function look() {
   clearTimeout(timer)
   if (isPaused || document.hidden) return
+  // A frozen server doesn't fail the request, and the page must not claim to be live meanwhile.
+  const late = setTimeout(showStale, LATE_MS)
   try {
-    const options = { headers: { Accept: 'text/html' }, cache: 'no-store', signal: AbortSignal.timeout(PATIENCE_MS) }
+    const options = { headers: { Accept: 'text/html' }, cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS) }
     const answer = await fetch(address, options)
     if (!answer.ok) throw new Error('HTTP ' + answer.status)
     const fresh = new DOMParser().parseFromString(await answer.text(), 'text/html')
     const main = fresh.querySelector('main')
     if (main === null) throw new Error('another page')
-    // Another release answers: its page may need another script.
-    if (main.dataset.page !== document.querySelector('main').dataset.page) return location.reload()
+    // Another release answered, and its page may need a different script.
+    if (main.dataset.page !== shown.page) return location.reload()
     takeOver(document.querySelector('main'), main)
     document.title = fresh.title
+    takeOver(icon, fresh.querySelector('link[rel=icon]'))
     isStale = false
-    show('Live')
+    show(isPaused ? 'Paused' : 'Live')
   } catch {
-    // Said once, and not with each try.
-    if (!isStale) {
-      isStale = true
-      show('No answer since ' + new Date().toLocaleTimeString() + ': this is the last that was known. Trying again.')
-    }
+    showStale()
   }
+  clearTimeout(late)
   clearTimeout(timer)
   if (!isPaused) timer = setTimeout(look, EVERY_MS)
 }
@@ -60,7 +69,7 @@ async function look() {
 button.hidden = false
 button.addEventListener('click', () => {
   isPaused = !isPaused
-  button.textContent = isPaused ? 'Go on' : 'Pause'
+  button.textContent = isPaused ? 'Resume' : 'Pause'
   if (isPaused) show('Paused')
   else void look()
 })

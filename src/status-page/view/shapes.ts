@@ -1,7 +1,7 @@
-// The signs of the page. Each differs from the others by its shape, so that no colour has to be told apart; words stand beside them.
+// The icons of the page. They differ in shape, not only in colour, and each has a label next to it.
 import { html, Markup } from './markup.js'
 
-/** On a field of 16 by 16. */
+/** On a grid of 16 by 16. */
 const SHAPES = {
   good: '<circle cx="8" cy="8" r="7.5"/><path class="hole" d="m4.6 8.2 2.4 2.4 4.6-5"/>',
   warn: '<path d="M8 .8 15.6 14.6H.4z"/><path class="hole" d="M8 5.6v4.2M8 12v.2"/>',
@@ -13,6 +13,7 @@ const SHAPES = {
   behind: '<path d="M2.5 1h11v2.6L9.6 8l3.9 4.4V15h-11v-2.6L6.4 8 2.5 3.6z"/>',
   candidate: '<path d="M8 1.5 15 14H1z"/>',
   cutOff: '<path d="M7 2.6a5.5 5.5 0 0 0 0 10.8zM9 2.6v10.8a5.5 5.5 0 0 0 0-10.8z"/>',
+  silent: '<path d="M3 2h3.6v12H3zM9.4 2H13v12H9.4z"/>',
   down: '<path class="line thick" d="m3 3 10 10M13 3 3 13"/>',
   away: '<path class="line" d="M3 8h10"/>',
   refused: '<circle class="line" cx="8" cy="8" r="6"/><path class="line" d="m4 4 8 8"/>',
@@ -27,14 +28,14 @@ const SHAPES = {
 
 export type Shape = keyof typeof SHAPES
 
-/** To stand once in the page. */
+/** Included once in the page. */
 export const ALL_SHAPES: Markup = new Markup(
   `<svg class="shapes" aria-hidden="true">${Object.entries(SHAPES)
     .map(([name, drawing]) => `<symbol id="shape-${name}" viewBox="0 0 16 16">${drawing}</symbol>`)
     .join('')}</svg>`,
 )
 
-/** Says nothing to a screen reader: the words beside it do. */
+/** Hidden from screen readers, which read the label next to it. */
 export function shape(name: Shape): Markup {
   return html`<svg class="shape ${name}" aria-hidden="true"><use href="#shape-${name}"/></svg>`
 }

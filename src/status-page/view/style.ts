@@ -1,10 +1,10 @@
-// How the page looks. Colours only repeat what shapes and words say; blue, orange and vermilion stay apart for colour-blind readers.
+// The style sheet. Colours only repeat what shapes and labels say. The green is bluish, so that colour-blind readers can tell it from red.
 
 export const STYLE = `
 :root{color-scheme:light dark;--ground:#f5f6f8;--card:#fff;--text:#1b1f27;--soft:#596273;--line:#dde1e8;
---good:#0b62b8;--good-ground:#e8f1fb;--warn:#9a5200;--warn-ground:#fff3df;--bad:#b3261e;--bad-ground:#fdeceA;--hole:#fff}
+--good:#0a7050;--good-ground:#e4f5ed;--warn:#9a5200;--warn-ground:#fff3df;--bad:#b3261e;--bad-ground:#fdeceA;--hole:#fff}
 @media(prefers-color-scheme:dark){:root{--ground:#11141a;--card:#1a1f28;--text:#e8ebf0;--soft:#a3adbd;--line:#2d3542;
---good:#7ab8ff;--good-ground:#16273b;--warn:#ffb454;--warn-ground:#332510;--bad:#ff8a7a;--bad-ground:#3a1b18;--hole:#11141a}}
+--good:#5fd6a8;--good-ground:#122b23;--warn:#ffb454;--warn-ground:#332510;--bad:#ff8a7a;--bad-ground:#3a1b18;--hole:#11141a}}
 *{box-sizing:border-box}
 body{margin:0 auto;max-width:70rem;padding:1.5rem 1.25rem 3rem;background:var(--ground);color:var(--text);
 font:1rem/1.5 system-ui,-apple-system,"Segoe UI",Roboto,"Noto Sans",sans-serif;font-variant-numeric:tabular-nums;overflow-wrap:anywhere}
@@ -37,6 +37,7 @@ section{padding:1.125rem 1.25rem;margin-top:1rem}
 .findings .shape{margin-top:.25rem}
 .shape.bad{color:var(--bad)}.shape.warn{color:var(--warn)}.shape.advice,.events .shape{color:var(--soft)}
 .events .trouble{color:var(--bad)}.events .leader,.events .relief{color:var(--good)}.events .election{color:var(--warn)}
+.events.over .trouble,.events.over .election{color:var(--soft)}
 .findings .mend{color:var(--soft);font-size:.9375rem}
 .figures{display:grid;grid-template-columns:3fr 3fr 2fr 2fr;gap:1rem;margin-top:1rem}
 .figures>div{padding:.875rem 1.125rem 1rem}
@@ -52,7 +53,8 @@ td .title{display:none}
 .standing{display:flex;gap:.4375rem;align-items:center;font-weight:650}
 .leader .standing,.follower .standing,.learner .standing{color:var(--good)}
 .behind .standing,.candidate .standing,.outside .standing{color:var(--warn)}
-.down .standing,.refused .standing,.cutOff .standing{color:var(--bad)}
+.down .standing,.silent .standing,.refused .standing,.cutOff .standing{color:var(--bad)}
+.missing{color:var(--soft)}.down .missing,.silent .missing{color:var(--bad);font-weight:650}.stuck{color:var(--warn)}
 .vote{max-width:11rem;overflow-wrap:break-word}.away{color:var(--soft)}
 .events{list-style:none;margin-top:.5rem}
 .events li{display:grid;grid-template-columns:1rem 9.5rem 1fr;gap:.625rem;padding:.4375rem 0;border-top:1px solid var(--line)}
@@ -60,13 +62,13 @@ td .title{display:none}
 .events span small,time small{display:inline;margin-left:.375rem}
 .facts{list-style:none;display:flex;flex-wrap:wrap;gap:.25rem 1.5rem}.facts small{display:inline;margin-right:.25rem}
 #metadata~table td{width:80%;grid-column:1/-1}time{white-space:nowrap}
-.stale main{opacity:.55}
+.stale main{opacity:.7;filter:grayscale(1)}.stale #live{color:var(--bad);font-weight:650}
 @media(max-width:52rem){.figures{grid-template-columns:1fr 1fr}
 thead{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%)}
 table,tbody{display:block}
 tr{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));gap:.625rem 1rem;padding:.875rem 0;border-top:1px solid var(--line)}
 th,td{display:block;border:0;padding:0}
-tbody th{grid-column:1/-1}
+tbody th,td[colspan],.queue td:first-of-type{grid-column:1/-1}
 tbody th small{display:inline;margin-left:.5rem}
 td .title{display:block;color:var(--soft);font-size:.8125rem}}
 @media(max-width:30rem){body{padding:1rem .75rem 2rem}section{padding:1rem}.figures{gap:.75rem}.figures>div{padding:.75rem .875rem}

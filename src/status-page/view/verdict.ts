@@ -1,4 +1,4 @@
-// The first thing that is read: whether the cluster works, and what is wrong in words.
+// The top of the page: whether the cluster works, and what is wrong with it.
 import type { Finding } from '../../node/diagnosis/finding.js'
 import type { Overview } from '../overview.js'
 import { html, type Markup } from './markup.js'
@@ -15,12 +15,13 @@ interface Verdict {
   readonly title: string
 }
 
-export function verdictOf({ isWorking, findings }: Overview): Verdict {
+export function verdictOf({ isWorking, findings, leader }: Overview): Verdict {
   if (!isWorking) return { tone: 'bad', title: 'No leader: writes have to wait' }
   const wrong = findings.filter(({ severity }) => severity !== 'advice')
-  if (wrong.length === 0) return { tone: 'good', title: 'The cluster is healthy' }
+  // Only the leader knows whether a member is missing.
+  if (wrong.length === 0) return { tone: 'good', title: `The cluster is ${leader === null ? 'working' : 'healthy'}` }
   const isBroken = wrong.some(({ severity }) => severity === 'error')
-  return { tone: isBroken ? 'bad' : 'warn', title: 'The cluster works, but something is wrong' }
+  return { tone: isBroken ? 'bad' : 'warn', title: 'The cluster is working, but needs attention' }
 }
 
 export function verdict(overview: Overview): Markup {
@@ -32,7 +33,7 @@ ${overview.findings.length === 0 ? null : html`<ul class="findings">${overview.f
 }
 
 function summaryOf({ leaderId, term, members }: Overview): string {
-  if (leaderId === null) return `No member leads in term ${term}.`
+  if (leaderId === null) return `The latest term is ${term}.`
   const all = members.filter(({ standing }) => standing.kind !== 'outside' && standing.kind !== 'away')
   const heard = all.filter(({ standing }) => standing.isHeard).length
   const leads = `'${leaderId}' leads in term ${term}`
@@ -48,12 +49,12 @@ function summaryOf({ leaderId, term, members }: Overview): string {
     : `${leads}, and ${heard} of ${all.length} members take part.${away}`
 }
 
-/** Whose knowledge it is, where that isn't everybody's. */
+/** A note for pages that show only this node's view. */
 function known({ self, isAlone, problem }: Overview): Markup | null {
   if (problem !== null) return html`<p class="note">The other members could not be asked: ${problem}</p>`
   if (!isAlone) return null
-  const more = self.role === 'leader' ? '' : ' Only the leader knows how far each member is.'
-  return html`<p class="note">This is what '${self.id}' knows by itself: the other members were not asked.${more}</p>`
+  const more = self.role === 'leader' ? '' : ' Only the leader knows the state of every member.'
+  return html`<p class="note">This is only what '${self.id}' knows: the other members were not asked.${more}</p>`
 }
 
 function finding({ severity, cause, mend }: Finding): Markup {

@@ -1,4 +1,4 @@
-// Numbers as people read them.
+// Formats numbers, sizes and times for reading.
 
 const UNITS = ['bytes', 'kB', 'MB', 'GB', 'TB']
 const SECOND = 1_000
@@ -28,13 +28,13 @@ export function duration(ms: number): string {
   return ms < 2 * DAY ? `${Math.floor(ms / HOUR)} h` : `${Math.floor(ms / DAY)} days`
 }
 
-/** `17:03:22`, with the day where that isn't today; UTC. */
+/** `17:03:22`, in UTC, with the date unless it is today. */
 export function moment(atMs: number, nowMs: number): string {
   const [day = '', time = ''] = new Date(atMs).toISOString().split('T')
   return `${new Date(nowMs).toISOString().startsWith(day) ? '' : `${day} `}${time.slice(0, 8)}`
 }
 
-/** With a fraction only below ten. */
+/** One decimal place below ten, none above. */
 function short(value: number): string {
   return value < 10 ? String(Math.round(value * 10) / 10) : count(value)
 }

@@ -55,7 +55,7 @@ describe('a healthy cluster', () => {
     const { words } = await page()
     expect(words).toMatch(/The cluster is healthy .* all 3 members take part\. 2 others have no vote and are away/)
     expect(words).toContain('pod State Away no disk')
-    expect(words).not.toContain('for the last time')
+    expect(words).not.toContain('stopped answering')
     // Their last words change nothing, before they are forgotten and after.
     const all = (): readonly RaftStatus[] => [...statuses(), ...gone.map(({ node }) => node.status())]
     expect(diagnose(all())).toEqual([])

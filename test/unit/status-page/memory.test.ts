@@ -45,5 +45,5 @@ test('nobody is asked again while hundreds of questions have no end', async () =
   const problems: unknown[] = []
   for (let i = 0; i < 5; i += 1) problems.push((await inquiry.ask([])).problem)
   expect(calls).toBe(3)
-  expect(problems.slice(2)).toEqual([null, ...Array(2).fill(expect.stringMatching(/^300 earlier questions/))])
+  expect(problems.slice(2)).toEqual([null, ...Array(2).fill(expect.stringMatching(/^300 earlier requests/))])
 })

@@ -36,23 +36,23 @@ describe('the page says', () => {
   test('whose knowledge it is, when it can ask nobody', async () => {
     const cluster = await begin()
     const { words } = await look(cluster.node('b'))
-    expect(words).toContain("This is what 'b' knows by itself: the other members were not asked. Only the leader knows")
+    expect(words).toContain("This is only what 'b' knows: the other members were not asked. Only the leader knows")
     expect(words).toMatch(/ a a:1 State Leader voter Follows nobody /)
     expect(words).toMatch(/ c c:1 State Not asked voter /)
   })
 
-  test('that a member is down, and that one more must not fail', async () => {
+  test('that a member is silent, and that one more must not fail', async () => {
     const cluster = await begin()
     await cluster.node('b').stop({ transferMs: 0 })
     await cluster.clock.run(1_000)
     const { words } = await pageOf(cluster, 'a')
     expect(words).toContain(
-      "The cluster works, but something is wrong 'a' leads in term 1, and 2 of 3 members take part.",
+      "The cluster is working, but needs attention 'a' leads in term 1, and 2 of 3 members take part.",
     )
-    expect(words).toContain("Warning: 'b' is down: 'a' leads and has not heard from it for 1.0 s.")
-    expect(words).toMatch(/ b b:1 State Down voter /)
+    expect(words).toContain("Warning: 'b' is silent: the leader has not heard from it for 1.0 s.")
+    expect(words).toMatch(/ b b:1 State Silent voter /)
     expect(words).toMatch(/Voters that may fail 0 /)
-    expect(words).toContain("The leader heard 'b' for the last time")
+    expect(words).toContain("'b' stopped answering")
   })
 
   test('that there is no leader', async () => {
@@ -60,10 +60,10 @@ describe('the page says', () => {
     for (const id of ['a', 'b']) await cluster.node(id).stop({ transferMs: 0 })
     await cluster.clock.run(2_000)
     const { words } = await pageOf(cluster, 'c')
-    expect(words).toMatch(/No leader: writes have to wait No member leads in term \d+\./)
-    expect(words).toContain("There is no leader, because 'a' and 'b' are down")
-    expect(words).toMatch(/ a a:1 State No answer voter /)
-    expect(words).toMatch(/ c c:1 State Wants to lead voter /)
+    expect(words).toMatch(/No leader: writes have to wait The latest term is \d+\./)
+    expect(words).toContain("There is no leader, because 'a' and 'b' are silent")
+    expect(words).toMatch(/ a a:1 State Silent voter /)
+    expect(words).toMatch(/ c c:1 State Candidate voter /)
   })
 
   test('what holds in its own cluster, when others answer that belong elsewhere', async () => {
@@ -176,7 +176,7 @@ describe('the other members', () => {
     ],
     ['rejects', () => Promise.reject(new Error('no route')), 'no route'],
     ['never answers', () => new Promise<never>(() => undefined), 'they did not answer within 1 ms'],
-    ['gives no list', () => ({}) as never, 'others gave no list of statuses'],
+    ['gives no list', () => ({}) as never, 'others did not return an array'],
   ])('the page is there when `others` %s', async (_, others, reason) => {
     const cluster = await begin()
     const { status, words } = await look(cluster.node('a'), { others, timeoutMs: 1 })
@@ -220,7 +220,7 @@ test('the page of a cluster shows its queues, with their names as text, and says
   ]
   const { words } = await ask(statusPage({ node, queues }))
   expect(words).toContain(
-    '<b>mails Workers none jobs wait until a process calls work Waiting 1,200 Delayed 2 Running 0 Done 4 Failed 5',
+    '<b>mails Workers none jobs wait until a process calls work() Waiting 1,200 Delayed 2 Running 0 Done 4 Failed 5',
   )
   expect(words).toContain('images Workers paused')
   expect((await look(node)).words).not.toContain('Queues')

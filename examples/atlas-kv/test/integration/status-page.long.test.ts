@@ -87,6 +87,7 @@ describe.skipIf(CHROMIUM === null)('the page in Chromium', { timeout: 600_000 },
     await shows(page, `Warning: '${leader}' is down`)
     await shows(page, '2 of 3 members take part')
     expect(await rowOf(page, leader)).toMatch(/Down voter/)
+    expect(await page.locator('#logs ~ table tr', { hasText: leader }).innerText()).toContain('Down.')
     await look(page, 'cluster-leader-killed')
     expect(complaints).toEqual([])
 
@@ -97,6 +98,21 @@ describe.skipIf(CHROMIUM === null)('the page in Chromium', { timeout: 600_000 },
     cluster.startNode(own)
     await page.waitForFunction(() => document.getElementById('live')?.textContent === 'Live')
     await shows(page, 'all 3 members take part')
+  })
+
+  it('says that a frozen process is silent, not down', async () => {
+    const cluster = await AtlasCluster.start(CALM)
+    const leader = await cluster.leader()
+    const [frozen = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
+    const { page } = await open(urlOf(cluster, leader))
+    await shows(page, 'all 3 members take part')
+    const icon = (): Promise<string | null> => page.locator('link[rel=icon]').getAttribute('href')
+    cluster.processes.get(frozen)?.child.kill('SIGSTOP')
+    await shows(page, `Warning: '${frozen}' is silent`)
+    expect(await rowOf(page, frozen)).toMatch(/Silent voter/)
+    expect(await icon(), 'the icon of the tab is orange').toContain('d98200')
+    cluster.processes.get(frozen)?.child.kill('SIGCONT')
+    await shows(page, `'${frozen}' is back`)
   })
 
   it('says that a node whose disk was wiped is refused', async () => {

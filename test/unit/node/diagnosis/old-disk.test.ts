@@ -168,7 +168,7 @@ describe('a voter that lacks committed entries', () => {
     }
     expect(diagnose(connected)[0]!.mend).toContain('accept the loss with recoverCluster.')
     const { words } = await look(cluster.node('b'), { others: (): RaftStatus[] => [c] })
-    expect(words).toMatch(/ c c:1 State Waits for a leader voter /)
+    expect(words).toMatch(/ c c:1 State Waiting for a leader voter /)
   })
 
   test('says nothing during an ordinary election', async () => {

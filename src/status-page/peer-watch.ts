@@ -1,0 +1,74 @@
+// Turns successive statuses of the leader into events about its peers. An event gets the time at which it happened. Where a status
+// doesn't reveal that time, the event says so instead of passing off the time of the observation as exact.
+import type { NodeId } from '../core/types.js'
+import { evidenceOf } from '../node/diagnosis/evidence.js'
+import { mayStayAway } from '../node/diagnosis/votes.js'
+import type { PeerStatus } from '../node/driver/peer-status.js'
+import type { RaftStatus } from '../node/driver/status.js'
+import type { PageEvent, Timeline } from './timeline.js'
+
+type Contact = 'heard' | 'silent' | 'refused'
+type When = Pick<PageEvent, 'atMs' | 'afterMs'>
+
+/** Observations this close together date an event well enough. An open page refreshes every two to three seconds. */
+const EXACT_MS = 4_000
+
+export class PeerWatch {
+  readonly #timeline: Timeline
+  #contacts: ReadonlyMap<NodeId, Contact> = new Map()
+  #observedAtMs: number | null = null
+  #election: { readonly term: number; readonly atMs: number } | null = null
+
+  constructor(timeline: Timeline) {
+    this.#timeline = timeline
+  }
+
+  /** This node has learned who leads `term`. */
+  onElection(term: number, atMs: number): void {
+    if (this.#election?.term !== term) this.#election = { term, atMs }
+  }
+
+  /** @param atMs - when the leader reported this status, ms since 1970 */
+  observe(leader: RaftStatus, atMs: number): void {
+    const evidence = evidenceOf([leader])
+    const contacts = new Map<NodeId, Contact>()
+    for (const peer of leader.peers) {
+      const before = this.#contacts.get(peer.id)
+      const seen = contactOf(peer)
+      // Every deployment leaves some non-voters behind. Their silence is not an event.
+      const isExpected = seen === 'silent' && evidence !== null && mayStayAway(peer.id, evidence)
+      const contact = isExpected || seen === null ? before : seen
+      if (contact === undefined) continue
+      contacts.set(peer.id, contact)
+      if (contact === before) continue
+      if (contact === 'silent') this.#onSilence(leader, peer, atMs)
+      else if (contact === 'refused') this.#add('trouble', `The leader refused '${peer.id}'`, this.#by(atMs))
+      else if (before !== undefined) this.#add('relief', `'${peer.id}' is back`, this.#by(atMs))
+    }
+    this.#contacts = contacts
+    this.#observedAtMs = atMs
+  }
+
+  #onSilence({ currentTerm }: RaftStatus, { id, lastContactMs }: PeerStatus, atMs: number): void {
+    if (lastContactMs !== null) return this.#add('trouble', `'${id}' stopped answering`, { atMs: atMs - lastContactMs })
+    const when = this.#election?.term === currentTerm ? { atMs: this.#election.atMs } : this.#by(atMs)
+    this.#add('trouble', `'${id}' did not answer the new leader`, when)
+  }
+
+  /** Some time between the previous observation and this one. */
+  #by(atMs: number): When {
+    const afterMs = this.#observedAtMs
+    return afterMs !== null && atMs - afterMs <= EXACT_MS ? { atMs } : { atMs, afterMs }
+  }
+
+  #add(kind: PageEvent['kind'], text: string, when: When): void {
+    this.#timeline.add({ ...when, kind, text, topic: null })
+  }
+}
+
+/** Null while it is too early to tell: a new leader has not heard from everybody yet. */
+function contactOf({ refusal, silent, lastContactMs }: PeerStatus): Contact | null {
+  if (typeof refusal === 'string') return 'refused'
+  if (silent === true) return 'silent'
+  return lastContactMs === null ? null : 'heard'
+}

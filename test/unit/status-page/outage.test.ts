@@ -1,0 +1,173 @@
+// The page during and after an outage: when things happened, what is known about a missing member, and how a healthy cluster looks.
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
+import type { RaftStatus } from 'helios-raft'
+import { statusPage } from 'helios-raft/status-page'
+import { afterEach, describe, expect, test } from 'vitest'
+import { PageHandler } from '../../../src/status-page/handler.js'
+import { Inquiry } from '../../../src/status-page/inquiry.js'
+import { Recorder } from '../../../src/status-page/recorder.js'
+import { moment } from '../../../src/status-page/view/words.js'
+import { begin, endAll } from '../node/diagnosis/stage.js'
+import { bytes, type TestCluster } from '../node/harness.js'
+import { type Answer, ask, look } from './reader.js'
+
+afterEach(endAll)
+
+const MINUTE_MS = 60_000
+
+const running = (cluster: TestCluster): readonly RaftStatus[] =>
+  [...cluster.nodes.values()].map((node) => node.status()).filter(({ role }) => role !== 'stopped')
+
+/** The page of a node, on the clock of the cluster. */
+function pageOf(cluster: TestCluster, id: string): () => Promise<Answer> {
+  const [node, clock] = [cluster.node(id), cluster.clock]
+  const inquiry = new Inquiry(() => running(cluster), 1)
+  const handler = new PageHandler({ node, recorder: new Recorder(node, clock), inquiry, clock, queues: () => [] })
+  return () => ask((request, response) => handler.answer(request, response))
+}
+
+/** The time that the page gives for an event, ms since 1970. */
+function timeOf({ body }: Answer, text: string): number {
+  const item = body.split('<li>').find((each) => each.replaceAll('&#39;', "'").includes(text)) ?? ''
+  return Date.parse(/datetime="([^"]+)"/.exec(item)?.[1] ?? '')
+}
+
+describe('an event has the time at which it happened', () => {
+  test('on the leader, even if nobody looked at the page during the outage', async () => {
+    const cluster = await begin()
+    const page = pageOf(cluster, 'a')
+    await cluster.clock.run(2_000)
+    const cutAt = cluster.clock.wallTime()
+    cluster.network.isolate('b')
+    await cluster.clock.run(10_000)
+    const healedAt = cluster.clock.wallTime()
+    cluster.network.heal()
+    await cluster.clock.run(10_000)
+    const answer = await page()
+    expect(Math.abs(timeOf(answer, "'b' stopped answering") - cutAt)).toBeLessThan(100)
+    expect(Math.abs(timeOf(answer, "'b' is back") - healedAt)).toBeLessThanOrEqual(1_000)
+  })
+
+  test.each(['b', 'c'])('on %s, when the leader died long before the first look', async (id) => {
+    const cluster = await begin()
+    const page = pageOf(cluster, id)
+    const diedAt = cluster.clock.wallTime()
+    await cluster.node('a').stop({ transferMs: 0 })
+    await cluster.clock.run(10_000)
+    expect(Math.abs(timeOf(await page(), "'a' did not answer the new leader") - diedAt)).toBeLessThan(1_000)
+  })
+
+  test('or a span of time, when a follower can only compare two looks', async () => {
+    const cluster = await begin()
+    const page = pageOf(cluster, 'c')
+    cluster.network.isolate('b')
+    await cluster.clock.run(1_000)
+    await page()
+    const firstAt = cluster.clock.wallTime()
+    cluster.network.heal()
+    await cluster.clock.run(10_000)
+    const now = cluster.clock.wallTime()
+    expect((await page()).words).toContain(
+      `before ${moment(now, now)} 'b' is back some time after ${moment(firstAt, now)}`,
+    )
+  })
+
+  test('and a node that has stopped samples no more', async () => {
+    const cluster = await begin()
+    pageOf(cluster, 'a')
+    await cluster.stop()
+    await cluster.clock.run(MINUTE_MS)
+    expect(cluster.clock.timerCount).toBe(0)
+  })
+})
+
+describe('a missing member', () => {
+  const frozen = (): Promise<never> => new Promise(() => undefined)
+
+  /** A real request to a port on which nothing listens any more. */
+  async function refusal(): Promise<unknown> {
+    const server = createServer().listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const { port } = server.address() as AddressInfo
+    await once(server.close(), 'close')
+    return fetch(`http://127.0.0.1:${port}/`).catch((error: unknown) => error)
+  }
+
+  async function without(...ids: readonly string[]): Promise<TestCluster> {
+    const cluster = await begin()
+    await cluster.settled(cluster.leader.propose(bytes(1)))
+    await cluster.clock.run(100)
+    for (const id of ids) await cluster.node(id).stop({ transferMs: 0 })
+    await cluster.clock.run(2_000)
+    return cluster
+  }
+
+  test.each([
+    ['its request hangs', frozen],
+    ['its request fails for another reason', () => Promise.reject(new Error('HTTP 502'))],
+  ])('is silent, not down, when %s', async (_, request) => {
+    const cluster = await without('b')
+    const { words } = await look(cluster.node('a'), { others: () => [...running(cluster), request()], timeoutMs: 1 })
+    expect(words).toMatch(/Warning: 'b' is silent: the leader has not heard from it for 2\.\d s\. It may be frozen, /)
+    expect(words).toMatch(/ b b:1 State Silent voter /)
+    expect(words).not.toMatch(/\bdown\b/i)
+  })
+
+  test('is down when nothing listens at its address', async () => {
+    const [cluster, error] = [await without('b'), await refusal()]
+    const { words } = await look(cluster.node('a'), { others: () => [...running(cluster), Promise.reject(error)] })
+    expect(words).toMatch(/ b b:1 State Down voter /)
+    expect(words).not.toMatch(/silent/i)
+  })
+
+  test("is silent when the refusal could be another member's", async () => {
+    const [cluster, error] = [await without('a', 'b'), await refusal()]
+    const { words } = await look(cluster.node('c'), { others: () => [Promise.reject(error), frozen()], timeoutMs: 1 })
+    expect(words).toContain("There is no leader, because 'a' and 'b' are silent")
+    expect(words).not.toContain('State Down')
+  })
+
+  test('is named in Logs, with the last entry that it acknowledged', async () => {
+    const cluster = await without('b')
+    const { lastIndex } = cluster.leader.status()
+    const { words } = await look(cluster.node('c'), { others: () => running(cluster) })
+    expect(/ Logs .* Recent events /.exec(words)?.[0]).toContain(` b Silent. It has acknowledged entry ${lastIndex}. `)
+  })
+
+  test('that reports its own stop has no log of zeros', async () => {
+    const cluster = await without('b')
+    const { words } = await look(cluster.node('a'), { others: () => [cluster.node('b').status()] })
+    expect(/ Logs .* Recent events /.exec(words)?.[0]).toMatch(/ b Stopped\. .* c No answer\. /)
+  })
+
+  test("is not hidden behind 'healthy' by a follower that asks nobody", async () => {
+    const { words } = await look((await without('b')).node('c'))
+    expect(words).toContain('The cluster is working ')
+    expect(words).not.toContain('healthy')
+  })
+})
+
+test('the queues are marked as out of date while there is no leader', async () => {
+  const cluster = await begin()
+  const counts = { waiting: 0, delayed: 0, running: 3, done: 0, failed: 0 }
+  const source = { node: cluster.node('c'), queues: () => [{ name: 'mails', counts, room: 3, isPaused: false }] }
+  expect((await ask(statusPage(source))).words).not.toContain('as last known')
+  cluster.network.isolate('c')
+  await cluster.clock.run(1_000)
+  expect((await ask(statusPage(source))).words).toContain('Queues, as last known')
+})
+
+test('trouble that is over is marked as past, and only then', async () => {
+  const cluster = await begin()
+  const page = pageOf(cluster, 'a')
+  expect((await page()).words).toContain('None yet. Elections, membership changes, snapshots and outages will be')
+  cluster.network.isolate('b')
+  await cluster.clock.run(2_000)
+  expect((await page()).body).toContain('<ol class="events">')
+  cluster.network.heal()
+  await cluster.clock.run(2_000)
+  const { words, body } = await page()
+  expect(words).toContain('The cluster is healthy')
+  expect(body).toContain('<ol class="events over">')
+})
