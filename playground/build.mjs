@@ -1,5 +1,5 @@
-// `npm run playground`: one HTML file with everything in it, the library too. It opens from a disk and from any web server, and its
-// policy lets it load nothing by itself. `npm run playground -- FILE` puts it somewhere else.
+// `npm run playground`: builds one self-contained HTML file, including the library. It opens from disk or from any web server, and
+// its content security policy lets it load nothing on its own. `npm run playground -- FILE` writes it somewhere else.
 import { createHash } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
@@ -15,13 +15,13 @@ const page = resolve(process.argv[2] ?? fileURLToPath(new URL('dist/playground.h
 const read = (path) => readFileSync(new URL(path, root), 'utf8')
 const sha256 = (text) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`
 
-/** Files that ask Node for what a browser can't know, and what stands in their place. */
+/** Files that depend on Node.js, and their replacements for the browser. */
 const REPLACED = {
   'dist/testing/trace/library-version.js': `export const LIBRARY_VERSION = ${JSON.stringify(JSON.parse(read('package.json')).version)}`,
   'dist/codec/crc32.js': "export { portableCrc32 as crc32 } from './portable-crc32.js'",
 }
 
-/** What each check of the simulator demands, by its name: the rows of the tables in the manual. */
+/** The description of each check of the simulator, by name, from the tables in the docs. */
 function checks() {
   const rows = [...read('docs/reference/checks.md').matchAll(/^\| `([a-z-]+)` \| (.+) \|$/gm)]
   const plain = (text) => text.replace(/\[([^\]]+)\]\([^)]*\)/g, '$1').replaceAll('`', '')
@@ -45,8 +45,8 @@ async function scriptOf(entry) {
   })
   const { output } = await bundle.generate({ format: 'iife', minify: true })
   const [{ code, imports }] = output
-  if (imports.length > 0) throw new Error(`a browser has no ${imports.join(', ')}`)
-  // What would end the script element is written in another way.
+  if (imports.length > 0) throw new Error(`not available in a browser: ${imports.join(', ')}`)
+  // Escape anything that would end the script element.
   return code.trim().replaceAll('</script', '<\\/script').replaceAll('<!--', '<\\!--')
 }
 
@@ -60,7 +60,7 @@ const policy = [
   `script-src ${sha256(script)}`,
   `style-src ${sha256(style)}`,
   'img-src data:',
-  // For recorded runs whose address somebody gave.
+  // For recorded runs that the user opens by URL.
   'connect-src http: https:',
   "base-uri 'none'",
   "form-action 'none'",
@@ -74,7 +74,7 @@ writeFileSync(
 <title>Raft playground</title><meta name="viewport" content="width=device-width">
 <meta name="description" content="A real Raft cluster in your browser: kill its leader, split its network, and see why nothing is lost.">
 <link rel="icon" href="${icon}"><style>${style}</style></head>
-<body><div id="page"><noscript>This page simulates a cluster, and needs JavaScript for it.</noscript></div>
+<body><div id="page"><noscript>This page needs JavaScript to simulate a cluster.</noscript></div>
 <script>${script}</script></body></html>
 `,
 )

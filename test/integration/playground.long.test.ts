@@ -114,6 +114,29 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(complaints).toEqual([])
   })
 
+  it('sends nothing to a dead node', async () => {
+    const { page } = await playground('#scene=election')
+    await stepUntil(page, /Entry 1 is committed/)
+    await press(page, 'n1: ')
+    await press(page, 'Kill n1')
+    expect(await page.getByRole('button', { name: 'Can’t send: n1 is down' }).isDisabled()).toBe(true)
+    await press(page, 'Restart n1')
+    expect(await page.getByRole('button', { name: 'Send to n1' }).isEnabled()).toBe(true)
+  })
+
+  it('says what an empty box will show, and describes what happens with the rule on and off', async () => {
+    const { page } = await playground('#scene=figure-8')
+    expect(await page.locator('.story').innerText()).toContain('Elections, commits and failures will be listed here')
+    expect(await page.locator('.about').innerText()).toMatch(/still doesn’t commit[^]*Rule on:[^]*Switch the rule off/)
+    expect(await page.locator('.logs').innerText()).toContain('permanent')
+    await page.getByRole('checkbox', { name: 'Rule on' }).click()
+    await page.getByText('Rule off:').waitFor()
+    expect(await page.locator('.about').innerText()).toMatch(/a committed write is lost[^]*Switch the rule on/)
+    expect(await page.locator('.logs').innerText()).not.toContain('permanent')
+    await stepUntil(page, /A rule is broken/)
+    expect(await headline(page)).toMatch(/^A rule is broken\s+n5 leads term \d without entry/)
+  })
+
   it('moves by itself, but not where that is not wanted', async () => {
     const time = (page: Page): Promise<string> => page.locator('.clock').innerText()
     const moving = await playground('', { viewport: DESK })
@@ -133,7 +156,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
       expect(story).toMatch(/A rule is broken: n\d: it leads term \d+ without entry \d+/)
       expect(story).toContain('The rule: a new leader holds all that was committed in earlier terms.')
       expect(await page.locator('.side').innerText()).toMatch(
-        /The core in this page got the same events, and took the same \d+ steps/,
+        /The core in this page replayed the events and took the same \d+ steps/,
       )
       await take(page, `playground-planted-bug-${colorScheme}`)
       expect(complaints).toEqual([])
@@ -154,7 +177,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
       buffer: Buffer.from('<script>alert(1)</script>'),
     })
     expect(await page.getByRole('alert').innerText()).toMatch(
-      /^'<img src=x>' can’t be played: it is no trace of the simulator/,
+      /^'<img src=x>' can’t be played: it is not a trace of the simulator/,
     )
     await file.setInputFiles(await download.path())
     await page.getByRole('heading', { name: 'A recorded run' }).waitFor()
@@ -168,9 +191,9 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(await page.getByRole('alert').innerText()).toContain(`no scene called 'nowhere'`)
     await press(page, 'Step')
     expect(asked).toEqual(['playground.html'])
-    await page.getByLabel('Address of a run').fill('missing.ndjson')
-    await page.getByRole('button', { name: 'Open an address' }).click()
-    await page.getByText('answers 404').waitFor()
+    await page.getByLabel('URL of a run').fill('missing.ndjson')
+    await page.getByRole('button', { name: 'Open a URL' }).click()
+    await page.getByText('returned 404').waitFor()
     expect(asked).toEqual(['playground.html', 'missing.ndjson'])
   })
 

@@ -1,11 +1,11 @@
-// Brings a recorded run from a file or an address, and says in a sentence what is wrong with it.
+// Loads a recorded run from a file or a URL, and explains in one sentence why that fails.
 import { isRaftError } from '../../../dist/errors.js'
 import { openRun, type RecordedRun } from './recorded-run.js'
 
-/** A run of the simulator has a few MB. */
+/** A typical run of the simulator is a few MB. */
 const MOST_BYTES = 64 * 1024 * 1024
 
-/** For whoever opened the run. */
+/** Its message is shown to the user. */
 export class OpenError extends Error {}
 
 export type Progress = (lines: number) => void
@@ -17,25 +17,24 @@ export async function runOfFile(file: File, progress: Progress): Promise<Recorde
 }
 
 /**
- * The other side learns nothing about whoever asks: no cookies, no referrer.
+ * Sends no cookies and no referrer.
  * @throws OpenError
  */
 export async function runOfUrl(address: string, base: string, progress: Progress): Promise<RecordedRun> {
-  if (!URL.canParse(address, base)) throw new OpenError(`'${address}' is no address.`)
+  if (!URL.canParse(address, base)) throw new OpenError(`'${address}' is not a valid URL.`)
   const url = new URL(address, base)
   if (url.protocol === 'file:') {
-    throw new OpenError('A browser lets no page read files by their address. Choose the file with the button instead.')
+    throw new OpenError('Browsers don’t let a page read file: URLs. Use “Open a file” instead.')
   }
   if (url.protocol !== 'http:' && url.protocol !== 'https:') {
-    throw new OpenError(`A run comes from an address that begins with http: or https:, not ${url.protocol}`)
+    throw new OpenError(`The URL must begin with http: or https:, not ${url.protocol}`)
   }
   const response = await fetch(url, { credentials: 'omit', referrerPolicy: 'no-referrer' }).catch(() => null)
   if (response === null) {
-    const cause =
-      'Nobody answers there, or the server doesn’t allow other pages to read it (Access-Control-Allow-Origin).'
+    const cause = 'The server is unreachable, or doesn’t allow other pages to read it (Access-Control-Allow-Origin).'
     throw new OpenError(`${url.href} can’t be read. ${cause}`)
   }
-  if (!response.ok) throw new OpenError(`${url.href} answers ${response.status} ${response.statusText}`.trimEnd())
+  if (!response.ok) throw new OpenError(`${url.href} returned ${response.status} ${response.statusText}`.trimEnd())
   if (response.body === null) throw new OpenError(`${url.href} is empty.`)
   return readRun(url.href, chunksOf(response.body), progress)
 }
@@ -53,14 +52,14 @@ async function readRun(name: string, chunks: AsyncIterable<Uint8Array>, progress
   }
 }
 
-/** The errors of the trace's reader name the line, and what else is to be done. */
+/** The errors of the trace reader already name the line and the remedy. */
 function whyNot(error: unknown): string {
   if (!isRaftError(error)) return `${error instanceof Error ? error.message : String(error)}.`
   if (/^line 1 .*'seed \d+'/.test(error.message)) {
-    return 'it is a script. `npm run sim -- --script FILE --trace OTHER` records what happens in it.'
+    return 'it is a script. `npm run sim -- --script FILE --trace OTHER` records a trace of it.'
   }
   if (error.code === 'RAFT_CORRUPTION' && /^line 1 /.test(error.message)) {
-    return 'it is no trace of the simulator. `npm run sim -- --seed S --trace FILE` writes one.'
+    return 'it is not a trace of the simulator. `npm run sim -- --seed S --trace FILE` writes one.'
   }
   return `${error.message}.`
 }
@@ -76,10 +75,10 @@ async function* bounded(name: string, chunks: AsyncIterable<Uint8Array>): AsyncG
 
 const tooLarge = (name: string): OpenError =>
   new OpenError(
-    `${name} has more than ${MOST_BYTES / 1024 / 1024} MB, which is too much for this page. \`npm run replay -- FILE\` reads it.`,
+    `${name} is larger than this page’s limit of ${MOST_BYTES / 1024 / 1024} MB. Read it with \`npm run replay -- FILE\`.`,
   )
 
-/** Not every browser lets one iterate a stream. */
+/** Streams are not iterable in every browser. */
 async function* chunksOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   const reader = stream.getReader()
   try {

@@ -1,5 +1,4 @@
-// The ways of messages in a recorded run. The trace says when one left and when one arrived, byte for byte the same; a message that
-// never arrived was lost, and nobody knows when.
+// Matches the sent and received messages of a recorded run by their content. A message that never arrived was lost at an unknown time.
 import type { Message, NodeId } from 'helios-raft/core'
 import type { TraceLine } from '../../../dist/testing/trace/trace-lines.js'
 import type { Flight } from '../world/network.js'
@@ -9,7 +8,7 @@ const LOST_AFTER_MS = 5
 
 export class FlightBook {
   readonly flights: Flight[] = []
-  /** On their way, by what they say. */
+  /** Messages in flight, by content. */
   readonly #open = new Map<string, Flight[]>()
 
   take({ atMs, node, body }: TraceLine): void {
@@ -41,7 +40,7 @@ export class FlightBook {
 
 const keyOf = (from: NodeId, to: NodeId, message: Message): string => `${from} ${to} ${JSON.stringify(message)}`
 
-/** Without its entries, which nobody looks at on the way. */
+/** Keeps only the first entry, which determines the colour. */
 function slim(message: Message): Flight['message'] {
   return message.type === 'appendEntries' ? { ...message, entries: message.entries.slice(0, 1) } : message
 }

@@ -1,5 +1,5 @@
-// A run that is made on the page, while somebody looks at it. It is the same again whenever it has the same scene, seed and deeds, so
-// one can go back to any moment of it and do something else from there on.
+// A run that is simulated on the page. The same scene, seed and deeds always give the same run, so the user can go back to any moment
+// and continue differently.
 import type { LogEntry } from 'helios-raft/core'
 import { BUGS } from '../../../dist/testing/bugs/index.js'
 import type { StepBody } from '../../../dist/testing/trace/format.js'
@@ -12,21 +12,21 @@ import type { Flight } from '../world/network.js'
 import { type Setup, World } from '../world/world.js'
 import { nodeNames, type Run } from './run.js'
 
-/** Most moments that one can go back to. */
+/** How many moments the user can go back. */
 const MOST_MOMENTS = 20_000
 
 export interface LiveSettings {
   readonly scene: Scene
   readonly nodes: number
   readonly seed: number
-  /** Without the rule that the scene is about. */
+  /** Whether the rule that the scene is about is switched off. */
   readonly isRuleBroken: boolean
 }
 
 interface DoneDeed {
   readonly deed: Deed
   readonly atMs: number
-  /** Of the world before it. */
+  /** Steps of the world before it. */
   readonly steps: number
   /** Lines of the trace before it. */
   readonly lines: number
@@ -48,6 +48,7 @@ export class LiveRun implements Run {
       texts: new Map(Object.entries(settings.scene.disks ?? {}).map(([id, { log }]) => [id, log.map(viewOf)])),
       mostMoments: MOST_MOMENTS,
       judges: true,
+      hasBug: settings.isRuleBroken,
     })
     this.#world = new World(setupOf(settings), {
       line: (text, world) => this.#take(text, world),
@@ -90,7 +91,7 @@ export class LiveRun implements Run {
     this.#world.do(deed)
   }
 
-  /** The same run up to that moment, to go on from there in another way. */
+  /** The same run up to that moment, to continue differently from there. */
   upTo(moment: Moment): LiveRun {
     const again = new LiveRun(this.settings)
     for (const { deed, atMs, steps, lines } of this.#deeds) {
@@ -102,7 +103,7 @@ export class LiveRun implements Run {
     return again
   }
 
-  /** All of it in the format of the simulator, for `npm run replay` and for this page. */
+  /** The whole run in the simulator's format, for `npm run replay` and for this page. */
   get trace(): string {
     const lines: string[] = []
     const world = new World(setupOf(this.settings), { line: (text) => lines.push(text), flight: () => undefined })

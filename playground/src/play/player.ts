@@ -1,12 +1,12 @@
-// Where in a run one is, and how fast it goes on. Knows no page.
-import type { Moment, Told } from '../story/moment.js'
+// The position in a run and the playback speed. Independent of the page.
+import type { Broken, Moment, Told } from '../story/moment.js'
 import { momentAt, type Run } from './run.js'
 
-/** Longest time that nothing is to be seen for in a recorded run, s. */
+/** The longest pause in the playback of a recorded run, s. */
 const LONGEST_WAIT_S = 0.5
-/** How long the way to the next step takes, s. */
+/** How long the animation of a step takes, s. */
 const STEP_S = 0.45
-/** How far one step may lead, ms of the run. */
+/** How far one step may advance, ms of the run. */
 const FARTHEST_STEP_MS = 3_000
 
 export class Player {
@@ -14,19 +14,19 @@ export class Player {
   /** Time of the run, ms. */
   atMs = 0
   isPlaying = false
-  /** Ms of the run in a second. */
+  /** Ms of the run per second. */
   speed = 50
-  /** Without gliding from step to step. */
+  /** Jump from step to step without animation. */
   isCalm = false
-  /** Counted from the first moment that there ever was. */
+  /** Counted from the start of the run, including forgotten moments. */
   #index: number
-  /** On the way to a step. */
+  /** The step that is being animated. */
   #glide: { readonly index: number; readonly atMs: number; readonly speed: number } | null = null
   readonly #onChange: () => void
 
   constructor(run: Run, onChange: () => void) {
     this.run = run
-    this.#index = run.forgotten
+    this.#index = momentAt(run, 0)
     this.#onChange = onChange
   }
 
@@ -42,7 +42,7 @@ export class Player {
     return this.atMs >= this.run.endsAt && this.#index >= this.run.forgotten + this.run.moments.length - 1
   }
 
-  /** The moments up to this one in which something is told, the newest first. */
+  /** The moments up to this one that have a sentence, newest first. */
   *history(): Generator<Moment> {
     const { tellings } = this.run
     const { line } = this.moment
@@ -52,7 +52,13 @@ export class Player {
     }
   }
 
-  /** So much time has passed on the watch of whoever looks. */
+  /** The first rule that was violated up to this moment; null if none was. */
+  get broken(): Broken | null {
+    const { line } = this.moment
+    return this.run.tellings.find((moment) => moment.line <= line && moment.broken !== null)?.broken ?? null
+  }
+
+  /** Advances by this much real time. */
   pass(seconds: number): void {
     const glide = this.#glide
     if (glide !== null) {
@@ -65,7 +71,7 @@ export class Player {
     this.#onChange()
   }
 
-  /** Ends the way to a step. */
+  /** Finishes the animation of a step. */
   settle(): void {
     if (this.#glide !== null) this.#arrive(this.#glide.index)
   }
@@ -77,7 +83,7 @@ export class Player {
     this.#onChange()
   }
 
-  /** To the next thing that is worth telling. */
+  /** Advances to the next event that the page lists. */
   step(isWorthIt: (told: Told) => boolean): void {
     this.isPlaying = false
     this.settle()
@@ -93,7 +99,8 @@ export class Player {
     this.isPlaying = false
     let at = this.#index - forgotten - 1
     while (at > 0 && !(moments[at] as Moment).told.some(isWorthIt)) at -= 1
-    this.#arrive(forgotten + Math.max(0, at))
+    // The nodes start one by one at time 0. Before the last of these moments, some would look dead.
+    this.#arrive(Math.max(forgotten + at, momentAt(this.run, 0)))
     this.#onChange()
   }
 
@@ -104,7 +111,7 @@ export class Player {
     this.#onChange()
   }
 
-  /** Looks at another run, at the same time. */
+  /** Switches to another run, at the same position. */
   change(run: Run): void {
     this.run = run
     this.jump(this.atMs)
@@ -143,7 +150,7 @@ export class Player {
     const { run } = this
     const farthest = Math.min(run.endsAt, this.atMs + FARTHEST_STEP_MS)
     for (let index = this.#index + 1; ; index++) {
-      // No further than asked for: somebody may want to do something just then.
+      // Simulate no further than needed: the user may want to act at exactly that moment.
       while (index - run.forgotten >= run.moments.length && (run.moments.at(-1)?.atMs ?? 0) < farthest) {
         if (!run.extend()) break
       }

@@ -1,5 +1,5 @@
-// A run that the simulator, `simulate` or this page has recorded. The core in this page gets the same events again, and must do the
-// same: what is shown are states of a real core. Where another build recorded the run, the states are those of the file.
+// A run that was recorded by the simulator, `simulate` or this page. The core in this page replays its events and must take the same
+// steps, so the page shows the states of a real core. If another build recorded the run, the states come from the file.
 import { TraceReplay } from '../../../dist/testing/flight/trace-replay.js'
 import type { TraceHeader } from '../../../dist/testing/trace/format.js'
 import { openTrace, type TraceLine } from '../../../dist/testing/trace/trace-lines.js'
@@ -8,24 +8,24 @@ import type { Broken, Moment } from '../story/moment.js'
 import { FlightBook } from './flight-book.js'
 import { nodeNames, type Run } from './run.js'
 
-/** Lines between two breaths of the browser. */
+/** How many lines are read before yielding to the browser. */
 const LINES_AT_ONCE = 500
-/** Of the simulator's clusters, at the beginning. */
+/** The largest initial size of a simulated cluster. */
 const MOST_NODES = 7
-/** Of all nodes that come and go in a run, and of the world around them. */
+/** The limit for all nodes that ever appear in a run, plus `world`. */
 const MOST_NAMES = 24
 
 export interface RecordedRun extends Run {
   readonly header: TraceHeader
-  /** Steps that the core in this page has done again. */
+  /** Steps that the core in this page has replayed. */
   readonly steps: number
-  /** The first line at which this core does something else; null for none. */
+  /** The first line at which this core behaves differently; null if there is none. */
   readonly divergedAt: number | null
-  /** What went wrong, and the moment of it; null where every rule held. */
+  /** The violation and its moment; null if no rule was violated. */
   readonly verdict: { readonly broken: Broken; readonly moment: Moment } | null
 }
 
-/** @throws RaftError as `replay` does, for anything that isn't a whole trace of this version */
+/** @throws RaftError as `replay` does, for anything that isn't a complete trace of this version */
 export async function openRun(
   trace: string | AsyncIterable<Uint8Array>,
   breathe: (lines: number) => Promise<void>,
@@ -35,6 +35,7 @@ export async function openRun(
   const chronicle = new Chronicle({
     nodes: nodeNames(typeof voters === 'number' ? Math.min(voters, MOST_NODES) : 0),
     judges: header.source === 'playground',
+    hasBug: typeof header.bug === 'string',
   })
   const replay = new TraceReplay(header, {})
   const book = new FlightBook()
@@ -51,7 +52,7 @@ export async function openRun(
     if (line.number % LINES_AT_ONCE === 0) await breathe(line.number)
   }
   const verdict = verdictOf(chronicle.moments, end)
-  // The simulator stops everybody after a violation, which is no part of the story.
+  // The simulator stops all nodes after a violation, which is not part of the story.
   const last = verdict === null ? undefined : chronicle.moments.indexOf(verdict.moment) + 1
   const moments = chronicle.moments.slice(0, last)
   const endsAt = moments.at(-1)?.atMs ?? 0

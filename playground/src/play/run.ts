@@ -1,28 +1,28 @@
-// A run that can be looked at: one that is made on the page, or one that was recorded.
+// A run that the page can show: simulated on the page, or recorded.
 import type { NodeId } from 'helios-raft/core'
 import type { Moment } from '../story/moment.js'
 import type { Flight } from '../world/network.js'
 
 export interface Run {
   readonly moments: readonly Moment[]
-  /** Those in which something is told. */
+  /** The moments that have a sentence. */
   readonly tellings: readonly Moment[]
-  /** How many moments before the first one are forgotten. */
+  /** How many earlier moments have been dropped. */
   readonly forgotten: number
-  /** Rising by `sentAt`. */
+  /** Sorted by `sentAt`. */
   readonly flights: readonly Flight[]
   /** When it ends, ms; Infinity for never. */
   readonly endsAt: number
-  /** Makes more of it, up to that time, if there is more to make. */
+  /** Simulates up to that time. Does nothing in a recorded run. */
   extendTo(atMs: number): void
-  /** Lets one more thing happen. False if there is none. */
+  /** Simulates one more event. False if there is none. */
   extend(): boolean
 }
 
-/** What is on its way at that time. */
+/** The messages in flight at that time. */
 export function flightsAt({ flights }: Run, atMs: number): readonly Flight[] {
   const aloft: Flight[] = []
-  // The last ones were sent last. Nothing is on its way for longer than the search goes back.
+  // Search backwards. No message stays in flight while 500 later ones end.
   for (let at = flights.length - 1, old = 0; at >= 0 && old < 500; at--) {
     const flight = flights[at] as Flight
     if (flight.endsAt <= atMs) old += 1
@@ -31,7 +31,7 @@ export function flightsAt({ flights }: Run, atMs: number): readonly Flight[] {
   return aloft
 }
 
-/** The last moment up to that time, counted from the first one that there ever was. */
+/** The last moment up to that time, counted from the start of the run. */
 export function momentAt({ moments, forgotten }: Run, atMs: number): number {
   let [low, high] = [0, moments.length - 1]
   while (low < high) {

@@ -1,4 +1,4 @@
-// The scenes for the first minutes: an election, a command, a lost leader, a partition, a snapshot.
+// The introductory scenes: an election, a command, a lost leader, a partition, a snapshot.
 import type { Deed } from '../world/deed.js'
 import type { World } from '../world/world.js'
 import { after, allKnow, followersOf, leaderOf, leads, type Scene } from './scene.js'
@@ -9,13 +9,13 @@ export const ELECTION: Scene = {
   name: 'election',
   title: 'An election',
   about:
-    'Five nodes have just started, and nobody leads. Each waits for a leader, with a patience of its own: the ring around it runs out. Whoever loses patience first asks for votes, and three of five make a leader.',
-  tries: ['Kill the leader and watch the next election.', 'Kill three nodes: the other two can’t elect anybody.'],
+    'The nodes have just started, and there is no leader. Each one waits for a random election timeout, shown by the ring around it. The first to time out asks for votes, and becomes the leader if a majority agrees.',
+  tries: ['Kill the leader and watch the next election.', 'Kill a majority: the rest can’t elect a leader.'],
   nodes: 5,
   cues: [
     {
       when: allKnow(1),
-      says: 'There is a leader, and it tells everybody so, again and again. Send it a command, or choose it and kill it.',
+      says: 'There is a leader, and it keeps sending heartbeats. Send it a command, or select it and kill it.',
       deeds: () => [],
     },
   ],
@@ -25,11 +25,8 @@ export const SPLIT_VOTE: Scene = {
   name: 'split-vote',
   title: 'A split vote',
   about:
-    'Two of four nodes lose patience at the same moment. Each gets two votes, and three are needed: nobody wins. Patience is random, so the next time one of them is first.',
-  tries: [
-    'Start again with another chance, and count the rounds.',
-    'Why do most clusters have an odd number of nodes?',
-  ],
+    'Two of four nodes time out at the same moment. Each gets two votes but needs three, so nobody wins. Timeouts are random, so next time one node will probably be first.',
+  tries: ['Try another seed, and count the rounds.', 'Why do most clusters have an odd number of nodes?'],
   nodes: 4,
   isFixed: true,
   cues: [
@@ -42,7 +39,7 @@ export const SPLIT_VOTE: Scene = {
     },
     {
       when: after(40),
-      says: 'n1 and n2 lose patience at the same moment.',
+      says: 'n1 and n2 time out at the same moment.',
       deeds: () => [
         { type: 'timeout', node: 'n1' },
         { type: 'timeout', node: 'n2' },
@@ -52,7 +49,7 @@ export const SPLIT_VOTE: Scene = {
       when: ({ machines }) =>
         [...machines.values()].every(({ disk }) => disk.hardState.votedFor !== null) &&
         [...machines.values()].filter(({ core }) => core?.state.role === 'candidate').length === 2,
-      says: 'All four votes of the term are given, two for each. Nobody can win it: a node has one vote a term.',
+      says: 'All four votes are cast, two for each candidate. Nobody can win this term, because a node votes only once per term.',
       deeds: () => [
         { type: 'slowLink', nodes: ['n1', 'n4'], latencyMs: 12 },
         { type: 'slowLink', nodes: ['n2', 'n3'], latencyMs: 12 },
@@ -65,10 +62,10 @@ export const REPLICATION: Scene = {
   name: 'replication',
   title: 'From a command to a commit',
   about:
-    'A client asks for x=1. The leader writes it into its log and sends it to the others. When three of five have it on disk it is committed: it survives whatever happens to two of them, and the client gets its answer.',
+    'A client sends x=1. The leader appends it to its log and sends it to the followers. Once a majority has it on disk, it is committed: it survives the loss of any minority, and the client gets its answer.',
   tries: [
     'Send more commands.',
-    'Kill two followers first. Then kill a third one, and send a command: it is never committed.',
+    'Kill followers until the leader has no majority, then send a command: it is not committed.',
   ],
   nodes: 5,
   cues: [
@@ -81,36 +78,36 @@ export const LOST_LEADER: Scene = {
   name: 'lost-leader',
   title: 'The leader dies',
   about:
-    'The leader has committed x=1, and takes x=2 when it dies. The others notice that its heartbeats are missing, and elect another one. What was committed is in its log: only a node with all of it can win.',
-  tries: ['Restart the old leader, and see how it catches up.'],
+    'The leader commits x=1, and dies just after accepting x=2. The others miss its heartbeats and elect a new leader. Only a node that has every committed entry can win, so x=1 is safe.',
+  tries: ['Restart the old leader and watch it catch up.'],
   nodes: 5,
   cues: [
     { when: allKnow(1), deeds: () => [ask('x=1')] },
     {
       when: allKnow(2),
-      says: 'The leader takes one more command, and dies before anybody else has it.',
+      says: 'The leader accepts one more command, and dies before any other node has it.',
       deeds: (world) => [ask('x=2'), { type: 'kill', node: leaderOf(world), takesMessages: true }],
     },
   ],
 }
 
-/** The leader and one other. */
+/** The leader and one follower. */
 function minority(world: World): readonly string[] {
   return [leaderOf(world), followersOf(world)[0] ?? '']
 }
 
 export const PARTITION: Scene = {
   name: 'partition',
-  title: 'A network falls apart',
+  title: 'A network partition',
   about:
-    'The leader and one follower are cut off from the other three. It takes a command that it can never commit, because it reaches no majority. The three elect a leader of their own. When the network heals, the newer term wins.',
+    'The leader and one follower are cut off from the other three. The leader accepts a command but can’t commit it without a majority. The three elect their own leader. When the network heals, the newer term wins.',
   tries: ['Heal the network, and watch the uncommitted entry disappear.', 'Cut off another node.'],
   nodes: 5,
   isFixed: true,
   cues: [
     {
       when: allKnow(1),
-      says: 'The old leader has one other node on its side, and three are on the other one. A client still asks it.',
+      says: 'The old leader can reach only one other node. A client still sends it a command.',
       deeds: (world) => [
         { type: 'partition', groups: [minority(world), followersOf(world).slice(1)] },
         { type: 'propose', command: 'x=lost', node: leaderOf(world) },
@@ -118,7 +115,7 @@ export const PARTITION: Scene = {
     },
     {
       when: (world) => world.leader !== null && (world.leader.core?.state.currentTerm ?? 0) > 1,
-      says: 'Three of five are a majority: they have a new leader, and a client asks that one.',
+      says: 'Three of five are a majority. They have elected a new leader, and a client sends it a command.',
       deeds: () => [ask('x=kept')],
     },
   ],
@@ -128,7 +125,7 @@ export const SNAPSHOT: Scene = {
   name: 'snapshot',
   title: 'A snapshot for a late node',
   about:
-    'A log can’t grow for ever. The nodes keep their state as a snapshot and forget the entries that made it. n3 was down meanwhile: what it needs is in no log any more, so the leader sends its snapshot.',
+    'A log can’t grow forever, so nodes save their state as a snapshot and discard the entries it covers. n3 is down while that happens. The entries it needs are gone, so the leader sends it the snapshot.',
   tries: ['Send more commands, and take another snapshot.'],
   nodes: 3,
   isFixed: true,

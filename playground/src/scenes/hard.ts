@@ -1,8 +1,8 @@
-// The scenes behind Raft's harder rules: figures 7 and 8 of the paper, and a vote that isn't kept.
+// The scenes that explain Raft's subtler rules: figures 7 and 8 of the paper, and a vote that isn't saved.
 import { type Disk, diskOf } from '../world/disk.js'
 import { after, leads, type Scene } from './scene.js'
 
-/** Figure 7: logs that differ after leaders that crashed. The node that is to lead has the first one. */
+/** Figure 7: logs that differ after a series of leader crashes. n1 is the next leader. */
 const FIGURE_7: Readonly<Record<string, Disk>> = {
   n1: diskOf([1, 1, 1, 4, 4, 5, 5, 6, 6, 6], 7),
   n2: diskOf([1, 1, 1, 4, 4, 5, 5, 6, 6], 7),
@@ -17,7 +17,7 @@ export const DIVERGED_LOG: Scene = {
   name: 'diverged-log',
   title: 'Logs that differ',
   about:
-    'Figure 7 of the Raft paper: leaders crashed one after the other, and seven logs differ. n1 is elected. It goes back in each log until it finds where they agree, and gives the node everything from there on.',
+    'Figure 7 of the Raft paper: after a series of leader crashes, all seven logs differ. n1 is elected. For each follower, it finds the last entry on which they agree and replaces everything after it.',
   tries: ['Who can’t vote for n1, and why?', 'Which entries disappear? None of them was ever committed.'],
   nodes: 7,
   isFixed: true,
@@ -27,10 +27,10 @@ export const DIVERGED_LOG: Scene = {
 
 export const FIGURE_8: Scene = {
   name: 'figure-8',
-  title: 'Only entries of the own term count',
+  title: 'Entries from earlier terms',
   about:
-    'Figure 8 of the paper. Entry 2 is of term 2, and n1, which leads term 4, brings it to a majority. It still doesn’t call it committed, and rightly so: n5 may be elected without it, and replace it.',
-  tries: ['Break the rule, and see a committed entry get lost.'],
+    'Figure 8 of the Raft paper. n1, the leader of term 4, copies entry 2 from term 2 to a majority. It still doesn’t commit the entry, and for good reason: n5 can be elected without it and overwrite it.',
+  tries: ['Switch the rule off, and watch a committed entry get lost.'],
   nodes: 5,
   isFixed: true,
   appendEntries: 1,
@@ -44,13 +44,18 @@ export const FIGURE_8: Scene = {
   down: ['n5'],
   rule: {
     bug: 'commit-old-term',
-    text: 'A leader counts copies of entries of its own term only.',
+    text: 'A leader commits by counting copies only for entries from its own term.',
     isBroken: false,
+    otherwise: {
+      about:
+        'Figure 8 of the Raft paper, without the rule. n1, the leader of term 4, copies entry 2 from term 2 to a majority and commits it. Then n5 is elected without that entry and overwrites it: a committed write is lost.',
+      tries: ['Switch the rule on, and watch n1 leave entry 2 uncommitted.'],
+    },
   },
   cues: [
     {
       when: after(20),
-      says: 'n1 led term 2 and gave entry 2 to n2. n5 led term 3, wrote another entry 2 and went down. Now n1 runs again.',
+      says: 'In term 2, n1 copied entry 2 to n2. In term 3, n5 wrote a different entry 2 and crashed. Now n1 starts an election.',
       deeds: () => [{ type: 'timeout', node: 'n1' }],
     },
     {
@@ -60,7 +65,7 @@ export const FIGURE_8: Scene = {
     {
       when: (world) =>
         ['n2', 'n3'].every((id) => (world.machine('n1').core?.state.progress.get(id)?.matchIndex ?? 0) >= 2),
-      says: 'Entry 2 of term 2 is on n1, n2 and n3, a majority. Is it safe? n1 and n2 go down, and n5 comes back.',
+      says: 'Entry 2 from term 2 is on n1, n2 and n3, a majority. Is it safe? n1 and n2 go down, and n5 comes back.',
       deeds: () => [
         { type: 'kill', node: 'n1', takesMessages: true },
         { type: 'kill', node: 'n2' },
@@ -69,13 +74,13 @@ export const FIGURE_8: Scene = {
       ],
     },
     {
-      // It asks in vain first, because it doesn't know the term of n1 yet.
+      // Its first attempt fails, because it doesn't know n1's term yet.
       when: (world) => (world.machine('n5').core?.state.currentTerm ?? 0) >= 4,
       deeds: () => [{ type: 'timeout', node: 'n5' }],
     },
     {
       when: leads('n5'),
-      says: 'n5 could win, because its last entry is of term 3, and that is newer than term 2. It replaces entry 2 everywhere.',
+      says: 'n5 won because its last entry is from term 3, which is newer than term 2. It overwrites entry 2 everywhere.',
       deeds: () => [
         { type: 'restart', node: 'n1' },
         { type: 'restart', node: 'n2' },
@@ -86,16 +91,21 @@ export const FIGURE_8: Scene = {
 
 export const FORGOTTEN_VOTE: Scene = {
   name: 'forgotten-vote',
-  title: 'A vote that is forgotten',
+  title: 'A forgotten vote',
   about:
-    'n3 votes for n1, restarts, and has forgotten it, as if it had never been on disk. So it votes for n2 in the same term, and both lead. That’s why a vote is on disk before it leaves.',
-  tries: ['Keep the rule, and see n3 refuse the second vote.'],
+    'n3 votes for n1, restarts, and forgets its vote. It then votes for n2 in the same term, and there are two leaders. This is why a node writes its vote to disk before it answers.',
+  tries: ['Switch the rule on, and watch n3 refuse the second vote.'],
   nodes: 3,
   isFixed: true,
   rule: {
     bug: 'vote-forgotten-at-restart',
-    text: 'A node keeps its vote on disk, and knows it again after a restart.',
+    text: 'A node saves its vote on disk and remembers it after a restart.',
     isBroken: true,
+    otherwise: {
+      about:
+        'n3 votes for n1 and restarts. It reads its vote back from disk, so it refuses to vote for n2 in the same term. The term has only one leader.',
+      tries: ['Switch the rule off, and watch two nodes win the same term.'],
+    },
   },
   cues: [
     {
@@ -104,7 +114,7 @@ export const FORGOTTEN_VOTE: Scene = {
     },
     {
       when: after(40),
-      says: 'n1 and n2 lose patience at the same moment. The way from n2 to n3 is slow.',
+      says: 'n1 and n2 time out at the same moment. The link between n2 and n3 is slow.',
       deeds: () => [
         { type: 'timeout', node: 'n1' },
         { type: 'timeout', node: 'n2' },
@@ -112,7 +122,7 @@ export const FORGOTTEN_VOTE: Scene = {
     },
     {
       when: leads('n1'),
-      says: 'n1 leads with the vote of n3. Now n1 is cut off, and n3 restarts, while n2 still waits for its answer.',
+      says: 'n1 won with n3’s vote. Now n1 is cut off and n3 restarts, while n2 is still waiting for n3’s answer.',
       deeds: () => [
         { type: 'kill', node: 'n3' },
         { type: 'partition', groups: [['n1'], ['n2', 'n3']] },

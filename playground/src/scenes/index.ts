@@ -1,4 +1,4 @@
-// All scenes, in the order in which one learns.
+// All scenes, in teaching order.
 import { ELECTION, LOST_LEADER, PARTITION, REPLICATION, SNAPSHOT, SPLIT_VOTE } from './basic.js'
 import { DIVERGED_LOG, FIGURE_8, FORGOTTEN_VOTE } from './hard.js'
 import type { Scene } from './scene.js'

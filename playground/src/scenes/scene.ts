@@ -1,28 +1,33 @@
-// A situation to begin with, and what happens in it by itself.
+// A starting situation, and the scripted events that follow.
 import type { NodeId } from 'helios-raft/core'
 import type { Disk } from '../world/disk.js'
 import type { Cue, World } from '../world/world.js'
 
-/** A rule that a scene can do without, to show what it is for. */
+interface SceneText {
+  /** What happens, in two or three sentences. */
+  readonly about: string
+  /** Suggestions for the user. */
+  readonly tries: readonly string[]
+}
+
+/** A rule that the user can switch off, to see why it is needed. */
 interface BreakableRule {
   /** One of the seeded bugs of the library's simulator. */
   readonly bug: string
   /** The rule, as a sentence. */
   readonly text: string
-  /** Whether the scene begins without it. */
+  /** Whether it is off by default. */
   readonly isBroken: boolean
+  /** Replaces the text of the scene when the user has flipped the switch. */
+  readonly otherwise: SceneText
 }
 
-export interface Scene {
-  /** In the address of the page. */
+export interface Scene extends SceneText {
+  /** Its name in the URL. */
   readonly name: string
   readonly title: string
-  /** What one sees, in two or three sentences. */
-  readonly about: string
-  /** What one could do. */
-  readonly tries: readonly string[]
   readonly nodes: number
-  /** The story needs just these nodes. */
+  /** Whether the scene needs exactly this number of nodes. */
   readonly isFixed?: boolean
   readonly disks?: Readonly<Record<NodeId, Disk>>
   readonly down?: readonly NodeId[]
@@ -31,7 +36,12 @@ export interface Scene {
   readonly rule?: BreakableRule
 }
 
-/** After so many ms. */
+/** The text that describes what happens with the rule on or off. */
+export function textOf(scene: Scene, isRuleBroken: boolean): SceneText {
+  return scene.rule === undefined || scene.rule.isBroken === isRuleBroken ? scene : scene.rule.otherwise
+}
+
+/** True from this time on. */
 export const after =
   (atMs: number) =>
   (world: World): boolean =>
@@ -42,14 +52,14 @@ export const leads =
   (world: World): boolean =>
     world.machine(node).core?.state.role === 'leader'
 
-/** Some node leads, and all nodes that run know that everything up to `index` is committed. */
+/** There is a leader, and all running nodes know that everything up to `index` is committed. */
 export const allKnow =
   (index: number) =>
   (world: World): boolean =>
     world.leader !== null &&
     [...world.machines.values()].every(({ core }) => core === null || core.state.commitIndex >= index)
 
-/** The id of the leader. Only where there is one. */
+/** The id of the leader. Call it only when there is one. */
 export function leaderOf(world: World): NodeId {
   return world.leader?.id ?? ''
 }

@@ -1,5 +1,5 @@
-// Turns the lines of a trace into moments, one for each thing that happened: an event of a core with all that followed from it, or a
-// fault. The lines say everything (docs/reference/trace-format.md); nothing is worked out a second time here.
+// Turns the lines of a trace into moments, one for each fault and for each event of a core with its consequences. The lines contain
+// everything (docs/reference/trace-format.md), so no Raft logic is repeated here.
 import type { CoreView, NodeId } from 'helios-raft/core'
 import type { StateView, StepBody } from '../../../dist/testing/trace/format.js'
 import type { TraceLine } from '../../../dist/testing/trace/trace-lines.js'
@@ -9,7 +9,7 @@ import type { Broken, Cuts, EntryView, Moment, NodeView, Told } from './moment.j
 import { RuleWatch } from './rule-watch.js'
 import { tell } from './words.js'
 
-/** Steps that belong to the thing that happened before them. */
+/** Steps that are consequences of the preceding event. */
 const FOLLOWING: ReadonlySet<string> = new Set([
   ...['becomeFollower', 'becomePreCandidate', 'becomeCandidate', 'becomeLeader'],
   ...['apply', 'append', 'commit', 'compact', 'configuration', 'send', 'durable', 'stateMachineApplied', 'violation'],
@@ -19,21 +19,23 @@ const FROM_LEADER: ReadonlySet<string> = new Set(['appendEntries', 'heartbeat', 
 type Fields = Readonly<Record<string, unknown>>
 
 interface ChronicleOptions {
-  /** Known before they start. */
+  /** The nodes to show before they start. */
   readonly nodes: readonly NodeId[]
-  /** What is on their disks at the beginning: a trace tells only the terms of it. */
+  /** The initial entries on their disks. A trace has only the terms of these. */
   readonly texts?: ReadonlyMap<NodeId, readonly EntryView[]> | undefined
-  /** How far one can go back. @defaultValue to the beginning */
+  /** How many moments are kept. @defaultValue all */
   readonly mostMoments?: number
-  /** Looks itself whether a rule is broken. The simulator's judges are stricter, and tell it in the trace. */
+  /** Whether to check the rules here. The simulator's checks are stricter, and write their result into the trace. */
   readonly judges: boolean
+  /** Whether a rule is switched off, so that Raft's guarantees don't apply. */
+  readonly hasBug: boolean
 }
 
 export class Chronicle {
   readonly moments: Moment[] = []
-  /** Those of them in which something is told. There are few of them. */
+  /** The few moments that have a sentence. */
   readonly tellings: Moment[] = []
-  /** How many moments before the first one are forgotten. */
+  /** How many earlier moments have been dropped. */
   forgotten = 0
   readonly #rules = new RuleWatch()
   #nodes: ReadonlyMap<NodeId, NodeView> = new Map()
@@ -41,16 +43,18 @@ export class Chronicle {
 
   readonly #mostMoments: number
   readonly #judges: boolean
+  readonly #hasBug: boolean
 
-  constructor({ nodes, texts = new Map(), mostMoments = Number.POSITIVE_INFINITY, judges }: ChronicleOptions) {
+  constructor({ nodes, texts = new Map(), mostMoments = Number.POSITIVE_INFINITY, judges, hasBug }: ChronicleOptions) {
+    this.#hasBug = hasBug
     this.#mostMoments = mostMoments
     this.#judges = judges
     this.#nodes = new Map(nodes.map((id) => [id, { ...UNKNOWN, id, log: texts.get(id) ?? [] }]))
   }
 
   /**
-   * @param core - of that node as it is now, which knows its timer; null if there is none
-   * @param steps - of the world so far
+   * @param core - the current core of that node, for its election timer; null if there is none
+   * @param steps - the steps of the world so far
    */
   take({ number, atMs, node: id, body }: TraceLine, core: CoreView | null = null, steps: number = 0): void {
     const before = this.#nodes.get(id) ?? { ...UNKNOWN, id }
@@ -59,7 +63,7 @@ export class Chronicle {
       this.#nodes = new Map(this.#nodes).set(id, after)
     }
     this.#cuts = cutsAfter(this.#cuts, body, [...this.#nodes.keys()])
-    const told = tell({ id, atMs, body, before, nodes: this.#nodes })
+    const told = tell({ id, atMs, body, before, nodes: this.#nodes, hasBug: this.#hasBug })
     const breach = this.#rules.take(id, body, this.#nodes.get(id))
     const broken = brokenIn(body) ?? (this.#judges ? breach : null)
     const { committed } = this.#rules
@@ -91,7 +95,7 @@ export class Chronicle {
     this.tellings.push(moment)
   }
 
-  /** A run may go on for hours. */
+  /** A run can last for hours. */
   #forget(): void {
     if (this.moments.length <= this.#mostMoments) return
     const dropped = Math.floor(this.#mostMoments / 2)
@@ -148,7 +152,7 @@ function changed(node: NodeView, atMs: number, body: StepBody): NodeView {
   return { ...node, state: state ?? node.state, heardAt }
 }
 
-/** A crash takes what was not on the disk. */
+/** A crash loses what was not on disk. */
 function saved(node: NodeView): NodeView {
   const durable = node.state?.persisted.index ?? Number.POSITIVE_INFINITY
   return { ...node, log: node.log.filter(({ index }) => index <= durable) }

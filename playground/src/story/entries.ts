@@ -1,12 +1,12 @@
-// The log of a node as the lines of a trace tell it.
+// Reconstructs the log of a node from the lines of a trace.
 import type { StepBody } from '../../../dist/testing/trace/format.js'
 import type { EntryView, NodeView } from './moment.js'
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Longest log that is drawn. Those of the simulator have some hundred entries. */
+/** The longest log that the page accepts. The simulator's logs have a few hundred entries. */
 const MOST_ENTRIES = 100_000
-/** Longest text of an entry that is kept. */
+/** How many bytes of an entry are kept. */
 const MAX_TEXT = 60
 
 /** The log after an `append`. */
@@ -16,7 +16,7 @@ export function entriesOf({ log, baseIndex }: NodeView, body: StepBody): readonl
   return [...log.slice(0, Math.max(0, first - baseIndex - 1)), ...entries]
 }
 
-/** The log that a node found on its disk. Lines tell its terms; the texts are those that it had before. */
+/** The log that a node found on its disk. The trace has its terms; the texts come from before the restart. */
 export function restoredEntries(body: StepBody, known: readonly EntryView[]): Pick<NodeView, 'log' | 'baseIndex'> {
   const restored = body['restored'] as Fields
   const [first, last] = [Number(restored['firstIndex']), Number(restored['lastIndex'])]
@@ -45,7 +45,7 @@ function viewOf(entry: Fields): EntryView {
 export const textOf = (base64: string): string =>
   plainText(Uint8Array.from(atob(base64), (character) => character.charCodeAt(0)))
 
-/** Bytes as text where they are text, else as a number, or in hexadecimal digits. */
+/** Shows bytes as text if possible, otherwise as a number or in hexadecimal. */
 export function plainText(data: Uint8Array): string {
   const bytes = data.subarray(0, MAX_TEXT)
   try {
@@ -54,7 +54,7 @@ export function plainText(data: Uint8Array): string {
   } catch {
     // Not text.
   }
-  // The simulator's clients write a number, and zeros up to the size that they want.
+  // The simulator's clients write a number, padded with zeros.
   if (bytes.length >= 4 && bytes.subarray(4).every((byte) => byte === 0)) {
     return `#${new DataView(bytes.buffer, bytes.byteOffset).getUint32(0)}`
   }

@@ -1,4 +1,4 @@
-// Faults in plain words: those of the page and those of the simulator.
+// Sentences for the faults of the page and of the simulator.
 type Fields = Readonly<Record<string, unknown>>
 
 interface FaultText {
@@ -15,37 +15,37 @@ export function faultText(fault: Fields): FaultText | null {
     case 'heal':
       return { text: 'All links work again.', tone: 'plain', isMinor: false }
     case 'cut':
-      return harm(`Nothing gets from ${from} to ${to} any more.`)
+      return harm(`The link from ${from} to ${to} is cut.`)
     case 'partition': {
       const groups = (fault['groups'] as readonly (readonly string[])[]).map((group) => group.join(', '))
-      return harm(`The network falls apart: ${groups.join(' | ')}.`)
+      return harm(`The network is partitioned: ${groups.join(' | ')}.`)
     }
     case 'slow':
-      return detail(`Messages of ${node} now take ${latencyMs} ms.`)
+      return detail(`Messages to and from ${node} now take ${latencyMs} ms.`)
     case 'slowLink':
       return detail(`Messages between ${(nodes as readonly string[]).join(' and ')} now take ${latencyMs} ms.`)
     case 'clog':
       return harm(`Messages from ${from} to ${to} are held back for a while.`)
     case 'slowLine':
-      return harm(`The line of ${node} is slow for a while.`)
+      return harm(`The network link of ${node} is slow for a while.`)
     case 'slowDisk':
-      return detail(`The disk of ${node} gets another speed.`)
+      return detail(`The disk of ${node} changes speed.`)
     case 'fullDisk':
       return harm(`The disk of ${node} is full.`)
     case 'narrowPort':
-      return harm(`Large messages get neither to ${node} nor from it.`)
+      return harm(`Large messages to and from ${node} are dropped.`)
     case 'hangDisk':
       return harm(`The disk of ${node} hangs.`)
     case 'rotDisk':
-      return harm(`The disk of ${node} damages an entry.`)
+      return harm(`The disk of ${node} corrupts an entry.`)
     case 'wipe':
-      return harm(`The disk of ${node} is emptied.`)
+      return harm(`The disk of ${node} is wiped.`)
     case 'copyDisk':
       return detail(`The disk of ${node} is copied.`)
     case 'putBack':
-      return harm(`The disk of ${node} is put back to its copy.`)
+      return harm(`The disk of ${node} is rolled back to its copy.`)
     case 'link':
-      return detail('The network gets other delays and losses.')
+      return detail('The network’s delay and loss rate change.')
     default:
       return null
   }

@@ -1,4 +1,4 @@
-// What a run looks like at one moment. A moment never changes, so that one can go back to it.
+// What a run looks like at one moment. Moments are immutable, so that the user can go back to them.
 import type { NodeId } from 'helios-raft/core'
 import type { StateView } from '../../../dist/testing/trace/format.js'
 
@@ -12,19 +12,19 @@ export interface EntryView {
 export interface NodeView {
   readonly id: NodeId
   readonly isUp: boolean
-  /** Of the core; null while the node is down. */
+  /** The state of the core; null while the node is down. */
   readonly state: StateView | null
-  /** The entry behind `baseIndex` first. */
+  /** Begins with the entry after `baseIndex`. */
   readonly log: readonly EntryView[]
   /** Everything up to here is in a snapshot. */
   readonly baseIndex: number
-  /** When it last heard a leader, led or started, ms. */
+  /** When it last heard from a leader, was the leader, or started, ms. */
   readonly heardAt: number
-  /** Until when it waits for a leader; null for a leader, and where nobody knows. */
+  /** Its running election timeout; null for a leader, or if unknown. */
   readonly patience: { readonly from: number; readonly until: number } | null
 }
 
-/** Which links are broken: `from to`. */
+/** The links that are cut, as `from to`. */
 export type Cuts = ReadonlySet<string>
 
 export type Tone = 'plain' | 'vote' | 'leader' | 'entry' | 'commit' | 'trouble' | 'scene'
@@ -32,13 +32,13 @@ export type Tone = 'plain' | 'vote' | 'leader' | 'entry' | 'commit' | 'trouble' 
 export interface Told {
   readonly text: string
   readonly tone: Tone
-  /** A detail: told, but not shouted. */
+  /** Shown only with “Details”. */
   readonly isMinor: boolean
 }
 
-/** A rule that was broken. */
+/** A violation of a safety rule. */
 export interface Broken {
-  /** Short name of the check that found it; null where only words are known. */
+  /** Short name of the check that found it; null if there is only a description. */
   readonly check: string | null
   readonly problem: string
 }
@@ -47,14 +47,14 @@ export interface Moment {
   /** First line of the trace that belongs to it. */
   readonly line: number
   readonly atMs: number
-  /** Whom it happened to. */
+  /** The node that it happened to. */
   readonly node: NodeId | null
   readonly nodes: ReadonlyMap<NodeId, NodeView>
   readonly cuts: Cuts
   readonly told: readonly Told[]
   readonly broken: Broken | null
-  /** Terms of the entries that were ever committed, the first one first; 0 for one that nobody has shown. */
+  /** The terms of all entries that were ever committed, in log order; 0 if unknown. */
   readonly committed: readonly number[]
-  /** Of the world that was simulated on the page; 0 for a recorded run. */
+  /** Steps of the world that is simulated on the page; 0 for a recorded run. */
   readonly steps: number
 }

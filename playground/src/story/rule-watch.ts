@@ -1,19 +1,19 @@
-// Three rules of Raft (figure 3 of the paper), looked at from outside, for runs that are made on the page. A run of the simulator
-// brings the verdict of its own, stricter judges.
+// Checks three safety properties of Raft (figure 3 of the paper) in runs that are simulated on the page. A trace of the simulator
+// already has the result of its own, stricter checks.
 import type { NodeId } from 'helios-raft/core'
 import type { StepBody } from '../../../dist/testing/trace/format.js'
 import type { Broken, NodeView } from './moment.js'
 
 export class RuleWatch {
   readonly #leaders = new Map<number, NodeId>()
-  /** Who committed each entry first, by its index less 1. */
+  /** The node that first committed each entry, at index - 1. */
   readonly #committers: NodeId[] = []
   /** Terms of the committed entries. Never changed, only replaced. */
   committed: readonly number[] = []
 
   #isBroken = false
 
-  /** Returns the first rule that is broken. What follows from it is no news. */
+  /** Returns only the first violation. Later ones are its consequences. */
   take(id: NodeId, body: StepBody, node: NodeView | undefined): Broken | null {
     const broken = node === undefined ? null : this.#look(id, body, node)
     if (broken === null || this.#isBroken) return null
@@ -54,8 +54,8 @@ export class RuleWatch {
     for (let at = Math.max(first - 1, baseIndex); at < last; at++) {
       const [held, term] = [committed[at] as number, log[at - baseIndex]?.term]
       if (held === 0 || term === undefined || held === term) continue
-      const other = `${this.#committers[at]} committed another one there, of term ${held}`
-      return { check: 'state-machine-safety', problem: `${id} commits entry ${at + 1} of term ${term}, but ${other}` }
+      const other = `${this.#committers[at]} committed a different one there, from term ${held}`
+      return { check: 'state-machine-safety', problem: `${id} commits entry ${at + 1} from term ${term}, but ${other}` }
     }
     return null
   }

@@ -13,6 +13,8 @@ export interface Happening {
   readonly before: NodeView
   /** All nodes after it. */
   readonly nodes: ReadonlyMap<NodeId, NodeView>
+  /** Whether a rule is switched off. The sentences then promise nothing. */
+  readonly hasBug: boolean
 }
 
 type Fields = Readonly<Record<string, unknown>>
@@ -22,17 +24,23 @@ const say = (tone: Tone, text: string): Told => ({ text, tone, isMinor: false })
 const detail = (tone: Tone, text: string): Told => ({ text, tone, isMinor: true })
 
 const TELLERS: Readonly<Record<string, Teller>> = {
-  start: ({ id }) => detail('plain', `${id} starts, and waits to hear from a leader.`),
-  restart: ({ id }) => say('plain', `${id} is back, with the term, the vote and the log that its disk kept.`),
-  crash: ({ id }) => say('trouble', `${id} is down. What it had only in memory is gone.`),
-  failed: ({ id }) => say('trouble', `${id} finds that a rule is broken, and stops itself.`),
+  start: (happening) =>
+    number(happening.body, 'incarnation') > 1
+      ? restart(happening)
+      : detail('plain', `${happening.id} starts, and waits to hear from a leader.`),
+  restart,
+  crash: ({ id }) => say('trouble', `${id} is down. Anything it had only in memory is lost.`),
+  failed: ({ id }) => say('trouble', `${id} detects a broken rule and stops itself.`),
   stop: ({ id }) => detail('plain', `${id} stops.`),
-  pause: ({ id }) => say('trouble', `${id} hangs: nothing reaches it.`),
-  resume: ({ id }) => say('plain', `${id} goes on.`),
-  impatience: ({ id }) => detail('scene', `The clock of ${id} runs ahead until its patience is over.`),
+  pause: ({ id }) => say('trouble', `${id} is frozen and processes nothing.`),
+  resume: ({ id }) => say('plain', `${id} resumes.`),
+  impatience: ({ id }) => detail('scene', `The clock of ${id} jumps ahead to its election timeout.`),
   becomePreCandidate: preCandidate,
   becomeCandidate: ({ id, body }) =>
-    say('vote', `${id} begins term ${number(body, 'term')}, votes for itself and asks the others for their votes.`),
+    say(
+      'vote',
+      `${id} starts an election for term ${number(body, 'term')}, votes for itself and asks the others for their votes.`,
+    ),
   becomeLeader: leader,
   becomeFollower: follower,
   append,
@@ -42,24 +50,26 @@ const TELLERS: Readonly<Record<string, Teller>> = {
       ? null
       : say(
           'entry',
-          `${id} forgets ${range(number(body, 'first'), number(body, 'last'))}: a snapshot of its state is enough.`,
+          `${id} discards ${range(number(body, 'first'), number(body, 'last'))}: its snapshot covers that part of the log.`,
         ),
   snapshotInstalled: ({ id }) =>
-    say(
-      'entry',
-      `${id} takes over the state from its leader's snapshot: the entries before it are not needed any more.`,
-    ),
+    say('entry', `${id} installs the leader’s snapshot, and no longer needs the entries it covers.`),
   propose: unheardProposal,
-  unheard: () => say('trouble', 'A client finds no leader to ask.'),
+  unheard: ({ body: { to } }) =>
+    say('trouble', typeof to === 'string' ? `A client can’t reach ${to}, which is down.` : 'A client finds no leader.'),
   send: message,
   note: ({ body }) => say('scene', String(body['text'])),
   fault: ({ body }) => faultText(body['fault'] as Fields),
 }
 
-/** Nothing for what only experts want to know. */
+/** Returns nothing for steps that only interest experts. */
 export function tell(happening: Happening): readonly Told[] {
   const told = Object.hasOwn(TELLERS, happening.body.step) ? TELLERS[happening.body.step]?.(happening) : null
   return told === null || told === undefined ? [] : [told]
+}
+
+function restart({ id, hasBug }: Happening): Told {
+  return say('plain', hasBug ? `${id} restarts.` : `${id} restarts with the term, vote and log from its disk.`)
 }
 
 function preCandidate({ id, atMs, body, before }: Happening): Told {
@@ -67,7 +77,7 @@ function preCandidate({ id, atMs, body, before }: Happening): Told {
   const quiet = Math.round(atMs - before.heardAt)
   return say(
     'vote',
-    `${id} has heard no leader for ${quiet} ms, and asks whether the others would elect it in term ${next}.`,
+    `${id} has not heard from a leader for ${quiet} ms, and asks whether the others would elect it in term ${next}.`,
   )
 }
 
@@ -84,15 +94,15 @@ function follower({ id, body, before }: Happening): Told | null {
   const leaderId = stateOf(body)?.leaderId ?? null
   if (body['previous'] === 'leader') {
     const why = reason.includes('quorum')
-      ? 'hears no majority any more'
-      : `hears of term ${term}, which is newer than its own`
-    return say('trouble', `${id} ${why}, and stops leading.`)
+      ? 'can no longer reach a majority'
+      : `learns of term ${term}, which is newer than its own`
+    return say('trouble', `${id} ${why}, and steps down.`)
   }
   if (body['previous'] === 'follower') {
-    return term > (before.state?.currentTerm ?? 0) ? detail('plain', `${id} hears of term ${term} and joins it.`) : null
+    return term > (before.state?.currentTerm ?? 0) ? detail('plain', `${id} moves to term ${term}.`) : null
   }
-  if (leaderId !== null) return detail('plain', `${id} hears that ${leaderId} leads term ${term}, and follows it.`)
-  return detail('plain', `${id} hears of term ${term}, and gives up its own election.`)
+  if (leaderId !== null) return detail('plain', `${id} learns that ${leaderId} leads term ${term}, and follows it.`)
+  return detail('plain', `${id} learns of term ${term}, and gives up its own election.`)
 }
 
 function append({ id, body, before }: Happening): Told {
@@ -104,27 +114,30 @@ function append({ id, body, before }: Happening): Told {
     if (entries[0]?.['type'] === 'noop') {
       return detail(
         'entry',
-        `${id} opens its term with an empty entry, ${first}: with it, all entries before it can be committed.`,
+        `${id} opens its term with the empty entry ${first}. Committing it also commits all earlier entries.`,
       )
     }
     if (entries[0]?.['type'] === 'configuration')
-      return say('entry', `${id} writes a new list of members, as ${which}.`)
+      return say('entry', `${id} appends a new list of members as ${which}.`)
     const text = entries.map((entry) => textOf(String(entry['data']))).join(', ')
     return say(
       'entry',
-      `${id} writes ${quoted(text)} from a client into its log, as ${which}. It counts once a majority has it.`,
+      `${id} appends ${quoted(text)} from a client to its log as ${which}. A majority must store it before it is committed.`,
     )
   }
   const from = state?.leaderId ?? 'its leader'
   const dropped = body['truncatesFrom']
   if (typeof dropped === 'number') {
     const end = before.baseIndex + before.log.length
-    return say('trouble', `${id} drops ${range(dropped, end)}, which ${from} doesn't have, and takes ${which} from it.`)
+    return say(
+      'trouble',
+      `${id} drops ${range(dropped, end)}, which ${from} doesn’t have, and accepts ${which} instead.`,
+    )
   }
-  return detail('entry', `${id} gets ${which} from ${from}.`)
+  return detail('entry', `${id} receives ${which} from ${from}.`)
 }
 
-function commit({ id, body, before, nodes }: Happening): Told | null {
+function commit({ id, body, before, nodes, hasBug }: Happening): Told | null {
   const [first, last] = [number(body, 'first'), number(body, 'last')]
   // It came with a snapshot.
   if (last <= before.baseIndex) return null
@@ -132,13 +145,14 @@ function commit({ id, body, before, nodes }: Happening): Told | null {
   const which = range(first, last)
   const [is, them] = first === last ? ['is', 'it'] : ['are', 'them']
   if (state?.role !== 'leader')
-    return detail('commit', `${id} hears that ${which} ${is} committed, and applies ${them}.`)
+    return detail('commit', `${id} learns that ${which} ${is} committed, and applies ${them}.`)
   const peers = Object.entries(state.peers).filter(([peer, { matchIndex }]) => peer !== id && matchIndex >= last)
   const holders = [id, ...peers.map(([peer]) => peer)]
   const share = `${holders.length} of ${state.voters.length || nodes.size}`
+  const promise = hasBug ? '' : ` Every later leader will have ${them}.`
   return say(
     'commit',
-    `${capital(which)} ${is} committed: ${list(holders)} ${holders.length === 1 ? 'holds' : 'hold'} ${them}, ${share}. No later leader can lose ${them}.`,
+    `${capital(which)} ${is} committed: ${list(holders)} ${holders.length === 1 ? 'has' : 'have'} ${them}, ${share}.${promise}`,
   )
 }
 
@@ -147,8 +161,8 @@ function unheardProposal({ id, body }: Happening): Told | null {
   if (state?.role === 'leader') return null
   const { commands } = body['event'] as { readonly commands: readonly string[] }
   const text = quoted(commands.map(textOf).join(', '))
-  if (state?.leaderId !== null) return detail('entry', `${id} passes ${text} on to its leader, ${state?.leaderId}.`)
-  return say('trouble', `${id} knows no leader, and can't take ${text}.`)
+  if (state?.leaderId !== null) return detail('entry', `${id} forwards ${text} to the leader, ${state?.leaderId}.`)
+  return say('trouble', `${id} has no leader, and can’t accept ${text}.`)
 }
 
 function message({ id, body, before, nodes }: Happening): Told | null {
@@ -157,39 +171,40 @@ function message({ id, body, before, nodes }: Happening): Told | null {
   const state = stateOf(body)
   if (sent['type'] === 'requestVoteResponse') {
     if (sent['voteGranted'] === true) return say('vote', `${id} votes for ${to} in term ${Number(sent['term'])}.`)
-    // That a vote is given once is news only where it decides, and the scene says so.
+    // "Already voted" is routine. Where it decides an election, the scene points that out.
     const tone = state?.votedFor === to || state?.votedFor === null ? say : detail
-    return tone('vote', `${id} doesn't vote for ${to}: ${refusal(nodes.get(to)?.state ?? null, state, to)}.`)
+    return tone('vote', `${id} doesn’t vote for ${to}: ${refusal(nodes.get(to)?.state ?? null, state, to)}.`)
   }
-  // Round 0 is a greeting: it tells the term.
+  // Round 0 is a greeting: it only announces the term.
   if (
     sent['type'] === 'preVoteResponse' &&
     sent['voteGranted'] !== true &&
     before.state !== null &&
     sent['round'] !== 0
   ) {
-    return detail('vote', `${id} wouldn't vote for ${to}: ${refusal(nodes.get(to)?.state ?? null, state, to)}.`)
+    return detail('vote', `${id} wouldn’t vote for ${to}: ${refusal(nodes.get(to)?.state ?? null, state, to)}.`)
   }
   if (sent['type'] === 'appendEntriesResponse' && sent['outcome'] === 'mismatch') {
-    return detail('entry', `${id} lacks what comes before these entries: ${to} has to begin further back.`)
+    return detail('entry', `${id} lacks the entry before these, so ${to} has to start further back.`)
   }
+  // The sender doesn't know that the receiver is down, but the reader does.
+  if (nodes.get(to)?.isUp !== true) return null
   if (sent['type'] === 'installSnapshot')
-    return say('entry', `${to} needs entries that ${id} has forgotten: it gets the snapshot.`)
+    return say('entry', `${to} needs entries that ${id} has discarded, so ${id} sends its snapshot.`)
   if (sent['type'] === 'timeoutNow') return say('vote', `${id} asks ${to} to take over at once.`)
   return null
 }
 
-/** Why a node doesn't vote for a candidate. */
+/** Why a node doesn’t vote for a candidate. */
 function refusal(candidate: StateView | null, own: StateView | null, candidateId: NodeId): string {
-  if (own === null || candidate === null) return 'it knows better'
+  if (own === null || candidate === null) return 'the request is out of date'
   const isNewer =
     own.lastTerm === candidate.lastTerm ? own.lastIndex > candidate.lastIndex : own.lastTerm > candidate.lastTerm
   if (isNewer) return 'its own log is newer'
-  if (own.leaderId !== null) return `it hears its leader, ${own.leaderId}`
+  if (own.leaderId !== null) return `it still hears from its leader, ${own.leaderId}`
   const { votedFor, currentTerm } = own
-  if (votedFor !== null && votedFor !== candidateId)
-    return `it has given its vote of term ${currentTerm} to ${votedFor}`
-  return `it is in term ${currentTerm} already`
+  if (votedFor !== null && votedFor !== candidateId) return `it already voted for ${votedFor} in term ${currentTerm}`
+  return `it is already in term ${currentTerm}`
 }
 
 const stateOf = (body: StepBody): StateView | null => (body['state'] as StateView | null | undefined) ?? null

@@ -1,4 +1,4 @@
-// What one can do to the cluster: be a client, harm a node, harm the network.
+// The controls: send a command as a client, and inject faults into a node or the network.
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { NodeView } from '../story/moment.js'
@@ -14,7 +14,7 @@ export function Actions({ desk }: { readonly desk: Desk }): VNode {
     <div class="actions">
       <Client desk={desk} />
       {node === undefined ? (
-        <p class="note hint">Choose a node to kill it, cut it off or slow it down.</p>
+        <p class="note hint">Select a node to kill it, cut it off or slow it down.</p>
       ) : (
         <NodeActions desk={desk} node={node} />
       )}
@@ -24,7 +24,8 @@ export function Actions({ desk }: { readonly desk: Desk }): VNode {
 }
 
 function Client({ desk }: { readonly desk: Desk }): VNode {
-  const { chosen } = desk
+  const { chosen, player } = desk
+  const isDown = chosen !== null && player.moment.nodes.get(chosen)?.isUp !== true
   const [command, setCommand] = useState(`z=${commands + 1}`)
   const send = (event: Event): void => {
     event.preventDefault()
@@ -38,7 +39,9 @@ function Client({ desk }: { readonly desk: Desk }): VNode {
         <span class="unseen">Command</span>
         <input value={command} maxLength={20} size={6} onInput={(event) => setCommand(event.currentTarget.value)} />
       </label>
-      <button type="submit">Send to {chosen ?? 'the leader'}</button>
+      <button type="submit" disabled={isDown}>
+        {isDown ? `Can’t send: ${chosen} is down` : `Send to ${chosen ?? 'the leader'}`}
+      </button>
     </form>
   )
 }
@@ -68,7 +71,7 @@ function NodeActions({ desk, node }: { readonly desk: Desk; readonly node: NodeV
       </button>
       {state?.role === 'leader' ? null : (
         <button type="button" onClick={() => desk.do({ type: 'timeout', node: id })}>
-          End its patience
+          Time {id} out
         </button>
       )}
       <button type="button" onClick={() => desk.do({ type: 'snapshot', node: id })}>
@@ -96,7 +99,7 @@ function Network({ desk }: { readonly desk: Desk }): VNode {
       <summary>Network</summary>
       <div class="network">
         <fieldset>
-          <legend>One side of a split</legend>
+          <legend>One side of a partition</legend>
           {ids.map((id) => (
             <label key={id}>
               <input type="checkbox" checked={side.has(id)} onChange={() => turn(id)} />

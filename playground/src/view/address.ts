@@ -1,4 +1,4 @@
-// What the page's address asks for: `#scene=figure-8&seed=3&rule=broken`, or `#run=URL`. Anything else in it is passed over.
+// Parses the fragment of the URL: `#scene=figure-8&seed=3&rule=broken`, or `#run=URL`. Anything else in it is ignored.
 import { sceneNamed, SCENES } from '../scenes/index.js'
 import type { Scene } from '../scenes/scene.js'
 import type { LiveSettings } from '../play/live-run.js'
@@ -24,7 +24,7 @@ export function wishIn(hash: string): Wish {
   return { type: 'scene', settings, unknown: name === null || name === scene.name ? null : name }
 }
 
-/** The shortest address of a scene. */
+/** The shortest fragment for these settings. */
 export function addressOf({ scene, nodes, seed, isRuleBroken }: LiveSettings): string {
   const words = new URLSearchParams({ scene: scene.name })
   if (nodes !== scene.nodes) words.set('nodes', String(nodes))

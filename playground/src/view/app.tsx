@@ -1,4 +1,4 @@
-// The whole page: the cluster and its logs on one side, what it is about and what happened on the other.
+// The whole page: the cluster and its logs on one side, the description and the events on the other.
 import { useMemo } from 'preact/hooks'
 import type { VNode } from 'preact'
 import { Actions } from './actions.js'
@@ -17,16 +17,17 @@ const legend = <Legend />
 export function App({ desk }: { readonly desk: Desk }): VNode {
   const { player, opened, notice, chosen, isDetailed } = desk
   const { moment } = player
-  // These change with the moment only, and a frame lasts a hundredth of it.
-  const logs = useMemo(() => <Logs moment={moment} />, [moment])
-  const headline = useMemo(() => <Headline moment={moment} />, [moment])
+  const hasBug = opened === null ? desk.live.settings.isRuleBroken : typeof opened.run.header.bug === 'string'
+  // These change only with the moment, which can last for a hundred frames.
+  const logs = useMemo(() => <Logs moment={moment} hasBug={hasBug} />, [moment, hasBug])
+  const headline = useMemo(() => <Headline moment={moment} broken={player.broken} />, [moment, player])
   const story = useMemo(() => <Story desk={desk} />, [moment, isDetailed, player])
   return (
     <>
       <header>
         <div>
           <h1>Raft playground</h1>
-          <p>A real cluster of helios-raft, in your browser. Nothing leaves it.</p>
+          <p>The real helios-raft core, running entirely in your browser.</p>
         </div>
         <ScenePicker desk={desk} />
       </header>

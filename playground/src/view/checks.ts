@@ -1,7 +1,7 @@
-// What must hold, by the names of the simulator's checks. The build takes them from the page of the manual that lists them.
+// The descriptions of the simulator's checks, by name. The build takes them from docs/reference/checks.md.
 declare const CHECKS: Readonly<Record<string, string>>
 
-/** Null for a check that is listed nowhere. */
+/** Null for a check that isn't listed. */
 export function ruleOf(check: string | null): string | null {
   return check !== null && Object.hasOwn(CHECKS, check) ? (CHECKS[check] as string) : null
 }

@@ -1,4 +1,4 @@
-// Everything that the page can do, behind its buttons: which run is open, where one is in it, who is chosen.
+// The state of the page and the actions of its buttons: the open run, the position in it, and the selected node.
 import type { NodeId } from 'helios-raft/core'
 import { OpenError, runOfFile, runOfUrl } from '../play/fetch-run.js'
 import { LiveRun, type LiveSettings } from '../play/live-run.js'
@@ -8,7 +8,7 @@ import type { Told } from '../story/moment.js'
 import type { Deed } from '../world/deed.js'
 import { addressOf, wishIn } from './address.js'
 
-/** What a recorded run is called, and where it came from. */
+/** A recorded run, and its file name or URL. */
 export interface Opened {
   readonly name: string
   readonly run: RecordedRun
@@ -17,12 +17,12 @@ export interface Opened {
 export class Desk {
   player: Player
   live: LiveRun
-  /** Null while a run is made on the page. */
+  /** Null while the run is simulated on the page. */
   opened: Opened | null = null
-  /** What is going on, or what went wrong, with a run that is to be opened. */
+  /** The progress or the error of opening a run. */
   notice: { readonly text: string; readonly isProblem: boolean } | null = null
   chosen: NodeId | null = null
-  /** Tells small things too. */
+  /** Whether minor events are listed too. */
   isDetailed = false
   readonly #onChange: () => void
   readonly #isCalm: boolean
@@ -36,7 +36,7 @@ export class Desk {
     this.player = this.#playerOf(this.live)
   }
 
-  /** Does what the address of the page asks for. */
+  /** Shows what the fragment of the URL asks for. */
   follow(hash: string): void {
     const wish = wishIn(hash)
     if (wish.type === 'run') return void this.openUrl(wish.url)
@@ -46,12 +46,12 @@ export class Desk {
     this.notice =
       wish.unknown === null
         ? null
-        : { text: `There is no scene called '${wish.unknown}'. This is another one.`, isProblem: true }
+        : { text: `There is no scene called '${wish.unknown}'. Showing the first scene instead.`, isProblem: true }
     this.live = new LiveRun(wish.settings)
     this.#show(this.#playerOf(this.live))
   }
 
-  /** Begins a scene, which then stands in the address. */
+  /** Starts a scene and puts it into the URL. */
   begin(settings: LiveSettings): void {
     const address = addressOf(settings)
     if (location.hash === address) this.follow(address)
@@ -124,12 +124,12 @@ export class Desk {
   #show(player: Player): void {
     this.player.isPlaying = false
     this.player = player
-    // Nothing moves by itself where that is not wanted.
+    // No autoplay for users who prefer reduced motion.
     player.play(!this.#isCalm)
   }
 }
 
-/** So that a recorded run takes a minute or so: they last from one second to many minutes. */
+/** Plays a recorded run in about a minute, whether it lasted a second or many minutes. */
 function speedOf({ moments, endsAt }: RecordedRun): number {
   const tellingMs = Math.max(1, endsAt - (moments[0]?.atMs ?? 0))
   return Math.min(5_000, Math.max(5, tellingMs / 60))

@@ -1,20 +1,20 @@
-// Who leads, why, and what is committed: in one glance.
+// The summary above the ring: who leads and why, or which rule is broken, and how much is committed.
 import type { VNode } from 'preact'
-import type { Moment, NodeView } from '../story/moment.js'
+import type { Broken, Moment, NodeView } from '../story/moment.js'
 import { list } from '../story/words.js'
 
-export function Headline({ moment }: { readonly moment: Moment }): VNode {
+export function Headline({ moment, broken }: { readonly moment: Moment; readonly broken: Broken | null }): VNode {
   const nodes = [...moment.nodes.values()]
-  const { title, why } = standing(nodes)
+  const { title, why } = broken === null ? standing(nodes) : { title: 'A rule is broken', why: `${broken.problem}.` }
   const committed = moment.committed.length
   const last = Math.max(0, ...nodes.map(({ log, baseIndex }) => baseIndex + log.length))
   return (
-    <div class="headline">
+    <div class={broken === null ? 'headline' : 'headline broken'}>
       <div>
         <h2>{title}</h2>
         <p>{why}</p>
       </div>
-      <p class="committed" title="An entry is committed when a majority has it on disk. Then it can’t be lost.">
+      <p class="committed" title="The leader commits an entry once a majority has it on disk.">
         {committed === 0 ? 'Nothing' : committed === last ? 'All' : `${committed} of ${last}`} committed
       </p>
     </div>
@@ -28,10 +28,10 @@ function standing(nodes: readonly NodeView[]): { readonly title: string; readonl
   if (leader?.state !== null && leader !== undefined) {
     const { grants, voters } = leader.state
     const older = leaders.filter((other) => other !== leader).map(({ id }) => id)
-    const also = older.length === 0 ? '' : ` ${list(older)} doesn’t know it yet.`
-    // Members may have come since.
+    const also = older.length === 0 ? '' : ` The news hasn’t reached ${list(older)} yet.`
+    // Members may have been added since the election.
     const share =
-      grants.length * 2 > voters.length ? `${grants.length} of ${voters.length}, a majority` : 'a majority then'
+      grants.length * 2 > voters.length ? `${grants.length} of ${voters.length}, a majority` : 'a majority at the time'
     const why = `${list(grants)} voted for it: ${share}.${also}`
     return { title: `${leader.id} leads term ${leader.state.currentTerm}`, why }
   }
@@ -39,16 +39,16 @@ function standing(nodes: readonly NodeView[]): { readonly title: string; readonl
   if (candidates.length > 0) {
     const needed = Math.floor((candidates[0]?.state?.voters.length ?? 0) / 2) + 1
     const counts = candidates.map(
-      ({ id, state }) => `${id} has ${state?.grants.length} of the ${needed} votes that it needs`,
+      ({ id, state }) => `${id} has ${state?.grants.length} of the ${needed} votes it needs`,
     )
     return { title: 'An election', why: `${counts.join(', ')}.` }
   }
   const up = nodes.filter(({ isUp }) => isUp).length
   if (up * 2 <= nodes.length) {
     return {
-      title: 'Nobody leads',
-      why: `${up} of ${nodes.length} nodes run. That is no majority, so nobody can be elected.`,
+      title: 'No leader',
+      why: `Nodes running: ${up} of ${nodes.length}. Without a majority, nobody can be elected.`,
     }
   }
-  return { title: 'Nobody leads', why: 'Whoever waits in vain for a leader asks for votes.' }
+  return { title: 'No leader', why: 'The first node whose election timeout runs out will ask for votes.' }
 }

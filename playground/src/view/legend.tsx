@@ -8,11 +8,11 @@ export function Legend(): VNode {
       <Item shape={<Sign look="vote" text="?" />}>Will you vote for me?</Item>
       <Item shape={<Sign look="vote yes" text="✓" />}>Yes</Item>
       <Item shape={<Sign look="vote no" text="✕" />}>No</Item>
-      <Item shape={<EntryShape look="t1" />}>Entries for a log</Item>
+      <Item shape={<EntryShape look="t1" />}>Log entries</Item>
       <Item shape={<Quiet look="got" />}>I have them</Item>
-      <Item shape={<Quiet look="quiet" />}>Heartbeat: I still lead</Item>
+      <Item shape={<Quiet look="quiet" />}>Heartbeat</Item>
       <Item shape={<circle class="patience" r="7" stroke-dasharray="33 44" transform="rotate(-90)" />}>
-        Patience that is left
+        Election timeout
       </Item>
     </ul>
   )

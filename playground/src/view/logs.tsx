@@ -1,12 +1,12 @@
-// The logs, entry under entry: where they agree one sees at once.
+// The logs, one row for each node, aligned by index so that differences stand out.
 import type { VNode } from 'preact'
 import type { EntryView, Moment, NodeView } from '../story/moment.js'
 import { termLook } from './packet.js'
 
-/** Most entries that are shown. */
+/** How many of the latest entries are shown. */
 const MOST_COLUMNS = 40
 
-export function Logs({ moment }: { readonly moment: Moment }): VNode {
+export function Logs({ moment, hasBug }: { readonly moment: Moment; readonly hasBug: boolean }): VNode {
   const nodes = [...moment.nodes.values()]
   const last = Math.max(0, ...nodes.map(({ baseIndex, log }) => baseIndex + log.length))
   const first = Math.max(1, last - MOST_COLUMNS + 1, 1 + Math.min(...nodes.map(({ baseIndex }) => baseIndex)))
@@ -14,9 +14,9 @@ export function Logs({ moment }: { readonly moment: Moment }): VNode {
   return (
     <section class="logs">
       <h2 id="logs">Logs</h2>
-      <ul class="note samples" aria-label="Frames">
+      <ul class="note samples" aria-label="Legend">
         <li>
-          <span class="cell sample t1 known">x=1</span> committed: it is there to stay
+          <span class="cell sample t1 known">x=1</span> committed{hasBug ? '' : ', and permanent'}
         </li>
         <li>
           <span class="cell sample t1 committed">x=1</span> committed, but the node doesn’t know yet
@@ -55,7 +55,7 @@ export function Logs({ moment }: { readonly moment: Moment }): VNode {
 interface RowProps {
   readonly node: NodeView
   readonly indexes: readonly number[]
-  /** Terms of what is committed anywhere. */
+  /** The terms of the entries that any node has committed. */
   readonly committed: readonly number[]
 }
 
@@ -90,7 +90,7 @@ type Standing = 'known' | 'committed' | 'open'
 
 const STANDINGS: Readonly<Record<Standing, string>> = {
   known: 'committed',
-  committed: 'committed, which this node doesn’t know yet',
+  committed: 'committed, but this node doesn’t know yet',
   open: 'not committed',
 }
 
@@ -103,7 +103,7 @@ function Entry({ entry, standing }: EntryProps): VNode | null {
   if (entry === undefined) return null
   const text = entry.type === 'command' ? entry.text : ''
   const kind = { noop: 'the empty entry that opens a term', configuration: 'a list of members' }[entry.type] ?? text
-  const words = `Entry ${entry.index} of term ${entry.term}: ${kind || 'a command'}, ${STANDINGS[standing]}`
+  const words = `Entry ${entry.index} from term ${entry.term}: ${kind || 'a command'}, ${STANDINGS[standing]}`
   return (
     <span class={`cell ${termLook(entry.term)} ${standing}`} title={words}>
       {short(text) || (entry.type === 'configuration' ? '⚑' : '·')}
@@ -113,5 +113,5 @@ function Entry({ entry, standing }: EntryProps): VNode | null {
   )
 }
 
-/** Commands may be long, and the whole one is told where the pointer rests. */
+/** The tooltip shows the whole command. */
 const short = (text: string): string => (text.length <= 10 ? text : `${text.slice(0, 9)}…`)

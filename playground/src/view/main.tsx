@@ -1,9 +1,9 @@
-// Puts the page into its document, and keeps it moving.
+// Mounts the page and runs its animation loop.
 import { render } from 'preact'
 import { App } from './app.js'
 import { Desk } from './desk.js'
 
-/** Longest time that one frame may stand for, s: after a pause of the browser the run goes on where it was. */
+/** The most time that one frame counts for, s, so that the run doesn't jump after the browser has paused the tab. */
 const LONGEST_FRAME_S = 0.1
 
 const root = document.getElementById('page') as HTMLElement

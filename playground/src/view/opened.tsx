@@ -1,4 +1,4 @@
-// A recorded run: what it is, whether the core in this page agrees with it, and which rule it broke. And the ways to open one.
+// A recorded run: what it is, whether the core in this page agrees with it, and which rule it broke. Also the form that opens one.
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { BUGS } from '../../../dist/testing/bugs/index.js'
@@ -19,12 +19,12 @@ export function OpenedCard({ desk, opened }: { readonly desk: Desk; readonly ope
         Seed {String(header.seed)} of {SOURCES[header.source] ?? 'another program'}.{' '}
         {bug === undefined ? null : (
           <>
-            A bug was planted in it, <code>{header.bug}</code>: {bug.description}.
+            It has the planted bug <code>{header.bug}</code>: {bug.description}.
           </>
         )}
       </p>
       {verdict === null ? (
-        <p>Every rule held.</p>
+        <p>No rule was broken.</p>
       ) : (
         <ol class="verdict">
           <Breach broken={verdict.broken} atMs={verdict.moment.atMs} />
@@ -32,8 +32,8 @@ export function OpenedCard({ desk, opened }: { readonly desk: Desk; readonly ope
       )}
       <p class="note">
         {divergedAt === null
-          ? `The core in this page got the same events, and took the same ${steps} steps.`
-          : `Another build recorded this run: at line ${divergedAt} the core in this page does something else. What you see is what was recorded.`}
+          ? `The core in this page replayed the events and took the same ${steps} steps.`
+          : `Another build recorded this run: at line ${divergedAt} the core in this page behaves differently. You are seeing the recorded states.`}
       </p>
       <div class="again">
         {verdict === null ? null : (
@@ -48,7 +48,7 @@ export function OpenedCard({ desk, opened }: { readonly desk: Desk; readonly ope
           </button>
         )}
         <button type="button" onClick={() => desk.begin(desk.live.settings)}>
-          Close it
+          Close
         </button>
       </div>
     </section>
@@ -70,8 +70,8 @@ export function OpenForm({ desk }: { readonly desk: Desk }): VNode {
     <section class="open">
       <h2>Recorded runs</h2>
       <p class="note">
-        <code>npm run sim -- --seed S --trace FILE</code> records a run of the simulator. It plays here to the step that
-        broke a rule.
+        <code>npm run sim -- --seed S --trace FILE</code> records a run of the simulator. Open it here to watch it, up
+        to the step that broke a rule.
       </p>
       <div class="ways">
         <label class="file-button">
@@ -80,7 +80,7 @@ export function OpenForm({ desk }: { readonly desk: Desk }): VNode {
         </label>
         <form onSubmit={openUrl}>
           <label>
-            <span class="unseen">Address of a run</span>
+            <span class="unseen">URL of a run</span>
             <input
               type="text"
               inputMode="url"
@@ -89,7 +89,7 @@ export function OpenForm({ desk }: { readonly desk: Desk }): VNode {
               onInput={(event) => setUrl(event.currentTarget.value)}
             />
           </label>
-          <button type="submit">Open an address</button>
+          <button type="submit">Open a URL</button>
         </form>
         {desk.opened === null ? (
           <button type="button" onClick={() => save(desk)}>

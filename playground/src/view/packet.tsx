@@ -1,4 +1,4 @@
-// A message on its way. Shapes say what it is, colours repeat it.
+// A message in flight. Its shape shows its type, and colour only repeats that.
 import type { Message } from 'helios-raft/core'
 import type { VNode } from 'preact'
 import type { Flight } from '../world/network.js'
@@ -10,21 +10,22 @@ const ASIDE = 6
 interface PacketProps {
   readonly flight: Flight
   readonly atMs: number
+  readonly isReceiverDown: boolean
   readonly places: ReadonlyMap<string, Place>
 }
 
-export function Packet({ flight, atMs, places }: PacketProps): VNode | null {
+export function Packet({ flight, atMs, isReceiverDown, places }: PacketProps): VNode | null {
   const [from, to] = [places.get(flight.from), places.get(flight.to)]
   if (from === undefined || to === undefined) return null
   const way = (atMs - flight.sentAt) / (flight.endsAt - flight.sentAt || 1)
-  // Where a message is lost nobody knows: half of the way is as good as any.
+  // Nobody knows where a message is lost, so it fades out halfway.
   const share = flight.isLost ? way / 2 : way
   const [dx, dy] = [to.x - from.x, to.y - from.y]
   const length = Math.hypot(dx, dy)
   const along = RADIUS + share * (length - 2 * RADIUS)
   const x = from.x + (dx * along - dy * ASIDE) / length
   const y = from.y + (dy * along + dx * ASIDE) / length
-  const opacity = flight.isLost ? 1 - way : 1
+  const opacity = flight.isLost || isReceiverDown ? 1 - way : 1
   return (
     <g transform={`translate(${x} ${y})`} opacity={opacity}>
       {shapeOf(flight.message)}
@@ -73,5 +74,5 @@ export function Quiet({ look }: { readonly look: 'got' | 'quiet' }): VNode {
   return <circle class={look} r={look === 'got' ? 5 : 4} />
 }
 
-/** Eight colours for terms, one after the other. */
+/** Terms cycle through eight colours. */
 export const termLook = (term: number): string => `t${term % 8}`

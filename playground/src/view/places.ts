@@ -1,7 +1,7 @@
-// Where the nodes stand.
+// The positions of the nodes.
 import type { NodeId } from 'helios-raft/core'
 
-/** Of a node. */
+/** The radius of a node. */
 export const RADIUS = 31
 
 export interface Place {

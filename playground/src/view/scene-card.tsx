@@ -1,6 +1,7 @@
-// Which situation it is, what to look for in it and what to try.
+// The scene picker, and the card that says what to look for and what to try.
 import type { VNode } from 'preact'
 import { SCENES } from '../scenes/index.js'
+import { textOf } from '../scenes/scene.js'
 import { FEWEST_NODES, MOST_NODES } from './address.js'
 import type { Desk } from './desk.js'
 
@@ -48,10 +49,11 @@ export function ScenePicker({ desk }: { readonly desk: Desk }): VNode {
 export function SceneCard({ desk }: { readonly desk: Desk }): VNode {
   const { settings } = desk.live
   const { scene, isRuleBroken, seed } = settings
+  const { about, tries } = textOf(scene, isRuleBroken)
   return (
     <section class="about">
       <h2>{scene.title}</h2>
-      <p>{scene.about}</p>
+      <p>{about}</p>
       {scene.rule === undefined ? null : (
         <label class={isRuleBroken ? 'rule broken' : 'rule'}>
           <input
@@ -60,12 +62,12 @@ export function SceneCard({ desk }: { readonly desk: Desk }): VNode {
             onChange={(event) => desk.begin({ ...settings, isRuleBroken: !event.currentTarget.checked })}
           />
           <span>
-            <b>The rule:</b> {scene.rule.text}
+            <b>Rule {isRuleBroken ? 'off' : 'on'}:</b> <span>{scene.rule.text}</span>
           </span>
         </label>
       )}
       <ul>
-        {scene.tries.map((text) => (
+        {tries.map((text) => (
           <li key={text}>{text}</li>
         ))}
       </ul>
@@ -74,7 +76,7 @@ export function SceneCard({ desk }: { readonly desk: Desk }): VNode {
           Start again
         </button>
         <button type="button" onClick={() => desk.begin({ ...settings, seed: seed + 1 })}>
-          With other luck
+          Try another seed
         </button>
       </div>
     </section>

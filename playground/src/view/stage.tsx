@@ -7,7 +7,7 @@ import { Packet } from './packet.js'
 import { placesOf, type Place, RADIUS } from './places.js'
 
 const RING = RADIUS + 8
-/** Share of its patience with which a node is about to campaign. */
+/** With less than this share of its election timeout left, a node's ring changes colour. */
 const SHORT = 0.25
 const AROUND = 2 * Math.PI * RING
 
@@ -21,7 +21,13 @@ export function Stage({ desk }: { readonly desk: Desk }): VNode {
       <Links cuts={moment.cuts} places={places} />
       <g class="packets" aria-hidden="true">
         {flightsAt(player.run, atMs).map((flight) => (
-          <Packet flight={flight} atMs={atMs} places={places} key={`${flight.from} ${flight.to} ${flight.sentAt}`} />
+          <Packet
+            flight={flight}
+            atMs={atMs}
+            isReceiverDown={moment.nodes.get(flight.to)?.isUp !== true}
+            places={places}
+            key={`${flight.from} ${flight.to} ${flight.sentAt}`}
+          />
         ))}
       </g>
       {nodes.map((node) => (
@@ -57,7 +63,7 @@ interface NodeProps {
   readonly place: Place
   readonly atMs: number
   readonly isChosen: boolean
-  /** Null where one can only look. */
+  /** Null in a recorded run, which is read-only. */
   readonly onChoose: (() => void) | null
 }
 
@@ -109,7 +115,7 @@ const pressed =
     press()
   }
 
-/** How long it still waits for a leader: the ring runs out. */
+/** The ring that shows how much of the election timeout is left. */
 function Patience({
   node: { patience, state },
   atMs,
@@ -136,7 +142,7 @@ function roleOf({ id, isUp, state }: NodeView): { readonly word: string; readonl
   const needed = Math.floor(voters.length / 2) + 1
   if (role === 'leader') return { word: 'leader', look: 'leader' }
   if (role === 'candidate') return { word: `${grants.length} of ${needed} votes`, look: 'candidate' }
-  if (role === 'preCandidate') return { word: 'asks around', look: 'candidate' }
+  if (role === 'preCandidate') return { word: 'pre-vote', look: 'candidate' }
   if (leaderId !== null) return { word: `follows ${leaderId}`, look: 'follower' }
-  return { word: votedFor === null || votedFor === id ? 'waits' : `voted for ${votedFor}`, look: 'follower' }
+  return { word: votedFor === null || votedFor === id ? 'waiting' : `voted for ${votedFor}`, look: 'follower' }
 }

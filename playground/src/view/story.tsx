@@ -1,4 +1,4 @@
-// What happened, the newest first. The last sentence is spoken too, for whoever can't see the ring.
+// The events, newest first. The latest one is also announced to screen readers.
 import type { VNode } from 'preact'
 import type { Broken, Moment, Told } from '../story/moment.js'
 import { ruleOf } from './checks.js'
@@ -38,7 +38,11 @@ export function Story({ desk }: { readonly desk: Desk }): VNode {
       <p class="unseen" role="status">
         {newest}
       </p>
-      <ol>{lines}</ol>
+      {lines.length === 0 ? (
+        <p class="note empty">Nothing yet. Elections, commits and failures will be listed here as the cluster runs.</p>
+      ) : (
+        <ol>{lines}</ol>
+      )}
     </section>
   )
 }

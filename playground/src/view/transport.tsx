@@ -1,11 +1,11 @@
-// Play, pause, step, back, and how fast.
+// The playback controls: run, pause, step, back and speed.
 import type { VNode } from 'preact'
 import type { Desk } from './desk.js'
 
 const SPEEDS: readonly (readonly [number, string])[] = [
   [15, 'very slow'],
   [50, 'slow'],
-  [150, 'brisk'],
+  [150, 'medium'],
   [500, 'fast'],
   [2_000, 'very fast'],
 ]
@@ -28,7 +28,7 @@ export function Transport({ desk }: { readonly desk: Desk }): VNode {
       <label>
         Speed{' '}
         <select value={speed} onChange={(event) => (player.speed = Number(event.currentTarget.value))}>
-          {isListed ? null : <option value={speed}>a minute in all</option>}
+          {isListed ? null : <option value={speed}>about a minute</option>}
           {SPEEDS.map(([each, name]) => (
             <option value={each} key={each}>
               {name}
@@ -40,7 +40,7 @@ export function Transport({ desk }: { readonly desk: Desk }): VNode {
       {opened === null ? null : (
         <input
           type="range"
-          aria-label="Place in the run"
+          aria-label="Position in the run"
           min={opened.run.moments[0]?.atMs ?? 0}
           max={opened.run.endsAt}
           step="any"

@@ -1,13 +1,13 @@
-// What somebody does to the cluster, as data: a run is its scene, its seed and its deeds, so it can be run again up to any moment.
+// An action on the cluster, as data. A run is defined by its scene, seed and deeds, so it can be repeated up to any moment.
 import type { NodeId } from 'helios-raft/core'
 
 export type Deed =
   | { readonly type: 'restart' | 'timeout' | 'snapshot'; readonly node: NodeId }
-  /** `takesMessages`: what it has just sent is lost too. */
+  /** `takesMessages`: its messages in flight are lost too. */
   | { readonly type: 'kill'; readonly node: NodeId; readonly takesMessages?: boolean }
-  /** A client asks this node, or whoever leads. */
+  /** A client sends a command to this node, or to the current leader. */
   | { readonly type: 'propose'; readonly command: string; readonly node: NodeId | 'leader' }
-  /** Only nodes of one group reach each other. */
+  /** Only nodes in the same group can reach each other. */
   | { readonly type: 'partition'; readonly groups: readonly (readonly NodeId[])[] }
   | { readonly type: 'cut'; readonly from: NodeId; readonly to: NodeId }
   /** Ends every partition and cut. */

@@ -1,4 +1,4 @@
-// What a node finds when it starts again: term, vote and log, and the snapshot before them.
+// What a node finds when it restarts: its term, vote, log and snapshot.
 import {
   type Configuration,
   type HardState,
@@ -12,7 +12,7 @@ import {
 
 export interface Disk {
   readonly hardState: HardState
-  /** The snapshot that holds everything before the first entry; null where the log is whole. */
+  /** The snapshot that covers everything before the first entry; null if the log is complete. */
   readonly snapshot: SnapshotMeta | null
   /** Position before the first entry. */
   readonly baseIndex: number
@@ -31,14 +31,14 @@ export const EMPTY_DISK: Disk = {
 /** A disk whose log holds an entry for each of `terms`. */
 export function diskOf(terms: readonly Term[], currentTerm?: Term, votedFor: NodeId | null = null): Disk {
   const log = terms.map((term, at) => {
-    // Each term had a client of its own.
+    // Each term writes a different key.
     const data = new TextEncoder().encode(`${'_abcdefgh'.charAt(term)}=${at + 1}`)
     return { index: at + 1, term, type: 'command' as const, timestamp: 0, data }
   })
   return { ...EMPTY_DISK, hardState: { currentTerm: currentTerm ?? terms.at(-1) ?? 0, votedFor }, log }
 }
 
-/** @param founding - the members that every node was told of before its first start */
+/** @param founding - the bootstrap configuration */
 export function restoredFrom(
   { hardState, snapshot, baseIndex, baseTerm, log }: Disk,
   founding: Configuration,

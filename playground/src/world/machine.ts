@@ -1,5 +1,5 @@
-// One node: the core of the library, and around it what a driver gives it in production. A log, a disk that takes a moment, a state
-// machine that applies at once. What was not on the disk is gone after a crash.
+// One node: the library's core, plus what the driver provides in production: a log, a disk with a short delay, and a state machine that
+// applies instantly. A crash loses everything that was not on disk.
 import {
   type AppendRange,
   type Configuration,
@@ -29,7 +29,7 @@ interface Write {
   readonly hardState: HardState | null
   readonly entries: readonly LogEntry[]
   readonly epoch: number
-  /** Leave when the write is durable. */
+  /** Sent once the write is durable. */
   readonly after: readonly Envelope[]
   readonly endsAt: number
 }
@@ -49,7 +49,7 @@ export class Machine {
   disk: Disk
   core: SteppedCore | null = null
   boot = 0
-  /** By how much its clock is ahead of the time of the world, ms. */
+  /** How far its clock is ahead of the world's, ms. */
   clockAhead = 0
   /** The log as the core believes it to be. */
   #log: LogEntry[] = []
@@ -80,7 +80,7 @@ export class Machine {
     this.#log = [...this.disk.log]
     const restored = restoredFrom(this.disk, this.#founding)
     this.#committed = restored.lastIncludedIndex ?? 0
-    // Each life draws other timeouts.
+    // Each incarnation draws different timeouts.
     const options = { ...this.#options, boot: this.boot, seed: this.#options.seed + 7 * this.boot }
     const core = new RaftCore(options, restored, this.clock, { ...RULES, ...rules })
     this.core = wrapCore?.(core, options) ?? core
@@ -97,20 +97,20 @@ export class Machine {
     return this.#world.now + this.clockAhead
   }
 
-  /** When it has something to do by itself, by the time of the world. */
+  /** When its next timer or write is due, in the world's time. */
   get nextAt(): number {
     if (this.core === null) return Number.POSITIVE_INFINITY
     return Math.min(this.#deadline - this.clockAhead, this.#writes[0]?.endsAt ?? Number.POSITIVE_INFINITY)
   }
 
-  /** Ends the write that is due, or lets the core look at the clock. */
+  /** Completes the write that is due, or gives the core a tick. */
   wake(): void {
     const [write] = this.#writes
     if (write !== undefined && write.endsAt <= this.#world.now) this.#endWrite()
     else this.step({ type: 'tick', now: this.clock })
   }
 
-  /** Its clock runs ahead until its patience is over. */
+  /** Advances its clock until its election timeout fires. */
   timeOut(): void {
     for (let tries = 0; tries < 20 && this.core !== null && this.core.state.role !== 'leader'; tries++) {
       const { preVoteRound, currentTerm } = this.core.state
@@ -130,7 +130,7 @@ export class Machine {
     this.step({ type: 'propose', now: this.clock, wallTime: this.wallTime, id, entryType: 'command', commands })
   }
 
-  /** The state so far takes the place of the entries that made it. */
+  /** Replaces the applied entries with a snapshot. */
   takeSnapshot(): void {
     const { core, disk } = this
     const index = core?.state.lastApplied ?? 0
@@ -146,7 +146,7 @@ export class Machine {
     try {
       result = this.core.step(event, output)
     } catch {
-      // The core found itself wrong, as it does with some of the broken rules: the process ends.
+      // An assertion of the core failed, as happens with some broken rules. The process ends.
       this.#world.failed(this, event, output)
       this.crash()
       return
@@ -229,7 +229,7 @@ export class Machine {
     this.disk = { ...this.disk, baseIndex: index, baseTerm, log: this.disk.log.slice(dropped) }
   }
 
-  /** The state is small here: one message holds it. */
+  /** The state is small here, and fits in one message. */
   #sendSnapshot({ to, term, addedAt, transfer }: SendSnapshot): void {
     const { snapshot: meta } = this.disk
     if (meta === null) return

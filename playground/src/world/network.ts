@@ -1,8 +1,8 @@
-// Messages on their way: how long each takes, and which links are cut or slow. A link keeps the order of its messages, as a
-// connection does.
+// Messages in flight: how long each takes, and which links are cut or slow. A link preserves the order of its messages, like a TCP
+// connection.
 import type { Message, NodeId } from 'helios-raft/core'
 
-/** Usual time of a message, ms. */
+/** The range of normal latencies, ms. */
 const LATENCY_MS: readonly [number, number] = [12, 18]
 
 /** A message from when it is sent until it arrives or is lost. */
@@ -11,7 +11,7 @@ export interface Flight {
   readonly to: NodeId
   readonly message: Message
   readonly sentAt: number
-  /** Of its arrival or its loss; Infinity where nobody knows. */
+  /** When it arrives or is lost; Infinity if unknown. */
   endsAt: number
   isLost: boolean
 }
@@ -22,7 +22,7 @@ export interface Packet {
 }
 
 export class Network {
-  /** On their way, the next to arrive first. */
+  /** In flight, in order of arrival. */
   readonly packets: Packet[] = []
   readonly #random: () => number
   readonly #cuts = new Set<string>()
@@ -33,7 +33,7 @@ export class Network {
     this.#random = random
   }
 
-  /** Returns how it will travel; a message into a cut link is lost on the way. */
+  /** Returns its flight. A message on a cut link is lost halfway. */
   send(now: number, from: NodeId, to: NodeId, message: Message): Flight {
     const link = linkOf(from, to)
     const [min, max] = LATENCY_MS
@@ -47,7 +47,7 @@ export class Network {
     return flight
   }
 
-  /** One direction. What is on its way there is lost. */
+  /** Cuts one direction. Messages in flight on it are lost. */
   cut(now: number, from: NodeId, to: NodeId): void {
     this.#cuts.add(linkOf(from, to))
     this.lose(now, (flight) => flight.from === from && flight.to === to)

@@ -1,5 +1,5 @@
-// A cluster in virtual time. One thing happens after the other, and the seed decides everything that is left to chance: the same
-// scene with the same deeds is the same run. It writes the trace that the simulator writes, and `npm run replay` reads it.
+// A cluster in virtual time. Events happen one at a time and the seed decides everything random, so the same scene with the same deeds
+// gives the same run. It writes a trace in the simulator's format, which `npm run replay` can read.
 import { bootstrapConfiguration, type CoreEvent, type Message, type NodeId, type Output } from 'helios-raft/core'
 import type { Internals } from '../../../dist/node/rules/internals.js'
 import { SimulationRandom } from '../../../dist/testing/base/prng.js'
@@ -13,11 +13,11 @@ import { type Flight, Network } from './network.js'
 
 const TIMINGS = { electionTimeoutMs: 150, heartbeatIntervalMs: 50 } as const
 
-/** Something that a scene does by itself, once, as soon as `when` holds. */
+/** A scripted event of a scene. It happens once, as soon as `when` is true. */
 export interface Cue {
   readonly when: (world: World) => boolean
   readonly deeds: (world: World) => readonly Deed[]
-  /** What is to be seen now. */
+  /** A sentence that explains what is happening. */
   readonly says?: string
 }
 
@@ -25,7 +25,7 @@ export interface Setup {
   readonly nodes: readonly NodeId[]
   readonly seed: number
   readonly disks?: Readonly<Record<NodeId, Disk>> | undefined
-  /** Most entries of one message. @defaultValue 4 */
+  /** The maximum number of entries in a message. @defaultValue 4 */
   readonly appendEntries?: number | undefined
   /** Not started yet. */
   readonly down?: readonly NodeId[] | undefined
@@ -34,7 +34,7 @@ export interface Setup {
   readonly bug?: { readonly name: string; readonly internals: Internals } | null | undefined
 }
 
-/** What it tells of a run. */
+/** Receives the output of a run. */
 export interface Witness {
   /** A line of the trace, as it is written. */
   line(text: string, world: World): void
@@ -44,7 +44,7 @@ export interface Witness {
 
 export class World {
   now = 0
-  /** Things that happened, deeds left out. */
+  /** The number of events so far, not counting deeds. */
   steps = 0
   readonly machines: ReadonlyMap<NodeId, Machine>
   readonly network: Network
@@ -89,13 +89,13 @@ export class World {
     return leaders.sort((one, other) => termOf(other) - termOf(one))[0] ?? null
   }
 
-  /** When the next thing happens, ms; Infinity for never. */
+  /** When the next event is due, ms; Infinity for never. */
   get nextAt(): number {
     const packetAt = this.network.packets[0]?.flight.endsAt ?? Number.POSITIVE_INFINITY
     return Math.min(packetAt, ...[...this.machines.values()].map(({ nextAt }) => nextAt))
   }
 
-  /** Lets the next thing happen. */
+  /** Runs the next event. */
   step(): void {
     const at = this.nextAt
     if (at === Number.POSITIVE_INFINITY) return
@@ -114,7 +114,7 @@ export class World {
     this.#playCues()
   }
 
-  /** Goes on until so many things have happened, and then to that time, at which nothing is due. */
+  /** Runs until `steps` events have happened, then advances to `atMs`. No event may be due before that. */
   runTo(steps: number, atMs: number): void {
     while (this.steps < steps) this.step()
     this.now = Math.max(this.now, atMs)
@@ -166,6 +166,7 @@ export class World {
 
   #propose(machine: Machine | null, command: string): void {
     if (machine === null) return this.#writer.record(this.now, 'world', 'unheard', { command })
+    if (machine.core === null) return this.#writer.record(this.now, 'world', 'unheard', { command, to: machine.id })
     this.#calls += 1
     machine.propose(this.#calls, command)
   }

@@ -34,12 +34,21 @@ describe('a player', () => {
       said.push(saidBy(player))
     }
     expect(said[0]).toMatch(
-      /^n\d has heard no leader for \d+ ms, and asks whether the others would elect it in term 1\.$/,
+      /^n\d has not heard from a leader for \d+ ms, and asks whether the others would elect it in term 1\.$/,
     )
     for (const text of said.toReversed().slice(1)) {
       player.back(isMajor)
       expect(saidBy(player)).toBe(text)
     }
+  })
+
+  it('begins with all nodes running, and goes back no further', () => {
+    const player = playerOf('election')
+    const down = (): number => [...player.moment.nodes.values()].filter(({ isUp }) => !isUp).length
+    expect(down()).toBe(0)
+    player.step(isMajor)
+    player.back(isMajor)
+    expect([player.atMs, down()]).toEqual([0, 0])
   })
 
   it('shows the same moments whether one steps or plays', () => {
@@ -64,6 +73,15 @@ describe('a player', () => {
     expect(player.isPlaying).toBe(true)
   })
 
+  it('knows of a broken rule from that moment on, and not before it', () => {
+    const player = playerOf('forgotten-vote', true)
+    player.run.extendTo(1_000)
+    player.jump(1_000)
+    expect(player.broken?.check).toBe('election-safety')
+    player.jump(10)
+    expect(player.broken).toBeNull()
+  })
+
   it('glides to the next step, and is there in half a second', () => {
     const player = playerOf('election')
     player.isCalm = false
@@ -74,7 +92,7 @@ describe('a player', () => {
     player.pass(0.5)
     expect(player.isMoving).toBe(false)
     expect(player.atMs).toBeGreaterThan(midway)
-    expect(saidBy(player)).toMatch(/has heard no leader/)
+    expect(saidBy(player)).toMatch(/has not heard from a leader/)
   })
 })
 

@@ -64,7 +64,7 @@ describe('a recorded run with a planted bug', () => {
 describe('anything else', () => {
   it.each(['', 'hello', '<!doctype html><p>404</p>', '{"a":1}'])('such as %j is no trace', async (text) => {
     expect(await refusalOf(open(text))).toMatch(
-      /^'run.ndjson' can’t be played: it is no trace of the simulator\. .*--trace FILE/,
+      /^'run.ndjson' can’t be played: it is not a trace of the simulator\. .*--trace FILE/,
     )
   })
 
@@ -76,7 +76,7 @@ describe('anything else', () => {
 
   it('that is too large is refused before it is read', async () => {
     const file = { name: 'big', size: 65 * 1024 * 1024, stream: () => expect.unreachable() } as unknown as File
-    expect(await refusalOf(runOfFile(file, nothing))).toMatch(/more than 64 MB/)
+    expect(await refusalOf(runOfFile(file, nothing))).toMatch(/limit of 64 MB/)
   })
 
   it('that claims a log without end is refused at once', async () => {
@@ -98,9 +98,9 @@ describe('anything else', () => {
   })
 
   it.each([
-    ['file:///etc/hostname', /no page read files by their address/],
-    ['javascript:alert(1)', /begins with http: or https:, not javascript:/],
-    ['http://[', /is no address/],
+    ['file:///etc/hostname', /don’t let a page read file: URLs/],
+    ['javascript:alert(1)', /must begin with http: or https:, not javascript:/],
+    ['http://[', /is not a valid URL/],
   ])('such as the address %s is not asked for', async (address, why) => {
     expect(await refusalOf(runOfUrl(address, 'http://127.0.0.1/', nothing))).toMatch(why)
   })

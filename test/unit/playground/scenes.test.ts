@@ -43,6 +43,24 @@ describe('the manual', () => {
   })
 })
 
+describe('the story', () => {
+  it('promises that a committed entry stays only while all rules are on', () => {
+    expect(textOf(runOf('figure-8', 1, false))).toContain('Every later leader will have')
+    expect(textOf(runOf('figure-8', 1, true))).toMatch(/Entr.* committed/)
+    expect(textOf(runOf('figure-8', 1, true))).not.toContain('Every later leader')
+  })
+
+  it('says that a command for a dead node reaches nobody', async () => {
+    const run = runOf('election', 1)
+    const before = logsOf(run)
+    run.do({ type: 'kill', node: 'n1' })
+    run.do({ type: 'propose', node: 'n1', command: 'x=1' })
+    expect(textOf(run)).toMatch(/A client can’t reach n1, which is down\.$/)
+    expect(logsOf(run)).toEqual(before)
+    expect(await replay(run.trace)).toMatchObject({ divergedAt: null })
+  })
+})
+
 describe.each(SEEDS)('with seed %i', (seed) => {
   it.each(SCENES.map(({ name }) => name))(
     '%s plays all of its cues, ends with a leader, and is a trace',
