@@ -207,14 +207,21 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
       document.documentElement.clientWidth,
     ])
     expect(widths[0]).toBe(widths[1])
+    const newest = await page.locator('.logs thead th').last().boundingBox()
+    expect((newest?.x ?? 0) + (newest?.width ?? 360), 'the newest entry is in view').toBeLessThan(360)
     expect(await page.evaluate(() => getComputedStyle(document.body).backgroundColor)).toBe('rgb(17, 20, 26)')
   })
 
   it.runIf(TAKES_PICTURES)('takes pictures of a command and of a lost entry', async () => {
     for (const colorScheme of ['light', 'dark'] as const) {
       const { page } = await playground('#scene=replication', { viewport: DESK, colorScheme })
-      await page.waitForFunction(() => Number.parseInt(document.querySelector('.clock')?.textContent ?? '') >= 420)
-      await press(page, 'Pause')
+      // Paused from inside the page, while the last two commands are in flight.
+      await page.waitForFunction(() => {
+        const isTime = Number.parseInt(document.querySelector('.clock')?.textContent ?? '') >= 355
+        if (isTime) document.querySelector<HTMLElement>('button.main')?.click()
+        return isTime
+      })
+      await page.getByRole('button', { name: '▶ Run' }).waitFor()
       await take(page, `playground-${colorScheme}`)
     }
   })
