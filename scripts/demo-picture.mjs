@@ -1,4 +1,4 @@
-// `npm run demo:picture`: runs the demo and draws what it printed, and when, into docs/images/demo.svg.
+// `npm run demo:picture`: runs the demo and draws its output, with timings, into docs/images/demo.svg.
 import { spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +10,8 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const FILE = 'docs/images/demo.svg'
 const TONES = [
   [/killed/, 'bad'],
-  [/^Failover|consistent!$/, 'good'],
+  [/^# /, 'dim'],
+  [/^Takeover|^Failover|consistent!$/, 'good'],
 ]
 
 const demo = spawn(process.execPath, [join(root, 'examples/atlas-kv/bin/demo.js')], {
@@ -26,7 +27,7 @@ for await (const text of createInterface({ input: demo.stdout })) {
 }
 const code = await ended
 if (code !== 0) {
-  console.error(`the demo ended with ${code}: ${FILE} stays as it was`)
+  console.error(`the demo ended with ${code}: ${FILE} is unchanged`)
   process.exit(1)
 }
 writeFileSync(join(root, FILE), pictureOf({ command: 'npm run demo', lines, title: 'npm run demo, as it ran' }))

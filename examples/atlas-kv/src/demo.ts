@@ -1,5 +1,5 @@
-// `npm run demo`: three processes, a write, a read on each, the leader killed and restarted, and a check that all
-// agree. It measures only the gap between two acknowledged writes, fails loudly, and leaves no process behind.
+// `npm run demo`, in two parts. The embedded library: a job runs in one of three processes, and moves when that one is killed. Atlas KV:
+// a write, a read on each node, the leader killed and restarted, and a check that all agree. It fails loudly and leaves no process behind.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,6 +8,7 @@ import { STORE_FLAG, storeOf } from './config/store.js'
 import { errorText } from './log/error-text.js'
 import { oneLine } from './log/one-line.js'
 import { exitWith } from './server/program.js'
+import { DemoApps } from './tools/demo-apps.js'
 import { DemoCluster } from './tools/demo-cluster.js'
 import { freeNodes, QUICK_START } from './tools/local-cluster.js'
 import { clientLines, secure, SECURE_FLAG } from './tools/local-security.js'
@@ -16,11 +17,30 @@ import { formatTable } from './tools/table.js'
 const NAME = 'demo'
 const VALUE = 'Hello from helios-raft'
 /** For the whole demo. */
-const DEADLINE_MS = 60_000
-/** Acknowledged writes before the leader is killed, and after. */
+const DEADLINE_MS = 90_000
+/** The number of acknowledged writes before the leader is killed, and again after. */
 const WRITES = 20
 
-async function run(cluster: DemoCluster): Promise<void> {
+async function showLibrary(apps: DemoApps): Promise<void> {
+  say("# The library: three processes call openCluster() and cluster.lead('mailer', job)")
+  await apps.start()
+  say((await apps.nextMail()).line)
+  const last = await apps.nextMail()
+  say(last.line)
+  const killedAt = performance.now()
+  await apps.kill(last.id)
+  say(`${last.id} killed with SIGKILL`)
+  const next = await apps.nextMail()
+  const seconds = ((performance.now() - killedAt) / 1_000).toFixed(1)
+  if (next.number <= last.number) throw new Error(`mail ${next.number} was sent after mail ${last.number}`)
+  say(next.line)
+  say(`Takeover: the job moved to ${next.id} in ${seconds} s (aliveMs: ${apps.aliveMs}, default 10000)`)
+  await apps.end()
+  say('# Atlas KV: a Redis-compatible server built on the library')
+}
+
+async function run(cluster: DemoCluster, apps: DemoApps | null): Promise<void> {
+  if (apps !== null) await Promise.race([showLibrary(apps), apps.failure])
   say(`starting ${cluster.nodes.map(({ id }) => id).join(', ')} with data in ${cluster.directory}`)
   for (const { id } of cluster.nodes) cluster.start(id)
   const leader = await cluster.agreedLeader()
@@ -40,7 +60,7 @@ async function run(cluster: DemoCluster): Promise<void> {
   say('All commit indices match - cluster is consistent!')
 }
 
-/** Writes through a survivor, one write after the other, while the leader dies. */
+/** Writes through a survivor, one write at a time, while the leader dies. */
 async function failOver(cluster: DemoCluster, leader: string, survivor: string): Promise<void> {
   let acknowledged = 0
   let unknown = 0
@@ -89,7 +109,7 @@ async function untilSignal(): Promise<void> {
 async function main(): Promise<void> {
   if (wantsHelp(process.argv.slice(2))) {
     say(
-      'npm run demo [-- --keep] [--secure] [--store wal|level]: shows a cluster that survives its leader; --keep: on the ports of npm start, until Ctrl+C; --secure: TLS on every port, and a password',
+      'npm run demo [-- --keep] [--secure] [--store wal|level]: shows a job that survives its process, then an Atlas KV cluster that survives its leader. With a flag, only Atlas KV runs. --keep: on the ports of npm start, until Ctrl+C; --secure: TLS on every port, and a password',
     )
     return
   }
@@ -111,13 +131,15 @@ async function main(): Promise<void> {
     : null
   if (security !== null) say(`TLS on every port by certificates in ${security.certificates}, and a password`)
   const cluster = new DemoCluster({ nodes, directory, store, security })
+  // All flags are about Atlas KV.
+  const apps = process.argv.length > 2 ? null : new DemoApps(directory)
   let status = 0
   try {
     const late = new Promise<never>((_resolve, reject) => {
       setTimeout(() => reject(new Error(`not done within ${DEADLINE_MS} ms`)), DEADLINE_MS).unref()
     })
     const interrupted = keep ? null : untilSignal().then(() => Promise.reject(new Error('interrupted')))
-    await Promise.race([run(cluster), late, cluster.failure, ...(interrupted === null ? [] : [interrupted])])
+    await Promise.race([run(cluster, apps), late, cluster.failure, ...(interrupted === null ? [] : [interrupted])])
     if (keep) {
       for (const { resp, http } of cluster.nodes) {
         for (const line of clientLines({ resp, http }, security)) say(line)
@@ -127,10 +149,10 @@ async function main(): Promise<void> {
     }
   } catch (error) {
     status = 1
-    for (const line of cluster.lastLines()) process.stderr.write(`${line}\n`)
+    for (const line of [...(apps?.lastLines() ?? []), ...cluster.lastLines()]) process.stderr.write(`${line}\n`)
     process.stderr.write(`${NAME}: ${oneLine(errorText(error))}\n`)
   }
-  await cluster.end()
+  await Promise.all([apps?.end(), cluster.end()])
   await rm(directory, { recursive: true, force: true })
   process.exit(status)
 }

@@ -1,5 +1,5 @@
-// The cluster of the demo: its processes, a connection to each, and what they say of themselves. It waits by asking for
-// INFO again and again, as any client could.
+// The Atlas KV cluster of the demo: its processes, a connection to each, and their statuses. It waits by polling INFO, as any
+// client could.
 import { setTimeout as wait } from 'node:timers/promises'
 import { dial } from '../doors/outbound.js'
 import type { LocalCluster, LocalNode } from './local-cluster.js'
@@ -72,7 +72,7 @@ export class DemoCluster {
     }
   }
 
-  /** Waits until all nodes name the same leader and hear from it. */
+  /** Waits until all nodes name the same leader and are in contact with it. */
   async agreedLeader(): Promise<string> {
     const infos = await this.#poll((all) => {
       const leaders = new Set(all.map((info) => info.get('raft_leader')))
@@ -81,7 +81,7 @@ export class DemoCluster {
     return infos[0]?.get('raft_leader') ?? ''
   }
 
-  /** Waits until all nodes have committed and applied the same; a row for each. */
+  /** Waits until all nodes have committed and applied the same entries. Returns a row for each node. */
   async settled(): Promise<readonly (readonly string[])[]> {
     const infos = await this.#poll((all) => {
       const positions = all.flatMap((info) => [

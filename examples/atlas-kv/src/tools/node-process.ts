@@ -14,6 +14,8 @@ interface Exit {
 }
 
 interface NodeProcessOptions {
+  /** Another program that ends when the channel closes. @defaultValue helios-atlasd */
+  readonly program?: URL
   readonly args: readonly string[]
   /** @defaultValue that of this process */
   readonly env?: NodeJS.ProcessEnv
@@ -27,9 +29,9 @@ export class NodeProcess {
   readonly #child: ChildProcess
   #hasExited = false
 
-  constructor({ args, env = process.env, onLine }: NodeProcessOptions) {
-    const program = fileURLToPath(new URL('../main.js', import.meta.url))
-    this.#child = fork(program, args, { env, stdio: ['ignore', 'pipe', 'pipe', 'ipc'], execArgv: [] })
+  constructor(options: NodeProcessOptions) {
+    const { program = new URL('../main.js', import.meta.url), args, env = process.env, onLine } = options
+    this.#child = fork(fileURLToPath(program), args, { env, stdio: ['ignore', 'pipe', 'pipe', 'ipc'], execArgv: [] })
     this.exited = new Promise((resolve) => {
       const done = (exit: Exit): void => {
         this.#hasExited = true

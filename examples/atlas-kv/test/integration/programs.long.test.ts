@@ -19,7 +19,12 @@ describe('the demo', () => {
       expect(lines.filter((line) => line.startsWith('GET greeting on node-'))).toHaveLength(3)
       expect(lines.filter((line) => /^node-\d +(Leader|Follower) /.test(line))).toHaveLength(3)
       expect(lines.at(-1)).toBe('All commit indices match - cluster is consistent!')
-      if (flags.length === 0) expect(shapeOf(linesOfPicture()), 'npm run demo:picture').toEqual(shapeOf(lines))
+      if (flags.length > 0) return expect(demo.stdout).not.toContain('mail')
+      const takeover = /^(app-\d) killed with SIGKILL\n(app-\d) \| sends mail (\d+)\nTakeover: the job moved to \2 /m
+      const [, killed, next, mail] = takeover.exec(demo.stdout) ?? []
+      expect(next).not.toBe(killed)
+      expect(Number(mail), 'the counter survives').toBeGreaterThan(2)
+      expect(shapeOf(linesOfPicture()), 'npm run demo:picture').toEqual(shapeOf(lines))
     },
     180_000,
   )

@@ -1,0 +1,19 @@
+// One process of the demo's first part: `demo-app.js ID OPTIONS`. An application that embeds the library and has a job that must run in
+// only one of its processes. It uses nothing from Atlas KV.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
+
+const [id, options = '{}'] = process.argv.slice(2)
+// End with the demo, however that ends.
+process.on('disconnect', () => process.exit())
+
+const cluster = await openCluster({ id, ...(JSON.parse(options) as ClusterOptions) })
+const counters = cluster.map<number>('counters')
+cluster.lead('mailer', async ({ signal }) => {
+  while (!signal.aborted) {
+    // The counter is replicated, so the next process continues where this one stopped.
+    const number = await counters.update('mails', (sent = 0) => sent + 1)
+    process.stdout.write(`sends mail ${number}\n`)
+    await sleep(500, null, { signal })
+  }
+})
