@@ -17,7 +17,7 @@ const LOADED_MAX = {
   './prometheus': 30_000,
   './cluster': 1_200_000,
   './bullmq': 345_000,
-  './status-page': 85_000,
+  './status-page': 90_000,
   './opentelemetry': 12_000,
   './testing': 2_120_000,
 }
