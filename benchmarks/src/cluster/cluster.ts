@@ -9,21 +9,14 @@ import type { Load } from '../measure/load.js'
 import { busyText, usedBy, usedFor } from '../measure/processes.js'
 import { profileSummary, readProfile, type Thread } from '../measure/profile.js'
 import { type Credentials, credentialsOf, type Protection } from './protection.js'
+import { running } from './running.js'
 import type { Store } from './stores.js'
 
-/** Running clusters. On a termination signal they are stopped first, and their directories are removed. */
-const running = new Set<Cluster>()
 let lastNumber = 0
-for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-  process.once(signal, () => {
-    for (const cluster of running) cluster.end()
-    process.kill(process.pid, signal)
-  })
-}
 
 const LOOK_MS = 10
 /** By then the compiler has optimized the code. A busy machine gets more time for it, up to a limit. */
-const WARM = { callers: 64, operations: 50_000, mostTimes: 4 }
+export const WARM = { callers: 64, operations: 50_000, mostTimes: 4 }
 
 /** `processes`: each node in a process of its own, over TCP. `memory`: all in one process, over a MemoryNetwork. */
 export type Placement = 'processes' | 'memory'

@@ -2,16 +2,18 @@
 // the kind of load that it is fastest with.
 import type { Target } from '../report/targets.js'
 
-/** Ours are helios-* and atlas, the key-value server among the examples. */
+/** Ours are helios-* and atlas, the key-value server among the examples. The bare ones show what Node can do at most. */
 export const SYSTEMS = [
   'helios-memory',
   'hashicorp-memory',
   'helios-level',
   'hashicorp-boltdb',
+  'bare-node',
   'helios-wal',
   'hashicorp-wal',
   'etcd',
   'atlas',
+  'bare-server',
   'redis',
 ] as const
 export type SystemName = (typeof SYSTEMS)[number]
@@ -29,32 +31,43 @@ export interface Comparison {
   readonly ours: SystemName
   readonly theirs: SystemName
   readonly workload: Workload
-  /** Bounds of our throughput divided by theirs; null if there is no target. */
-  readonly bounds: Bounds | null
-  /** The same of the processor time that an operation takes on all servers. */
-  readonly costBounds?: Bounds
+  /** The target, if there is one: our processor time for an operation, on all servers, divided by theirs. */
+  readonly costBounds?: readonly [floor: number, goal: number]
 }
-
-type Bounds = readonly [floor: number, goal: number]
 
 const propose = (callers: number): Workload => ({ operation: 'propose', callers, pipeline: 1 })
 const client = (operation: 'set' | 'get', pipeline = 1): Workload => ({ operation, callers: 64, pipeline })
 
+/** Only the bare programs set targets: a ratio to Go or C says as much about Node as about the library. */
 export const COMPARISONS: readonly Comparison[] = [
-  { ours: 'helios-wal', theirs: 'hashicorp-boltdb', workload: propose(16), bounds: [5, 10] },
-  { ours: 'helios-wal', theirs: 'hashicorp-boltdb', workload: propose(64), bounds: [5, 10] },
-  { ours: 'helios-wal', theirs: 'hashicorp-boltdb', workload: propose(256), bounds: [5, 10] },
-  { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(16), bounds: null },
-  { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(64), bounds: [3, 5], costBounds: [0.4, 0.25] },
-  { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(256), bounds: [3, 5] },
-  { ours: 'helios-level', theirs: 'hashicorp-boltdb', workload: propose(64), bounds: [2.5, 3.5] },
-  { ours: 'helios-memory', theirs: 'hashicorp-memory', workload: propose(64), bounds: [2, 3] },
-  { ours: 'helios-memory', theirs: 'hashicorp-memory', workload: propose(256), bounds: [2, 3] },
-  { ours: 'atlas', theirs: 'etcd', workload: client('get'), bounds: [3.5, 6] },
-  { ours: 'atlas', theirs: 'etcd', workload: client('set'), bounds: [3.5, 5] },
-  { ours: 'atlas', theirs: 'redis', workload: client('set'), bounds: [0.55, 0.8] },
-  { ours: 'atlas', theirs: 'redis', workload: client('set', 16), bounds: [0.5, 0.8] },
+  { ours: 'helios-wal', theirs: 'bare-node', workload: propose(16) },
+  { ours: 'helios-wal', theirs: 'bare-node', workload: propose(64), costBounds: [1.2, 1.2] },
+  { ours: 'helios-wal', theirs: 'bare-node', workload: propose(256), costBounds: [1.2, 1.2] },
+  { ours: 'helios-level', theirs: 'bare-node', workload: propose(64) },
+  { ours: 'helios-memory', theirs: 'bare-node', workload: propose(64) },
+  { ours: 'helios-memory', theirs: 'bare-node', workload: propose(256) },
+  { ours: 'atlas', theirs: 'bare-server', workload: client('get'), costBounds: [1.3, 1.3] },
+  { ours: 'atlas', theirs: 'bare-server', workload: client('set') },
+  { ours: 'atlas', theirs: 'bare-server', workload: client('set', 16) },
+  { ours: 'helios-wal', theirs: 'hashicorp-boltdb', workload: propose(16) },
+  { ours: 'helios-wal', theirs: 'hashicorp-boltdb', workload: propose(64) },
+  { ours: 'helios-wal', theirs: 'hashicorp-boltdb', workload: propose(256) },
+  { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(16) },
+  { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(64) },
+  { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(256) },
+  { ours: 'helios-level', theirs: 'hashicorp-boltdb', workload: propose(64) },
+  { ours: 'helios-memory', theirs: 'hashicorp-memory', workload: propose(64) },
+  { ours: 'helios-memory', theirs: 'hashicorp-memory', workload: propose(256) },
+  { ours: 'atlas', theirs: 'etcd', workload: client('get') },
+  { ours: 'atlas', theirs: 'etcd', workload: client('set') },
+  { ours: 'atlas', theirs: 'redis', workload: client('set') },
+  { ours: 'atlas', theirs: 'redis', workload: client('set', 16) },
 ]
+
+/** The bare program that takes this kind of load. */
+export function bareFor({ operation }: Workload): SystemName {
+  return operation === 'propose' ? 'bare-node' : 'bare-server'
+}
 
 /** The comparisons that one of the `only` systems is part of, and that no missing system is part of. */
 export function selected(only: readonly SystemName[], missing: readonly SystemName[]): readonly Comparison[] {
@@ -83,19 +96,8 @@ export function comparisonName({ ours, theirs, workload }: Comparison): string {
   return `${ours}-in-${theirs}-${workloadName(workload)}`
 }
 
-/** A target of a comparison, and which of its ratios it is about. */
-export interface ComparisonTarget extends Target {
-  readonly of: 'throughput' | 'cost'
-}
-
-export function targetsOf(comparison: Comparison): readonly ComparisonTarget[] {
-  const { bounds, costBounds } = comparison
-  const name = comparisonName(comparison)
-  const targets: ComparisonTarget[] = []
-  if (bounds !== null) targets.push({ of: 'throughput', name, floor: bounds[0], goal: bounds[1], better: 'higher' })
-  if (costBounds !== undefined) {
-    const [floor, goal] = costBounds
-    targets.push({ of: 'cost', name: `processor-time-${name}`, floor, goal, better: 'lower' })
-  }
-  return targets
+export function targetOf(comparison: Comparison): Target | null {
+  if (comparison.costBounds === undefined) return null
+  const [floor, goal] = comparison.costBounds
+  return { name: `processor-time-${comparisonName(comparison)}`, floor, goal, better: 'lower' }
 }

@@ -2,7 +2,7 @@
 import { median } from '../measure/samples.js'
 import { cellText } from '../report/report.js'
 import { type Judged, judged } from '../report/targets.js'
-import { type Comparison, type SystemName, targetsOf, type Workload, workloadName } from './comparisons.js'
+import { type Comparison, type SystemName, targetOf, type Workload, workloadName } from './comparisons.js'
 import type { Round, Taken } from './one-system.js'
 
 /** Of ours divided by theirs, over the rounds. */
@@ -49,9 +49,10 @@ function bill(ours: Taken, theirs: Taken | undefined): string {
 
 /** Each target with its figure. */
 export function verdicts(of: readonly Compared[]): readonly Judged[] {
-  return of.flatMap((compared) =>
-    targetsOf(compared.comparison).map((target) => judged(target, compared[target.of].median, compared.why)),
-  )
+  return of.flatMap(({ comparison, cost, why }) => {
+    const target = targetOf(comparison)
+    return target === null ? [] : [judged(target, cost.median, why)]
+  })
 }
 
 function spread(values: readonly number[]): Ratio {

@@ -3,7 +3,7 @@ import { numberOf, parseFlags, UsageError } from '../base/command-line.js'
 import { SYSTEMS, type SystemName } from './comparisons.js'
 
 export const USAGE: string = `usage: npm run bench:peers [-- options]
-measures this library and other systems in turns, on this machine, in ten minutes, and compares with what is expected
+measures this library and other systems in turns, on this machine, in about ten minutes, and compares with what is expected
   --warm-up S         load on each system before the first measurement (default 25)
   --rounds N          times each system is measured then, in turns (default 5, at least 3)
   --seconds S         length of one measurement (default 1.5)

@@ -1,6 +1,7 @@
 // How each system is started, and which tools it needs.
 import { spawnSync } from 'node:child_process'
 import { startAtlas } from './atlas.js'
+import { startBareNode, startBareServer } from './bare.js'
 import { SYSTEMS, type SystemName } from './comparisons.js'
 import { startEtcd } from './etcd.js'
 import { startHashicorp } from './hashicorp.js'
@@ -25,6 +26,8 @@ const ENTRIES: { readonly [N in SystemName]: Entry } = {
   'helios-memory': { tools: [], start: (place) => startHelios('memory', place) },
   'helios-level': { tools: [], start: (place) => startHelios('level', place) },
   'helios-wal': { tools: [], start: (place) => startHelios('wal', place) },
+  'bare-node': { tools: [], start: startBareNode },
+  'bare-server': { tools: ['redis-benchmark'], start: startBareServer },
   'hashicorp-memory': { tools: ['go'], start: (place) => startHashicorp('memory', place) },
   'hashicorp-boltdb': { tools: ['go'], start: (place) => startHashicorp('boltdb', place) },
   'hashicorp-wal': { tools: ['go'], start: (place) => startHashicorp('wal', place) },

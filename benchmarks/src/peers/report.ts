@@ -5,8 +5,8 @@ import type { Report, Table } from '../report/report.js'
 import { summaryCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import { UNCOUNTED } from '../measure/system-calls.js'
-import { comparisonName, workloadName } from './comparisons.js'
-import { type Compared, verdicts } from './figures.js'
+import { bareFor, comparisonName, workloadName } from './comparisons.js'
+import { compare, type Compared, verdicts } from './figures.js'
 import type { PeersOptions } from './options.js'
 import type { Fresh, Taken } from './one-system.js'
 import { COMMAND_BYTES } from './system.js'
@@ -30,8 +30,9 @@ export function peersReport({ conditions, versions, options, anchors, fresh, tak
     conditions,
     options,
     notes: [
-      versions.join(', '),
+      ...(versions.length > 0 ? [versions.join(', ')] : []),
       `Three processes on one machine, ${COMMAND_BYTES} B a command; ${warmUpSeconds} s of load on each system, then medians of ${rounds} rounds of ${seconds} s.`,
+      '"In bare" is the ratio to bare-node, which always writes to disk, or for clients to bare-server, one process that stores nothing.',
       CAN_PAUSE
         ? 'While one system is measured, the processes of the others stand still.'
         : 'While one system is measured, the others are idle, but run: each does less than it would alone.',
@@ -49,11 +50,14 @@ function systemTable(taken: readonly Taken[]): Table {
     const readsAndWrites = median(rounds.map(({ used }) => used.readsAndWrites ?? Number.NaN))
     const for1000 = [systemCalls ?? Number.NaN, readsAndWrites].map((count) => count * 1_000)
     const failed = rounds.reduce((sum, round) => sum + round.failed, 0)
-    return [system, workloadName(workload), ...summaryCells(rounds), failed, cpuUs, ...for1000]
+    const inBare = compare([{ ours: system, theirs: bareFor(workload), workload }], taken).flatMap(
+      ({ throughput, cost }) => [throughput.median, cost.median],
+    )
+    return [system, workloadName(workload), ...summaryCells(rounds), failed, cpuUs, ...for1000, ...inBare]
   })
   const load = ['operations/s', 'p50 µs', 'p99 µs', 'lowest..highest operations/s', 'failed']
   const cost = ['processor µs an operation', 'system calls for 1,000', 'of them reads and writes']
-  const columns = ['system', 'load', ...load, ...cost]
+  const columns = ['system', 'load', ...load, ...cost, 'throughput in bare', 'processor time in bare']
   return { title: 'What each system does', columns, rows }
 }
 

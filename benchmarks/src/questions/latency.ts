@@ -1,7 +1,10 @@
 // One proposer that waits for each proposal, so that every hop and every durable write shows. The result is a multiple
-// of what the machine needs at least: a durable write and a round trip, measured just before.
+// of what the machine needs at least: a durable write and a round trip, measured just before. bare-node shows how close
+// three Node processes can get to that.
 import { join } from 'node:path'
 import { type Anchors, anchorTable, leastUs, measureAnchors } from '../measure/anchors.js'
+import { BareCluster } from '../cluster/bare-cluster.js'
+import { WARM } from '../cluster/cluster.js'
 import { Clusters } from '../cluster/clusters.js'
 import type { OptionsOf } from './options.js'
 import { inTurns, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
@@ -9,6 +12,7 @@ import { BEST_STORE } from '../cluster/stores.js'
 
 const NODES = 3
 const ANCHOR_SECONDS = 0.5
+const BARE = 'bare-node'
 
 export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: Progress): Promise<Result> {
   const { directory, rounds, seconds, warmUpSeconds, stores, commandBytes } = options
@@ -19,10 +23,13 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
     (store) => ({ nodes: NODES, store, directory }),
     (cluster) => cluster.warmUp(warmUpSeconds, { commandBytes }),
   )
+  await using bare = await BareCluster.start(directory)
+  await bare.load({ callers: WARM.callers, seconds: warmUpSeconds, commandBytes })
+  const all = [...clusters.all, { variant: BARE, cluster: bare }]
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}: bare writes and round trips, then one proposer`)
     anchors.push(await measureAnchors({ directory, sizeBytes: commandBytes, seconds: ANCHOR_SECONDS }))
-    for (const { variant: store, cluster } of inTurns(clusters.all, round))
+    for (const { variant: store, cluster } of inTurns(all, round))
       loads.add([store], await cluster.load({ callers: 1, seconds, commandBytes }))
   }
   const best = clusters.all.find(({ variant }) => variant === BEST_STORE)?.cluster
@@ -32,20 +39,26 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
     { waitsFor: 'the disk and the followers' },
   )
   const least = anchors.map(leastUs)
-  const rows = stores.map((store) => {
+  const bareP50 = loads.of(BARE).map(({ p50Us }) => p50Us)
+  const rows = all.map(({ variant: store }) => {
     const p50 = loads.of(store).map(({ p50Us }) => p50Us)
     const p99 = loads.of(store).map(({ p99Us }) => p99Us)
-    return [store, medianRatio(p50, least), medianRatio(p99, least)] as const
+    return [store, medianRatio(p50, least), medianRatio(p99, least), medianRatio(p50, bareP50)] as const
   })
   const [, p50 = Number.NaN, p99 = Number.NaN] = rows.find(([store]) => store === BEST_STORE) ?? []
   return {
     notes: [
       `Three processes on one machine, ${commandBytes} B a command; medians of ${rounds} rounds of ${seconds} s.`,
+      `${BARE} is three processes without the library that only send, write with O_DSYNC and count a majority.`,
     ],
     tables: [
       anchorTable(anchors),
       loads.table(),
-      { title: 'As a multiple of A + R of the same round', columns: ['store', 'p50', 'p99'], rows },
+      {
+        title: 'As a multiple of A + R of the same round',
+        columns: ['store', 'p50', 'p99', `p50 in that of ${BARE}`],
+        rows,
+      },
     ],
     figures: { 'one-proposer-p50-in-A+R': p50, 'one-proposer-p99-in-A+R': p99 },
     reasons: why === undefined ? {} : { 'one-proposer-p50-in-A+R': why, 'one-proposer-p99-in-A+R': why },

@@ -1,12 +1,14 @@
 // Ratios and verdicts of given rounds. No system is started.
 import { describe, expect, it } from 'vitest'
 import {
+  bareFor,
   COMPARISONS,
   type Comparison,
   comparisonName,
   selected,
   type SystemName,
   systemsOf,
+  targetOf,
   type Workload,
   workloadName,
   workloadsOf,
@@ -18,7 +20,7 @@ import { markdown } from '../../../../benchmarks/src/report/report.js'
 import type { Taken } from '../../../../benchmarks/src/peers/one-system.js'
 
 const workload: Workload = { operation: 'set', callers: 64, pipeline: 1 }
-const comparison: Comparison = { ours: 'atlas', theirs: 'etcd', workload, bounds: [3, 4] }
+const comparison: Comparison = { ours: 'atlas', theirs: 'etcd', workload, costBounds: [1.5, 1.2] }
 
 function taken(system: SystemName, ...rates: readonly number[]): Taken {
   const rounds = rates.map((perSecond) => ({
@@ -33,6 +35,10 @@ function taken(system: SystemName, ...rates: readonly number[]): Taken {
   return { system, workload, rounds, systemCalls: 0.5, why: system === 'atlas' ? 'its leader hashes' : null }
 }
 
+function costing(cpuUs: number, of: Taken): Taken {
+  return { ...of, rounds: of.rounds.map((round) => ({ ...round, used: { ...round.used, cpuUs } })) }
+}
+
 describe('a comparison', () => {
   it('is the median of the ratios within a round, because the machine drifts', () => {
     // The ratio of the medians would be 200 / 100.
@@ -40,33 +46,20 @@ describe('a comparison', () => {
     expect(compared?.throughput).toEqual({ median: 3, lowest: 1, highest: 5 })
   })
 
-  it('gives a line for its target, with the reason when the goal is missed', () => {
-    const lines = (ours: number) =>
-      verdicts(compare([comparison], [taken('atlas', ours), taken('etcd', 10)])).map(targetLine)
-    expect(lines(40)).toEqual(['GOAL atlas-in-etcd-set-at-64 4 3 4'])
-    expect(lines(35)).toEqual([
-      'FLOOR atlas-in-etcd-set-at-64 3.5 3 4 # an operation takes 20 µs of processor time on our servers and 20 µs on theirs; its leader hashes',
+  it('gives a line for its target of processor time, with the reason when the goal is missed', () => {
+    const lines = (cpuUs: number) =>
+      verdicts(compare([comparison], [costing(cpuUs, taken('atlas', 10)), taken('etcd', 10)])).map(targetLine)
+    expect(lines(24)).toEqual(['GOAL processor-time-atlas-in-etcd-set-at-64 1.2 1.5 1.2'])
+    expect(lines(28)).toEqual([
+      'FLOOR processor-time-atlas-in-etcd-set-at-64 1.4 1.5 1.2 # an operation takes 28 µs of processor time on our servers and 20 µs on theirs; its leader hashes',
     ])
-    expect(lines(29)).toEqual([
-      'MISS atlas-in-etcd-set-at-64 2.9 3 4 # an operation takes 20 µs of processor time on our servers and 20 µs on theirs; its leader hashes',
-    ])
-  })
-
-  it('may have a target for the processor time of an operation, of which less is better', () => {
-    const cheap: Comparison = { ...comparison, bounds: null, costBounds: [0.4, 0.25] }
-    const lines = (cpuUs: number) => {
-      const ours = taken('atlas', 10)
-      const rounds = ours.rounds.map((round) => ({ ...round, used: { ...round.used, cpuUs } }))
-      return verdicts(compare([cheap], [{ ...ours, rounds }, taken('etcd', 10)])).map(targetLine)
-    }
-    expect(lines(5)).toEqual(['GOAL processor-time-atlas-in-etcd-set-at-64 0.25 0.4 0.25'])
-    expect(lines(10)).toEqual([
-      'MISS processor-time-atlas-in-etcd-set-at-64 0.5 0.4 0.25 # an operation takes 10 µs of processor time on our servers and 20 µs on theirs; its leader hashes',
+    expect(lines(32)).toEqual([
+      'MISS processor-time-atlas-in-etcd-set-at-64 1.6 1.5 1.2 # an operation takes 32 µs of processor time on our servers and 20 µs on theirs; its leader hashes',
     ])
   })
 
-  it('without bounds is told and not judged', () => {
-    const told = compare([{ ...comparison, bounds: null }], [taken('atlas', 1), taken('etcd', 10)])
+  it('without bounds is reported and not judged', () => {
+    const told = compare([{ ours: 'atlas', theirs: 'etcd', workload }], [taken('atlas', 1), taken('etcd', 10)])
     expect(told).toHaveLength(1)
     expect(verdicts(told)).toEqual([])
   })
@@ -83,13 +76,29 @@ describe('what is compared', () => {
 
   it('is what a named system is part of, on either side', () => {
     expect(systemsOf(selected(['redis'], []))).toEqual(['atlas', 'redis'])
-    expect(systemsOf(selected(['atlas'], []))).toEqual(['etcd', 'atlas', 'redis'])
+    expect(systemsOf(selected(['atlas'], []))).toEqual(['etcd', 'atlas', 'bare-server', 'redis'])
     expect(selected([], [])).toEqual(COMPARISONS)
   })
 
   it('leaves out what a missing system would have been compared with', () => {
-    const systems = systemsOf(selected([], ['etcd', 'hashicorp-boltdb', 'hashicorp-wal', 'hashicorp-memory']))
-    expect(systems).toEqual(['atlas', 'redis'])
+    expect(systemsOf(selected(['etcd', 'redis'], ['etcd']))).toEqual(['atlas', 'redis'])
+    expect(systemsOf(selected(['helios-wal'], ['hashicorp-boltdb', 'hashicorp-wal']))).toEqual([
+      'bare-node',
+      'helios-wal',
+    ])
+  })
+
+  it('includes the bare program for every load of ours', () => {
+    const bare = COMPARISONS.map((each) => comparisonName({ ...each, theirs: bareFor(each.workload) }))
+    expect(COMPARISONS.map(comparisonName)).toEqual(expect.arrayContaining(bare))
+  })
+
+  it('has targets only against the bare programs', () => {
+    expect(COMPARISONS.flatMap((each) => targetOf(each) ?? []).map(({ name, goal }) => [name, goal])).toEqual([
+      ['processor-time-helios-wal-in-bare-node-propose-at-64', 1.2],
+      ['processor-time-helios-wal-in-bare-node-propose-at-256', 1.2],
+      ['processor-time-atlas-in-bare-server-get-at-64', 1.3],
+    ])
   })
 
   it('measures a workload once, however many systems it is compared with', () => {
@@ -111,7 +120,11 @@ describe('the tables of a comparison', () => {
       json: 'j',
       strict: false,
     }
-    const all = [taken('atlas', 300, 310, 320), taken('etcd', 100, 100, 100)]
+    const all = [
+      taken('atlas', 300, 310, 320),
+      taken('etcd', 100, 100, 100),
+      costing(5, taken('bare-server', 600, 620, 640)),
+    ]
     const one = { perSecond: 4, p50Us: 5, p99Us: 6 }
     const anchors = [{ durableWrite: one, growingWrite: one, roundTrip: one, systemCall: one, generator: one }]
     const report = peersReport({
@@ -127,7 +140,9 @@ describe('the tables of a comparison', () => {
     expect(report.figures).toEqual({ 'atlas-in-etcd-set-at-64': 3.1 })
     expect(text).toContain('m; Node v20; commit abc; 2026-01-02')
     expect(text).toContain('etcd 9')
-    expect(text).toMatch(/\| atlas +\| set-at-64 \| 310 +\| 50 +\| 500 +\| 300\.\.320 +\| 3 +\| 20 +\| 500 +\| 250 +\|/)
+    expect(text).toMatch(
+      /\| atlas +\| set-at-64 \| 310 +\| 50 +\| 500 +\| 300\.\.320 +\| 3 +\| 20 +\| 500 +\| 250 +\| 0\.5 +\| 4 +\|/,
+    )
     expect(text).toContain('the processes of the others stand still')
     expect(text).toMatch(/\| atlas +\| set-at-64 \| 155 +\| 310 +\| 50 +\| 20 +\| 2\.5 +\|/)
     expect(text).toMatch(/\| atlas +\| etcd +\| set-at-64 \| 3\.1 +\| 3 +\| 3\.2 +\| 1 +\|/)

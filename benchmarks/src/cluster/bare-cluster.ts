@@ -1,0 +1,65 @@
+// The three processes of bare-node. As with the library, the load runs in the leader's process.
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import type { Load } from '../measure/load.js'
+import type { BareCalls } from './bare-process.js'
+import { Child } from './child.js'
+import { running } from './running.js'
+
+const PROGRAM = new URL('./bare-process.js', import.meta.url)
+
+type Process = Child<BareCalls>
+
+export class BareCluster implements AsyncDisposable {
+  readonly #directory: string
+  readonly #children: readonly [leader: Process, Process, Process]
+
+  private constructor(parent: string) {
+    mkdirSync(parent, { recursive: true })
+    this.#directory = mkdtempSync(resolve(parent, 'bare-'))
+    const fork = (name: string): Process => new Child({ file: join(this.#directory, name) }, PROGRAM)
+    this.#children = [fork('leader'), fork('follower-1'), fork('follower-2')]
+    running.add(this)
+  }
+
+  /** Makes a directory of its own in the given one, and removes it at the end. */
+  static async start(directory: string): Promise<BareCluster> {
+    const cluster = new BareCluster(directory)
+    const [leader, first, second] = cluster.#children
+    try {
+      const ports = await Promise.all([first.ask('follow', {}), second.ask('follow', {})])
+      await leader.ask('lead', { ports })
+      return cluster
+    } catch (error) {
+      cluster.end()
+      throw error
+    }
+  }
+
+  get pids(): readonly number[] {
+    return this.#children.flatMap(({ pid }) => pid ?? [])
+  }
+
+  load(request: BareCalls['load'][0]): Promise<Load> {
+    return this.#children[0].ask('load', request)
+  }
+
+  pause(): void {
+    for (const child of this.#children) child.pause()
+  }
+
+  resume(): void {
+    for (const child of this.#children) child.resume()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#children.map((child) => child.kill()))
+    this.end()
+  }
+
+  end(): void {
+    running.delete(this)
+    for (const child of this.#children) void child.kill()
+    rmSync(this.#directory, { recursive: true, force: true, maxRetries: 5 })
+  }
+}

@@ -1,0 +1,53 @@
+// One of the three processes of bare-node. Its parent calls it over IPC, and it ends with its parent.
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { closedLoop, type Load } from '../measure/load.js'
+import { follow, lead, recycledFile } from './bare-node.js'
+import type { Answered } from './calls.js'
+
+/** Request and reply of each call. */
+export interface BareCalls {
+  readonly follow: [request: object, port: number]
+  readonly lead: [request: { readonly ports: readonly [number, number] }, reply: null]
+  readonly load: [
+    request: { readonly callers: number; readonly seconds: number; readonly commandBytes: number },
+    reply: Load,
+  ]
+}
+
+const { file } = JSON.parse(process.argv[2] ?? '{}') as { readonly file: string }
+const save = recycledFile(file)
+let propose: ReturnType<typeof lead>
+
+/** Without one of its processes, the cluster isn't what was to be measured. */
+const essential = (socket: Socket): Socket => socket.on('error', () => {}).on('close', () => process.exit(1))
+
+async function dial(port: number): Promise<Socket> {
+  const socket = connect({ port, host: '127.0.0.1', noDelay: true })
+  await once(socket, 'connect')
+  return essential(socket)
+}
+
+const calls: { readonly [C in keyof BareCalls]: (request: BareCalls[C][0]) => Promise<BareCalls[C][1]> } = {
+  async follow() {
+    const server = createServer({ noDelay: true }, (leader) => follow(essential(leader), save))
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    return (server.address() as AddressInfo).port
+  },
+  async lead({ ports: [first, second] }) {
+    propose = lead([await dial(first), await dial(second)], save)
+    return null
+  },
+  load({ callers, seconds, commandBytes }) {
+    const command = new Uint8Array(commandBytes).fill(1)
+    return closedLoop({ callers, seconds, call: () => propose(command) })
+  },
+}
+
+// A call that fails ends the process, which rejects the call in the parent.
+process.on('message', ({ number, call, request }: { number: number; call: keyof BareCalls; request: never }) => {
+  void calls[call](request).then((reply) => process.send?.({ number, reply } satisfies Answered))
+})
+process.on('disconnect', () => process.exit(0))
+// A Ctrl-C reaches the whole process group, and the parent ends the run.
+process.on('SIGINT', () => {})

@@ -1,0 +1,109 @@
+// The bare programs must really do what the library is compared with. Nothing is timed.
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Duplex } from 'node:stream'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { follow, lead, recycledFile, type Save } from '../../../benchmarks/src/cluster/bare-node.js'
+import { answerOk } from '../../../benchmarks/src/peers/bare-answers.js'
+
+function socketTo(receive: (chunk: Buffer) => void): Duplex {
+  return new Duplex({
+    read() {},
+    write(chunk: Buffer, _, done) {
+      receive(chunk)
+      done()
+    },
+  })
+}
+
+/** A disk whose writes end when the test says so. */
+function heldDisk() {
+  const writes: Buffer[] = []
+  const pending: (() => void)[] = []
+  const save: Save = (bytes, done) => {
+    writes.push(bytes)
+    pending.push(done)
+  }
+  const finish = async () => {
+    pending.shift()?.()
+    await nextTurn()
+  }
+  return { writes, save, finish }
+}
+
+/** The connections deliver one byte at a time, so every frame is split. */
+function bareCluster() {
+  const disks = [heldDisk(), heldDisk(), heldDisk()] as const
+  const connect = (save: Save): Duplex => {
+    const near: Duplex = socketTo((chunk) => chunk.forEach((byte) => far.push(Buffer.of(byte))))
+    const far: Duplex = socketTo((chunk) => chunk.forEach((byte) => near.push(Buffer.of(byte))))
+    follow(far, save)
+    return near
+  }
+  const propose = lead([connect(disks[1].save), connect(disks[2].save)], disks[0].save)
+  const answered: string[] = []
+  const send = async (...commands: readonly string[]) => {
+    for (const command of commands) void propose(Buffer.from(command)).then(() => answered.push(command))
+    await nextTurn()
+  }
+  return { disks, answered, send }
+}
+
+const commandsIn = (writes: readonly Buffer[]) => writes.map((bytes) => bytes.toString('latin1').match(/[a-z]{3,}/g))
+
+describe('bare-node', () => {
+  it.each([
+    [0, 1],
+    [2, 0],
+    [1, 2],
+  ] as const)('answers only when a majority has written: nodes %i and %i', async (first, second) => {
+    const { disks, answered, send } = bareCluster()
+    await send('one')
+    await disks[first].finish()
+    expect(answered).toEqual([])
+    await disks[second].finish()
+    expect(answered).toEqual(['one'])
+  })
+
+  it('batches the commands of one turn, and those that arrive during a write, on every node', async () => {
+    const { disks, answered, send } = bareCluster()
+    const [leader, follower] = disks
+    await send('one', 'two')
+    await send('three')
+    await send('four')
+    await leader.finish()
+    await send('five')
+    await leader.finish()
+    expect(commandsIn(leader.writes)).toEqual([['one', 'two'], ['three', 'four'], ['five']])
+    await follower.finish()
+    expect(answered).toEqual(['one', 'two'])
+    expect(commandsIn(follower.writes)).toEqual([
+      ['one', 'two'],
+      ['three', 'four', 'five'],
+    ])
+    await follower.finish()
+    expect(answered).toEqual(['one', 'two', 'three', 'four'])
+  })
+
+  it('recycles its file instead of growing it', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'helios-bare-'))
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }))
+    const save = recycledFile(join(directory, 'log'), 8)
+    for (const text of ['aaa', 'bbb', 'ccc']) await new Promise<void>((done) => save(Buffer.from(text), done))
+    expect(readFileSync(join(directory, 'log'), 'latin1')).toBe('cccbbb\0\0')
+  })
+})
+
+it('the bare server answers each request once, whether it is pipelined or split', async () => {
+  const answers: string[] = []
+  const socket = socketTo((chunk) => answers.push(String(chunk)))
+  answerOk(socket)
+  const get = '*2\r\n$3\r\nGET\r\n$1\r\nk\r\n'
+  for (const chunk of [get, get.repeat(3), get.slice(0, 6), get.slice(6)]) {
+    socket.push(chunk)
+    await nextTurn()
+  }
+  expect(answers).toEqual(['+OK\r\n', '+OK\r\n+OK\r\n+OK\r\n', '+OK\r\n'])
+})
