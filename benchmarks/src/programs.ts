@@ -20,6 +20,7 @@ import type { Progress, Result } from './measure/rounds.js'
 import { judged } from './report/targets.js'
 import { snapshotBenchmark } from './questions/snapshot.js'
 import { soakBenchmark } from './questions/soak.js'
+import { startBenchmark } from './questions/start.js'
 
 export type ProgramName = Exclude<BenchmarkName, 'targets' | 'render'>
 
@@ -39,6 +40,7 @@ const PROGRAMS: Programs = {
   core: coreBenchmark,
   failover: failoverBenchmark,
   locks: locksBenchmark,
+  start: startBenchmark,
   restart: restartBenchmark,
   snapshot: snapshotBenchmark,
   soak: soakBenchmark,

@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url'
 import { progress, runProgram, UsageError } from './base/command-line.js'
 
 const USAGE = `usage: npm run bench:results [-- --long]
-measures the stores, the targets and other systems, and writes docs/internals/measurements.md
-and its summaries in docs/reference/benchmark-results.md and the README, in about 25 minutes
+measures the stores, the targets, a start and other systems, and writes docs/internals/measurements.md
+and its summaries in docs/reference/benchmark-results.md and the README, in about 30 minutes
   --long   also what takes many minutes more
 exit: 0, 1 when something failed, 2 for a wrong command line`
 
@@ -16,7 +16,14 @@ let signalled: NodeJS.Signals | null = null
 async function run(args: readonly string[]): Promise<number> {
   const stranger = args.find((arg) => arg !== '--long')
   if (stranger !== undefined) throw new UsageError(`unexpected argument '${stranger}'`)
-  const steps = [['store'], ['main', ...args], ['peers'], ['main', 'render'], ['../scripts/readme-figures']]
+  const steps = [
+    ['store'],
+    ['main', ...args],
+    ['main', 'start'],
+    ['peers'],
+    ['main', 'render'],
+    ['../scripts/readme-figures'],
+  ]
   const began = performance.now()
   let hasFailed = false
   for (const [position, step] of steps.entries()) {

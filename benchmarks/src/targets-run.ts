@@ -33,6 +33,7 @@ const SHORT: readonly Part[] = [
     'commit-p50-ms-at-64',
     'commit-p99-ms-at-64',
     'processor-µs-a-proposal-at-64',
+    'speed-after-3-s-in-that-when-warm',
   ]),
   part('nodes', {}, [
     'throughput-of-1-node-in-that-of-3',

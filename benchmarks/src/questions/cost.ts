@@ -6,9 +6,10 @@ import type { Cluster } from '../cluster/cluster.js'
 import { Clusters } from '../cluster/clusters.js'
 import { closedLoop, type Load } from '../measure/load.js'
 import { usedBy, usedFor } from '../measure/processes.js'
+import { earlySpeed, type FirstLoad, firstLoadTables, type Part, spansOf } from './first-seconds.js'
 import type { OptionsOf } from './options.js'
 import { profileTables, readProfile } from '../measure/profile.js'
-import type { Cell, Table } from '../report/report.js'
+import type { Cell } from '../report/report.js'
 import { inTurns, Loads, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import { countSystemCalls, UNCOUNTED } from '../measure/system-calls.js'
@@ -17,8 +18,6 @@ import { BEST_STORE, type Store } from '../cluster/stores.js'
 const NODES = 3
 /** Load of the target. */
 const PROPOSERS = 64
-/** While a fresh cluster gets its first load, it is measured after so many seconds each time. The rest is one more part. */
-const FRESH_STEPS = [5, 5, 10]
 
 /** Cost of one proposal, in one round. */
 interface Cost {
@@ -34,7 +33,7 @@ interface Measured {
   readonly costs: ReadonlyMap<string, readonly Cost[]>
   /** System calls of a proposal on all nodes; NaN where they can't be counted. */
   readonly systemCalls: ReadonlyMap<string, number>
-  readonly fresh: Table
+  readonly fresh: ReadonlyMap<Store, readonly Part[]>
   readonly generatorUs: number
 }
 
@@ -43,13 +42,13 @@ export async function costBenchmark(options: OptionsOf<'cost'>, progress: Progre
   const costs = new Map<string, Cost[]>()
   const systemCalls = new Map<string, number>()
   const generatorUs: number[] = []
-  const freshRows: Cell[][] = []
+  const fresh = new Map<Store, readonly Part[]>()
   await using clusters = await Clusters.start(
     stores,
     (store) => ({ nodes: NODES, store, directory }),
     async (cluster, store) => {
       progress(`a fresh cluster with the ${store} store gets its load for ${warmUpSeconds} s`)
-      freshRows.push(...(await warmUp(cluster, store, { seconds: warmUpSeconds, commandBytes })))
+      fresh.set(store, await warmUp(cluster, warmUpSeconds, commandBytes))
     },
   )
   for (let round = 1; round <= rounds; round += 1) {
@@ -72,17 +71,20 @@ export async function costBenchmark(options: OptionsOf<'cost'>, progress: Progre
   const profile = options.profile === '' ? join(directory, 'profiles/cost.cpuprofile') : options.profile
   const why = await profiled?.cluster.profile(profile, () => profiled.cluster.load({ callers, seconds, commandBytes }))
   progress(`the leader's CPU profile is in ${profile}`)
-  const fresh = { title: 'A fresh cluster under its first load', columns: FRESH_COLUMNS, rows: freshRows }
   const { tables, ...found } = result(options, { costs, systemCalls, fresh, generatorUs: median(generatorUs) })
   const notes = [
     ...found.notes,
     'A profile counts waiting for a processor too: on a busy machine, who wakes another process seems slow.',
   ]
   const reasons = Object.fromEntries(Object.keys(found.figures ?? {}).map((name) => [name, why ?? '']))
-  return { ...found, notes, tables: [...tables, ...profileTables(readProfile(profile))], reasons }
+  return {
+    ...found,
+    notes,
+    tables: [...tables, ...profileTables(readProfile(profile))],
+    reasons: { ...reasons, ...found.reasons },
+  }
 }
 
-const FRESH_COLUMNS = ['store', 'seconds since its start', 'three nodes µs', 'proposals/s']
 const COLUMNS = ['store', 'proposers', 'three nodes µs', 'lowest', 'highest', 'leader µs', 'each follower µs']
 const AMOUNTS = ['log writes on all nodes', 'frames between them']
 const FOR_1000 = ['system calls for 1,000', 'of them reads and writes']
@@ -106,18 +108,29 @@ function result(options: OptionsOf<'cost'>, { costs, systemCalls, fresh, generat
   const columns = [...COLUMNS, ...AMOUNTS, ...FOR_1000]
   const target = (pick: (cost: Cost) => number) => median((costs.get(key(BEST_STORE, PROPOSERS)) ?? []).map(pick))
   const areCounted = [...systemCalls.values()].every((count) => !Number.isNaN(count))
+  const firstLoads = [...fresh].map(([store, parts]): FirstLoad => {
+    const warm = costs.get(key(store, PROPOSERS)) ?? []
+    return {
+      store,
+      parts,
+      warm: { perSecond: median(warm.map(({ load }) => load.perSecond)), cpuUs: median(warm.map(sum)) },
+    }
+  })
+  const early = earlySpeed(firstLoads.find(({ store }) => store === BEST_STORE))
   return {
     notes: [
       `Three processes on one machine, ${options.commandBytes} B a command. Of the leader's time ${generatorUs.toFixed(2)} µs are the load's own.`,
       ...(areCounted ? [] : [UNCOUNTED]),
     ],
-    tables: [{ title: 'What a proposal takes', columns, rows }, loads.table(), fresh],
+    tables: [{ title: 'What a proposal takes', columns, rows }, loads.table(), ...firstLoadTables(firstLoads)],
     figures: {
       'proposals/s-at-64': target(({ load }) => load.perSecond),
       'commit-p50-ms-at-64': target(({ load }) => load.p50Us / 1_000),
       'commit-p99-ms-at-64': target(({ load }) => load.p99Us / 1_000),
       'processor-µs-a-proposal-at-64': target(sum),
+      'speed-after-3-s-in-that-when-warm': early.ratio,
     },
+    reasons: { 'speed-after-3-s-in-that-when-warm': early.why },
   }
 }
 
@@ -146,21 +159,17 @@ async function systemCallsOf(cluster: Cluster, load: Parameters<Cluster['load']>
   return (calls ?? Number.NaN) / operations
 }
 
-/** A row for each part of the first load: what a proposal takes while the code is still being compiled. */
-async function warmUp(
-  cluster: Cluster,
-  store: Store,
-  { seconds, commandBytes }: { readonly seconds: number; readonly commandBytes: number },
-): Promise<Cell[][]> {
-  const rows: Cell[][] = []
-  for (let from = 0; from < seconds; ) {
-    const part = Math.min(FRESH_STEPS[rows.length] ?? seconds, seconds - from)
-    const { load, spent } = await cluster.spend({ callers: PROPOSERS, seconds: part, commandBytes })
+/** The first load, measured in parts. */
+async function warmUp(cluster: Cluster, seconds: number, commandBytes: number): Promise<readonly Part[]> {
+  const parts: Part[] = []
+  for (const span of spansOf(seconds)) {
+    const length = span[1] - span[0]
+    const { load, spent } = await cluster.spend({ callers: PROPOSERS, seconds: length, commandBytes })
+    const { operations, perSecond } = load
     const cpuUs = [...spent.values()].reduce((sum, usage) => sum + usage.cpuUs, 0)
-    rows.push([store, `${from} to ${from + part}`, cpuUs / load.operations, load.perSecond])
-    from += part
+    parts.push({ span, operations, cpuUs, seconds: operations === 0 ? length : operations / perSecond })
   }
-  return rows
+  return parts
 }
 
 const NOTHING: Usage = { cpuUs: 0, logWrites: 0, messages: 0, heapBytes: 0, residentBytes: 0 }

@@ -31,7 +31,7 @@ export const BENCHMARKS = {
     },
   },
   latency: {
-    question: 'how long does one proposer wait, compared with a durable write and a round trip?',
+    question: 'how long does one proposer wait, compared with a durable write, a round trip and bare Node?',
     defaults: { ...COMMON, ...ROUNDS, stores: DURABLE_STORES, commandBytes: 256 },
   },
   reads: {
@@ -39,8 +39,16 @@ export const BENCHMARKS = {
     defaults: { ...COMMON, ...ROUNDS, seconds: 1, store: BEST_STORE, readers: [1, 64] },
   },
   cost: {
-    question: 'what does a proposal take of processors, disk and network?',
-    defaults: { ...COMMON, ...ROUNDS, stores: STORES, proposers: [1, 64], commandBytes: 256, profile: '' },
+    question: 'what does a proposal take of processors, disk and network, at first and when warm?',
+    defaults: {
+      ...COMMON,
+      ...ROUNDS,
+      warmUpSeconds: 30,
+      stores: STORES,
+      proposers: [1, 64],
+      commandBytes: 256,
+      profile: '',
+    },
   },
   memory: {
     question: 'what does a proposal in flight hold in memory?',
@@ -85,6 +93,10 @@ export const BENCHMARKS = {
   locks: {
     question: 'what does a lock of helios-raft/cluster cost, and does it hold while leaders are killed?',
     defaults: { ...COMMON, waiters: [1, 100, 1_000], locks: 100, kills: 5 },
+  },
+  start: {
+    question: 'how long does an application take from `node app.mjs` to its first answered call?',
+    defaults: { ...COMMON, rounds: 7 },
   },
   restart: {
     question: 'how long does a node take to start with a long log?',

@@ -16,7 +16,7 @@ const BOUNDS = {
   'commit-p50-ms-at-64': lower(10, 10),
   'commit-p99-ms-at-64': lower(10, 10),
   'one-proposer-p50-in-A+R': {
-    ...lower(2.5, 2),
+    ...lower(2.5, 1.5),
     known: {
       at: 2.69,
       why: 'three nodes need nine turns of their event loops, three writes of logs and four socket writes for it, and each of these wakes another thread',
@@ -28,6 +28,7 @@ const BOUNDS = {
   },
   'core-alone-µs-a-proposal': lower(7.5, 4),
   'processor-µs-a-proposal-at-64': lower(25, 16),
+  'speed-after-3-s-in-that-when-warm': higher(0.8, 0.8),
   'throughput-of-1-node-in-that-of-3': higher(1.6, 2),
   'throughput-of-5-nodes-in-that-of-3': { ...higher(0.4, 0.5), known: { at: 0.493, why: SHARED_MACHINE } },
   'throughput-of-7-nodes-in-that-of-3': { ...higher(0.3, 0.4), known: { at: 0.365, why: SHARED_MACHINE } },

@@ -1,0 +1,30 @@
+// An application that opens a cluster, makes one write, and prints when it reached each step. It has no static imports and no IPC
+// channel, so that nothing is loaded before its first line. It closes the cluster when its standard input ends.
+import type { ClusterOptions } from 'helios-raft/cluster'
+
+/** Times are in ms, on the monotonic clock that all processes of a machine share. */
+export interface Reached {
+  readonly firstLine: number
+  readonly loaded: number
+  readonly opened: number
+  readonly answered: number
+  /** Processor time until then. */
+  readonly cpuMs: number
+  readonly leader: string | null
+}
+
+const now = (): number => Number(process.hrtime.bigint()) / 1e6
+
+const firstLine = now()
+const { openCluster } = await import('helios-raft/cluster')
+const loaded = now()
+const cluster = await openCluster(JSON.parse(process.argv[2] ?? '{}') as ClusterOptions)
+const opened = now()
+await cluster.map('starts').set(cluster.node.id, process.pid)
+const answered = now()
+const { user, system } = process.cpuUsage()
+
+const leader = cluster.node.leader?.id ?? null
+const reached: Reached = { firstLine, loaded, opened, answered, cpuMs: (user + system) / 1_000, leader }
+console.log(JSON.stringify(reached))
+process.stdin.on('end', () => void cluster.close().then(() => process.exit(0))).resume()

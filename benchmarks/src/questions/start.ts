@@ -1,0 +1,56 @@
+// How long an application takes from `node app.mjs` to its first answered call, and where that time goes.
+import { Apps, type Start, startEmpty } from '../cluster/apps.js'
+import { type Progress, type Result, spreadCells } from '../measure/rounds.js'
+import { median } from '../measure/samples.js'
+import type { Table } from '../report/report.js'
+import type { OptionsOf } from './options.js'
+
+export async function startBenchmark({ directory, rounds }: OptionsOf<'start'>, progress: Progress): Promise<Result> {
+  const starts = new Map<string, Start[]>()
+  const add = (name: string, start: Start) => starts.set(name, [...(starts.get(name) ?? []), start])
+  for (let round = 1; round <= rounds; round += 1) {
+    progress(`round ${round} of ${rounds}`)
+    add('an empty process', await startEmpty())
+    await using apps = new Apps(directory)
+    add('three create a cluster', await apps.create())
+    add('a follower returns after close()', await apps.restartFollower('close'))
+    add('a follower returns after SIGKILL', await apps.restartFollower('kill'))
+  }
+  return {
+    notes: [
+      `Each process imports helios-raft/cluster, calls openCluster with a directory and no secret, and sets one key of a map; medians of ${rounds} rounds.`,
+      'Of three processes, the one that is answered last counts. The log of a returning follower is nearly empty; `restart` measures long ones.',
+    ],
+    tables: [startTable(starts)],
+  }
+}
+
+/** Each column is a median of its own, so the steps needn't add up to the total. */
+export function startTable(starts: ReadonlyMap<string, readonly Start[]>): Table {
+  const rows = [...starts].map(([name, rounds]) => {
+    const all = rounds.map(stepsOf)
+    const steps = STEPS.map((step) => median(all.map((each) => each[step])))
+    return [name, ...spreadCells(all.map(({ total }) => total)), ...steps]
+  })
+  const steps = ['Node itself', 'loading modules', 'opening', 'first call', 'processor time']
+  return {
+    title: 'From `node app.mjs` to the first answered call, ms',
+    columns: ['start', 'total', 'shortest', 'longest', ...steps],
+    rows,
+  }
+}
+
+const STEPS = ['node', 'loading', 'opening', 'call', 'cpuMs'] as const
+
+function stepsOf({ spawned, processes }: Start) {
+  const last = processes.reduce((latest, each) => (each.answered > latest.answered ? each : latest))
+  const { firstLine, loaded, opened, answered, cpuMs } = last
+  return {
+    total: answered - spawned,
+    node: firstLine - spawned,
+    loading: loaded - firstLine,
+    opening: opened - loaded,
+    call: answered - opened,
+    cpuMs,
+  }
+}

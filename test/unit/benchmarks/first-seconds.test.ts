@@ -1,0 +1,56 @@
+// The tables and the target of a fresh cluster, from given measurements.
+import { describe, expect, it } from 'vitest'
+import {
+  earlySpeed,
+  type FirstLoad,
+  firstLoadTables,
+  spansOf,
+} from '../../../benchmarks/src/questions/first-seconds.js'
+import { BENCHMARKS } from '../../../benchmarks/src/questions/options.js'
+
+/** 100 proposals a second for 3 s, 600 until 5 s, then 1,000; always on one processor. */
+function firstLoad(length: number): FirstLoad {
+  const parts = spansOf(length).map((span) => {
+    const seconds = span[1] - span[0]
+    const perSecond = { 0: 100, 3: 600 }[span[0]] ?? 1_000
+    return { span, seconds, operations: perSecond * seconds, cpuUs: seconds * 1e6 }
+  })
+  return { store: 'wal', parts, warm: { perSecond: 1_000, cpuUs: 1_000 } }
+}
+
+describe('the first load of a cluster', () => {
+  const [steps, totals] = firstLoadTables([firstLoad(BENCHMARKS.cost.defaults.warmUpSeconds)])
+
+  it('has the rows that the figures of the README are read from', () => {
+    const rates = steps?.rows.map((row) => [row[0], row[1], row[steps.columns.indexOf('proposals/s')]])
+    expect(rates).toEqual([
+      ['wal', '0 to 5', 300],
+      ['wal', '5 to 10', 1_000],
+      ['wal', '10 to 20', 1_000],
+      ['wal', '20 to 25', 1_000],
+      ['wal', '25 to 30', 1_000],
+    ])
+  })
+
+  it('adds up proposals and processor time for the first 3, 10 and 30 seconds', () => {
+    expect(totals?.rows).toEqual([
+      ['wal', 3, 300, 3, 10_000, 0.1],
+      ['wal', 10, 6_500, 10, 1e7 / 6_500, 0.65],
+      ['wal', 30, 26_500, 30, 3e7 / 26_500, 26_500 / 30 / 1_000],
+    ])
+  })
+
+  it('is judged by its speed after 3 s, not during them', () => {
+    expect(earlySpeed(firstLoad(30))).toEqual({
+      ratio: 0.6,
+      why: 'from 3 to 5 s a proposal takes 1,667 µs of processor time, and 1,000 µs when warm',
+    })
+  })
+
+  it('reports nothing about seconds that a shorter load did not reach', () => {
+    const labels = (length: number) => firstLoadTables([firstLoad(length)]).map(({ rows }) => rows.map((row) => row[1]))
+    expect(labels(7)).toEqual([['0 to 5', '5 to 7'], [3]])
+    expect(labels(0)).toEqual([[], []])
+    expect(earlySpeed(firstLoad(3)).ratio).toBeNaN()
+  })
+})
