@@ -9,7 +9,7 @@ export type TtlKvInput = (
   | {
       readonly op: 'set'
       readonly key: string
-      readonly value: string /** null: for ever. */
+      readonly value: string /** null: forever. */
       readonly ttlMs: number | null
     }
 ) & {
