@@ -63,7 +63,7 @@ export interface RaftErrorOptions {
 export class RaftError extends Error {
   /** A machine-readable code for what went wrong. */
   readonly code: RaftErrorCode
-  /** `rejected`: the command was not and will not be applied. `unknown`: it may be applied; use a lookup or a session to find out. */
+  /** `rejected`: the command was not and will not be applied. `unknown`: it may be applied; a read can show that it was, but not that it never will be. A session settles it. */
   readonly outcome: 'rejected' | 'unknown'
   /** True when the same call can safely be retried, on this node or another. Never true when `outcome` is `unknown`. */
   readonly retryable: boolean

@@ -179,7 +179,8 @@ export class Engine {
   run<T>(name: string, { token, signal }: Held, task: (held: Held) => Promise<T> | T): Promise<T> {
     const running = (async () => task({ token, signal }))()
     const onAbort = (): void => {
-      // After an abort by the application itself the process still holds the lock, so nobody else can begin.
+      // After an abort by the application itself the process still holds the lock, so nobody else can begin. The end of
+      // `forMs` leaves the lease valid too, and isn't reported.
       if (!this.life.lease.isValid) void this.#warnOfOverrun(name, running)
     }
     const forget = (): void => unwatchAbort(signal, onAbort)

@@ -68,7 +68,8 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Runs the task in the first process that asks for `key`, and in no other until `forMs` has passed, even if the task
    * fails or its process ends. The task's signal also aborts after `forMs`. Until then no other process gets the job,
-   * whatever log time does. Resolves when the task has ended, with whether it ran here.
+   * whatever log time does. Resolves when the task has ended, with whether it ran here. Use a `forMs` of at least 5 s:
+   * a call may wait that long for the cluster, and would then find the key free and run the job again.
    * @param key - the same in all processes. For a job on a schedule: its name and the time at which it was due, not the time of the call
    * @throws RaftError RAFT_TIMEOUT or RAFT_NO_LEADER (no majority answered within `forMs`, 5 s at least and 30 s at
    *   most), RAFT_OVERLOADED (too many jobs are remembered), RAFT_STOPPED, RAFT_INVALID_OPTION: it didn't run here.
@@ -104,7 +105,7 @@ export interface Cluster extends AsyncDisposable {
    * await cluster.close()
    */
   queue<Data = unknown, Result = unknown>(name: IfPlain<Data, IfPlain<Result, string>>): Queue<Data, Result>
-  /** The names of the queues that have a job, a worker or a schedule, or are paused, as far as this process knows. */
+  /** The queues that have a job, a worker or a schedule, or are paused, sorted by name, as far as this process knows. */
   queues(): readonly QueueSummary[]
   /**
    * Changes map keys and adds jobs atomically, in one log entry. Resolves with the jobs in the order they were added,
@@ -203,8 +204,8 @@ export interface Held {
   readonly token: number
   /**
    * Aborts when it is no longer held, and before any other process can acquire it. `aborted` and `throwIfAborted()`
-   * read the clock, so they are correct even after the process was busy or suspended and no timer has fired yet. Check
-   * right before a write.
+   * read the clock, so they are correct even after the process was busy or stopped and no timer has fired yet. Check
+   * right before a write. Only `token` covers a pause that stops the clocks, such as that of a virtual machine.
    */
   readonly signal: AbortSignal
 }

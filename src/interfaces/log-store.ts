@@ -80,7 +80,10 @@ export interface StorePlace {
 
 /** Durable log and hard state. The node calls it; calls never overlap, except `read`, `compact` and `noteCommitted` with a running `write`. */
 export interface LogStore {
-  /** First call, once. Returns what survived; rejects with `RAFT_CORRUPTION` rather than guess. */
+  /**
+   * First call, once. Returns what survived; rejects with `RAFT_CORRUPTION` rather than guess. A store that can't be read
+   * must never open as an empty one.
+   */
   open(): Promise<RestoredLog>
   /** One atomic, durable batch: resolves when it survives a power cut. A rejection is fatal to the node; it is never retried. */
   write(batch: LogWrite): Promise<void>

@@ -20,7 +20,7 @@ export interface TransportLocal {
    * Throws RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION: close the connection.
    */
   accept(hello: Uint8Array): NodeId
-  /** Takes ownership of the message. Never throws. */
+  /** Takes ownership of the message. Never throws. `from` must be what `accept` returned, never what the peer claims later. */
   receive(from: NodeId, message: Message): void
   /**
    * A connection came up, was closed by us, or was ended by the other side: `reset`, FIN or RST. That may start an
@@ -41,7 +41,7 @@ export interface Destination {
 
 /** Carries messages between nodes. It may lose, delay, repeat and reorder them. */
 export interface Transport {
-  /** Largest encoded message that it carries, bytes. */
+  /** Largest encoded message that it carries, bytes. It drops larger ones. */
   readonly maxMessageBytes: number
   /** Where it listens, `host:port`, if known; read only after `start`. The node warns when its members dial another port. */
   readonly address?: string | undefined
@@ -67,7 +67,8 @@ export interface Transport {
   /**
    * Identifies the node at `address` by its hello. Rejects with a human-readable reason if nobody answers or one end
    * refuses the other; a refusal's code is included in the text. Carries no messages. A node needs this to join a
-   * cluster when it knows only an address.
+   * cluster when it knows only an address. It must also work if that node has this node's id: that is how a clone finds
+   * its original.
    */
   whoIsAt?(address: string): Promise<NodeId>
   /**
@@ -76,6 +77,6 @@ export interface Transport {
    * `address`.
    */
   addressesOf?(address: string): Promise<readonly string[]>
-  /** Ends every connection and timer. Idempotent. The node waits for it no longer than 2 × electionTimeoutMs. */
+  /** Ends every connection and timer. Idempotent, and works without `start`. The node waits for it no longer than 2 × electionTimeoutMs. */
   stop(): Promise<void>
 }
