@@ -206,7 +206,7 @@ export class Engine {
    * @param whole - the closing that this is the first step of
    */
   close(whole?: Promise<void>): Promise<void> {
-    this.#closed ??= this.#close()
+    this.#closed ??= this.#close(whole !== undefined)
     this.#lastWords ??= new LastWords(this.clock, whole ?? this.#closed, () => this.#tasks.size > 0)
     return this.#closed
   }
@@ -223,7 +223,8 @@ export class Engine {
     )
   }
 
-  async #close(): Promise<void> {
+  /** @param handsVoteOver - a later step does that, and only if the goodbye has counted */
+  async #close(handsVoteOver: boolean): Promise<void> {
     const { isOver } = this.life
     this.life.end(new RaftError('RAFT_STOPPED', 'the cluster was closed here'))
     this.#silence.stop()
@@ -232,7 +233,8 @@ export class Engine {
     if (isOver) return
     const tasks = new Waits(this.clock)
     void Promise.all(this.#tasks).then(() => tasks.end(new RaftError('RAFT_STOPPED', 'all tasks have ended')))
-    await tasks.pause(TASKS_MS)
+    const ended = tasks.pause(TASKS_MS)
+    await (handsVoteOver && this.#tasks.size > 0 ? this.life.linger(ended) : ended)
     await this.life.leave(LEAVE_MS).catch((error: unknown) => {
       const { id } = this.node
       this.logger.warn(

@@ -116,6 +116,22 @@ export class Life {
     this.waits.end(reason)
   }
 
+  /** After `end`, keeps giving signs of life until `wait` is over: the others ignore the goodbye of a process that they took for dead. */
+  async linger(wait: Promise<void>): Promise<void> {
+    const { clock, aliveMs } = this.#options
+    const beatLater = (): Timer =>
+      clock.schedule(clock.now() + aliveMs / LOOKS, () => {
+        if (this.#process !== null) void this.#beat(this.#process)
+        timer = beatLater()
+      })
+    let timer = beatLater()
+    try {
+      await wait
+    } finally {
+      timer.cancel()
+    }
+  }
+
   /** Tells the others that this process is over: they needn't wait for its silence. @throws RaftError */
   async leave(timeoutMs: number): Promise<void> {
     const [session, process] = [this.#session, this.#process]
@@ -216,7 +232,8 @@ export class Life {
     } as const
     try {
       const { result } = await node.propose(wrap(['processes', beat]), { timeoutMs: aliveMs })
-      if ((result as ProcessAnswer).type === 'alive' && process === this.#process) this.#onAnswered(saidAt)
+      const isAlive = (result as ProcessAnswer).type === 'alive' && process === this.#process
+      if (isAlive && !this.isOver) this.#onAnswered(saidAt)
     } catch (error) {
       // Otherwise the next one may get through.
       if (isRaftError(error, 'RAFT_STOPPED')) this.end(error)

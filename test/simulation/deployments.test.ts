@@ -30,6 +30,23 @@ describe('the profile of deployments', () => {
     expect(check).toBe(expected)
   })
 
+  it('hands the vote over although a task delays the close for longer than aliveMs', async () => {
+    const random = new SimulationRandom(1n)
+    const shape = { voters: 3, options: { electionTimeoutMs: 500, heartbeatIntervalMs: 100 } }
+    const settings = { ...drawDeployments(random), shape, voters: 3, aliveMs: 1_000, zones: [undefined] }
+    const fleet = new Fleet(settings, random, { writerOf: () => null })
+    const pods = [await fleet.add('may'), await fleet.add('may'), await fleet.add('may'), await fleet.add('may')]
+    expect(await fleet.poll(10, () => pods.every(isReady))).toBe(true)
+    const pod = pods.find((each) => fleet.votes(each) && each.id !== fleet.cluster.leader?.id)!
+    void pod.cluster?.lock('a').run({ waitMs: 1_000 }, () => new Promise(() => {}))
+    await fleet.run(0.5)
+
+    fleet.close(pod)
+
+    expect(await fleet.run(5, () => pod.state === 'down')).toBe(true)
+    expect([fleet.votes(pod), fleet.cluster.invariants.violation]).toEqual([false, null])
+  })
+
   it('counts a voter without its disk as lost when it is removed, although its process was heard', async () => {
     const random = new SimulationRandom(1n)
     const drawn = drawDeployments(random)
