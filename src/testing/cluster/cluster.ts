@@ -271,6 +271,9 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
 
   #onRole(id: NodeId, role: Role): void {
     if (role === 'leader') checkLeases(id, this.processes, this.invariants)
+    const isPausedLeader = ({ isPaused, current }: SimulatedProcess<Command, Result, SM>): boolean =>
+      isPaused && current?.witness.state?.role === 'leader'
+    if (role === 'leader' && this.processes.some(isPausedLeader)) this.coverage.count('point.replacedWhilePaused')
     this.#spring(role, id)
   }
 

@@ -339,6 +339,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
   }
 
   #onDiskFailed(): void {
+    this.#diskErrorExpected = true
     this.#record('diskFailed')
     this.#current?.witness.diskFailed(this.#world.invariants.eventNumber)
   }

@@ -19,6 +19,7 @@ import { Cluster } from '../cluster/cluster.js'
 import type { Place } from '../cluster/process-options.js'
 import type { WrappedProcess } from '../cluster/process-wrappers.js'
 import { hasLostStore } from '../cluster/wiped-disk.js'
+import type { Application } from '../layer/application.js'
 import { type AppliedEntry, LayerMachine } from '../layer/layer-machine.js'
 import type { Life } from '../layer/member.js'
 import type { LayerCluster } from '../layer/recovery.js'
@@ -50,6 +51,10 @@ export class Fleet {
   onEvent: () => void = () => {}
   /** Rises whenever something becomes of a process. */
   changes = 0
+  /** Runs in each process that starts. */
+  application: Application | null = null
+  /** The newest state version that a program started now knows; undefined for all. */
+  programVersion: number | undefined
   readonly #random: SimulationRandom
   readonly #bug: LayerRunOptions['bug']
   readonly #starts = new Map<NodeId, Start>()
@@ -65,7 +70,7 @@ export class Fleet {
     this.internals = options.internals
     this.cluster = new Cluster({
       ...{ shape, random, internals: options.internals, traceWriter: options.writerOf(shape) },
-      stateMachine: () => new LayerMachine((entry) => this.#onApplied(entry)),
+      stateMachine: () => new LayerMachine((entry) => this.#onApplied(entry), this.programVersion),
       wrappers: { transport: (transport, process) => this.#asTcp(transport, process), ...options.wrappers },
       placeOf: (id) => this.placeOf(id),
       onLife: (life) => this.#onLife(life),
@@ -167,6 +172,7 @@ export class Fleet {
       this.cluster.process(id)?.stop()
     }
     this.note(id, leave ? 'leave' : 'close')
+    this.#countIfHolder(id, 'holderClosed')
     this.#change(pod, { state: 'closing', leaves: leave })
     cluster.close({ leave }).then(onEnd, (error: unknown) => {
       if (!leave || !isRaftError(error))
@@ -179,6 +185,7 @@ export class Fleet {
   }
 
   kill(pod: Pod): void {
+    this.#countIfHolder(pod.id, 'holderKilled')
     this.cluster.inject({ type: 'crash', node: pod.id })
     this.#change(pod, { state: 'down', cluster: null })
   }
@@ -204,6 +211,10 @@ export class Fleet {
   /** For the trace. */
   note(id: string, what: string): void {
     this.cluster.trace.record(this.cluster.nowMs, id, 'deploys', { what })
+  }
+
+  #countIfHolder(id: NodeId, bucket: string): void {
+    if (this.application?.world.held.holders.includes(id) === true) this.cluster.coverage.count(`churn.${bucket}`)
   }
 
   #change(pod: Pod, change: Partial<Pod>): void {
@@ -245,15 +256,19 @@ export class Fleet {
   }
 
   /** As `openCluster` does. */
-  #onLife({ node, clock, stateMachine: { state } }: Life): () => void {
+  #onLife(life: Life): () => void {
+    const { node, clock } = life
+    const { state } = life.stateMachine
     const [pod, start] = [this.pods.get(node.id), this.#starts.get(node.id)]
     if (pod === undefined || start === undefined) throw new RangeError(`${node.id} was not started by the fleet`)
     const { aliveMs, marks, founders } = start.resolved
+    this.#bug?.breakState?.(state)
     const engine = new Engine({
       ...{ clock, state, aliveMs, node: node as unknown as AnyRaftNode, logger: this.#loggerOf(node.id) },
       rules: { ...clusterRules, ...this.#bug?.rules },
       wrap: (command) => command,
     })
+    this.#bug?.breakEngine?.(engine)
     const members = new Members(engine, marks, founders)
     this.#bug?.breakProcess?.(engine, members)
     const startNode = node.start.bind(node)
@@ -270,7 +285,9 @@ export class Fleet {
       pod.isDamaged = false
       engine.begin()
       members.begin()
-      pod.cluster = new LocalCluster(engine, {}, members)
+      const cluster = new LocalCluster(engine, {}, members)
+      pod.cluster = cluster
+      this.application?.add(life, cluster).begin()
     }
   }
 
@@ -293,7 +310,9 @@ export class Fleet {
     return { debug: log, info: log, warn: log, error: log }
   }
 
-  #onApplied({ index, command, answer }: AppliedEntry): void {
+  #onApplied(entry: AppliedEntry): void {
+    const { index, command, answer } = entry
+    this.application?.applied(entry)
     if (index <= this.#lastIndex) return
     this.#lastIndex = index
     if (command[0] !== 'processes') return

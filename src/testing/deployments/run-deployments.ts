@@ -1,5 +1,7 @@
 // One run of the profile `deployments`: a cluster is founded, processes come, go and fail, and then it has to settle by itself.
+// The profile `churn` is the same while each process uses locks, roles, jobs, a map and a queue.
 import { SimulationRandom } from '../base/prng.js'
+import { Application } from '../layer/application.js'
 import type { LayerCluster } from '../layer/recovery.js'
 import type { LayerRunOptions } from '../layer/run-layer.js'
 import { expectAgreement, stopAll } from '../liveness/conclusion.js'
@@ -8,7 +10,7 @@ import { Fleet } from './fleet.js'
 import { Mishaps } from './mishaps.js'
 import { Operator } from './operator.js'
 import { isReady } from './pod.js'
-import { drawDeployments, GONE, LONG_GONE, type Operation } from './settings.js'
+import { drawChurn, drawDeployments, GONE, LONG_GONE, type Operation } from './settings.js'
 import { unsettled } from './settled.js'
 import { loseAllFounders } from './total-loss.js'
 import { VotesJudge } from './votes-judge.js'
@@ -26,7 +28,23 @@ const TOTAL_LOSS_RATIO = 0.15
 /** Runs one seed, and returns the cluster with what the judge found. */
 export async function runDeployments(seed: bigint, options: LayerRunOptions): Promise<LayerCluster> {
   const random = new SimulationRandom(seed)
-  const fleet = new Fleet(drawDeployments(random.fork('deployments')), random, options)
+  return run(new Fleet(drawDeployments(random.fork('deployments')), random, options), random)
+}
+
+/** Runs one seed of the profile `churn`. */
+export async function runChurn(seed: bigint, options: LayerRunOptions): Promise<LayerCluster> {
+  const random = new SimulationRandom(seed)
+  const { hasQueue, upgrades, ...settings } = drawChurn(random.fork('churn'))
+  const fleet = new Fleet(settings, random, options)
+  const times = { aliveMs: settings.aliveMs, electionTimeoutMs: settings.shape.options.electionTimeoutMs }
+  fleet.application = new Application(fleet.cluster, { ...times, random, hasQueue, replace: null })
+  if (upgrades) fleet.programVersion = 1
+  const cluster = await run(fleet, random)
+  if (upgrades && (fleet.configuration.stateVersion ?? 1) > 1) cluster.coverage.count('churn.upgraded')
+  return cluster
+}
+
+async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster> {
   await found(fleet)
   const judge = new VotesJudge(fleet)
   fleet.onEvent = () => judge.look()
@@ -37,6 +55,7 @@ export async function runDeployments(seed: bigint, options: LayerRunOptions): Pr
   await settle(fleet)
   await expectRest(fleet, judge, random.fork('rest'))
   writer.end()
+  await expectApplication(fleet, judge)
   await expectService(fleet, writer)
   const loss = random.fork('loss')
   if (!fleet.hasFailed && loss.chance(TOTAL_LOSS_RATIO)) await loseAllFounders(fleet, loss)
@@ -76,6 +95,7 @@ async function operate(fleet: Fleet, judge: VotesJudge, random: SimulationRandom
   }
   await operator.scaleUp(fleet.settings.joiners)
   mishaps.copyDisks()
+  fleet.programVersion = undefined
   for (const operation of fleet.settings.operations) {
     await fleet.run(random.between(0, random.pick([0.05, 0.5])))
     if (fleet.hasFailed) return
@@ -107,6 +127,15 @@ async function expectRest(fleet: Fleet, judge: VotesJudge, random: SimulationRan
   const others = fleet.running.filter((pod) => fleet.votes(pod) && pod.id !== fleet.cluster.leader?.id)
   if (others.length > 0) fleet.cluster.inject({ type: 'transfer', node: 'leader', to: random.pick(others).id })
   await fleet.run(random.chance(LONG_REST_RATIO) ? random.pick([1.2, 1.2, GONE + 0.2]) : 0.2)
+}
+
+async function expectApplication({ application, running }: Fleet, judge: VotesJudge): Promise<void> {
+  if (application === null) return
+  // This can take long enough for the leader to give up on a silent voter.
+  judge.isQuiet = false
+  application.end()
+  const ids = running.map(({ id }) => id)
+  await application.expectService(ids, 'the members had settled')
 }
 
 /** Each process writes, and holds all that was acknowledged. */

@@ -15,9 +15,17 @@ export const LONG_GONE = 60
 
 /** What many runs together must have come to. */
 export const DEPLOYMENT_BUCKETS: readonly string[] = [
-  ...['closedAtOnce', 'done', 'forgotten', 'outage', 'votersChanged'],
+  ...['closedAtOnce', 'done', 'forgotten', 'joined', 'joinedAfterWipe', 'outage', 'votersChanged'],
   ...['copy.ended', 'copy.refused', 'damagedAgain', 'setAside', 'totalLoss'],
 ].map((name) => `deployments.${name}`)
+
+/** The same for the profile `churn`. */
+export const CHURN_BUCKETS: readonly string[] = [
+  ...['holderClosed', 'holderKilled', 'upgraded'].map((name) => `churn.${name}`),
+  ...['done', 'joined', 'joinedAfterWipe', 'outage', 'setAside', 'votersChanged'].map((name) => `deployments.${name}`),
+  ...['job', 'lock', 'queued', 'role'].map((name) => `layer.begins.${name}`),
+  ...['pausedPastLease', 'queue.returned', 'queue.stalled', 'watch.reset'].map((name) => `layer.${name}`),
+]
 
 export type Operation =
   | 'oneMore'
@@ -90,4 +98,18 @@ export function drawDeployments(random: SimulationRandom): DeploymentSettings {
     operations: Array.from({ length: random.pick([1, 1, 1, 2, 2, 3]) }, () => random.pick(mix)),
     patience,
   }
+}
+
+/** Share of the runs of `churn` that have a queue, and of those, the share that begin with a program that doesn't know queues. */
+const QUEUE_RATIO = 0.6
+const UPGRADE_RATIO = 0.3
+
+export function drawChurn(random: SimulationRandom): DeploymentSettings & { hasQueue: boolean; upgrades: boolean } {
+  const drawn = drawDeployments(random)
+  const hasQueue = random.chance(QUEUE_RATIO)
+  const upgrades = hasQueue && random.chance(UPGRADE_RATIO)
+  // An upgrade is a single rollout: an old program that was forgotten while it was away rightly stops when it returns.
+  const operations = upgrades ? [random.pick(ROLLOUTS)] : [...drawn.operations, random.pick(HARM)]
+  // A minute of silence under this load would take most of the time of a search.
+  return { ...drawn, operations, hasQueue, upgrades, patience: drawn.patience === 0 ? 0 : GONE }
 }

@@ -55,6 +55,11 @@ export class VotesJudge {
       `members at ${index}: ${after.members.map(({ id }) => id).join()}; voters: ${describe(after)}`,
     )
     for (const pod of removed) if (pod.state !== 'closing') coverage.count('deployments.forgotten')
+    for (const { id } of after.members) {
+      if (before.members.some((member) => member.id === id)) continue
+      const wasWiped = this.#fleet.cluster.process(id)?.disk.wasWiped === true
+      coverage.count(wasWiped ? 'deployments.joinedAfterWipe' : 'deployments.joined')
+    }
     const unfit = next.find((pod) => !mayVote(pod))
     if (unfit !== undefined)
       invariants.fail('voter-may-vote', `${unfit.id} has a vote at ${index}, and is ${unfit.marks.votes}`)

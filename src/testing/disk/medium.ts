@@ -2,6 +2,7 @@
 import type { LogIndex } from '../../core/types.js'
 import type { LogStore } from '../../interfaces/log-store.js'
 import type { SimulationRandom } from '../base/prng.js'
+import type { DiskHit } from './disk-watch.js'
 
 /** A write that takes time on the disk, and may fail there. */
 export interface MediumChange {
@@ -22,8 +23,10 @@ export interface MediumReach {
   readonly write: (change: MediumChange) => Promise<void>
   readonly disk: {
     readonly isFull: boolean
-    /** A call failed because there was no space for a file. */
-    spaceMissed(): void
+    readonly speed: { readonly failedOpenRatio?: number | undefined }
+    wasHit(hit: DiskHit): void
+    /** A call of the store rejected because of a fault of the disk. */
+    callFailed(hit: DiskHit): void
   }
 }
 

@@ -11,7 +11,7 @@ import type { SimulationRandom } from '../base/prng.js'
 import type { Timeline } from '../world/timeline.js'
 import { type DiskCopy, DiskPast } from './disk-past.js'
 import { HeldStore } from './held-store.js'
-import type { DiskWatch } from './disk-watch.js'
+import type { DiskHit, DiskWatch } from './disk-watch.js'
 import { mediumFor } from './log-medium.js'
 import type { LogMedium, StoredAs } from './medium.js'
 import { ShippedStore, type WriteWatch } from './shipped-store.js'
@@ -24,6 +24,8 @@ import { VirtualSnapshots } from './virtual-snapshots.js'
 export interface DiskSpeed {
   readonly writeMs: readonly [min: number, max: number]
   readonly readMs: readonly [min: number, max: number]
+  /** Share of the attempts to open a log file that fail with EMFILE. Only `wal` has files. @defaultValue 0 */
+  readonly failedOpenRatio?: number | undefined
 }
 
 /** A healthy disk. */
@@ -241,13 +243,17 @@ export class VirtualDisk {
 
   /** @internal A store noticed the damage. */
   damageFound(place: 'open' | 'read'): void {
-    this.#options.watch?.onHit?.(place === 'open' ? 'damageAtOpen' : 'damageAtRead')
-    this.#options.watch?.onFailed?.()
+    this.callFailed(place === 'open' ? 'damageAtOpen' : 'damageAtRead')
   }
 
-  /** @internal A store had no space for a file. */
-  spaceMissed(): void {
-    this.#options.watch?.onHit?.('noSpace')
+  /** @internal */
+  wasHit(hit: DiskHit): void {
+    this.#options.watch?.onHit?.(hit)
+  }
+
+  /** @internal A call of a store rejected because of a fault. */
+  callFailed(hit: DiskHit): void {
+    this.wasHit(hit)
     this.#options.watch?.onFailed?.()
   }
 

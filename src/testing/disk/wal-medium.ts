@@ -7,6 +7,7 @@ import { isSeal } from '../../stores/wal/journal.js'
 import type { LogFiles } from '../../stores/wal/log-files.js'
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from '../../stores/wal/segment-header.js'
 import { WalLogStore } from '../../stores/wal/wal-log-store.js'
+import { FailedOpens } from './failed-opens.js'
 import type { LogMedium, MediumReach } from './medium.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { batchesOf } from './segment-batches.js'
@@ -58,23 +59,24 @@ export class WalMedium implements LogMedium {
       change: (change) => this.#change(change, reach),
       inAWhile: (work) => void reach.later(work),
     }
-    const files = this.#wrapFiles(this.#files.attach(access, () => this.#random.uint32()))
+    const opens = new FailedOpens(reach, this.#random)
+    const files = this.#wrapFiles(opens.wrap(this.#files.attach(access, () => this.#random.uint32())))
     const store = new WalLogStore({ directory: 'simulated', segmentBytes: SEGMENT_BYTES, files })
     const watched = async <T>(call: Promise<T>): Promise<T> => {
       try {
         return await call
       } catch (error) {
-        if (isRaftError(error) && error.cause instanceof NoSpace) reach.disk.spaceMissed()
+        if (isRaftError(error) && error.cause instanceof NoSpace) reach.disk.callFailed('noSpace')
         throw error
       }
     }
     return {
-      open: () => watched(store.open()),
-      write: (batch) => watched(store.write(batch)),
-      read: (first, last, maxBytes) => store.read(first, last, maxBytes),
-      compact: (index) => watched(store.compact(index)),
+      open: () => watched(opens.watch('open', () => store.open())),
+      write: (batch) => watched(opens.watch('write', () => store.write(batch))),
+      read: (first, last, maxBytes) => opens.watch('other', () => store.read(first, last, maxBytes)),
+      compact: (index) => watched(opens.watch('other', () => store.compact(index))),
       noteCommitted: (position) => store.noteCommitted(position),
-      close: () => watched(store.close()),
+      close: () => watched(opens.watch('other', () => store.close())),
     }
   }
 

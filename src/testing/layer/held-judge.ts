@@ -2,6 +2,7 @@
 // only grow, and no job begins again before its time is over.
 import type { NodeId } from '../../core/types.js'
 import type { ProcessKey } from '../../cluster/state/part.js'
+import type { Coverage } from '../judge/coverage.js'
 import type { Invariants } from '../judge/invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { Timeline } from '../world/timeline.js'
@@ -41,15 +42,17 @@ const PAUSED_LOOK_MS = 20
 export class HeldJudge {
   readonly #timeline: Timeline
   readonly #invariants: Invariants
+  readonly #coverage: Coverage
   readonly #held = new Map<string, readonly Given[]>()
   readonly #lastToken = new Map<string, number>()
   readonly #jobs = new Map<string, { readonly askedAt: number; readonly by: NodeId }>()
   /** The entries at which each life of a process was heard first and last. */
   readonly #lives = new Map<ProcessKey, { readonly first: number; readonly last: number }>()
 
-  constructor(timeline: Timeline, invariants: Invariants) {
+  constructor(timeline: Timeline, invariants: Invariants, coverage: Coverage) {
     this.#timeline = timeline
     this.#invariants = invariants
+    this.#coverage = coverage
   }
 
   /** Processes that hold something now. */
@@ -127,6 +130,7 @@ export class HeldJudge {
   /** A task that goes on after its process stood still asks its signal before any timer has fired. */
   #expectAnswer(other: Given, given: Given): void {
     other.gate.enterFirst(() => {
+      this.#coverage.count('layer.pausedPastLease')
       if (other.signal.aborted) return
       this.#invariants.fail(
         'one-holder',

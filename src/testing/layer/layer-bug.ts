@@ -10,9 +10,9 @@ export interface LayerBug {
   readonly rules?: Partial<ClusterRules> | undefined
   /** Breaks the replicated state of each life of a process, before its node starts. */
   readonly breakState?: ((state: ClusterState) => void) | undefined
-  /** The same for what locks, roles and jobs stand on; in runs of the profile `cluster`. */
+  /** The same for what locks, roles and jobs stand on. */
   readonly breakEngine?: ((engine: Engine) => void) | undefined
-  /** The same for what sees to its place among the members; in runs of the profile `deployments`. */
+  /** The same for what sees to its place among the members; in the profiles `deployments` and `churn`. */
   readonly breakProcess?: ((engine: Engine, members: Members) => void) | undefined
   /** The same for what sets its folder aside if that is damaged. */
   readonly breakDisk?: ((disk: DamagedDisk, folders: Folders) => void) | undefined

@@ -12,10 +12,12 @@ export interface AppliedEntry {
 
 export class LayerMachine implements StateMachine<ClusterCommand, ClusterAnswer> {
   readonly state: ClusterState = new ClusterState()
-  readonly version: number = this.state.version
+  readonly version: number
   readonly #onApplied: (entry: AppliedEntry) => void
 
-  constructor(onApplied: (entry: AppliedEntry) => void) {
+  /** @param version - the newest that its program knows, if that is an older one */
+  constructor(onApplied: (entry: AppliedEntry) => void, version?: number) {
+    this.version = version ?? this.state.version
     this.#onApplied = onApplied
   }
 

@@ -84,6 +84,7 @@ export const LAYER_BUCKETS: readonly string[] = [
   'layer.leaseEnded',
   'layer.lock.rejected.RAFT_TIMEOUT',
   'layer.once.elsewhere',
+  'layer.pausedPastLease',
   'layer.queue.done',
   'layer.queue.failed',
   'layer.queue.known',

@@ -1,13 +1,11 @@
 // One life of a process of the application: the shipped layer on its node, and tasks that take locks, lead roles, run jobs, use a queue,
 // write the map and follow it. All of it ends with the process, because nothing reaches a dead one.
-import { Engine } from '../../cluster/engine.js'
+import type { Engine } from '../../cluster/engine.js'
 import { LocalCluster } from '../../cluster/local-cluster.js'
-import { clusterRules } from '../../cluster/rules.js'
 import type { ClusterAnswer, ClusterCommand } from '../../cluster/state/cluster-state.js'
+import { QUEUES_VERSION } from '../../cluster/state/queues/limits.js'
 import type { Held } from '../../cluster/types.js'
 import { isRaftError, textOf } from '../../errors.js'
-import { consoleLogger } from '../../node/platform/console-logger.js'
-import type { AnyRaftNode } from '../../node/raft-node.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { Incarnation } from '../cluster/incarnation.js'
 import type { Coverage } from '../judge/coverage.js'
@@ -15,7 +13,6 @@ import type { Invariants } from '../judge/invariants.js'
 import type { Trace } from '../trace/trace.js'
 import type { Timeline } from '../world/timeline.js'
 import type { HeldJudge } from './held-judge.js'
-import type { LayerBug } from './layer-bug.js'
 import type { LayerMachine } from './layer-machine.js'
 import type { Follower, MapJudge } from './map-judge.js'
 import type { QueueJudge } from './queue-judge.js'
@@ -33,13 +30,17 @@ export interface MemberWorld {
   readonly map: MapJudge
   /** Null in runs without a queue. */
   readonly queue: QueueJudge | null
-  /** Kills a process, and starts it again soon. */
-  readonly replace: (id: string) => void
+  /** Kills a process, and starts it again soon. Null if something else decides when processes end. */
+  readonly replace: ((id: string) => void) | null
   readonly aliveMs: number
-  readonly maxClockDriftRatio: number
-  readonly bug: LayerBug | undefined
   /** The faults are over: nobody begins anything new by itself. */
   readonly isOver: () => boolean
+}
+
+interface MemberParts {
+  readonly cluster: LocalCluster
+  readonly random: SimulationRandom
+  readonly follower: Follower
 }
 
 const LOCKS = ['a', 'b']
@@ -57,29 +58,20 @@ export class Member {
   readonly #engine: Engine
   readonly #follower: Follower
   readonly #queueUser: QueueUser | null
-  #restoredAt = Number.NEGATIVE_INFINITY
+  #restoredAt: number
 
-  constructor(world: MemberWorld, life: Life, { random, follower }: { random: SimulationRandom; follower: Follower }) {
+  constructor(world: MemberWorld, life: Life, { cluster, random, follower }: MemberParts) {
+    const { state, version } = life.stateMachine
+    this.cluster = cluster
     this.#world = world
     this.#life = life
     this.#random = random
     this.#follower = follower
-    const { aliveMs, maxClockDriftRatio, bug } = world
-    bug?.breakState?.(life.stateMachine.state)
-    life.stateMachine.state.news.on('restored', () => (this.#restoredAt = world.timeline.nowMs))
-    this.#engine = new Engine({
-      node: life.node as unknown as AnyRaftNode,
-      clock: life.clock,
-      logger: consoleLogger('silent'),
-      state: life.stateMachine.state,
-      rules: { ...clusterRules, ...bug?.rules },
-      aliveMs,
-      maxClockDriftRatio,
-      wrap: (command) => command,
-    })
-    bug?.breakEngine?.(this.#engine)
-    this.cluster = new LocalCluster(this.#engine)
-    this.#queueUser = world.queue && this.#userOf(world.queue)
+    this.#engine = LocalCluster.engineOf(cluster, 'the simulator')
+    // A node that has started already may have restored a snapshot.
+    this.#restoredAt = state.logTime > 0 ? world.timeline.nowMs : Number.NEGATIVE_INFINITY
+    state.news.on('restored', () => (this.#restoredAt = world.timeline.nowMs))
+    this.#queueUser = world.queue === null || version < QUEUES_VERSION ? null : this.#userOf(world.queue)
   }
 
   /** The node has started. */
@@ -187,7 +179,7 @@ export class Member {
   }
 
   #userOf(judge: QueueJudge): QueueUser {
-    const { held, isOver } = this.#world
+    const { held, isOver, replace } = this.#world
     return new QueueUser({
       ...{ engine: this.#engine, queue: this.cluster.queue(judge.name), judge, isOver },
       random: this.#random.fork('queue'),
@@ -197,20 +189,21 @@ export class Member {
         return () => held.ends(given)
       },
       work: () => this.#work(),
-      kill: () => this.#replace(),
+      kill: replace === null ? null : () => this.#replace(),
+      mayStayUnavailable: replace === null,
     })
   }
 
   /** Without time for its jobs, so that it gives some back. */
   async #close(): Promise<void> {
-    if (this.#world.isOver()) return
+    if (this.#world.isOver() || this.#world.replace === null) return
     await this.#engine.close()
     this.#replace()
   }
 
   #replace(): void {
     const { timeline, replace } = this.#world
-    timeline.after(0, () => this.#life.gate.isDead || replace(this.id))
+    timeline.after(0, () => this.#life.gate.isDead || replace?.(this.id))
   }
 
   async #follow(): Promise<void> {

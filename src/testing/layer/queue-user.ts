@@ -3,6 +3,7 @@
 import type { Engine } from '../../cluster/engine.js'
 import { JobError } from '../../cluster/queues/job-error.js'
 import type { Queue, RunningJob, Working } from '../../cluster/queues/types.js'
+import { QUEUES_VERSION } from '../../cluster/state/queues/limits.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { QueueJudge } from './queue-judge.js'
 
@@ -21,8 +22,10 @@ export interface QueueUserOptions {
   readonly holds: (job: RunningJob<Kind>) => () => void
   /** Takes some time. */
   readonly work: () => Promise<void>
-  /** Kills this process, which is started again. */
-  readonly kill: () => void
+  /** Kills this process, which is started again. Null if jobs may not do that. */
+  readonly kill: (() => void) | null
+  /** A cluster can't start to use queues while a member is down or runs an older program, and in this run that may last. */
+  readonly mayStayUnavailable: boolean
 }
 
 export class QueueUser {
@@ -61,7 +64,8 @@ export class QueueUser {
 
   /** After the faults nothing new comes, so that the queue can run empty. */
   async end(): Promise<void> {
-    await this.#options.queue.unschedule('digest')
+    const { engine, queue, mayStayUnavailable } = this.#options
+    if (!mayStayUnavailable || engine.state.versionInForce >= QUEUES_VERSION) await queue.unschedule('digest')
   }
 
   async #add(): Promise<void> {
@@ -90,7 +94,7 @@ export class QueueUser {
     const { judge, random, isOver, holds, work, kill } = this.#options
     const { id, token, data, signal } = job
     const ends = holds(job)
-    if (data === 'poison' && !isOver()) {
+    if (data === 'poison' && kill !== null && !isOver()) {
       kill()
       await new Promise(() => {})
     }
@@ -98,8 +102,14 @@ export class QueueUser {
     await work()
     ends()
     if (data !== 'plain') this.#former = { id, token }
-    if (data === 'hopeless') throw new JobError('this job fails on purpose', { retry: random.chance(0.7) })
-    if (data === 'flaky' && random.chance(0.5)) throw new Error('this run fails on purpose')
+    if (data === 'hopeless')
+      throw withoutStack(new JobError('this job fails on purpose', { retry: random.chance(0.7) }))
+    if (data === 'flaky' && random.chance(0.5)) throw withoutStack(new Error('this run fails on purpose'))
     if (!signal.aborted) judge.returned(token)
   }
+}
+
+/** The stack of a failed job goes into the log. Its paths and line numbers would give a seed another hash on each machine. */
+function withoutStack(error: Error): Error {
+  return Object.assign(error, { stack: String(error) })
 }

@@ -8,7 +8,7 @@ import type { Member } from './member.js'
 
 export type LayerCluster = Cluster<ClusterCommand, ClusterAnswer, LayerMachine>
 
-export interface RecoveryOptions {
+interface RecoveryOptions {
   readonly cluster: LayerCluster
   /** Of the present life of each process. */
   readonly memberOf: (id: NodeId) => Member | undefined

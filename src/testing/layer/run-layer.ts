@@ -1,5 +1,9 @@
 // One run of the profile `cluster`: processes with the shipped layer of locks, roles, jobs, maps and queues, harm to them, and then service again.
-import type { NodeId } from '../../core/types.js'
+import { Engine } from '../../cluster/engine.js'
+import { LocalCluster } from '../../cluster/local-cluster.js'
+import { clusterRules } from '../../cluster/rules.js'
+import { consoleLogger } from '../../node/platform/console-logger.js'
+import type { AnyRaftNode } from '../../node/raft-node.js'
 import type { Internals } from '../../node/rules/internals.js'
 import { SimulationRandom } from '../base/prng.js'
 import { Cluster } from '../cluster/cluster.js'
@@ -10,16 +14,13 @@ import { healAll } from '../liveness/liveness.js'
 import { Nemesis } from '../swarm/nemesis.js'
 import { OldDiskHarm } from '../swarm/old-disk-harm.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
-import { HeldJudge } from './held-judge.js'
+import { Application } from './application.js'
 import { HolderHarm } from './holder-harm.js'
 import type { LayerBug } from './layer-bug.js'
-import { type AppliedEntry, LayerMachine } from './layer-machine.js'
+import { LayerMachine } from './layer-machine.js'
 import { drawLayer, type LayerSettings } from './layer-settings.js'
-import { Follower, MapJudge } from './map-judge.js'
-import { type Life, Member, type MemberWorld } from './member.js'
-import { OrderJudge } from './order-judge.js'
-import { QueueJudge } from './queue-judge.js'
-import { expectService, type LayerCluster, type RecoveryOptions } from './recovery.js'
+import type { Life } from './member.js'
+import type { LayerCluster } from './recovery.js'
 
 /** Share of runs in which a process is killed at the end, and doesn't come back. */
 const GONE_RATIO = 0.3
@@ -47,20 +48,17 @@ class LayerRun {
   readonly cluster: LayerCluster
   readonly #settings: LayerSettings
   readonly #random: SimulationRandom
-  readonly #world: MemberWorld
-  readonly #order: OrderJudge
-  readonly #members = new Map<NodeId, Member>()
-  readonly #followers = new Map<NodeId, Follower>()
-  #lastIndex = 0
-  #isOver = false
+  readonly #bug: LayerBug | undefined
+  readonly #application: Application
 
   constructor(settings: LayerSettings, random: SimulationRandom, options: LayerRunOptions) {
     const { shape, aliveMs, links, disk } = settings
     this.#settings = settings
     this.#random = random
+    this.#bug = options.bug
     this.cluster = new Cluster({
       shape,
-      stateMachine: () => new LayerMachine((entry) => this.#onApplied(entry)),
+      stateMachine: () => new LayerMachine((entry) => this.#application.applied(entry)),
       internals: options.internals,
       wrappers: options.wrappers,
       onLife: (life) => this.#onLife(life),
@@ -69,21 +67,14 @@ class LayerRun {
     })
     this.cluster.setLinks(links)
     this.cluster.setDisks(disk)
-    const { timeline, trace, coverage, invariants, clockRates } = this.cluster
-    this.#order = new OrderJudge(invariants)
-    this.#world = {
-      ...{ timeline, trace, coverage, invariants, aliveMs },
-      held: new HeldJudge(timeline, invariants),
-      map: new MapJudge('settings', invariants),
-      queue: random.fork('queue').chance(QUEUE_RATIO) ? new QueueJudge(invariants, coverage) : null,
+    this.#application = new Application(this.cluster, {
+      ...{ random, aliveMs, electionTimeoutMs: shape.options.electionTimeoutMs },
+      hasQueue: random.fork('queue').chance(QUEUE_RATIO),
       replace: (node) => {
         this.cluster.inject({ type: 'crash', node })
-        timeline.after(aliveMs / 10, () => this.cluster.inject({ type: 'restart', node }))
+        this.cluster.timeline.after(aliveMs / 10, () => this.cluster.inject({ type: 'restart', node }))
       },
-      maxClockDriftRatio: clockRates.fastest / clockRates.slowest - 1,
-      bug: options.bug,
-      isOver: () => this.#isOver,
-    }
+    })
   }
 
   async harm(): Promise<void> {
@@ -92,7 +83,7 @@ class LayerRun {
     cluster.startAll()
     await cluster.untilFounded()
     const harm = new Nemesis(cluster, nemesis, this.#random.fork('nemesis'))
-    const { held } = this.#world
+    const { held } = this.#application.world
     const { aliveMs } = this.#settings
     const toHolders = new HolderHarm({ cluster, held, aliveMs, random: this.#random.fork('holders') })
     const oldDisks = new OldDiskHarm(cluster, shape.options.electionTimeoutMs, this.#random.fork('old disks'))
@@ -103,25 +94,19 @@ class LayerRun {
     harm.end()
     oldDisks.end()
     toHolders.end()
-    this.#isOver = true
+    this.#application.end()
   }
 
   async recover(): Promise<void> {
     const { cluster } = this
     const { electionTimeoutMs } = this.#settings.shape.options
-    const options: RecoveryOptions = {
-      ...{ cluster, electionTimeoutMs, map: this.#world.map, aliveMs: this.#settings.aliveMs },
-      memberOf: (id) => this.#members.get(id),
-      followerOf: (id) => this.#followerOf(id),
-    }
     healAll(cluster)
-    await expectService(options, cluster.ids, 'all processes were healed')
+    await this.#application.expectService(cluster.ids, 'all processes were healed')
     const random = this.#random.fork('gone')
     if (cluster.ids.length > 2 && random.chance(GONE_RATIO)) {
       const gone = random.pick(cluster.ids)
       cluster.inject({ type: 'crash', node: gone })
-      await expectService(
-        options,
+      await this.#application.expectService(
         cluster.ids.filter((id) => id !== gone),
         `${gone} was killed`,
       )
@@ -132,26 +117,19 @@ class LayerRun {
   }
 
   #onLife(life: Life): () => void {
-    const { id } = life.node
-    const random = this.#random.fork(`member ${id} ${life.number}`)
-    const member = new Member(this.#world, life, { random, follower: this.#followerOf(id) })
-    this.#members.set(id, member)
+    const { node, clock, stateMachine } = life
+    const { fastest, slowest } = this.cluster.clockRates
+    const bug = this.#bug
+    bug?.breakState?.(stateMachine.state)
+    const engine = new Engine({
+      ...{ clock, node: node as unknown as AnyRaftNode, state: stateMachine.state, aliveMs: this.#settings.aliveMs },
+      logger: consoleLogger('silent'),
+      rules: { ...clusterRules, ...bug?.rules },
+      maxClockDriftRatio: fastest / slowest - 1,
+      wrap: (command) => command,
+    })
+    bug?.breakEngine?.(engine)
+    const member = this.#application.add(life, new LocalCluster(engine))
     return () => member.begin()
-  }
-
-  #followerOf(id: NodeId): Follower {
-    const follower = this.#followers.get(id) ?? new Follower(id, this.#world.map)
-    this.#followers.set(id, follower)
-    return follower
-  }
-
-  /** Each entry is judged once, when the first node has applied it: others, and later lives, must come to the same. */
-  #onApplied(entry: AppliedEntry): void {
-    if (entry.index <= this.#lastIndex) return
-    this.#lastIndex = entry.index
-    this.#order.applied(entry)
-    this.#world.held.applied(entry)
-    this.#world.map.applied(entry)
-    this.#world.queue?.applied(entry)
   }
 }

@@ -45,6 +45,7 @@ export async function expectWritesPastNarrowPort<Result, SM extends StateMachine
     const through = writer === narrow ? (cluster.leader ?? writer) : writer
     isWritten = await writeLarge(options, through, nextCommand())
   }
+  if (narrow === leader && invariants.leaderChanges > changes) cluster.coverage.count('point.narrowPort.leaderReplaced')
   if (narrow !== leader) await cluster.run(cluster.nowMs + NARROW_TIMEOUTS * electionTimeoutMs)
   const trouble = `only ${narrow.id} loses large messages (H132)`
   if (!isWritten) invariants.fail('liveness', `no liveness: no large command in ${boundMs} ms, though ${trouble}`)

@@ -71,7 +71,7 @@ export const PLAN_DEFAULTS: PlanSettings = Object.freeze({
     },
   },
   links: { ...CALM_LINKS, damageRatio: 0, answerStraggleRatio: 0 },
-  disk: CALM_DISK,
+  disk: { ...CALM_DISK, failedOpenRatio: 0 },
   levelRatio: LEVEL_RATIO,
   walRatio: 0,
   mixesTimings: false,

@@ -1,7 +1,7 @@
 // What a long run of the simulator must have done at least once. A rule that no run comes near is a rule that nobody checks.
 // `judge/coverage.ts` makes most of the names.
 
-import { DEPLOYMENT_BUCKETS } from '../deployments/settings.js'
+import { CHURN_BUCKETS, DEPLOYMENT_BUCKETS } from '../deployments/settings.js'
 import { LAYER_BUCKETS } from '../layer/layer-settings.js'
 import type { Profile } from '../swarm/swarm.js'
 
@@ -146,6 +146,8 @@ export const REQUIRED_BUCKETS: readonly string[] = [
   'point.stalled.follower',
   'point.stalled.leader',
   'point.truncated.follower',
+  'point.replacedWhilePaused',
+  'point.upgradedUnderLoad',
   'point.wireFormat',
   // How the core answered reads
   'read.ready',
@@ -299,6 +301,7 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
     'message.timeoutNow',
     'point.hungMachine',
     'point.narrowPort',
+    'point.narrowPort.leaderReplaced',
     'transfer.RAFT_TIMEOUT',
     'transfer.RAFT_TRANSFERRING',
     'transfer.resolved',
@@ -368,6 +371,8 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
   ],
   cluster: LAYER_BUCKETS,
   deployments: DEPLOYMENT_BUCKETS,
+  churn: CHURN_BUCKETS,
+  descriptors: ['hit.failedOpenAtStart', 'hit.failedOpenWhileRunning', 'hit.writeAfterFailedOpen'],
   storage: [
     'hit.failedSnapshot',
     'hit.hungSnapshot',

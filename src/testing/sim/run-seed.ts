@@ -16,7 +16,7 @@ import { expectServiceWithoutDials } from '../liveness/hung-dials.js'
 import { expectLease } from '../liveness/leases.js'
 import { LivenessCommands } from '../liveness/liveness-commands.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'
-import { runDeployments } from '../deployments/run-deployments.js'
+import { runChurn, runDeployments } from '../deployments/run-deployments.js'
 import type { LayerCluster } from '../layer/recovery.js'
 import { runLayer } from '../layer/run-layer.js'
 import type { Internals } from '../../node/rules/internals.js'
@@ -120,6 +120,8 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
       : [new SessionClients(cluster, judge, settings.sessions, random.fork('sessions'))]
   await runFaults(cluster, settings, random.fork('start'), [workload, ...harm, ...sessions])
   recorder?.end()
+  const { stateVersion = 1 } = cluster.invariants.configurations.newest?.configuration ?? {}
+  if (stateVersion > 1) cluster.coverage.count('point.upgradedUnderLoad')
   const { electionTimeoutMs, limits } = settings.shape.options
   const commands = new LivenessCommands()
   const nextCommand = (): Uint8Array => commands.next()
@@ -173,12 +175,12 @@ function drawHarm(
   ]
 }
 
-/** Processes with locks, roles, jobs and maps, or processes that come and go. */
+/** Processes with locks, roles, jobs and maps, processes that come and go, or both. */
 async function runLayerSeed(seed: bigint, options: SeedOptions): Promise<SeedResult> {
   const seeded = options.bug === undefined ? undefined : BUGS[options.bug]
   const { internals = seeded?.internals } = options
   const writer = (shape: ClusterShape): TraceWriter | null => writerOf(seed, { shape }, options)
-  const run = options.profile === 'cluster' ? runLayer : runDeployments
+  const run = options.profile === 'cluster' ? runLayer : options.profile === 'churn' ? runChurn : runDeployments
   return resultOf(
     seed,
     await run(seed, { bug: seeded?.layer, internals, wrappers: seeded?.wrappers, writerOf: writer }),

@@ -9,7 +9,7 @@ const SEEDS_FOR_COVERAGE = 1_000
 
 const MS_PER_HOUR = 3_600_000
 
-/** What the last line of the profile `deployments` counts, and in which bucket. */
+/** What the last line of the profiles `deployments` and `churn` counts, and in which bucket. */
 const OF_DEPLOYMENTS = {
   deployments: 'deployments.done',
   voterChanges: 'deployments.votersChanged',
@@ -76,7 +76,7 @@ export class SimTotals {
 
   line(profile: string): string {
     const hours = (this.#simulatedMs / MS_PER_HOUR).toFixed(2)
-    const counted = profile === 'deployments' ? Object.entries(OF_DEPLOYMENTS) : []
+    const counted = profile === 'deployments' || profile === 'churn' ? Object.entries(OF_DEPLOYMENTS) : []
     const more = counted.map(([name, bucket]) => `${name}=${this.#sumOf(bucket)} `).join('')
     return (
       `profile=${profile} seeds=${this.seeds} events=${this.#events} simulatedHours=${hours} ` +

@@ -1,6 +1,7 @@
 // Biases of the swarm. Each makes a kind of trouble frequent that one family of mistakes needs, and that chance alone hardly
 // brings. It draws what it needs and leaves the rest as it was drawn.
 import type { NemesisKind } from './nemesis-kinds.js'
+import { drawDescriptors } from './descriptors-bias.js'
 import { drawLease } from './lease-bias.js'
 import { drawSessions } from './session-bias.js'
 import { type Bent, type Draw, type SwarmBias, workloadOf } from './swarm-draw.js'
@@ -23,6 +24,7 @@ export const BIASES: Readonly<Record<Bias, SwarmBias>> = {
   // A transport has times of its own, for which an election timeout must leave room.
   tcp: { voters: [2, 3, 3, 3, 4, 5, 5], electionTimeoutsMs: [1_000, 3_000], draw: drawTcp },
   lease: { voters: [1, 2, 3, 3, 3, 4, 5, 5], draw: drawLease },
+  descriptors: { voters: [1, 2, 3, 3, 3, 5], draw: drawDescriptors },
 }
 
 function drawFigure8({ random, unitMs, drawn }: Draw): Partial<Bent> {

@@ -23,6 +23,7 @@ import type { WorkloadSettings } from './workload.js'
  * - `sessions`: clients repeat commands on other nodes until they know the outcome, while leaders die and logs are compacted (H72, H114).
  * - `lease`: clients read by lease while leaders are cut off, paused or suspended, hand over and are replaced (H68, H69, H117).
  * - `tcp`: nodes speak by the shipped TCP transport, while dials hang, fail and lead to other nodes (H94, H95, H115).
+ * - `descriptors`: the shipped WalLogStore can't open a file now and then.
  */
 export type Bias =
   | 'figure8'
@@ -38,6 +39,7 @@ export type Bias =
   | 'sessions'
   | 'lease'
   | 'tcp'
+  | 'descriptors'
 
 export interface SwarmLimits {
   readonly appendEntries: number

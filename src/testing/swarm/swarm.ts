@@ -16,7 +16,7 @@ const MAX_EVENTS = 4_000
 export type SwarmProfile = 'default' | Bias
 
 /** Runs of `helios-raft/cluster`, which have no plan: see `layer/` and `deployments/`. */
-const LAYER_PROFILES = ['cluster', 'deployments'] as const
+const LAYER_PROFILES = ['cluster', 'deployments', 'churn'] as const
 
 type LayerProfile = (typeof LAYER_PROFILES)[number]
 
@@ -67,7 +67,7 @@ export function drawSwarm(random: SimulationRandom, profile: SwarmProfile = 'def
     links: drawLinks(random, unitMs),
     disk: drawDisk(random, unitMs),
     levelRatio: LEVEL_RATIO,
-    // Runs of one bias don't use this store, so that their seeds stay what they were. Only the bias `storage` sets it.
+    // Runs of one bias don't use this store, so that their seeds stay what they were. Only `storage` and `descriptors` set it.
     walRatio: profile === 'default' ? WAL_RATIO : 0,
     workload: drawWorkload(random, unitMs),
     nemesis: drawNemesis(random, unitMs),

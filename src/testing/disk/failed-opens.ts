@@ -1,0 +1,62 @@
+// A process that runs out of file descriptors now and then: opening or creating a file of its log fails with EMFILE. The store may
+// reject the call that needed that file. A failure while it prepared a file in advance must not fail a later call.
+import { isRaftError } from '../../errors.js'
+import type { LogFiles } from '../../stores/wal/log-files.js'
+import type { SimulationRandom } from '../base/prng.js'
+import type { MediumReach } from './medium.js'
+
+class NoDescriptor extends Error {
+  readonly code = 'EMFILE'
+  /** How many opens of this process had failed before. */
+  readonly earlierCount: number
+
+  constructor(earlierCount: number) {
+    super('EMFILE: too many open files in the simulated process')
+    this.earlierCount = earlierCount
+  }
+}
+
+/** One instance for each start of a process. */
+export class FailedOpens {
+  readonly #reach: MediumReach
+  readonly #random: SimulationRandom
+  #count = 0
+
+  constructor(reach: MediumReach, random: SimulationRandom) {
+    this.#reach = reach
+    this.#random = random
+  }
+
+  wrap(files: LogFiles): LogFiles {
+    return {
+      ...files,
+      create: (name, sizeBytes) => this.#failure() ?? files.create(name, sizeBytes),
+      open: (name) => this.#failure() ?? files.open(name),
+    }
+  }
+
+  /** Excuses a rejection only if an open failed during this very call. After any other, the judges report the end of the node. */
+  watch<T>(name: 'open' | 'write' | 'other', call: () => Promise<T>): Promise<T> {
+    const { disk } = this.#reach
+    const before = this.#count
+    const settled = call()
+    const onDone = (): void => {
+      if (name === 'write' && before > 0) disk.wasHit('writeAfterFailedOpen')
+    }
+    settled.then(onDone, (error: unknown) => {
+      const cause = isRaftError(error, 'RAFT_STORAGE') ? error.cause : null
+      if (cause instanceof NoDescriptor && cause.earlierCount >= before)
+        disk.callFailed(name === 'open' ? 'failedOpenAtStart' : 'failedOpenWhileRunning')
+    })
+    return settled
+  }
+
+  #failure(): Promise<never> | null {
+    const { disk, now } = this.#reach
+    const { failedOpenRatio = 0 } = disk.speed
+    if (failedOpenRatio === 0 || !this.#random.chance(failedOpenRatio)) return null
+    return now(() => {
+      throw new NoDescriptor(this.#count++)
+    })
+  }
+}

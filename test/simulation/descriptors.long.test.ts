@@ -1,0 +1,16 @@
+// The shipped WalLogStore in a process that can't always open a file.
+import { describe, expect, it } from 'vitest'
+import { PlanRecorder } from '../../src/testing/plan/plan-recorder.js'
+import { parseScript, printScript } from '../../src/testing/plan/script.js'
+import { runSeed } from '../../src/testing/sim/run-seed.js'
+
+describe('the profile descriptors', () => {
+  it('fails opens at the start and later, finds nothing wrong, and keeps the fault in a script', async () => {
+    const recorder = new PlanRecorder()
+    const { violation, coverage } = await runSeed(1n, { profile: 'descriptors', recorder })
+    expect(violation).toBeNull()
+    for (const hit of ['failedOpenAtStart', 'failedOpenWhileRunning', 'writeAfterFailedOpen'])
+      expect(coverage[`hit.${hit}`], hit).toBeGreaterThan(0)
+    expect(parseScript(printScript(recorder.plan!)).settings.disk.failedOpenRatio).toBeGreaterThan(0)
+  })
+})
