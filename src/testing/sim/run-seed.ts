@@ -120,8 +120,6 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
       : [new SessionClients(cluster, judge, settings.sessions, random.fork('sessions'))]
   await runFaults(cluster, settings, random.fork('start'), [workload, ...harm, ...sessions])
   recorder?.end()
-  const { stateVersion = 1 } = cluster.invariants.configurations.newest?.configuration ?? {}
-  if (stateVersion > 1) cluster.coverage.count('point.upgradedUnderLoad')
   const { electionTimeoutMs, limits } = settings.shape.options
   const commands = new LivenessCommands()
   const nextCommand = (): Uint8Array => commands.next()
@@ -299,6 +297,8 @@ async function runFaults(
   await cluster.run(cluster.nowMs)
   for (const actor of actors) actor.end()
   cluster.changes.end()
+  const { stateVersion = 1 } = cluster.invariants.configurations.newest?.configuration ?? {}
+  if (stateVersion > 1) cluster.coverage.count('point.upgradedUnderLoad')
 }
 
 /** Founds the cluster without faults, so that they hit a cluster that works. */
