@@ -25,7 +25,7 @@ export interface ClusterOptions {
    */
   join?: string | readonly string[] | undefined
   /**
-   * Where this process stores its data, in a folder named after its id. A joining process may omit it: it then keeps
+   * Where this process stores its data, in the subfolder `node-ID`. A joining process may omit it: it then keeps
    * the data in memory and never votes.
    */
   directory?: string | undefined
