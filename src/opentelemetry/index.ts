@@ -24,7 +24,7 @@ const UNRECORDED: { end(): void } = Object.freeze({ end: () => undefined })
 /**
  * Creates OpenTelemetry spans for each proposal and its stages across all nodes that work on it, and for elections,
  * snapshots and membership changes. Add it to the `instrumentation` of one or more nodes. A client's call becomes a
- * child of the span that is active at the call site. docs/reference/spans.md lists the spans. The SDK's sampler decides
+ * child of the span that is active at the call site. docs/how-to/trace-a-write.md lists the spans. The SDK's sampler decides
  * which are recorded.
  * @throws RaftError RAFT_INVALID_OPTION
  */

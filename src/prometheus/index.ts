@@ -22,7 +22,7 @@ const metricsOf = processWide('metrics', () => new WeakMap<AnyRegistry, RaftMetr
 
 /**
  * Registers a node's `raft_…` metrics in a prom-client registry, each with a `node` label. Add it to the
- * `instrumentation` of one or more nodes. docs/reference/metrics.md lists the metrics.
+ * `instrumentation` of one or more nodes. docs/how-to/watch-a-cluster.md lists the metrics.
  * @throws RaftError RAFT_INVALID_OPTION; Error when the registry has other metrics with these names
  */
 export function prometheusInstrumentation(options: PrometheusOptions = {}): Instrumentation {

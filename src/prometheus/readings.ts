@@ -1,4 +1,4 @@
-// The gauges of helios-raft/prometheus: each reads one number off a status. docs/reference/metrics.md lists them.
+// The gauges of helios-raft/prometheus: each reads one number off a status. docs/how-to/watch-a-cluster.md lists them.
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
 

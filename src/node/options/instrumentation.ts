@@ -20,7 +20,7 @@ export interface InstrumentFor<Node> {
   /** Called once, at the end of the node's constructor. If it returns a function, that function is called once, after `stop`. */
   attach?(node: Node): (() => void) | void
   /**
-   * Increments a counter by `delta`. One of the labels is `node`, the id of the node; docs/reference/metrics.md lists the metric names and
+   * Increments a counter by `delta`. One of the labels is `node`, the id of the node; docs/how-to/watch-a-cluster.md lists the metric names and
    * the other labels. If this throws, the instrument is not called again.
    */
   count?(name: string, delta: number, labels: Readonly<Record<string, string>>): void
@@ -29,7 +29,7 @@ export interface InstrumentFor<Node> {
   /** Whether `span` is also called for individual messages. This produces many spans. @defaultValue false */
   readonly perMessage?: boolean | undefined
   /**
-   * Starts a span for an operation such as a proposal; docs/reference/spans.md lists the names and attributes. `carrier` identifies the
+   * Starts a span for an operation such as a proposal; docs/how-to/trace-a-write.md lists the names and attributes. `carrier` identifies the
    * parent span. It is undefined for a client call, whose parent is the currently active span, and empty for work that the node starts
    * itself. If this throws, the instrument is not called again.
    */

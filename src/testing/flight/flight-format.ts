@@ -1,4 +1,4 @@
-// The format of a recording (docs/reference/replay.md): frames with their length and CRC. The first frame of each
+// The format of a recording (docs/how-to/record-an-incident.md): frames with their length and CRC. The first frame of each
 // segment says who wrote it. A segment can be read alone, because nothing in it refers to an earlier one.
 import { crc32 } from '../../codec/crc32.js'
 import type { CoreEvent, CoreOptions, CoreView, NodeId } from '../../core/index.js'
