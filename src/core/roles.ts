@@ -18,7 +18,7 @@ import type { NodeId, Role, Term } from './types.js'
 /** A higher term was seen, a leader of this term was heard from, or the quorum was lost. The vote survives within a term (H2). */
 export function becomeFollower(core: Core, term: Term, reason: string): void {
   const { state } = core
-  assert(term >= state.currentTerm, 'term % is not behind %', term, state.currentTerm)
+  assert(term >= state.currentTerm, 'term % is not before %', term, state.currentTerm)
   const wasLeader = state.role === 'leader'
   if (term > state.currentTerm) setTermAndVote(core, term, null)
   changeRole(core, 'follower', reason)

@@ -29,7 +29,7 @@ const SLICE_GROWTH = 4
  * however long they take. The states of the model are not included.
  *
  * @param options.timeoutMs - time limit of the search, 0 to Infinity; the verdict is `undecided` only when it expires.
- *   `@defaultValue` 60,000
+ *   It also limits the time spent on shrinking a failure. `@defaultValue` 60,000
  * @throws RaftError RAFT_INVALID_OPTION for an invalid time or outcome, and for a model that can't give a reliable
  * verdict; also any error that the model throws
  */
@@ -74,7 +74,7 @@ function search<State, Input, Output>(
     const undecided: Trial<State, Input, Output>[] = []
     for (const trial of waiting) {
       const verdict = trial.run({ growth, deadlineMs })
-      if (verdict === 'illegal') return { result: { verdict, failure: trial.failure() }, hasVoid: hasVoid() }
+      if (verdict === 'illegal') return { result: { verdict, failure: trial.failure(deadlineMs) }, hasVoid: hasVoid() }
       if (verdict === 'running') undecided.push(trial)
     }
     waiting = undecided
@@ -127,10 +127,10 @@ class Trial<State, Input, Output> {
   }
 
   /** Set once the history is found illegal. */
-  failure(): LinearizabilityResult<Input, Output>['failure'] {
+  failure(deadlineMs: number): LinearizabilityResult<Input, Output>['failure'] {
     if (this.#search === null) return null
     const { furthest } = this.#search
     this.#end()
-    return failureOf(this.#model, this.#partition, furthest)
+    return failureOf(this.#model, this.#partition, furthest, () => performance.now() >= deadlineMs)
   }
 }

@@ -19,14 +19,18 @@ const SETUP_STEPS = 4
 /** Words of the memo of each of those searches. */
 const TRIAL_MEMO_WORDS = 2 * 1024 * 1024
 
-/** @param furthest - position in `required` of the first to return that no order explains */
+/**
+ * @param furthest - position in `required` of the first to return that no order explains
+ * @param isLate - once it is true, the window stops shrinking
+ */
 export function failureOf<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
   partition: Partition<Input, Output>,
   furthest: number,
+  isLate: () => boolean,
 ): LinearizabilityFailure<Input, Output> {
   const culprit = partition.required[furthest] as Operation<Input, Output>
-  const window = new WindowSearch(model, partition, culprit).smallest()
+  const window = new WindowSearch(model, partition, culprit, isLate).smallest()
   const text = failureText(model, { key: partition.key, window, culprit, total: partition.required.length })
   return { key: partition.key, window, text }
 }
@@ -40,17 +44,20 @@ class WindowSearch<State, Input, Output> {
   readonly #returned: readonly Operation<Input, Output>[]
   readonly #reads: ReadonlySet<Operation<Input, Output>>
   readonly #memory = new ListMemory()
+  readonly #isLate: () => boolean
   #stepsLeft = WINDOW_STEPS
 
   constructor(
     model: LinearizabilityModel<State, Input, Output>,
     { required, optional }: Partition<Input, Output>,
     culprit: Operation<Input, Output>,
+    isLate: () => boolean,
   ) {
     const { returnedMs } = culprit
     const isInvoked = (operation: Operation<Input, Output>): boolean => operation.invokedMs <= returnedMs
     this.#model = model
     this.#culprit = culprit
+    this.#isLate = isLate
     // The same order of returns as that of the search, including ties.
     const byReturn = [...required].sort((a, b) =>
       a.returnedMs < b.returnedMs ? -1 : a.returnedMs > b.returnedMs ? 1 : 0,
@@ -99,7 +106,7 @@ class WindowSearch<State, Input, Output> {
   /** True only if these certainly have no legal order although all others are optional. */
   #isIllegal(kept: readonly Operation<Input, Output>[]): boolean {
     const setupSteps = SETUP_STEPS * (this.#returned.length + this.#optional.length)
-    if (this.#stepsLeft <= setupSteps) return false
+    if (this.#stepsLeft <= setupSteps || this.#isLate()) return false
     const required = [...kept, this.#culprit].sort(byInvocation)
     const isKept = new Set(kept)
     const loosened = this.#returned.filter((other) => !isKept.has(other) && !this.#reads.has(other))

@@ -135,7 +135,7 @@ describe('within the core', () => {
   const payload = new Uint8Array(0)
 
   it.each<[string, () => SoloCore, (core: Core) => unknown]>([
-    ['term 0 is not after 1', leader, (core) => becomeFollower(core, 0, '')],
+    ['term 0 is not before 1', leader, (core) => becomeFollower(core, 0, '')],
     ['only a voter that does not lead campaigns', leader, becomePreCandidate],
     ['only a voter that does not lead campaigns', learner, becomePreCandidate],
     ['only a voter that does not lead campaigns', leader, (core) => becomeCandidate(core, true)],

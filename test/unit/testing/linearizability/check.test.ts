@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { checkLinearizability, type KvInput, type KvOutput, models, type Operation } from 'helios-raft/testing'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { arbHistory } from './histories.js'
 import { objects } from './objects.js'
 
@@ -33,6 +33,17 @@ describe('checkLinearizability', () => {
   it('refuses an operation that the model does not know, rather than to take it for one that does nothing', () => {
     const put = { op: 'put', key: 'a', value: 'b' } as unknown as KvInput
     expect(() => verdictOf([op(put, [0, 1], true)])).toThrow(/"op":"put".*must be get, set, del, cas, add/)
+  })
+
+  it('stops shrinking a failure when the time runs out', () => {
+    const writes = [0, 1, 2, 3, 4].map((at) => op(set('a', `${at}`), [2 * at, 2 * at + 1], true))
+    const check = () => checkLinearizability(models.kv(), [...writes, op(get('a'), [10, 11], '0')], { timeoutMs: 1 })
+    const now = vi.spyOn(performance, 'now').mockReturnValue(0)
+    onTestFinished(() => now.mockRestore())
+    expect(check().failure?.window.length).toBeLessThan(4)
+    // The clock is read for the deadline, and once more before the search.
+    now.mockReturnValue(1).mockReturnValueOnce(0).mockReturnValueOnce(0)
+    expect(check()).toMatchObject({ verdict: 'illegal', failure: { window: { length: 6 } } })
   })
 
   it('is undecided when the time ran out', () => {
