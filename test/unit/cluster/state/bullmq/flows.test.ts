@@ -1,0 +1,230 @@
+// BullMQ's flows: what a parent knows of its children, when it begins, and what is removed with a job.
+import { beforeEach, expect, it } from 'vitest'
+import type { Parent } from '../../../../../src/cluster/state/queues/bullmq/commands.js'
+import { BULL_LIMITS } from '../../../../../src/cluster/state/queues/bullmq/limits.js'
+import { jobOf } from '../../../bullmq/state.js'
+import { STARTED, withLimits } from '../subject.js'
+import { BullSubject, childOf, refused } from './subject.js'
+
+let q: BullSubject
+beforeEach(() => void (q = new BullSubject()))
+
+/** The parent `p` waits for `a` and `b`, which run. */
+function flow(onFailure: Parent['onFailure'] = 'waits', parent: object = {}): void {
+  q.put('p', { hasChildren: true, ...parent })
+  for (const id of ['a', 'b']) q.begin(id, childOf('p', onFailure))
+}
+const stageOf = (id: string, queue = 'q') => q.job(id, queue)?.stage
+const remove = (id: string, withChildren = false) => q.do('remove', { id, withChildren })
+const left = () => [...q.table.jobs.keys()].join()
+const drop = (...ids: string[]) => q.do('drop', { ids, places: ids.map((id) => q.job(id)?.place ?? 0) })
+
+it('lets a parent begin before all others when its last child has completed', () => {
+  flow()
+  q.put('other')
+  q.complete('a')
+  expect([stageOf('p'), q.family('p')]).toEqual(['waiting-children', ['unprocessed b=', 'processed a=result']])
+  expect(q.eventsOf(() => q.complete('b'))[0]).toBe('waiting p prev=waiting-children')
+  expect(q.ids('wait')).toBe('p,other')
+})
+
+it.each([
+  [{ delay: 5 }, 'delayed', 'p'],
+  [{ priority: 1 }, 'prioritized', 'other,p'],
+] as const)('keeps to the option %j of a parent', (options, stage, ids) => {
+  flow('waits', options)
+  q.put('other', { priority: 1 })
+  for (const id of ['a', 'b']) q.complete(id)
+  expect(q.ids(stage)).toBe(ids)
+})
+
+it.each([
+  ['waits', 'waiting-children', 'waiting-children', ['unprocessed a=', 'unprocessed b='], ''],
+  ['fails', 'wait', 'wait', ['failed a=', 'failed b='], 'child q:b failed'],
+  ['continues', 'wait', 'wait', ['ignored a=why', 'ignored b=why'], ''],
+  ['ignores', 'waiting-children', 'wait', ['ignored a=why', 'ignored b=why'], ''],
+  ['forgets', 'waiting-children', 'wait', [], ''],
+] as const)('when children fail, a parent that %s is in %s, then in %s', (onFailure, first, second, family, doom) => {
+  flow(onFailure)
+  const stages = ['a', 'b'].map((id) => q.fail(id) || stageOf('p'))
+  expect([stages, q.family('p'), q.job('p')?.doom]).toEqual([[first, second], family, doom])
+  expect([q.table.families.has('p'), q.events().filter((event) => event.startsWith('waiting p')).length]).toEqual([
+    family.length > 0,
+    Number(second === 'wait'),
+  ])
+})
+
+it.each([
+  ['waits for children', () => q.put('p', { hasChildren: true }), 'wait', true],
+  ['is delayed', () => q.put('p', { delay: 9 }), 'wait', true],
+  ['runs', () => q.begin('p'), 'active', true],
+  ['has failed', () => [q.begin('p'), q.fail('p')], 'failed', false],
+])('a child that fails a parent which %s', (_, prepare, stage, isDoomed) => {
+  prepare()
+  q.begin('a', childOf('p', 'fails'))
+  q.fail('a')
+  expect(q.job('p')).toMatchObject({ stage, doom: isDoomed ? 'child q:a failed' : '', delay: 0 })
+})
+
+it('completes no parent with children that are open or have failed', () => {
+  q.begin('p')
+  q.begin('a', childOf('p', 'fails'))
+  expect(q.complete('p')).toEqual(refused('openChildren'))
+  q.fail('a')
+  expect([q.complete('p'), q.do('await', { id: 'p' }), q.fail('p')]).toEqual([
+    refused('failedChildren'),
+    refused('failedChildren'),
+    0,
+  ])
+})
+
+it('lets a running job wait for its open children, or for one of them', () => {
+  const wait = (child?: string) => q.do('await', { id: 'p', child })
+  q.begin('p')
+  expect(wait()).toBe(0)
+  q.begin('a', childOf('p'))
+  q.complete('a')
+  expect([wait(), stageOf('p')]).toEqual([0, 'active'])
+  q.put('b', childOf('p'))
+  expect(wait('q:a')).toBe(0)
+  expect(q.eventsOf(() => expect(wait('q:b')).toBe(1))).toEqual(['waiting-children p prev=active'])
+  expect(wait()).toEqual(refused('otherStage'))
+})
+
+it('refuses a result that its parent has no room for, and leaves out such a reason', () => {
+  flow('ignores')
+  q.begin('alone')
+  withLimits(BULL_LIMITS, { openSizeWithResults: q.store.open.size + 2 }, () => {
+    expect([q.complete('a', { value: '333' }), q.complete('a', { value: '22' })]).toEqual([refused('openSize'), 0])
+    expect([q.complete('alone', { value: 'x'.repeat(99) }), q.fail('b', { value: 'x'.repeat(99) })]).toEqual([0, 0])
+    expect(q.put('alone', childOf('p'))).toEqual(refused('openSize'))
+  })
+  expect(q.family('p')).toEqual(['processed a=22', 'ignored b='])
+})
+
+it('gives an existing job a parent, unless it has another one that still exists', () => {
+  for (const id of ['p', 'other']) q.put(id, { hasChildren: true })
+  q.put('a')
+  expect([q.put('a', childOf('none')), q.put('a', childOf('p')), q.put('a', childOf('p'))]).toEqual([
+    refused('noParent'),
+    null,
+    null,
+  ])
+  expect([q.put('a', childOf('other')), q.family('p')]).toEqual([refused('otherParent'), ['unprocessed a=']])
+  remove('p')
+  expect([q.put('a', childOf('other')), q.job('a')?.parent?.id]).toEqual([null, 'other'])
+})
+
+it.each([
+  ['no other child', [], 'wait'],
+  ['an open child after it', ['new'], 'waiting-children'],
+  ['a child that is refused', ['a'], 'waiting-children'],
+])('a new parent of a completed job with %s, %j, is in %s', (_, others, stage) => {
+  flow()
+  q.begin('done')
+  q.complete('done')
+  const children = ['done', ...others].map((id) => jobOf({ id, ...childOf('second') }))
+  q.do('add', { jobs: [jobOf({ id: 'second', hasChildren: true }), ...children] })
+  expect([stageOf('second'), q.family('second').at(-1)]).toEqual([stage, 'processed done=result'])
+})
+
+it('waits again for a child that is revived, but not for one that it has forgotten', () => {
+  flow('forgets')
+  q.put('c', childOf('p'))
+  q.complete('a')
+  q.fail('b')
+  for (const stage of ['completed', 'failed']) q.do('reviveAll', { stage, until: STARTED })
+  q.take()
+  q.take()
+  q.take()
+  q.complete('b')
+  expect(q.family('p')).toEqual(['unprocessed c=', 'unprocessed a='])
+})
+
+it('takes a child from its parent, which begins when it was the last', () => {
+  const detach = (id: string) => q.do('detach', { id })
+  flow()
+  q.put('other')
+  q.complete('a')
+  expect(['none', 'other', 'a'].map(detach)).toEqual([refused('noJob'), refused('noParent'), 0])
+  expect(q.eventsOf(() => expect(detach('b')).toBe(1))).toEqual(['waiting p prev=waiting-children'])
+  expect([q.job('b')?.parent, q.ids('wait')]).toEqual([null, 'p,other'])
+})
+
+it('removes a job with its descendants, children first, unless one of them is locked', () => {
+  flow()
+  q.complete('a')
+  expect([remove('none'), remove('b'), remove('p', true), left()]).toEqual([1, 0, 0, 'p,a,b'])
+  q.do('unlock', { id: 'b', run: q.runOf('b') })
+  const events = q.eventsOf(() => expect(remove('p', true)).toBe(1)).filter((event) => event.startsWith('removed'))
+  expect([events, left()]).toEqual([['removed a prev=completed', 'removed b prev=active', 'removed p prev=wait'], ''])
+})
+
+it('removes a parent alone while its children run, and they finish without it', () => {
+  flow('fails')
+  expect([remove('p'), q.complete('a'), q.fail('b'), left(), q.table.families.size]).toEqual([1, 0, 0, 'a,b', 0])
+})
+
+it('prunes the open descendants, but none that runs or has failed', () => {
+  flow()
+  q.fail('b')
+  q.begin('done', childOf('p'))
+  q.complete('done')
+  for (const [id, parent] of [
+    ['open', 'p'],
+    ['below', 'open'],
+    ['kept', 'a'],
+  ])
+    q.put(id, childOf(parent!))
+  expect([q.do('prune', { id: 'none' }), q.do('prune', { id: 'p' }), left()]).toEqual([0, 2, 'p,a,b,done,kept'])
+})
+
+it('drops the chosen jobs that have not moved since, and says which stay', () => {
+  q.begin('runs')
+  for (const id of ['moved', 'a']) q.put(id)
+  const places = ['runs', 'a', 'a', 'a'].map((id) => q.job(id)?.place)
+  expect([q.do('drop', { ids: ['runs', 'moved', 'a', 'none'], places }), left()]).toEqual([[0, 1, 3], 'runs,moved'])
+})
+
+it('drops a parent with its last open child, but lets one of another queue begin', () => {
+  q.put('waits', { queue: 'r' })
+  q.put('top', { queue: 'r', hasChildren: true })
+  q.put('p', { hasChildren: true, ...childOf('top', 'waits', 'r') })
+  for (const id of ['a', 'b']) q.put(id, childOf('p'))
+  expect([drop('a'), left(), drop('b'), left()]).toEqual([[], 'p,b', [], ''])
+  expect(q.store.tables.get('r')?.next?.id).toBe('top')
+})
+
+it('obliterates only a paused queue, and running jobs only by force', () => {
+  const obliterate = (isForced: boolean) => q.do('obliterate', { isForced })
+  q.begin('a')
+  q.do('rest', { client: 1, runs: [], closes: true })
+  expect(obliterate(true)).toEqual(refused('notPaused'))
+  q.do('pause', { isPaused: true })
+  expect([obliterate(false), obliterate(true), q.table, q.events()]).toEqual([refused('hasActive'), 0, undefined, []])
+})
+
+it('obliterates jobs, then schedulers, then keys, a bounded number at a time', () => {
+  const deduplication = { ttlMs: 99, extends: false, replaces: false, reschedules: false, keepsLast: false }
+  for (const id of ['a', 'b']) {
+    q.begin(id, { deduplication: { ...deduplication, id } })
+    q.complete(id, { keepCount: 0 })
+    q.do('schedule', {
+      id,
+      name: '',
+      data: '',
+      opts: '',
+      shown: '',
+      everyMs: 0,
+      dueAt: STARTED + 9,
+      offsetMs: 0,
+      startAt: 0,
+    })
+  }
+  q.do('pause', { isPaused: true })
+  withLimits(BULL_LIMITS, { atOnce: 1 }, () => {
+    const step = () =>
+      [q.do('obliterate', { isForced: false }), q.table.jobs.size, q.table.schedulers.size, q.table.keys.size].join('')
+    expect(Array.from({ length: 6 }, step)).toEqual(['1122', '1022', '1012', '1002', '1001', '0000'])
+  })
+})

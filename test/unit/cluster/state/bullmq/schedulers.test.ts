@@ -1,0 +1,146 @@
+// BullMQ's job schedulers: the date and the id of each job, and what a new declaration replaces.
+import { beforeEach, expect, it } from 'vitest'
+import { BULL_LIMITS } from '../../../../../src/cluster/state/queues/bullmq/limits.js'
+import { STARTED, withLimits } from '../subject.js'
+import { BullSubject, refused } from './subject.js'
+
+const PLAIN = { id: 's', name: 'n', data: '{}', opts: '{}', shown: '{}', everyMs: 0, dueAt: 0, offsetMs: 0, startAt: 0 }
+
+let q: BullSubject
+beforeEach(() => void (q = new BullSubject()))
+
+const idAt = (ms: number) => `repeat:s:${STARTED + ms}`
+const every = (everyMs: number, more: object = {}) => q.do('schedule', { ...PLAIN, everyMs, ...more })
+const at = (ms: number, more: object = {}) => every(0, { dueAt: STARTED + ms, ...more })
+const scheduler = () => q.table.schedulers.get('s')!
+const repeat = (more: object = {}) =>
+  q.do('repeat', { id: 's', after: scheduler().jobId, dueAt: 0, opts: '{}', ...more })
+const ids = () => [...q.table.jobs.keys()]
+
+it.each([
+  [{}, 30],
+  [{ startAt: STARTED + 70 }, 70],
+  [{ startAt: STARTED }, 30],
+  [{ offsetMs: 40 }, 40],
+  [{ offsetMs: 30 }, 130],
+  [{ everyMs: 0, dueAt: STARTED + 55 }, 55],
+])('with %j, the first job is due at %i', (options, ms) => {
+  q.pass(30)
+  expect(every(100, options)).toEqual([idAt(ms), ms - 30])
+  expect([q.job(idAt(ms)), q.put(undefined)]).toMatchObject([{ name: 'n', scheduler: ['s', ms - 30] }, '2'])
+})
+
+it('repeats an interval on its own grid, and leaves out the dates that were missed', () => {
+  q.pass(30)
+  every(100)
+  expect(repeat()).toBe(idAt(130))
+  q.pass(200)
+  expect(repeat()).toBe(idAt(230))
+  q.pass(250)
+  expect([repeat(), scheduler().count]).toEqual([idAt(530), 4])
+})
+
+it('repeats a pattern at the date that the worker names, once for each job', () => {
+  at(5)
+  expect([repeat({ id: 'none' }), repeat({ after: 'earlier' }), repeat({ dueAt: STARTED + 9 })]).toEqual([
+    null,
+    null,
+    idAt(9),
+  ])
+  expect(q.eventsOf(() => expect(repeat({ dueAt: STARTED + 5 })).toBeNull())).toEqual([`duplicated ${idAt(5)}`])
+  expect([scheduler().offsetMs, at(-5)]).toEqual([0, [idAt(-5), 0]])
+})
+
+it('replaces its pending job when it is declared again, and does not put it off', () => {
+  every(100, { startAt: STARTED + 70 })
+  q.pass(20)
+  expect([every(100, { data: 'new' }), ids(), q.job(idAt(70))?.data]).toEqual([[idAt(70), 50], [idAt(70)], 'new'])
+  expect([every(50), ids(), scheduler().offsetMs]).toEqual([[idAt(20), 0], [idAt(20)], 70])
+})
+
+it('continues after the job that has begun when it is declared again', () => {
+  every(100)
+  q.take()
+  repeat()
+  q.pass(100)
+  q.take()
+  expect([every(100), scheduler().count]).toEqual([[idAt(200), 100], 2])
+  q.pass(100)
+  q.take()
+  q.pass(250)
+  expect([every(100, { offsetMs: 10 }), scheduler().offsetMs]).toEqual([[idAt(510), 60], 10])
+})
+
+it.each([
+  [{}, false, 1],
+  [{}, true, 2],
+  [{ priority: 1 }, true, 1],
+])('with %j and paused: %j, a new declaration leaves %i jobs', (options, isPaused, count) => {
+  at(0, options)
+  q.do('pause', { isPaused })
+  at(9)
+  expect(ids()).toHaveLength(count)
+})
+
+it('tries 32 further dates of an interval whose id is taken', () => {
+  for (let step = 0; step <= 32; step++) q.put(idAt(10 * step))
+  expect(every(10)).toEqual(refused('slotsTaken'))
+  q.do('remove', { id: idAt(320), withChildren: false })
+  expect(every(10)).toEqual([idAt(320), 320])
+})
+
+it('never writes over the job that has the id of a date of a pattern', () => {
+  q.put(idAt(5), { data: 'other' })
+  expect(at(5)).toEqual(refused('idTaken'))
+  at(9)
+  expect([at(5), q.job(idAt(5))?.data]).toEqual([[expect.stringMatching(`^${idAt(5)}-\\d+$`), 5], 'other'])
+})
+
+it('ends with its delayed job, and leaves one that is due', () => {
+  const unschedule = () => q.do('unschedule', { id: 's' })
+  at(5)
+  expect(q.eventsOf(() => expect([unschedule(), unschedule()]).toEqual([1, 0]))).toEqual([
+    `removed ${idAt(5)} prev=delayed`,
+  ])
+  at(0)
+  expect([unschedule(), ids(), q.do('remove', { id: idAt(0), withChildren: false })]).toEqual([1, [idAt(0)], 1])
+  at(0)
+  q.take()
+  q.complete(idAt(0), { keepCount: 0 })
+  expect([unschedule(), q.store.open]).toEqual([1, { jobs: 0, size: 0, schedulers: 0 }])
+})
+
+it('protects its latest job from removal, and all its jobs from failing by stalls', () => {
+  const remove = (ms: number) => q.do('remove', { id: idAt(ms), withChildren: false })
+  every(100)
+  q.take()
+  repeat()
+  q.do('unlock', { id: idAt(0), run: q.runOf(idAt(0)) })
+  q.do('recover', { maxStalls: 0 })
+  expect(q.job(idAt(0))).toMatchObject({ stalls: 1, doom: '' })
+  const dropped = q.do('drop', { ids: [idAt(100)], places: [q.job(idAt(100))?.place] })
+  expect([remove(100), dropped, remove(0)]).toEqual([refused('ofScheduler'), [0], 1])
+})
+
+it('lists schedulers by date, then by id', () => {
+  for (const [id, ms] of [
+    ['b', 5],
+    ['z', 1],
+    ['a', 5],
+    ['c', 5],
+    ['y', 9],
+  ] as const)
+    at(ms, { id })
+  at(7, { id: 'y' })
+  expect(q.table.schedulersByDate.slice(0, 9).map(({ id }) => id)).toEqual(['z', 'a', 'b', 'c', 'y'])
+})
+
+it('bounds the schedulers, and counts their text', () => {
+  const text = 2 * 'n{}'.length + '{}{}'.length
+  withLimits(BULL_LIMITS, { openSize: text - 1 }, () => expect(at(5)).toEqual(refused('openSize')))
+  withLimits(BULL_LIMITS, { openSize: text }, () => expect(at(5)).toEqual([idAt(5), 5]))
+  expect(q.store.open.size).toBe(text + 2 * 's'.length + idAt(5).length)
+  withLimits(BULL_LIMITS, { schedulers: 1 }, () =>
+    expect([at(6), at(6, { id: 't' })]).toEqual([[idAt(6), 6], refused('schedulers')]),
+  )
+})

@@ -1,0 +1,94 @@
+// Shorthands for the commands of BullMQ's queues, all for the queue `q` unless they name another.
+import type { NewJob, Parent, Stage } from '../../../../../src/cluster/state/queues/bullmq/commands.js'
+import { jobOf, PLAN } from '../../../bullmq/state.js'
+import { Subject } from '../subject.js'
+
+export const refused = (why: string) => ({ refused: why })
+export const childOf = (id: string, onFailure: Parent['onFailure'] = 'waits', queue = 'q') => ({
+  parent: { queue, id, onFailure },
+})
+
+/** Client 1 of process 1 is open. */
+export class BullSubject extends Subject {
+  #lastEvent = 0
+
+  constructor() {
+    super()
+    this.open(1)
+  }
+
+  get table() {
+    return this.store.tables.get('q')!
+  }
+
+  do(type: string, more: object = {}, process = 1): any {
+    return this.send('bullmq', { type, queue: 'q', now: this.now, ...more }, process).outcome
+  }
+
+  open(client: number, more: object = {}, process = 1): any {
+    return this.do('open', { ...PLAN, client, ...more }, process)
+  }
+
+  /** The answer for this one job, or the refusal of the command. */
+  put(id: string | undefined, more: Partial<NewJob> = {}): any {
+    const answer = this.do('add', { jobs: [jobOf({ id, timestamp: this.now, ...more })] })
+    return Array.isArray(answer) ? answer[0] : answer
+  }
+
+  take(more: object = {}, process = 1): any {
+    return this.do('take', { client: 1, ...more }, process)
+  }
+
+  /** Adds a job before all others, and takes it. */
+  begin(id: string, more: Partial<NewJob> = {}): void {
+    this.put(id, { isLifo: true, ...more })
+    this.take()
+  }
+
+  complete(id: string, more: object = {}): any {
+    return this.do('finish', { id, stage: 'completed', value: 'result', attempts: 1, ...more })
+  }
+
+  fail(id: string, more: object = {}): any {
+    return this.complete(id, { stage: 'failed', value: 'why', attempts: 9, ...more })
+  }
+
+  runOf(id: string): number {
+    return this.job(id)!.run!.number
+  }
+
+  /** The jobs of a stage, in order. */
+  ids(stage: Stage): string {
+    return this.table.stages[stage]
+      .slice(0, 99)
+      .map(({ id }) => id)
+      .join()
+  }
+
+  /** The events since the last call, as `name=value ...` without the two first names. */
+  events(): string[] {
+    const events = this.store.events.after('q', this.#lastEvent, 99)
+    this.#lastEvent = this.store.lastNumber
+    return events.map(({ fields }) =>
+      fields
+        .map((text, at) => (at % 2 === 0 ? `${text}=` : `${text} `))
+        .join('')
+        .trim()
+        .replace(/^event=/, '')
+        .replace(' jobId=', ' '),
+    )
+  }
+
+  /** The events of one step. */
+  eventsOf(step: () => unknown): string[] {
+    this.events()
+    step()
+    return this.events()
+  }
+
+  /** What a parent knows of its children, as `kind id=value`. */
+  family(id: string): string[] {
+    const family = Object.entries(this.table.families.get(id) ?? {})
+    return family.flatMap(([kind, all]) => [...all.values()].map((child) => `${kind} ${child.id}=${child.value}`))
+  }
+}

@@ -1,0 +1,131 @@
+// What ClusterState does around its parts: versions, processes, events for its own node, and snapshots that it must refuse.
+import { beforeEach, expect, it } from 'vitest'
+import { ClusterState, QUEUES_WANTED, THIRD_WANTED } from '../../../../src/cluster/state/cluster-state.js'
+import { decodeRecords, encodeRecords } from '../../../../src/cluster/state/records.js'
+import { bytes, STARTED, Subject } from './subject.js'
+
+let subject: Subject
+beforeEach(() => void (subject = new Subject()))
+
+async function listOf<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const all: Item[] = []
+  for await (const item of items) all.push(item)
+  return all
+}
+
+async function* inPieces(whole: Uint8Array, size: number): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < whole.length; at += size) yield whole.subarray(at, at + size)
+}
+
+it('wants a newer version only after a process has asked for it, and reports each rise once', () => {
+  const state = new ClusterState()
+  let rises = 0
+  state.news.on('raised', () => void rises++)
+  const after = (command: any, version?: number) => {
+    state.apply(command, { index: 1, term: 1, timestamp: 1, version })
+    return [state.wantedVersion, state.versionInForce, rises]
+  }
+  expect(after(['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 9, foundingId: 'f' }])).toEqual([1, 1, 0])
+  expect(after(['orders', 1, QUEUES_WANTED], 1)).toEqual([2, 1, 0])
+  expect([after(['tick'], 2), after(['tick'], 2)]).toEqual([
+    [2, 2, 1],
+    [2, 2, 1],
+  ])
+  expect(after(['orders', 1, THIRD_WANTED], 2)).toEqual([3, 2, 1])
+  expect(subject.state.wantedVersion).toBe(3)
+})
+
+it('reports a gap of more than a second before it applies the entry', () => {
+  const seen: number[][] = []
+  subject.state.news.on('gap', (timestamp) => void seen.push([subject.state.logTime, timestamp]))
+  subject.pass(1_000)
+  subject.pass(1_001)
+  expect(seen).toEqual([[STARTED + 1_000, STARTED + 2_001]])
+})
+
+it('is next due when the first of its parts is', () => {
+  expect([subject.apply(['tick']), subject.state.nextDue()]).toEqual([{ type: 'none' }, null])
+  subject.send('queues', { type: 'add', queue: 'q', data: bytes(1), inMs: 50 })
+  expect(subject.state.nextDue()).toBe(STARTED + 50)
+  subject.send('maps', { type: 'set', map: 'm', key: 'k', value: bytes(1), ttlMs: 20 })
+  expect(subject.state.nextDue()).toBe(STARTED + 20)
+})
+
+it('reports what happens to processes', () => {
+  const [heard, knows, ended, closed] = (['heard', 'knows', 'ended', 'closed'] as const).map((name) =>
+    subject.listen(name),
+  )
+  subject.hello('c')
+  subject.apply(['processes', { type: 'beat', process: 3 }])
+  subject.apply(['processes', { type: 'beat', process: 3, knows: 4 }])
+  subject.kill(1)
+  subject.close(2)
+  expect({ heard, knows, ended, closed }).toEqual({
+    heard: [[3], [3], [3]],
+    knows: [[3, 4]],
+    ended: [[1], [2]],
+    closed: [['b']],
+  })
+})
+
+it('passes the error of a listener on, and applies the entry', () => {
+  const [errors, error] = [[] as unknown[], new Error('of a listener')]
+  subject.state.news.report = (thrown) => void errors.push(thrown)
+  subject.state.news.on('heard', () => {
+    throw error
+  })
+  expect([subject.hello('c'), errors]).toEqual([{ type: 'alive', process: 3 }, [error]])
+})
+
+it('refuses process 4,097, but not the next life of one that is there', () => {
+  for (let at = 3; at < 4_096; at++) subject.hello(`p${at}`)
+  const answers = [subject.hello('last'), subject.hello('more'), subject.hello('a', { after: 1 })]
+  expect(answers.map(({ type }) => type)).toEqual(['alive', 'full', 'alive'])
+})
+
+it('takes log time and version from the snapshot, and reports that it was restored', async () => {
+  const state = new ClusterState()
+  const seen: number[][] = []
+  state.news.on('restored', () => void seen.push([state.logTime, state.versionInForce]))
+  await state.restore(subject.state.snapshot(), {
+    lastIncludedTimestamp: 7,
+    configuration: { stateVersion: 2 },
+  } as never)
+  await state.restore(subject.state.snapshot())
+  expect(seen).toEqual([
+    [7, 2],
+    [0, 1],
+  ])
+})
+
+it.each([
+  [['processes'], 'RAFT_CORRUPTION', /has no end/],
+  [['pigeons', 0], 'RAFT_VERSION', /'pigeons'.*start a newer one/],
+  [['constructor', 0], 'RAFT_VERSION', /'constructor'/],
+])('refuses a snapshot of %j, and stays as it was', async (records, code, message) => {
+  const before = subject.state.digest()
+  const error = await subject.state.restore(encodeRecords(records)).catch((thrown) => thrown)
+  expect([error.code, error.message, subject.state.digest()]).toEqual([code, expect.stringMatching(message), before])
+})
+
+it('writes records in chunks that end with the record which reaches 64 KiB', async () => {
+  // With its length and its header, each takes 32 KiB.
+  const half = bytes(32_768 - 7)
+  const sizesOf = async (count: number) =>
+    (await listOf(encodeRecords(Array(count).fill(half)))).map(({ length }) => length)
+  expect([await sizesOf(4), await sizesOf(3)]).toEqual([
+    [65_536, 65_536],
+    [65_536, 32_768],
+  ])
+})
+
+it('reads records from chunks of any size, and refuses a stream that ends within one', async () => {
+  const records = ['first', { second: 2 }, 'x'.repeat(40), 4]
+  const whole = Buffer.concat(await listOf(encodeRecords(records)))
+  for (let size = 1; size <= whole.length; size++)
+    expect(await listOf(decodeRecords(inPieces(whole, size)))).toEqual(records)
+  for (const cut of [1, 2, 4, 6]) {
+    const error = await listOf(decodeRecords(inPieces(whole.subarray(0, -cut), 7))).catch((thrown) => thrown)
+    expect(error).toMatchObject({ code: 'RAFT_CORRUPTION', message: expect.stringContaining('within a record') })
+  }
+})

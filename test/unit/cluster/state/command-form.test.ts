@@ -1,0 +1,81 @@
+// A malformed command would stop every node that applies it, so it must be refused before it reaches the log.
+import { expect, it } from 'vitest'
+import { isCommand, MAX_SPAN_MS } from '../../../../src/cluster/state/command-form.js'
+import { jobOf } from '../../bullmq/state.js'
+import { bytes } from './subject.js'
+
+const set = { type: 'set', map: 'm', key: 'k', value: bytes(1) }
+const add = { type: 'add', queue: 'q', data: bytes(1) }
+const bull = (asked: object) => ['bullmq', 1, { queue: 'q', now: 1, ...asked }]
+const withJob = (more: object) => bull({ type: 'add', jobs: [{ ...jobOf(), ...more }] })
+const claim = (forMs: unknown) => ['orders', 1, { type: 'claim', key: 'k', ticket: 1, by: 'a', forMs }]
+const write = (changes: unknown, jobs: unknown) => ['writes', 1, { type: 'write', changes, jobs }]
+const pause = (isPaused: unknown) => ['queues', 1, { type: 'pause', queue: 'q', isPaused }]
+const finish = (how: string) => ['queues', 1, { type: 'finish', queue: 'q', id: 'a', token: 1, how }]
+const meta = (pair: unknown) => bull({ type: 'meta', set: [pair], unset: [] })
+const drop = (count: number) => bull({ type: 'drop', ids: Array.from({ length: count }, String), places: [] })
+const reset = (key: unknown) => ['rates', 1, { type: 'reset', name: 'n', key }]
+const draw = (want: number) => ['rates', 1, { type: 'draw', name: 'n', key: 'k', want, windowMs: 1 }]
+
+it.each<[string, unknown, unknown[]]>([
+  ['is a list', ['tick'], ['tick', null, { 0: 'tick' }, []]],
+  [
+    'names a known part',
+    ['maps', 1, set],
+    [
+      ['pigeons', 1, set],
+      ['constructor', 1, { type: 'name' }],
+    ],
+  ],
+  [
+    'names a process',
+    ['maps', 0, set],
+    [
+      ['maps', -1, set],
+      ['maps', 0.5, set],
+      ['maps', '1', set],
+    ],
+  ],
+  [
+    'is an object of a known type',
+    ['maps', 1, set],
+    [
+      ['maps', 1],
+      ['maps', 1, null],
+      ['maps', 1, { type: 'valueOf' }],
+    ],
+  ],
+  [
+    'of processes comes second',
+    ['processes', { type: 'bye', process: 1 }],
+    [['processes', 1, { type: 'bye', process: 1 }]],
+  ],
+  ['has text', ['maps', 1, set], [['maps', 1, { ...set, key: 1 }]]],
+  ['has a flag', pause(false), [pause(0)]],
+  ['has a duration above 0', claim(0.5), [claim(0), claim('1'), claim(Number.POSITIVE_INFINITY)]],
+  [
+    'has a span that leaves a date',
+    ['queues', 1, { ...add, inMs: MAX_SPAN_MS }],
+    [['queues', 1, { ...add, inMs: MAX_SPAN_MS + 1 }]],
+  ],
+  ['ends a run in a known way', finish('returned'), [finish('lost')]],
+  [
+    'writes only changes and new jobs',
+    write([set], [add]),
+    [write({}, []), write([set, add], []), write([], [add, { type: 'cancel', queue: 'q', id: 'a' }])],
+  ],
+  ['has a short name', withJob({ id: 'x'.repeat(1_024) }), [withJob({ id: [] })]],
+  ['has an object', withJob({ parent: undefined }), [withJob({ parent: null }), withJob({ parent: 'p' })]],
+  ['has pairs of text', meta(['a', 'b']), [meta(['a', 1]), meta('ab'), meta(['a', 'b', 'c'])]],
+  ['has a bounded list', drop(1_000), [drop(1_001)]],
+  ['has text as the key of a rate', reset(''), [reset([])]],
+  ['draws a count', draw(0), [draw(-1)]],
+])('a command %s', (_, good, bad) => {
+  expect([good, ...bad].map((command) => isCommand(command, 3))).toEqual([true, ...bad.map(() => false)])
+})
+
+it('a command needs the version that introduced its part', () => {
+  const commands = [['maps', 1, set], pause(true), write([], []), reset('k'), meta(['a', 'b'])]
+  const firstVersions = commands.map((command) => [1, 2, 3].find((version) => isCommand(command, version)))
+  expect(firstVersions).toEqual([1, 2, 2, 3, 3])
+})

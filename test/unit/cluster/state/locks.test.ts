@@ -1,0 +1,55 @@
+// What the model of locks in ../cluster-state.test.ts doesn't see: events, the view of a process, and the bound.
+import { beforeEach, expect, it } from 'vitest'
+import { Locks } from '../../../../src/cluster/state/locks.js'
+import { STARTED, Subject } from './subject.js'
+
+let subject: Subject
+beforeEach(() => void (subject = new Subject()))
+
+const ask = (part: 'locks' | 'roles', lock: string, ticket: number, process: number) =>
+  subject.send(part, { type: 'ask', lock, ticket, waits: true }, process)
+
+it('reports to a waiting process that its ticket was granted', () => {
+  const granted = subject.listen('granted')
+  const tokens = () => [1, 2, 3].map((process) => subject.state.parts.locks.tokenOf(process, 7))
+  for (const process of [1, 2]) ask('locks', 'x', 7, process)
+  expect([tokens(), subject.state.parts.locks.tokenOf(1, 8)]).toEqual([[STARTED, 0, null], null])
+  subject.send('locks', { type: 'leave', ticket: 7 })
+  expect([tokens(), granted]).toEqual([[null, STARTED + 1, null], [[2, 7]]])
+})
+
+it('frees the locks of a process in the order of its tickets, and gives it none on the way', () => {
+  const granted = subject.listen('granted')
+  ask('locks', 'y', 2, 1)
+  ask('locks', 'x', 1, 1)
+  ask('locks', 'x', 3, 1)
+  ask('locks', 'y', 5, 2)
+  ask('locks', 'x', 6, 2)
+  subject.kill(1)
+  expect(granted).toEqual([
+    [2, 6],
+    [2, 5],
+  ])
+})
+
+it('gives a role to the first of the processes that hold the fewest', () => {
+  subject.hello('c')
+  const holders = ['x', 'y', 'z'].map((lock, ticket) => {
+    for (const process of [1, 2, 3]) ask('roles', lock, ticket, process)
+    subject.send('roles', { type: 'leave', ticket })
+    return subject.state.parts.roles.holderOf(lock)?.process
+  })
+  expect(holders).toEqual([2, 3, 2])
+  for (const ticket of [0, 2]) subject.send('roles', { type: 'leave', ticket }, 2)
+  for (const process of [1, 3, 2]) ask('roles', 'w', 9, process)
+  subject.send('roles', { type: 'leave', ticket: 9 })
+  expect(subject.state.parts.roles.holderOf('w')?.process).toBe(2)
+})
+
+it('refuses ticket 100,001', () => {
+  const locks = new Locks(() => {}, 'first')
+  const context = { index: 1, term: 1, timestamp: 1, nextToken: () => 1 }
+  const answerTo = (ticket: number) => locks.apply({ type: 'ask', lock: 'x', ticket, waits: true }, 1, context).type
+  for (let ticket = 1; ticket < 100_000; ticket++) answerTo(ticket)
+  expect([answerTo(100_000), answerTo(100_001)]).toEqual(['waiting', 'full'])
+})

@@ -1,0 +1,162 @@
+// What the model of maps in ../maps-model.test.ts doesn't see: bounds, writes of several keys, values, and the history for watchers.
+import { beforeEach, expect, it } from 'vitest'
+import { MapEntry } from '../../../../src/cluster/state/map-entry.js'
+import { HISTORY_BYTES, type MapChange, MapHistory } from '../../../../src/cluster/state/map-history.js'
+import { MAP_LIMITS } from '../../../../src/cluster/state/map-limits.js'
+import { bytesOfValue } from '../../../../src/cluster/state/map-value.js'
+import { bytes, STARTED, Subject, withLimits } from './subject.js'
+
+let subject: Subject
+beforeEach(() => void (subject = new Subject()))
+
+const change = (key: string, more: object = {}) => ({ type: 'set', map: 'm', key, value: bytes(1), ...more })
+/** The limit that refuses it, or the type of the answer. */
+function set(key: string, more: object = {}, process = 1): string {
+  const { type, limit } = subject.send('maps', change(key, more), process)
+  return type === 'full' ? limit : type
+}
+const remove = (key: string) => subject.send('maps', { type: 'delete', map: 'm', key })
+const write = (changes: object[], jobs: object[] = []) => subject.send('writes', { type: 'write', changes, jobs })
+const table = (name = 'm') => subject.state.parts.maps.table(name)!
+const entryOf = (value: unknown) =>
+  new MapEntry({ name: 'm', number: 0 }, { key: 'key', version: 1, endsAt: 0, owner: 0 }, bytesOfValue('m', value))
+
+it('refuses a key, or a map, beyond the bound, but still changes those that are there', () => {
+  withLimits(MAP_LIMITS, { keys: 2, maps: 1 }, () => {
+    expect([set('a'), set('a', { map: 'other' }), set('b'), set('c'), set('b')]).toEqual([
+      'changed',
+      'maps',
+      'changed',
+      'keys',
+      'changed',
+    ])
+    remove('a')
+    expect(set('c')).toBe('changed')
+  })
+})
+
+it('counts the bytes of keys and values, and only what a new value adds', () => {
+  withLimits(MAP_LIMITS, { bytes: 10 }, () => {
+    const answers = [9, 8, 8, 9, 4].map((size) => set('ab', { value: bytes(size) }))
+    expect(answers).toEqual(['bytes', 'changed', 'changed', 'bytes', 'changed'])
+    expect([set('c', { value: bytes(4) }), set('c', { value: bytes(3) })]).toEqual(['bytes', 'changed'])
+  })
+})
+
+it('bounds the keys that end with one process', () => {
+  withLimits(MAP_LIMITS, { keysOfProcess: 1 }, () => {
+    const own = { whileAlive: true }
+    expect([set('a', own), set('a', own), set('b', own), set('b')]).toEqual([
+      'changed',
+      'changed',
+      'keysOfProcess',
+      'changed',
+    ])
+    expect([set('b', { ...own, keepsEnd: true }), set('c', own, 2), set('c', own)]).toEqual([
+      'changed',
+      'changed',
+      'keysOfProcess',
+    ])
+  })
+})
+
+it('writes all changes and jobs, or none', () => {
+  const job = { type: 'add', queue: 'q', id: 'j', data: bytes(1) }
+  expect(write([change('a'), change('b', { ifVersion: 4 })], [job])).toEqual({ type: 'other' })
+  withLimits(MAP_LIMITS, { keys: 1 }, () => {
+    expect(write([change('a'), change('b')], [job])).toEqual({ type: 'mapsFull', limit: 'keys' })
+  })
+  expect([table(), subject.state.parts.queues.table('q')]).toEqual([undefined, undefined])
+  expect(write([change('a'), change('b')], [job])).toEqual({ type: 'written', jobs: [[STARTED * 1_000, true]] })
+  expect([...table().entries.keys()]).toEqual(['a', 'b'])
+})
+
+it('reports each change, and ends the keys of a process map by map, the oldest first', () => {
+  const changed = subject.listen('changed')
+  set('first')
+  for (const [map, key] of [
+    ['n', 'x'],
+    ['m', 'y'],
+    ['m', 'z'],
+    ['m', 'y'],
+  ])
+    set(key!, { map, whileAlive: true })
+  changed.length = 0
+  subject.kill(1)
+  expect(changed).toEqual([
+    ['m', 'z', 5],
+    ['m', 'y', 6],
+    ['n', 'x', 2],
+  ])
+})
+
+it('keeps each change with the entry before it', () => {
+  set('a')
+  set('a', { ttlMs: 5 })
+  subject.pass(5)
+  set('a')
+  remove('a')
+  const changes = [0, 1, 2, 3, 4].map((version) => table().history.behind(version)!)
+  expect(changes.map(({ type, entry, previous }) => [type, entry?.version, previous?.version])).toEqual([
+    ['set', 1, undefined],
+    ['set', 2, 1],
+    ['expire', undefined, 2],
+    ['set', 4, undefined],
+    ['delete', undefined, 4],
+  ])
+})
+
+it('begins the history again after a snapshot, and in a new cluster', async () => {
+  set('a')
+  await subject.restart()
+  expect([table().history.base, table().history.behind(1)]).toEqual([1, undefined])
+  const changed = subject.listen('changed')
+  subject.hello('c', { foundingId: 'new' })
+  subject.hello('d', { foundingId: 'newer' })
+  expect(changed).toEqual([
+    ['m', null, STARTED * 1_000],
+    ['m', null, STARTED * 1_000 + 1],
+  ])
+  expect(table().history.base).toBe(STARTED * 1_000 + 1)
+})
+
+it('shares the memory for histories equally among the maps', () => {
+  set('large', { value: bytes(HISTORY_BYTES / 256) })
+  for (let at = 2; at < 256; at++) set('a', { map: `${at}` })
+  expect(table().history.base).toBe(0)
+  set('a', { map: 'last' })
+  expect(table().history.base).toBe(1)
+})
+
+it('a history forgets its oldest changes beyond its size', () => {
+  const history = new MapHistory()
+  const entry = entryOf(1)
+  const changeAt = (at: number): MapChange => ({ type: 'set', key: `${1_000 + at}`, entry, previous: entry })
+  const size = 300 + 4 + 2 * entry.size
+  for (let at = 0; at < 1_100; at++) history.add(changeAt(at), 3 * size)
+  expect([history.base, history.behind(1_097), history.behind(1_100)]).toEqual([1_097, changeAt(1_097), undefined])
+  history.trim(3 * size - 1)
+  expect(history.base).toBe(1_098)
+})
+
+it('a value is frozen and shared, unless it has bytes in it', () => {
+  const [plain, withBytes] = [entryOf({ list: [null, Number.NaN] }), entryOf({ bytes: bytes(2), last: 1 })]
+  expect([plain.value, withBytes.value]).toEqual([{ list: [null, Number.NaN] }, { bytes: bytes(2), last: 1 }])
+  expect([plain.value === plain.value, Object.isFrozen((plain.value as any).list)]).toEqual([true, true])
+  expect(withBytes.value === withBytes.value).toBe(false)
+})
+
+it.each([0, 1, 256, 257])('an entry keeps its own copy of %i bytes', (size) => {
+  const given = bytes(size)
+  const entry = new MapEntry({ name: 'm', number: 0 }, entryOf(1), given)
+  given.fill(0)
+  entry.bytes.fill(0)
+  expect([entry.bytes, entry.size]).toEqual([bytes(size), 3 + size])
+})
+
+it('a value that cannot be stored is refused with the name of the map and a way out', () => {
+  const refusal = (message: RegExp) =>
+    expect.objectContaining({ code: 'RAFT_INVALID_OPTION', message: expect.stringMatching(message) })
+  expect(() => entryOf(undefined)).toThrow(refusal(/map 'm'.*delete the key/))
+  expect(() => entryOf(new Set())).toThrow(refusal(/map 'm'.*store a number/))
+})

@@ -1,0 +1,43 @@
+// The counters of rate limits: refunds, the order in which they end, and who pays for room.
+import { beforeEach, expect, it } from 'vitest'
+import { RATE_LIMITS } from '../../../../src/cluster/state/rates.js'
+import { Subject, withLimits } from './subject.js'
+
+let subject: Subject
+beforeEach(() => void (subject = new Subject()))
+
+const draw = (name: string, key: string, windowMs = 100) =>
+  subject.send('rates', { type: 'draw', name, key, want: 1, windowMs })
+const drawn = (name: string, key: string) => subject.state.parts.rates.get(name, key)?.drawn
+
+it('refunds only within the window of the request, and never below zero', () => {
+  const { window } = draw('api', 'ada')
+  const after = [window + 1, window, window].map((of) => {
+    expect(subject.send('rates', { type: 'refund', name: 'api', key: 'ada', window: of })).toEqual({ type: 'noted' })
+    return drawn('api', 'ada')
+  })
+  expect(after).toEqual([1, 0, 0])
+  expect(subject.send('rates', { type: 'reset', name: 'none', key: 'ada' })).toEqual({ type: 'noted' })
+})
+
+it('forgets each counter at the end of its own window', () => {
+  for (const windowMs of [30, 10, 20]) draw('api', `${windowMs}`, windowMs)
+  const left = [9, 1, 10, 10].map((ms) => {
+    subject.pass(ms)
+    return ['10', '20', '30'].filter((key) => drawn('api', key)).join()
+  })
+  expect(left).toEqual(['10,20,30', '20,30', '30', ''])
+})
+
+it.each([
+  [['a', 'b', 'c'], 'a'],
+  [['c', 'a', 'b'], 'a'],
+  [['b', 'b', 'a'], 'b'],
+  [['a', 'b', 'b'], 'b'],
+])('among %j, makes room at the cost of the largest limiter, then the first by name', (names, crowded) => {
+  withLimits(RATE_LIMITS, { counters: 3 }, () => {
+    for (const [at, name] of names.entries()) expect(draw(name, `${at}`, 100 + at).crowded).toBeUndefined()
+    expect(draw('new', 'ada').crowded).toBe(crowded)
+    expect(names.findIndex((name, at) => !drawn(name, `${at}`))).toBe(names.indexOf(crowded))
+  })
+})

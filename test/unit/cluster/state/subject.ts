@@ -1,0 +1,56 @@
+// The replicated state without a node, with shorthands for commands and for what the state reports to its own node.
+import type { ClusterCommand, PartName } from '../../../../src/cluster/state/cluster-state.js'
+import type { StateEvents } from '../../../../src/cluster/state/events.js'
+import { Replica } from '../../bullmq/state.js'
+
+export { STARTED } from '../../bullmq/state.js'
+
+/** Processes 1 (`a`) and 2 (`b`) are alive. */
+export class Subject extends Replica {
+  /** Through the check of its form and the codec, as in a node. */
+  send(part: PartName, command: object, process = 1): any {
+    return this.apply([part, process, command] as ClusterCommand, true)
+  }
+
+  hello(id: string, more: object = {}): any {
+    return this.apply(['processes', { type: 'hello', id, after: 0, aliveMs: 9, foundingId: 'f', ...more }])
+  }
+
+  close(process: number): unknown {
+    return this.apply(['processes', { type: 'bye', process }])
+  }
+
+  kill(process: number): unknown {
+    return this.apply(['processes', { type: 'silent', process, beats: 0 }])
+  }
+
+  /** Lets log time pass. */
+  pass(ms: number): void {
+    this.now += ms
+    this.apply(['tick'])
+  }
+
+  /** The arguments of each such event from now on. */
+  listen(name: keyof StateEvents): any[][] {
+    const heard: any[][] = []
+    this.state.news.on(name, (...values: any[]) => void heard.push(values))
+    return heard
+  }
+}
+
+/** Runs `check` with smaller bounds: filling the real ones would take a million commands. */
+export function withLimits<Limits extends object>(
+  limits: Limits,
+  smaller: { readonly [Name in keyof Limits]?: number },
+  check: () => void,
+): void {
+  const real = { ...limits }
+  Object.assign(limits, smaller)
+  try {
+    check()
+  } finally {
+    Object.assign(limits, real)
+  }
+}
+
+export const bytes = (count: number): Uint8Array => new Uint8Array(count).fill(97)
