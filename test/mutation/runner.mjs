@@ -1,24 +1,17 @@
-// The test runner that judges mutants, a plugin of StrykerJS. It loads core and tests once and then only switches mutants:
+// The test runner that judges mutants, a plugin of StrykerJS. It loads code and tests once and then only switches mutants:
 // vitest loads everything again for each, which took most of the time. The tests that kill most come first, the first failure
 // ends a mutant, and a loop that never ends is stopped within this process.
 import { globSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { basename, join, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Script } from 'node:vm'
+import { AREAS } from './areas.mjs'
+import { isChosen } from './choice.mjs'
 import * as mutants from './mutants.mjs'
 import { loadSourcesOf } from './sources.mjs'
 
-/** Unit, paper and scenario tests that run cores and not whole nodes. Long random runs are left out, as the simulator is. */
-const JUDGES = ['test/unit/core/**/*.test.ts', 'test/paper/**/*.test.ts', 'test/scenarios/**/*.test.ts']
-const LEFT_OUT = [
-  'test/unit/core/schedules.test.ts',
-  'test/scenarios/parity.test.ts',
-  'test/scenarios/**/nodes.test.ts',
-  'test/scenarios/replication/proposals.test.ts',
-]
-
 /**
- * A test that runs more expressions of the core than that judges only the file that it is named after: `X.test.ts` the mutants of
+ * A test that runs more expressions of the area than that judges only the file that it is named after: `X.test.ts` the mutants of
  * `X.ts`. Each survivor would have to wait for some 25 such tests, which take longer than the 900 others.
  */
 const LONG_TEST = 4_000_000
@@ -34,9 +27,17 @@ class Runner {
   #tests = new Map()
   #static = {}
   #judged = 0
+  #area
+  #choice
 
+  constructor({ area, choice }) {
+    this.#area = AREAS[area]
+    this.#choice = choice
+  }
+
+  /** Mutants are switched on only after loading, so there is nothing to reload. Stryker would start a new process for it. */
   capabilities() {
-    return { reloadEnvironment: false }
+    return { reloadEnvironment: true }
   }
 
   async init() {
@@ -45,7 +46,7 @@ class Runner {
     const { load, tests } = await import('vitest')
     mutants.count()
     await import(pathToFileURL(resolve(folder, 'test/support/same-inputs.ts')))
-    for (const file of globSync(JUDGES, { exclude: LEFT_OUT }).sort())
+    for (const file of globSync(this.#area.judges, { exclude: this.#area.leftOut }).sort())
       await load(pathToFileURL(join(folder, file)).href, file)
     this.#tests = tests
     this.#static = mutants.counted()
@@ -71,6 +72,11 @@ class Runner {
   }
 
   async mutantRun({ activeMutant, testFilter, hitLimit }) {
+    const { id, fileName, location } = activeMutant
+    const file = fileName.replaceAll(sep, '/').replace(/^.*\/src\//, 'src/')
+    // Stryker has no status for "skipped". The score leaves these mutants out by the same rule.
+    if (!isChosen(this.#choice, { id, file, line: location.start.line + 1 }))
+      return { status: 'error', errorMessage: 'not chosen' }
     const tests = (testFilter ?? [...this.#tests.keys()]).map((id) => this.#tests.get(id))
     tests.sort((a, b) => worth(b) - worth(a))
     const activate = () => mutants.activate(activeMutant.id, hitLimit)
@@ -137,4 +143,6 @@ async function run(test, patienceMs, waitMs = patienceMs) {
   }
 }
 
-export const strykerPlugins = [{ kind: 'TestRunner', name: 'core', factory: () => new Runner() }]
+const factory = Object.assign((options) => new Runner(options.loadedOnce), { inject: ['options'] })
+
+export const strykerPlugins = [{ kind: 'TestRunner', name: 'loaded-once', factory }]

@@ -8,7 +8,7 @@ import { withSwitch } from './mutants.mjs'
 
 const standIn = new URL('./vitest.mjs', import.meta.url).href
 
-/** `folder` is the copy of this repository whose core has the mutants. */
+/** `folder` is the copy of this repository that has the mutants. */
 export function loadSourcesOf(folder) {
   const { name, exports } = JSON.parse(readFileSync(resolve(folder, 'package.json'), 'utf8'))
   const published = new Map(
@@ -24,7 +24,7 @@ export function loadSourcesOf(folder) {
     },
     load(url, context, next) {
       const loaded = next(url, context)
-      if (!url.includes('/src/core/')) return loaded
+      if (!url.endsWith('.ts')) return loaded
       return { ...loaded, source: withSwitch(String(loaded.source), basename(url, '.ts')) }
     },
   })

@@ -1,31 +1,53 @@
 // What the judging tests use of vitest, with its own `expect`. Vitest loads all modules again for each run; here the tests are
 // loaded once, and a run of one of them is a call.
+import { readFileSync } from 'node:fs'
 import { format } from 'node:util'
 import { ASYMMETRIC_MATCHERS_OBJECT, chai, JestAsymmetricMatchers, JestChaiExpect } from '@vitest/expect'
 
 chai.use(JestChaiExpect)
 chai.use(JestAsymmetricMatchers)
+chai.Assertion.addMethod('toMatchFileSnapshot', function (path) {
+  this.equal(readFileSync(path, 'utf8'))
+})
 export const expect = Object.assign((...about) => chai.expect(...about), chai.expect)
-Object.assign(expect, globalThis[ASYMMETRIC_MATCHERS_OBJECT])
+Object.assign(expect, globalThis[ASYMMETRIC_MATCHERS_OBJECT], { getState: () => ({ testPath: file }) })
 
 /** All tests by their id: `{ id, name, fileName, startPosition, body }`. */
 export const tests = new Map()
 const groups = []
 let file
+/** What runs before each test that is declared from now on. */
+let preparations = []
 
 /** Loads the tests of a file. */
 export async function load(url, fileName) {
   file = fileName
+  preparations = []
   await import(url)
 }
 
 export function describe(name, body) {
+  const outer = preparations
   groups.push(name)
   body()
   groups.pop()
+  preparations = outer
+}
+describe.each = (cases) => (title, body) => {
+  for (const [number, values] of cases.entries()) describe(`${title} #${number}`, () => body(...values))
 }
 
-export function it(title, body) {
+/** `prepare` must be synchronous, and declared before its tests. */
+export function beforeEach(prepare) {
+  preparations = [...preparations, prepare]
+}
+
+export function it(title, check) {
+  const own = preparations
+  const body = () => {
+    for (const prepare of own) prepare()
+    return check()
+  }
   const id = String(tests.size)
   const name = [file, ...groups, title].join(' > ')
   tests.set(id, { id, name, fileName: file, startPosition: whereCalled(), body })
