@@ -93,3 +93,15 @@ describe('followers whose leader ended the connection', () => {
     }
   })
 })
+
+describe('a learner whose leader is silent', () => {
+  it('gives it up at the election timeout, and does not campaign', () => {
+    const node = new SoloCore({ voters: ['b', 'c'], learners: ['a'] })
+    node.receive('b', heartbeat({ term: 1 }))
+    node.tick(node.state.electionDeadline - 1)
+    expect(node.state.leaderId).toBe('b')
+    node.clock = node.state.electionDeadline
+    node.tick()
+    expect([node.state.leaderId, node.state.role, node.take('preVote')]).toEqual([null, 'follower', []])
+  })
+})

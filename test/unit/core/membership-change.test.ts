@@ -177,3 +177,23 @@ describe('the way there', () => {
     expect(joint.votersOutgoing).toEqual(membersOf('a b c'))
   })
 })
+
+describe('the metadata of a member', () => {
+  const [member] = membersOf('a') as [Member]
+  const current = { members: [{ ...member, metadata: { 'helios.disk': 'yes', zone: 'east' } }], votersOutgoing: [] }
+
+  it.each([
+    [{ rack: '' }, { 'helios.disk': 'yes', rack: '' }],
+    [{ 'helios.disk': '', zone: 'west' }, { zone: 'west' }],
+  ])("are replaced by %j, except for the library's names, which an empty text removes", (metadata, expected) => {
+    const { members: wanted } = wantedMembers(current, { type: 'update', members: [{ ...member, metadata }] }) as {
+      members: Member[]
+    }
+    expect(nextConfiguration(current, { wanted, index: 2, isJoint: false }).members[0]?.metadata).toEqual(expected)
+  })
+
+  it('come with a new member', () => {
+    const added = { ...member, id: 'b', address: 'b:1', metadata: { zone: 'west' } }
+    expect(wantedMembers(current, { type: 'add', members: [added] })).toEqual({ members: [...current.members, added] })
+  })
+})

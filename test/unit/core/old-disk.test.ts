@@ -192,6 +192,22 @@ describe('a leader whose peer denies what it acknowledged', () => {
     expect(leader.state.progress.get('b')).toMatchObject({ matchIndex: 4, deniedIndex: 0, lostEntries: null })
   })
 
+  it('names no loss when the peer turns out to hold all that it denied', () => {
+    const leader = leaderOfFive()
+    leader.propose('5')
+    deny(leader)
+    leader.acknowledge('b', 5, { addedAt: sessionOf(leader), outcome: 'mismatch', hintIndex: 4, hintTerm: 2 })
+    expect(leader.state.progress.get('b')?.lostEntries).toBeNull()
+  })
+
+  it('still names the loss after the peer has acknowledged less than it denied', () => {
+    const leader = leaderOfFive()
+    deny(leader)
+    leader.acknowledge('b', 2, { addedAt: sessionOf(leader) })
+    refuse(leader, 4, 2)
+    expect(leader.state.progress.get('b')?.lostEntries).toEqual({ firstIndex: 3, lastIndex: 4, isRepaired: false })
+  })
+
   it('starts over once for each loss, and never in a session that it had before', () => {
     const leader = leaderOfFive()
     deny(leader)
@@ -221,6 +237,12 @@ describe('a leader whose peer denies what it acknowledged', () => {
       refuse(leader, 6, 1)
       const lostEntries = { firstIndex: 2, lastIndex: 4, isRepaired: false }
       expect(leader.state.progress.get('b')).toMatchObject({ session: 2 ** 52 + 1, transfer: 2, lostEntries })
+    })
+
+    it('takes no denial for a loss while the peer installs the snapshot, as earlier releases send one then', () => {
+      const leader = compacted()
+      deny(leader)
+      expect(leader.state.progress.get('b')).toMatchObject({ session: 0, matchIndex: 4 })
     })
 
     it.each([

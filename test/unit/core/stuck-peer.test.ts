@@ -1,0 +1,212 @@
+// H132 on one core: when a peer counts as cut off from entries, who takes over, and when a lost forward is followed up.
+import type { NodeId } from 'helios-raft/core'
+import { describe, expect, it } from 'vitest'
+import { peersWithoutEntries } from '../../../src/core/large-messages.js'
+import { heartbeat, heartbeatResponse, SoloCore, type SoloOptions } from '../../support/solo-core.js'
+
+/** Leads term 1 with an election timeout of 100 ms, and its peers hold entry 1. */
+class Leader extends SoloCore {
+  constructor(options: SoloOptions = {}) {
+    super({ heartbeatIntervalMs: 10, ...options })
+    this.becomeLeader()
+    for (const peer of this.peers) this.acknowledge(peer, 1)
+  }
+
+  get peers(): NodeId[] {
+    return [...this.state.progress.keys()]
+  }
+
+  get cutOff(): readonly NodeId[] {
+    return peersWithoutEntries(this.state, 100)
+  }
+
+  /** These peers answer heartbeats, and acknowledge nothing. */
+  hear(ms: number, peers = this.peers): void {
+    for (let left = ms; left > 0; left -= 10) {
+      this.tick(Math.min(10, left))
+      this.answer(peers)
+    }
+  }
+
+  answer(peers: readonly NodeId[], boot = 1): void {
+    for (const peer of peers) this.receive(peer, heartbeatResponse({ term: 1, boot }))
+  }
+
+  /** An entry goes out, and the next round of heartbeats finds the peers stuck. */
+  getStuck(): this {
+    this.propose('stuck')
+    this.hear(10)
+    return this
+  }
+
+  /** Their connections end with what was under way, and they are heard again. */
+  lose(peers = this.peers): void {
+    for (const peer of peers) this.peerStatus(peer, 'closed')
+    this.answer(peers)
+  }
+
+  get successors(): unknown[] {
+    return this.transfers.flatMap((outcome) => (outcome.type === 'begun' ? outcome.to : []))
+  }
+}
+
+describe('a peer counts as cut off from entries', () => {
+  it.each([
+    [199, [], []],
+    [200, ['b', 'c'], ['b']],
+  ])('by a loss after %i ms without an acknowledgement: %j', (ms, cutOff, successors) => {
+    const leader = new Leader().getStuck()
+    leader.hear(ms)
+    leader.lose()
+    leader.hear(10)
+    expect([leader.cutOff, leader.successors]).toEqual([cutOff, successors])
+  })
+
+  it('not if it has all entries, or was silent meanwhile', () => {
+    const leader = new Leader().getStuck()
+    leader.acknowledge('b', 2)
+    leader.hear(300, ['b'])
+    leader.lose()
+    expect(leader.cutOff).toEqual([])
+  })
+
+  it('not if it needs a snapshot', () => {
+    const leader = new Leader().getStuck()
+    leader.acknowledge('b', 2)
+    leader.step({
+      type: 'snapshotTaken',
+      now: leader.clock,
+      lastIncludedIndex: 2,
+      compactableIndex: 2,
+      expendableIndex: 2,
+    })
+    leader.lose(['c'])
+    leader.hear(300)
+    leader.lose(['c'])
+    expect([leader.state.progress.get('c')?.state, leader.cutOff]).toEqual(['snapshot', []])
+  })
+
+  it.each<[string, (leader: Leader) => void]>([
+    ['acknowledges an entry', (leader) => leader.acknowledge('c', 2)],
+    ['says that it is busy', (leader) => leader.acknowledge('c', 1, { outcome: 'busy' })],
+    ['has restarted', (leader) => leader.answer(['c'], 2)],
+  ])('only until it %s', (_, happen) => {
+    const leader = new Leader().getStuck()
+    leader.hear(200)
+    leader.lose(['c'])
+    expect(leader.cutOff).toEqual(['c'])
+    happen(leader)
+    expect(leader.cutOff).toEqual([])
+  })
+
+  it.each([
+    [1, ['c']],
+    [2, []],
+  ])('by a refusal only if it shows that nothing new arrived: the peer holds %i', (hintIndex, cutOff) => {
+    const leader = new Leader()
+    leader.propose('2', '3')
+    leader.hear(250)
+    leader.acknowledge('c', 3, { outcome: 'mismatch', hintIndex, hintTerm: 1 })
+    leader.answer(['c'])
+    expect(leader.cutOff).toEqual(cutOff)
+  })
+})
+
+describe('a leader that cannot commit', () => {
+  function escapeAgain(leader: Leader): void {
+    leader.hear(1_000)
+    leader.lose()
+    leader.hear(10)
+  }
+
+  it('hands over to another voter when the first did not take over', () => {
+    const leader = new Leader().getStuck()
+    for (const _ of [1, 2]) escapeAgain(leader)
+    expect(leader.successors).toEqual(['b', 'c'])
+  })
+
+  it('hands over to the only voter with the longest log each time, and never to a learner', () => {
+    const leader = new Leader({ learners: ['d'] })
+    leader.propose('2', '3')
+    leader.acknowledge('c', 2)
+    leader.acknowledge('d', 3)
+    for (const _ of [1, 2]) escapeAgain(leader)
+    expect(leader.successors).toEqual(['c', 'c'])
+  })
+
+  it('waits four times as long before the second hand-over', () => {
+    const leader = new Leader().getStuck()
+    escapeAgain(leader)
+    leader.hear(790)
+    expect(leader.successors).toHaveLength(1)
+    leader.hear(10)
+    expect(leader.successors).toHaveLength(2)
+  })
+
+  it('does not interrupt a transfer that was asked for', () => {
+    const leader = new Leader().getStuck()
+    leader.hear(200)
+    leader.lose()
+    leader.transfer('c')
+    leader.hear(10)
+    expect(leader.successors).toEqual(['c'])
+  })
+})
+
+describe('a follower whose forward has no answer', () => {
+  function forwarded(): SoloCore {
+    const node = new SoloCore()
+    node.tick(20)
+    node.receive('b', heartbeat({ term: 1 }))
+    node.propose('x'.repeat(256))
+    return node
+  }
+  function reportsAfter(node: SoloCore, ms: number, term = 1): number[] {
+    node.tick(ms)
+    node.receive('b', heartbeat({ term }))
+    return node.take('unansweredForward').map(({ message }) => message.sizeBytes)
+  }
+
+  it('reports the first large one, once, after an election timeout', () => {
+    const node = forwarded()
+    node.propose('x'.repeat(999))
+    node.receive('b', {
+      type: 'proposeResponse',
+      term: 1,
+      boot: 1,
+      number: 2,
+      refusal: null,
+      firstIndex: 2,
+      entryTerm: 1,
+    })
+    expect([99, 1, 50].map((ms) => reportsAfter(node, ms))).toEqual([[], [256], []])
+  })
+
+  it('does not report it to the leader of a later term', () => {
+    const node = forwarded()
+    expect([reportsAfter(node, 50), reportsAfter(node, 50, 2)]).toEqual([[], []])
+  })
+})
+
+describe('a leader that hears of a lost forward', () => {
+  const report = (leader: Leader, from = 'b', term = 1): number => {
+    leader.receive(from, { type: 'unansweredForward', term, sizeBytes: 300 })
+    return leader.state.log.lastIndex - 1
+  }
+
+  it('tests its links once in five seconds', () => {
+    const leader = new Leader()
+    const tests = [1, 4_999, 1].map((ms) => {
+      leader.hear(ms)
+      return report(leader)
+    })
+    expect(tests).toEqual([1, 1, 2])
+  })
+
+  it('ignores a stranger and an earlier term, and all reports during a transfer', () => {
+    const leader = new Leader()
+    expect([report(leader, 'x'), report(leader, 'b', 0)]).toEqual([0, 0])
+    leader.transfer('c')
+    expect(report(leader)).toBe(0)
+  })
+})
