@@ -15,7 +15,7 @@ interface BugRow {
   readonly checks: readonly Check[]
 }
 
-/** The table stands between these lines of a file. Everything else in the file is written by hand. */
+/** The table goes between these lines of a file. Everything else in the file is written by hand. */
 export const TABLE_BEGIN = '<!-- begin: npm run bugs -->'
 export const TABLE_END = '<!-- end: npm run bugs -->'
 
@@ -64,7 +64,7 @@ export function markdownTable(rows: readonly BugRow[], origin: string): string {
   const all = rows.flatMap(({ seeds }) => seeds)
   const found = rows.filter(({ isFound }) => isFound).length
   return [
-    `${found} of ${rows.length} are found, after ${medianOf(all)} seeds in the median and ${worstOf(all)} at worst. ${origin}`,
+    `Found ${found} of ${rows.length} bugs. The median hunt took ${medianOf(all)} seeds, the longest ${worstOf(all)}. ${origin}`,
     '',
     '| bug | what is done wrong | hazard | profile | median seeds | worst | found by |',
     '|---|---|---|---|---:|---:|---|',

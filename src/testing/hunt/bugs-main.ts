@@ -47,7 +47,7 @@ function originOf(argv: readonly string[]): string {
   const command = `npm run bugs -- ${argv.filter((_, at) => !isMarkdownArgument(argv, at)).join(' ')}`
   const machine = `${availableParallelism()} threads of ${cpus()[0]?.model.trim() ?? 'an unknown processor'}`
   const date = new Date().toISOString().slice(0, 10)
-  return `\`${command.replace(/ -- $/, '')}\`, ${machine}, Node ${process.versions.node}, ${date}.`
+  return `Measured with \`${command.replace(/ -- $/, '')}\`, ${machine}, Node ${process.versions.node}, ${date}.`
 }
 
 function isMarkdownArgument(argv: readonly string[], at: number): boolean {

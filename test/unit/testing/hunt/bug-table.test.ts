@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { markdownTable, rowsOf, summaryLine, textTable, withTable } from '../../../../src/testing/hunt/bug-table.js'
@@ -20,7 +20,27 @@ describe('the table of seeded bugs', () => {
     }
   })
 
-  it('stands in the docs with exactly these bugs, as they are described here', () => {
+  it('has the bugs of every file, and none hides another of the same name', async () => {
+    const folder = new URL('../../../../src/testing/bugs/', import.meta.url)
+    const files = readdirSync(folder).filter((file) => file.endsWith('.ts'))
+    const modules: object[] = await Promise.all(files.map((file) => import(fileURLToPath(new URL(file, folder)))))
+    const tables = modules.flatMap((module) => Object.entries(module)).filter(([name]) => name.endsWith('_BUGS'))
+    expect(tables.flatMap(([, table]) => Object.keys(table)).sort()).toEqual(bugNames().toSorted())
+  })
+
+  it('is written with a row for each bug, also for one that was not found', () => {
+    const table = markdownTable(
+      rowsOf(
+        bugNames(),
+        bugNames().map((bug, at) => result(bug, at || null)),
+      ),
+      'Here.',
+    )
+    expect([...table.matchAll(/^\| `([^`]+)` \|/gm)].map(([, name]) => name)).toEqual(bugNames())
+    expect(table).toContain(`Found ${bugNames().length - 1} of ${bugNames().length} bugs.`)
+  })
+
+  it('is in the docs with exactly these bugs, as they are described here', () => {
     const page = readFileSync(
       fileURLToPath(new URL('../../../../docs/internals/seeded-bugs.md', import.meta.url)),
       'utf8',
