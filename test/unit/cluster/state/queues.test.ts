@@ -293,3 +293,11 @@ it.each([
   withLimits(QUEUE_LIMITS, { endedBytes: count * 405 }, () => q.pass(1))
   expect([...q.table.jobs.keys()].join()).toBe(left)
 })
+
+it('gives no more jobs to a worker whose room shrinks to what it runs', () => {
+  q.room(2)
+  q.put('a')
+  q.room(1)
+  q.put('b')
+  expect(q.running()).toBe('a')
+})

@@ -228,3 +228,12 @@ it('obliterates jobs, then schedulers, then keys, a bounded number at a time', (
     expect(Array.from({ length: 6 }, step)).toEqual(['1122', '1022', '1012', '1002', '1001', '0000'])
   })
 })
+
+it('does not fail a parent for a child that it no longer waits for', () => {
+  flow('fails')
+  q.fail('a')
+  remove('p')
+  q.put('p', { hasChildren: true })
+  q.fail('b')
+  expect([q.job('p')?.doom, q.family('p')]).toEqual(['', []])
+})

@@ -204,3 +204,8 @@ it('keeps a queue only while something would be lost with it', () => {
   q.do('remove', { queue: 'counted', id: 'a', withChildren: false })
   expect([...q.store.tables.keys()]).toEqual(['q', 'limited', 'counted'])
 })
+
+it('lets data shrink in a queue that is over its bound', () => {
+  q.put('a')
+  withLimits(BULL_LIMITS, { openSize: 1 }, () => expect(q.do('data', { id: 'a', value: '1' })).toBe(1))
+})
