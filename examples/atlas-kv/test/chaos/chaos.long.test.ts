@@ -1,9 +1,11 @@
-// A run of `npm run chaos` finds a cluster that is wrong on purpose, and leaves nothing behind but what tells why.
+// `npm run chaos` really does what it counts, and finds a cluster that is wrong on purpose.
 import { execFile } from 'node:child_process'
-import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { FIXED_VOTES_RELEASE, hasRevision } from '../../../../test/integration/upgrade/release.mjs'
+import { readHistory } from './src/judge/history.js'
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
 const COMMAND = [
@@ -11,28 +13,74 @@ const COMMAND = [
   '--build=examples/atlas-kv/test/chaos',
   'node',
   'examples/atlas-kv/test/chaos/dist/chaos-main.js',
-  '--seed=6',
-  '--fault=partition',
 ]
+const SLOW = { timeout: 300_000 }
+const PASSED = /^availability=.* linearizable=ok lost=0 .* problems=0$/m
 
-function run(...args: readonly string[]): Promise<{ readonly code: number; readonly output: string }> {
-  return new Promise((resolve) => {
-    const child = execFile(process.execPath, [...COMMAND, ...args], { cwd: ROOT }, (_error, output) => {
-      resolve({ code: child.exitCode ?? -1, output })
-    })
-  })
+interface Run {
+  readonly code: number
+  readonly output: string
+  /** With histories, logs and data, if the run kept them. */
+  readonly directory: string
 }
 
-test('reads of followers that pass for linearizable are found, and the histories kept', {
-  timeout: 300_000,
-}, async () => {
-  const { code, output } = await run('--break=local-reads')
+async function run(args: string, env: NodeJS.ProcessEnv = {}): Promise<Run> {
+  const options = { cwd: ROOT, env: { ...process.env, ...env } }
+  const ended = await new Promise<Omit<Run, 'directory'>>((resolve) => {
+    const child = execFile(process.execPath, [...COMMAND, ...args.split(' ')], options, (_error, out, errors) => {
+      resolve({ code: child.exitCode ?? -1, output: out + errors })
+    })
+  })
+  const [, directory = ''] = /histories, logs and data are in (.+)$/m.exec(ended.output) ?? []
+  if (directory !== '') onTestFinished(() => rmSync(directory, { recursive: true }))
+  return { ...ended, directory }
+}
+
+/** What all nodes have logged. */
+function logsOf({ directory }: Run): string {
+  const logs = join(directory, 'logs')
+  return readdirSync(logs)
+    .map((name) => readFileSync(join(logs, name), 'utf8'))
+    .join('')
+}
+
+test('reads of followers that pass for linearizable are found, and the histories kept', SLOW, async () => {
+  const { code, output, directory } = await run('--seed=6 --fault=partition --break=local-reads')
   expect(output).toMatch(/is not linearizable/)
   expect(output).toMatch(/^availability=.* linearizable=no,\d+ /m)
   expect(code).toBe(1)
-  const [, directory = ''] = /histories, logs and data are in (.+)$/m.exec(output) ?? []
   expect(existsSync(directory)).toBe(true)
   expect(readdirSync(join(directory, 'histories'))).toContain('round-1.ndjson')
   expect(readdirSync(join(directory, 'data/node-1'))).toContain('raft')
-  rmSync(directory, { recursive: true })
+})
+
+// A fault begins within 4 seconds, and one that has begun is finished however long it takes.
+test.each([
+  ['add-node', /^maintenance added=[1-9]/m],
+  ['remove-node', /^maintenance added=\d+ removed=[1-9]/m],
+  ['replace-node', /^maintenance added=0 removed=0 wiped=[1-9]/m],
+])('%s changes the members under load', SLOW, async (kind, steps) => {
+  const ended = await run(`--seed=1 --seconds=5 --keep --fault=${kind}`)
+  expect(ended.output).toMatch(PASSED)
+  expect(ended.output).toMatch(steps)
+  expect(ended.output).toMatch(new RegExp(`^longestPauseMs ${kind}=\\d+$`, 'm'))
+  expect(logsOf(ended)).toContain('Asking to join')
+})
+
+test.skipIf(!hasRevision(FIXED_VOTES_RELEASE))('an upgrade raises the version of the state', SLOW, async () => {
+  const { output } = await run('--seed=2 --seconds=1 --fault=upgrade')
+  expect(output).toMatch(PASSED)
+  expect(output).toMatch(/ upgraded=4 rolledBack=1 renewed=0 stateVersions=3,\d+$/m)
+})
+
+test('without git there is no upgrade, but still TLS and scripts', SLOW, async () => {
+  const args = '--seed=3 --seconds=9 --keep --proxies --fault=upgrade --fault=certificate'
+  const ended = await run(args, { GIT_DIR: join(ROOT, 'no-such-repository') })
+  expect(ended.output).toMatch(/^no rolling upgrade: .*git fetch --unshallow/m)
+  expect(ended.output).toMatch(/ tls=yes upgradeFrom=none$/m)
+  expect(ended.output).toMatch(/ upgraded=0 rolledBack=0 renewed=[1-9]/)
+  expect(ended.output).toMatch(PASSED)
+  expect(logsOf(ended)).toContain('New certificate')
+  const history = await readHistory(join(ended.directory, 'histories/round-1.ndjson'))
+  expect(history.some(({ input, outcome }) => outcome === 'ok' && 'script' in input)).toBe(true)
 })

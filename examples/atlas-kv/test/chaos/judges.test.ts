@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { correctHistory } from '../../../../src/testing/linearizability/bench-history.js'
 import { type Decision, ourDecision } from './src/judges/both-judges.js'
-import { CHANGES, changed } from './src/judges/changes.js'
+import { type Calls, CHANGES, changed, SCRIPT_CHANGE } from './src/judges/changes.js'
 import { Comparison } from './src/judges/comparison.js'
 
 test.each(CHANGES.filter(({ isIllegal }) => isIllegal))('one $name makes a good history illegal', (change) => {
@@ -14,6 +14,26 @@ test.each(CHANGES.filter(({ isIllegal }) => isIllegal))('one $name makes a good 
     expect(bad.filter((call, at) => call !== good[at])).toHaveLength(1)
     expect([ourDecision(good).verdict, ourDecision(bad).verdict], `seed ${seed}`).toEqual(['ok', 'illegal'])
   }
+})
+
+test('one lost script makes a good history illegal', () => {
+  const input = {
+    op: 'transaction',
+    group: 'g',
+    expects: {},
+    steps: [{ op: 'add', key: 'n', by: 1 }],
+    script: 'EVAL',
+  } as const
+  const good: Calls = [1, 2, 3].map((n) => ({
+    client: 1,
+    input,
+    invokedMs: n,
+    returnedMs: n + 0.5,
+    outcome: 'ok',
+    output: [n],
+  }))
+  const bad = changed(good, SCRIPT_CHANGE, new SimulationRandom(1n)) ?? good
+  expect([ourDecision(good).verdict, ourDecision(bad).verdict]).toEqual(['ok', 'illegal'])
 })
 
 test.each([

@@ -29,6 +29,7 @@ const one = { op: 'add', key, by: 1 } as const
 const claim = { op: 'cas', key, from: null, to: 'b' } as const
 const both = { op: 'transaction', group: 'g', expects: { k: null }, steps: [set, { ...one, key: 'n' }] } as const
 const look = { ...both, expects: {}, steps: [get, { ...get, key: 'n' }] } as const
+const script = { ...both, script: 'EVAL' } as const
 
 // biome-ignore format: a history a line
 const CASES: readonly (readonly [verdict: string, name: string, ...Step[]])[] = [
@@ -49,6 +50,8 @@ const CASES: readonly (readonly [verdict: string, name: string, ...Step[]])[] = 
   ['illegal', 'half a transaction', [both, UNKNOWN], [look, ['a', null]]],
   ['illegal', 'a transaction that ignores its condition', [both, ['OK', 1]], [both, ['OK', 2]]],
   ['illegal', 'a transaction that is refused for nothing', [both, null]],
+  ['ok', 'a script whose condition fails the second time', [script, ['OK', 1]], [script, null]],
+  ['illegal', 'a script that runs twice', [{ ...script, expects: {} }, UNKNOWN], [look, ['a', '2']]],
 ]
 
 describe.skipIf(spawnSync('go', ['version']).error !== undefined)('Porcupine, where Go is installed', () => {

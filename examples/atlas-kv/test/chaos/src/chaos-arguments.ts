@@ -4,7 +4,7 @@ import { BREAKAGES, type Breakage } from './chaos-run.js'
 import { FAULT_KINDS, type FaultKind } from './faults/plan.js'
 
 interface ChaosArguments {
-  readonly minutes: number
+  readonly forMs: number
   /** Null: a new one for each run. */
   readonly seed: bigint | null
   readonly kinds: readonly FaultKind[]
@@ -19,15 +19,18 @@ interface ChaosArguments {
 
 const MAX_MINUTES = 7 * 24 * 60
 
-export const CHAOS_USAGE: string = `usage: npm run chaos -- [--minutes M] [--seed S] [--fault KIND] [--break NAME] [--keep] [--proxies] [--histories DIR]
-  --minutes M   how long faults come (default 1); recovering and judging take some time more
-  --seed S      of the faults and of what the clients do, 0 to 2^64-1 (default: random); with an odd one the nodes have passwords
-  --fault KIND  only this kind; may be given several times (default: all)
-  --break NAME  a fault on purpose that the run has to find: ${BREAKAGES.join(', ')}
-  --keep        keeps histories, logs and data of a run without a fault, too
-  --proxies     cuts links by proxies even where the run could have networks of its own
-  --histories DIR  writes the history of each round there, for npm run judges
-kinds: ${FAULT_KINDS.join(', ')}`
+export const CHAOS_USAGE: string = `usage: npm run chaos -- [--minutes M | --seconds S] [--seed S] [--fault KIND] [--without KIND] [--break NAME] [--keep] [--proxies] [--histories DIR]
+  --minutes M      how long to inject faults (default 1); recovery and checking take extra time
+  --seconds S      the same in seconds
+  --seed S         seeds the faults and the clients, 0 to 2^64-1 (default: random); with an odd seed the nodes have passwords
+  --fault KIND     only this kind; may be repeated (default: all)
+  --without KIND   leave this kind out; may be repeated
+  --break NAME     plant a bug that the run must find: ${BREAKAGES.join(', ')}
+  --keep           keep histories, logs and data even if the run passes
+  --proxies        cut links with proxies even where network namespaces are available
+  --histories DIR  write the history of each round there, for npm run judges
+kinds: ${FAULT_KINDS.join(', ')}
+With certificate, every port has TLS. With upgrade, the cluster starts on an earlier release, which is built from git.`
 
 /** @throws UsageError that names the argument and the value */
 export function parseChaosArguments(argv: readonly string[]): ChaosArguments {
@@ -35,8 +38,10 @@ export function parseChaosArguments(argv: readonly string[]): ChaosArguments {
   const flag = { type: 'boolean' } as const
   const given = parseOptions(argv, {
     minutes: text,
+    seconds: text,
     seed: text,
     fault: { type: 'string', multiple: true },
+    without: { type: 'string', multiple: true },
     break: text,
     keep: flag,
     histories: text,
@@ -44,15 +49,28 @@ export function parseChaosArguments(argv: readonly string[]): ChaosArguments {
     help: flag,
   })
   return {
-    minutes: parseCount('--minutes', given.minutes ?? '1', { most: MAX_MINUTES }),
+    forMs: durationOf(given.minutes, given.seconds),
     seed: given.seed === undefined ? null : parseSeed(given.seed),
-    kinds: given.fault === undefined ? FAULT_KINDS : given.fault.map((name) => oneOf(FAULT_KINDS, '--fault', name)),
+    kinds: kindsOf(given.fault ?? FAULT_KINDS, given.without ?? []),
     breakage: given.break === undefined ? null : oneOf(BREAKAGES, '--break', given.break),
     keeps: given.keep ?? false,
     historiesTo: given.histories ?? null,
     wantsProxies: given.proxies ?? false,
     wantsHelp: given.help ?? false,
   }
+}
+
+function durationOf(minutes: string | undefined, seconds: string | undefined): number {
+  if (seconds === undefined) return 60_000 * parseCount('--minutes', minutes ?? '1', { most: MAX_MINUTES })
+  if (minutes !== undefined) throw new UsageError('--minutes and --seconds are both given: use one of them')
+  return 1_000 * parseCount('--seconds', seconds, { most: 60 * MAX_MINUTES })
+}
+
+function kindsOf(wanted: readonly string[], unwanted: readonly string[]): readonly FaultKind[] {
+  const without = unwanted.map((name) => oneOf(FAULT_KINDS, '--without', name))
+  const kinds = wanted.map((name) => oneOf(FAULT_KINDS, '--fault', name)).filter((kind) => !without.includes(kind))
+  if (kinds.length === 0) throw new UsageError('--without leaves no kind of fault: keep at least one')
+  return kinds
 }
 
 function oneOf<T extends string>(known: readonly T[], option: string, name: string): T {

@@ -5,12 +5,15 @@ import { constants } from 'node:os'
 import { UsageError } from '../../../../../dist/testing/base/command-line.js'
 import { prepareHistories } from '../../../../../dist/testing/sim/history-file.js'
 import { CHAOS_USAGE, parseChaosArguments } from './chaos-arguments.js'
-import { type ChaosResult, runChaos } from './chaos-run.js'
+import { isFaultless, reportOf } from './chaos-report.js'
+import { runChaos } from './chaos-run.js'
+import { buildEarlierServer, EARLIER_RELEASE } from './cluster/earlier-release.js'
 import { openStage } from './cluster/stage.js'
+import type { FaultKind } from './faults/plan.js'
 import { isIsolated, runIsolated, whyNotIsolated } from './network/isolation.js'
 
 async function main(argv: readonly string[]): Promise<number> {
-  const { minutes, seed: given, keeps, wantsProxies, wantsHelp, ...run } = parseChaosArguments(argv)
+  const { forMs, seed: given, keeps, wantsProxies, wantsHelp, ...run } = parseChaosArguments(argv)
   if (wantsHelp) {
     console.log(CHAOS_USAGE)
     return 0
@@ -23,13 +26,18 @@ async function main(argv: readonly string[]): Promise<number> {
       `no networks and disks of its own here: proxies cut the links, and full disks are simulated (${obstacle})`,
     )
   }
+  const earlierProgram = run.kinds.includes('upgrade') ? buildEarlierServer() : null
+  const kinds = earlierProgram === null ? withoutUpgrade(run.kinds) : run.kinds
+  const hasTls = kinds.includes('certificate')
   const seed = given ?? BigInt(randomBytes(4).readUInt32BE())
-  const stage = await openStage({ hasPasswords: seed % 2n === 1n, isIsolated: isIsolated() })
+  const stage = await openStage({ hasPasswords: seed % 2n === 1n, hasTls, isIsolated: isIsolated() })
   endOnSignal(() => stage.close(keeps))
-  console.log(`seed=${seed} minutes=${minutes} passwords=${stage.logins.length > 0 ? 'yes' : 'no'}`)
+  const setup = `passwords=${stage.logins.length > 0 ? 'yes' : 'no'} tls=${hasTls ? 'yes' : 'no'}`
+  const from = earlierProgram === null ? 'none' : EARLIER_RELEASE
+  console.log(`seed=${seed} minutes=${Number((forMs / 60_000).toFixed(2))} ${setup} upgradeFrom=${from}`)
   let holds = false
   try {
-    const result = await runChaos({ ...run, seed, forMs: minutes * 60_000, stage, onLine: console.log })
+    const result = await runChaos({ ...run, kinds, seed, forMs, stage, earlierProgram, onLine: console.log })
     holds = isFaultless(result)
     console.log(reportOf(result))
   } finally {
@@ -37,6 +45,16 @@ async function main(argv: readonly string[]): Promise<number> {
     if (keeps || !holds) console.log(`seed=${seed}; histories, logs and data are in ${stage.directory}`)
   }
   return holds ? 0 : 1
+}
+
+/** @throws UsageError if no kind is left */
+function withoutUpgrade(kinds: readonly FaultKind[]): readonly FaultKind[] {
+  if (!kinds.includes('upgrade')) return kinds
+  const reason = `no rolling upgrade: git can't find commit ${EARLIER_RELEASE} here (in a shallow clone, run git fetch --unshallow)`
+  const others = kinds.filter((kind) => kind !== 'upgrade')
+  if (others.length === 0) throw new UsageError(reason)
+  console.log(reason)
+  return others
 }
 
 /** Ctrl+C, or the end of the process that started this one, which also passes signals on. */
@@ -53,21 +71,6 @@ function endOnSignal(close: () => Promise<void>): void {
   process.on('disconnect', () => end('SIGHUP'))
   // To listen is no reason to go on.
   process.channel?.unref()
-}
-
-function isFaultless({ illegal, undecided, lost, problems }: ChaosResult): boolean {
-  return illegal + undecided + lost + problems.length === 0
-}
-
-function reportOf({ load, faults, illegal, undecided, lost, problems }: ChaosResult): string {
-  const { ok, rejected, unknown, acknowledgedWrites, availability, longestGapMs } = load
-  const verdict = illegal > 0 ? `no,${illegal}` : undecided > 0 ? `undecided,${undecided}` : 'ok'
-  const kinds = [...faults].map(([kind, count]) => `${kind}=${count}`)
-  return [
-    `faults ${kinds.join(' ')}`,
-    `operations=${ok + rejected + unknown} answered=${ok} rejected=${rejected} unknown=${unknown} longestGapMs=${Math.round(longestGapMs)}`,
-    `availability=${(100 * availability).toFixed(1)}% linearizable=${verdict} writes=${acknowledgedWrites} lost=${lost} problems=${problems.length}`,
-  ].join('\n')
 }
 
 try {

@@ -6,8 +6,9 @@ import { writeHistory } from '../../../../../dist/testing/sim/history-file.js'
 import { ChaosCluster } from './cluster/chaos-cluster.js'
 import type { Member } from './cluster/member.js'
 import type { Stage } from './cluster/stage.js'
-import { inflict } from './faults/inflict.js'
-import { type FaultKind, type PlannedFault, planRound } from './faults/plan.js'
+import { Inflictor } from './faults/inflict.js'
+import type { Step } from './faults/maintenance.js'
+import { type FaultKind, planRound } from './faults/plan.js'
 import { dataOf, differences, finalDataOf } from './judge/final-data.js'
 import { readHistory } from './judge/history.js'
 import { type FinalData, type Verdict, withFinalReads } from './judge/judge.js'
@@ -28,6 +29,8 @@ export interface ChaosOptions {
   /** Null: everything is as it should be. */
   readonly breakage: Breakage | null
   readonly stage: Stage
+  /** The server from which the cluster is upgraded; null for no upgrade. */
+  readonly earlierProgram: string | null
   /** Directory for a copy of each history; null for none. */
   readonly historiesTo: string | null
   /** Hears what happens, line by line. */
@@ -37,6 +40,9 @@ export interface ChaosOptions {
 export interface ChaosResult {
   readonly load: LoadSummary
   readonly faults: ReadonlyMap<FaultKind, number>
+  readonly steps: ReadonlyMap<Step, number>
+  /** The state machine's version at the start, and at the end if it has risen. */
+  readonly stateVersions: readonly number[]
   readonly illegal: number
   readonly undecided: number
   /** Keys that don't hold in the end what was acknowledged. */
@@ -50,6 +56,8 @@ const RECOVERY_MS = 60_000
 /** Of disks that promise too early. */
 const FORGETS_MS = 500
 const MOST_PROBLEMS = 20
+/** A run of at least this length spends its first fifth with both releases. */
+const LONG_RUN_MS = 5 * 60_000
 
 export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
   return await new ChaosRun(options).result()
@@ -59,7 +67,6 @@ class ChaosRun {
   readonly #options: ChaosOptions
   readonly #cluster: ChaosCluster
   readonly #random: SimulationRandom
-  readonly #faults = new Map<FaultKind, number>()
   readonly #problems: string[] = []
   readonly #rounds: Round[] = []
   /** What the nodes hold in the end, by the path of a round's history. */
@@ -68,13 +75,14 @@ class ChaosRun {
   readonly #totals = { illegal: 0, undecided: 0, lost: 0 }
 
   constructor(options: ChaosOptions) {
-    const { seed, stage, breakage } = options
+    const { seed, stage, breakage, earlierProgram } = options
     this.#options = options
     this.#random = new SimulationRandom(seed)
     const flags = [...stage.flags, ...(breakage === 'local-reads' ? ['--read-consistency=local'] : [])]
     this.#cluster = new ChaosCluster({
       ...stage,
       flags,
+      earlierProgram,
       login: stage.logins[0] ?? null,
       forgetsMs: breakage === 'forgetful-disks' ? FORGETS_MS : 0,
       onProblem: (text) => this.#problem(text),
@@ -83,21 +91,23 @@ class ChaosRun {
   }
 
   async result(): Promise<ChaosResult> {
-    const { stage, breakage, forMs } = this.#options
+    const { stage, breakage } = this.#options
     for (const member of this.#cluster.members) this.#cluster.start(member)
     await this.#recover()
     await Promise.all(this.#cluster.members.map((member) => this.#canTransact(member)))
     if (this.#problems.length > 0) throw new Error('the cluster does not start: read the logs of the nodes')
+    const firstVersion = await this.#stateVersion()
     const load = new Load({
-      members: this.#cluster.members,
+      members: stage.nodes,
       logins: stage.logins,
       random: this.#random.fork('load'),
       directory: stage.histories,
       repeatsUnknown: breakage === 'repeated-writes',
     })
-    const endMs = performance.now() + forMs
+    const inflictor = await this.#inflictor(load)
+    const { endMs } = inflictor
     for (let number = 1; performance.now() < endMs && this.#problems.length === 0; number++) {
-      await this.#round(number, load, endMs)
+      await this.#round(number, load, inflictor)
     }
     const summary = load.tally.summary()
     this.#close(await load.end())
@@ -107,7 +117,33 @@ class ChaosRun {
     }
     await this.#copyHistories()
     for (const text of load.tally.surprises) this.#problem(text)
-    return { load: summary, faults: this.#faults, ...this.#totals, problems: this.#problems }
+    const { faults, steps } = inflictor
+    const stateVersions = [...new Set([firstVersion, await this.#stateVersion()])].filter((version) => version > 0)
+    return { load: summary, faults, steps, stateVersions, ...this.#totals, problems: this.#problems }
+  }
+
+  /** A short run upgrades before its time begins: otherwise the upgrade could use it up, and today's code would see no faults. */
+  async #inflictor(load: Load): Promise<Inflictor> {
+    const { kinds, forMs } = this.#options
+    const isLong = forMs >= LONG_RUN_MS
+    const inflictor = new Inflictor({
+      cluster: this.#cluster,
+      kinds,
+      pauses: load.tally.pauses,
+      mixedUntilMs: isLong ? performance.now() + forMs / 5 : 0,
+      onLine: (text) => this.#line(text),
+      onProblem: (text) => this.#problem(text),
+    })
+    const first = isLong ? [] : kinds.filter((kind) => kind === 'upgrade')
+    for (const fault of planRound(this.#random.fork('upgrade'), first)) await inflictor.inflict(fault)
+    inflictor.endMs = performance.now() + forMs
+    return inflictor
+  }
+
+  /** 0 if no node answers. */
+  async #stateVersion(): Promise<number> {
+    const all = await Promise.all(this.#cluster.members.map((member) => this.#cluster.status(member)))
+    return Math.max(...all.map((status) => (status === null ? 0 : (status.configuration.stateVersion ?? 1))))
   }
 
   /** A young cluster refuses transactions until each member has said that it knows them. */
@@ -124,30 +160,21 @@ class ChaosRun {
   }
 
   /** Each kind of fault once, then a quiet moment at which the history can be cut. */
-  async #round(number: number, load: Load, endMs: number): Promise<void> {
+  async #round(number: number, load: Load, inflictor: Inflictor): Promise<void> {
+    const { endMs } = inflictor
     const { kinds } = this.#options
     const random = this.#random.fork(`round ${number}`)
     const underWay: Promise<void>[] = []
     for (const fault of planRound(random, kinds)) {
       await sleepUntil(Math.min(performance.now() + fault.afterMs, endMs))
       if (performance.now() >= endMs) break
-      underWay.push(this.#inflict(fault, endMs))
+      underWay.push(inflictor.inflict(fault))
     }
     await Promise.all(underWay)
     await this.#recover()
     if (performance.now() < endMs) this.#close(await load.nextRound())
     const { operations, acknowledgedWrites } = load.tally
     this.#line(`round ${number} is over: ${operations} operations, ${acknowledgedWrites} acknowledged writes so far`)
-  }
-
-  async #inflict(fault: PlannedFault, endMs: number): Promise<void> {
-    const onBegin = (text: string): void => {
-      this.#faults.set(fault.kind, (this.#faults.get(fault.kind) ?? 0) + 1)
-      this.#line(text)
-    }
-    const cluster = this.#cluster
-    const victim = await inflict(fault, { cluster, endMs, onBegin, onProblem: (text) => this.#problem(text) })
-    if (victim !== null) this.#line(`  over: ${fault.kind} ${victim.id}`)
   }
 
   async #recover(): Promise<void> {

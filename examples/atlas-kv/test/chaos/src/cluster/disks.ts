@@ -1,7 +1,7 @@
 // Where the nodes keep their data, and which of them can have a full disk: one node has a small file system of its own where that is
 // possible, and elsewhere every node can be told to behave as if its disk were full.
 import { execFileSync } from 'node:child_process'
-import { cpSync, lstatSync, mkdirSync, renameSync, rmdirSync, statfsSync } from 'node:fs'
+import { cpSync, lstatSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Member } from './member.js'
 
@@ -33,6 +33,11 @@ export class Disks {
 
   directory(id: string): string {
     return join(this.#root, id)
+  }
+
+  /** Keeps the directory itself, which may be a mount point. */
+  wipe({ id }: Member): void {
+    for (const name of readdirSync(this.directory(id))) rmSync(join(this.directory(id), name), { recursive: true })
   }
 
   hasSmall({ id }: Member): boolean {

@@ -1,4 +1,5 @@
 // Who the nodes are and how they are reached, for clients and faults alike.
+import type { Trust } from '../../../../dist/doors/outbound.js'
 
 export interface Member {
   readonly id: string
@@ -6,6 +7,8 @@ export interface Member {
   readonly resp: number
   readonly raft: number
   readonly http: number
+  /** Null: its ports have no TLS. */
+  readonly trust: Trust | null
 }
 
 /** With what a client or an operator shows who it is. */

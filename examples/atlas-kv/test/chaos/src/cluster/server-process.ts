@@ -10,6 +10,8 @@ const PRELOAD = new URL('./preload.js', import.meta.url).href
 interface ServerOptions {
   /** What runs the program: nothing, or a program that puts it into a network of its own. */
   readonly runner: readonly string[]
+  /** The server of another release; null for that of this working tree. */
+  readonly program: string | null
   readonly flags: readonly string[]
   readonly beginning: Beginning
   /** Lines are added to it. */
@@ -25,9 +27,9 @@ export class ServerProcess {
   isEnding = false
   hasExited = false
 
-  constructor({ runner, flags, beginning, logPath }: ServerOptions) {
+  constructor({ runner, program, flags, beginning, logPath }: ServerOptions) {
     this.#forgets = beginning.forgetsMs > 0
-    const [command = process.execPath, ...args] = [...runner, process.execPath, PROGRAM, ...flags]
+    const [command = process.execPath, ...args] = [...runner, process.execPath, program ?? PROGRAM, ...flags]
     const log = openSync(logPath, 'a')
     this.#child = spawn(command, args, {
       stdio: ['ignore', log, log, 'ipc'],

@@ -6,18 +6,22 @@ import { join } from 'node:path'
 import type { Network } from '../network/network.js'
 import { isolatedMembers, Namespaces } from '../network/namespaces.js'
 import { Proxies } from '../network/proxies.js'
+import { Authority } from './authority.js'
 import { Disks } from './disks.js'
 import type { Login, Member } from './member.js'
 import { quietPorts } from './ports.js'
 
 const HOST = '127.0.0.1'
-const IDS = ['node-1', 'node-2', 'node-3']
+const IDS = ['node-1', 'node-2', 'node-3', 'node-4']
 
 export interface Stage {
   readonly directory: string
   /** In it; with the logs of the nodes it is what tells how a fault came about. */
   readonly histories: string
-  readonly members: readonly Member[]
+  /** The three that create the cluster, and a spare. */
+  readonly nodes: readonly Member[]
+  /** Null: no TLS. */
+  readonly authority: Authority | null
   readonly network: Network
   readonly disks: Disks
   /** The first one may do everything. Without any the nodes have no passwords. */
@@ -31,15 +35,19 @@ export interface Stage {
 
 interface StageOptions {
   readonly hasPasswords: boolean
+  /** On every port. */
+  readonly hasTls: boolean
   /** Whether this process may make networks and mount disks, and nobody else sees them. */
   readonly isIsolated: boolean
 }
 
-export async function openStage({ hasPasswords, isIsolated }: StageOptions): Promise<Stage> {
+export async function openStage({ hasPasswords, hasTls, isIsolated }: StageOptions): Promise<Stage> {
   const directory = mkdtempSync(join(tmpdir(), 'helios-chaos-'))
   const histories = join(directory, 'histories')
   for (const path of [histories, join(directory, 'logs')]) mkdirSync(path)
-  const members = isIsolated ? isolatedMembers(IDS) : await localMembers()
+  const plain = isIsolated ? isolatedMembers(IDS) : await localMembers()
+  const authority = hasTls ? await Authority.make(join(directory, 'certs'), plain) : null
+  const members = plain.map((member) => ({ ...member, trust: authority?.trust ?? null }))
   const disks = Disks.make(join(directory, 'data'), members)
   const [first] = members
   if (isIsolated && first !== undefined) disks.mountSmall(first)
@@ -48,10 +56,11 @@ export async function openStage({ hasPasswords, isIsolated }: StageOptions): Pro
   return {
     directory,
     histories,
-    members,
+    nodes: members,
+    authority,
     network,
     disks,
-    ...(hasPasswords ? passwords(directory) : { logins: [], flags: ['--insecure'] }),
+    ...(hasPasswords ? passwords(directory, hasTls) : { logins: [], flags: hasTls ? [] : ['--insecure'] }),
     onClose: (end) => void ends.push(end),
     async close(keeps) {
       await Promise.all(ends.map((end) => end()))
@@ -66,15 +75,15 @@ async function localMembers(): Promise<readonly Member[]> {
   const ports = await quietPorts(HOST, 3 * IDS.length)
   return IDS.map((id, at) => {
     const [resp = 0, raft = 0, http = 0] = ports.slice(3 * at)
-    return { id, host: HOST, resp, raft, http }
+    return { id, host: HOST, resp, raft, http, trust: null }
   })
 }
 
-/** One for everything, one that may only read and write, and a secret among the nodes. */
-function passwords(directory: string): Pick<Stage, 'logins' | 'flags'> {
+/** One for everything, one that may only read and write, and a secret among nodes that have no certificates. */
+function passwords(directory: string, hasTls: boolean): Pick<Stage, 'logins' | 'flags'> {
   const [operator, application] = [randomBytes(12).toString('hex'), randomBytes(12).toString('hex')]
-  const secret = randomBytes(32).toString('hex')
-  const files = { requirepass: `${operator}\n`, users: `app write ${application}\n`, 'raft-secret': `${secret}\n` }
+  const secret = hasTls ? {} : { 'raft-secret': `${randomBytes(32).toString('hex')}\n` }
+  const files = { requirepass: `${operator}\n`, users: `app write ${application}\n`, ...secret }
   const flags = Object.entries(files).map(([name, text]) => {
     const path = join(directory, `${name}.txt`)
     writeFileSync(path, text, { mode: 0o600 })

@@ -2,7 +2,7 @@
 import type { ChaosCluster } from '../cluster/chaos-cluster.js'
 import type { Member } from '../cluster/member.js'
 import type { Disturbance, Link } from '../network/network.js'
-import type { FaultKind } from './plan.js'
+import type { FaultKind, MaintenanceKind } from './plan.js'
 
 /** A fault at the moment when it begins. */
 interface FaultScene {
@@ -12,8 +12,6 @@ interface FaultScene {
   readonly strength: number
   /** Resolves when the fault has lasted long enough, or the run ends. */
   readonly lasting: () => Promise<void>
-  /** Hears of what must not happen. */
-  readonly onProblem: (text: string) => void
 }
 
 type Fault = (scene: FaultScene) => Promise<void>
@@ -24,11 +22,9 @@ const MOST_CLOCK_JUMP_MS = 60 * 60 * 1_000
 /** Written to a node with a full disk until it notices. */
 const BIG_VALUE = 'x'.repeat(900_000)
 const NOTICE_MS = 15_000
-const START_MS = 20_000
 const MEAN = 0.25
-const EXPECTED_EXIT = 'exit code 0'
 
-export const FAULTS: Readonly<Record<FaultKind, Fault>> = {
+export const FAULTS: Readonly<Record<Exclude<FaultKind, MaintenanceKind>, Fault>> = {
   kill: async (scene) => {
     await scene.cluster.process(scene.victim).crash()
     await scene.lasting()
@@ -38,10 +34,13 @@ export const FAULTS: Readonly<Record<FaultKind, Fault>> = {
     const { cluster, victim, lasting } = scene
     const others = cluster.members.map((member) => cluster.claim(member)).filter((member) => member !== null)
     const all = [victim, ...others]
-    await Promise.all(all.map((member) => cluster.process(member).crash()))
-    await lasting()
-    await started(scene, all)
-    for (const member of others) cluster.release(member)
+    try {
+      await Promise.all(all.map((member) => cluster.process(member).crash()))
+      await lasting()
+      await started(scene, all)
+    } finally {
+      for (const member of others) cluster.release(member)
+    }
   },
   stop: async ({ cluster, victim, lasting }) => {
     cluster.process(victim).signal('SIGSTOP')
@@ -49,9 +48,8 @@ export const FAULTS: Readonly<Record<FaultKind, Fault>> = {
     cluster.process(victim).signal('SIGCONT')
   },
   restart: async (scene) => {
-    const { cluster, victim, lasting, onProblem } = scene
-    const how = await cluster.process(victim).end('SIGTERM')
-    if (how !== EXPECTED_EXIT) onProblem(`${victim.id} was asked to end, and ended with ${how}`)
+    const { cluster, victim, lasting } = scene
+    await cluster.shutDown(victim)
     await lasting()
     await started(scene, [victim])
   },
@@ -60,7 +58,8 @@ export const FAULTS: Readonly<Record<FaultKind, Fault>> = {
     disturbed(scene, scene.strength < 0.5 ? linksFrom(scene) : linksTo(scene), { isCut: true, delayMs: 0 }),
   'lost-link': (scene) => {
     const { id: from } = scene.victim
-    const { id: to } = othersOf(scene)[scene.strength < 0.5 ? 0 : 1] as Member
+    const others = othersOf(scene)
+    const { id: to } = others[Math.floor(scene.strength * others.length)] as Member
     return disturbed(
       scene,
       [
@@ -100,16 +99,6 @@ export const FAULTS: Readonly<Record<FaultKind, Fault>> = {
   transfer: async ({ cluster, victim }) => {
     await cluster.ask(victim, 'POST', '/admin/transfer').catch(() => null)
   },
-  demote: async ({ cluster, victim, lasting }) => {
-    await cluster.ask(victim, 'POST', `/admin/nodes/${victim.id}/demote`).catch(() => null)
-    await lasting()
-    // Whether it was demoted or not, it has to vote again; one that is stopped or cut off just now does so later.
-    for (let isVoter = false; !isVoter && !cluster.isClosed; ) {
-      const answer = await cluster.ask(victim, 'POST', `/admin/nodes/${victim.id}/promote`).catch(() => null)
-      isVoter = answer?.status === 200
-      if (!isVoter) await new Promise((resolve) => setTimeout(resolve, 250))
-    }
-  },
   snapshot: async ({ cluster, victim }) => {
     await cluster.ask(victim, 'POST', '/admin/snapshot').catch(() => null)
   },
@@ -118,7 +107,7 @@ export const FAULTS: Readonly<Record<FaultKind, Fault>> = {
 /** Mostly the next fault of these nodes waits until they are up; else it may come while they read their logs. */
 async function started({ cluster, strength }: FaultScene, members: readonly Member[]): Promise<void> {
   for (const member of members) cluster.start(member)
-  if (strength > MEAN) await Promise.all(members.map((member) => cluster.isUpWithin(member, START_MS)))
+  if (strength > MEAN) await Promise.all(members.map((member) => cluster.untilUp(member)))
 }
 
 async function disturbed(
@@ -132,7 +121,7 @@ async function disturbed(
 }
 
 function othersOf({ cluster, victim }: FaultScene): readonly Member[] {
-  return cluster.members.filter(({ id }) => id !== victim.id)
+  return cluster.others(victim)
 }
 
 function linksFrom(scene: FaultScene): readonly Link[] {
@@ -145,7 +134,7 @@ function linksTo(scene: FaultScene): readonly Link[] {
 
 /** The log is written into files that have their size already, so a full disk is noticed only when a new one is needed. */
 async function writeMuch({ cluster, victim }: FaultScene): Promise<void> {
-  const [other = victim] = othersOf({ cluster, victim } as FaultScene)
+  const [other = victim] = cluster.others(victim)
   const endMs = performance.now() + NOTICE_MS
   const write = async (): Promise<void> => {
     while (performance.now() < endMs && !cluster.process(victim).hasExited) {

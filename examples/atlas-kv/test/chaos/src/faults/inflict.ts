@@ -1,43 +1,109 @@
-// Carries out one planned fault: finds its victim, waits as long as it lasts, and takes it back.
+// Carries out planned faults: finds the victim of each, waits as long as it lasts, undoes it, and counts what happened.
+import { setTimeout as wait } from 'node:timers/promises'
+import { textOf } from '../../../../../../dist/errors.js'
 import type { ChaosCluster } from '../cluster/chaos-cluster.js'
 import type { Member } from '../cluster/member.js'
+import type { Pauses } from '../load/pauses.js'
 import { FAULTS } from './faults.js'
-import type { PlannedFault } from './plan.js'
+import { isPossible, MAINTENANCE, STEPS, type Step } from './maintenance.js'
+import { type FaultKind, isMaintenance, type MaintenanceKind, type PlannedFault } from './plan.js'
 
 interface Surroundings {
   readonly cluster: ChaosCluster
-  /** No fault lasts longer, on the monotonic clock. */
-  readonly endMs: number
-  /** Hears what it is, in a few words. */
-  readonly onBegin: (text: string) => void
+  readonly kinds: readonly FaultKind[]
+  readonly pauses: Pauses
+  /** Until then an upgrade leaves nodes on the earlier release. */
+  readonly mixedUntilMs: number
+  readonly onLine: (text: string) => void
   readonly onProblem: (text: string) => void
 }
 
-/** Resolves with the node when it is over; with null, and nothing done, when every node is in the hands of another fault. */
-export async function inflict(
-  { kind, forMs, onLeader, node, strength }: PlannedFault,
-  { cluster, endMs, onBegin, onProblem }: Surroundings,
-): Promise<Member | null> {
-  const leader = await cluster.leader()
-  const wanted = wantedFor(cluster, { isFullDisk: kind === 'full-disk', leader: onLeader ? leader : null, node })
-  const victim = cluster.claim(wanted)
-  if (victim === null) return null
-  onBegin(`${kind} ${victim.id}${victim === leader ? ', the leader' : ''}`)
-  const lastsMs = Math.max(0, Math.min(forMs, endMs - performance.now()))
-  const lasting = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, lastsMs))
-  try {
-    await FAULTS[kind]({ cluster, victim, strength, lasting, onProblem })
-  } finally {
-    cluster.release(victim)
+export class Inflictor {
+  /** How often each kind began. */
+  readonly faults: Map<FaultKind, number>
+  /** How often each step of a maintenance task succeeded. */
+  readonly steps = new Map<Step, number>(STEPS.map((step) => [step, 0]))
+  /** No fault begins or lasts beyond it, on the monotonic clock. */
+  endMs = Number.POSITIVE_INFINITY
+  readonly #surroundings: Surroundings
+  /** The last maintenance task in the queue. */
+  #maintenance: Promise<void> = Promise.resolve()
+
+  constructor(surroundings: Surroundings) {
+    this.#surroundings = surroundings
+    this.faults = new Map(surroundings.kinds.map((kind) => [kind, 0]))
   }
-  return victim
+
+  /** Resolves when it is over. A fault that isn't possible at its time is skipped, and not counted. */
+  inflict(fault: PlannedFault): Promise<void> {
+    const { kind } = fault
+    if (!isMaintenance(kind)) return this.#harm(kind, fault)
+    this.#maintenance = this.#maintenance.then(() => this.#maintain(kind, fault))
+    return this.#maintenance
+  }
+
+  async #harm(kind: keyof typeof FAULTS, fault: PlannedFault): Promise<void> {
+    const { cluster } = this.#surroundings
+    const leader = await cluster.leader()
+    const victim = cluster.claim(wantedFor(cluster, fault, leader))
+    if (victim === null) return
+    await this.#during(kind, nameOf(victim, leader), async () => {
+      try {
+        await FAULTS[kind]({ cluster, victim, strength: fault.strength, lasting: this.#lasting(fault) })
+      } finally {
+        cluster.release(victim)
+      }
+      // The next fault may hit the node already, but a pause still counts for this one until the node is back.
+      await cluster.untilUp(victim)
+    })
+  }
+
+  async #maintain(kind: MaintenanceKind, fault: PlannedFault): Promise<void> {
+    const { cluster, mixedUntilMs, onLine } = this.#surroundings
+    if (performance.now() >= this.endMs || !isPossible(kind, cluster)) return
+    const leader = await cluster.leader()
+    const wanted = wantedFor(cluster, fault, leader)
+    const onStep = (step: Step, { id }: Member): void => {
+      increment(this.steps, step)
+      onLine(`  ${step} ${id}`)
+    }
+    const completesUpgrade = performance.now() >= mixedUntilMs
+    const scene = { cluster, wanted, strength: fault.strength, completesUpgrade, lasting: this.#lasting(fault), onStep }
+    const target = kind === 'upgrade' || kind === 'add-node' ? 'of the cluster' : nameOf(wanted, leader)
+    await this.#during(kind, target, () => MAINTENANCE[kind](scene))
+  }
+
+  async #during(kind: FaultKind, target: string, work: () => Promise<void>): Promise<void> {
+    const { cluster, pauses, onLine, onProblem } = this.#surroundings
+    increment(this.faults, kind)
+    onLine(`${kind} ${target}`)
+    const end = pauses.begin(kind)
+    try {
+      await work()
+      onLine(`  over: ${kind} ${target}`)
+    } catch (error) {
+      if (!cluster.hasLostNode && !cluster.isClosed) onProblem(`${kind} ${target}: ${textOf(error)}`)
+    } finally {
+      end()
+    }
+  }
+
+  #lasting({ forMs }: PlannedFault): () => Promise<void> {
+    return () => wait(Math.max(0, Math.min(forMs, this.endMs - performance.now())))
+  }
 }
 
-/** Only one node has a disk that can really be full. */
-function wantedFor(
-  { members, disks }: ChaosCluster,
-  { isFullDisk, leader, node }: { isFullDisk: boolean; leader: Member | null; node: number },
-): Member {
-  const small = isFullDisk ? members.find((member) => disks.hasSmall(member)) : undefined
-  return small ?? leader ?? (members[node] as Member)
+function wantedFor({ members, disks }: ChaosCluster, fault: PlannedFault, leader: Member | null): Member {
+  // Only one node has a disk that can really be full.
+  const small = fault.kind === 'full-disk' ? members.find((member) => disks.hasSmall(member)) : undefined
+  const leading = fault.onLeader ? members.find((member) => member === leader) : undefined
+  return small ?? leading ?? (members[fault.node % members.length] as Member)
+}
+
+function nameOf(member: Member, leader: Member | null): string {
+  return `${member.id}${member === leader ? ', the leader' : ''}`
+}
+
+function increment<Key>(counts: Map<Key, number>, key: Key): void {
+  counts.set(key, (counts.get(key) ?? 0) + 1)
 }

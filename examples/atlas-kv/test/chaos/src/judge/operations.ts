@@ -8,6 +8,8 @@ export interface TransactionInput {
   /** What the keys hold, or nothing happens; null: no such key. */
   readonly expects: Readonly<Record<string, string | null>>
   readonly steps: readonly KvInput[]
+  /** The command, if a Lua script ran it. */
+  readonly script?: 'EVAL' | 'EVALSHA' | 'EVAL_RO'
 }
 
 /** An answer for each step; null: a key held something else, and nothing happened. */

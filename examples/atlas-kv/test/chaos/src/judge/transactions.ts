@@ -42,9 +42,10 @@ function afterSteps(before: Values, { steps }: TransactionInput, output: ChaosOu
   return values
 }
 
-function textOf({ expects, steps }: TransactionInput): string {
+function textOf({ expects, steps, script }: TransactionInput): string {
   const conditions = Object.entries(expects).map(([key, value]) => `${key} is ${JSON.stringify(value)}`)
-  return `${conditions.length === 0 ? '' : `if ${conditions.join(' and ')}: `}${steps.map(stepText).join(', ')}`
+  const condition = conditions.length === 0 ? '' : `if ${conditions.join(' and ')}: `
+  return `${script === undefined ? '' : `${script} `}${condition}${steps.map(stepText).join(', ')}`
 }
 
 function stepText(step: KvInput): string {

@@ -7,7 +7,7 @@ import { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import { correctHistory } from '../../../../../../dist/testing/linearizability/bench-history.js'
 import { runSeed } from '../../../../../../dist/testing/sim/run-seed.js'
 import { readHistory } from '../judge/history.js'
-import { type Calls, CHANGES, changed } from './changes.js'
+import { type Calls, CHANGES, changed, SCRIPT_CHANGE } from './changes.js'
 
 export interface Case {
   /** Where it is from, in words that let a reader make it again. */
@@ -46,7 +46,7 @@ export async function* recordedCases(directory: string, seed: bigint): AsyncGene
     const history = await orUsageError(origin, () => readHistory(origin))
     const source = { origin, kind: 'recorded', history, expected: null }
     yield source
-    yield* copiesOf(source, CHANGES, new SimulationRandom(seed).fork(name))
+    yield* copiesOf(source, [...CHANGES, SCRIPT_CHANGE], new SimulationRandom(seed).fork(name))
   }
 }
 

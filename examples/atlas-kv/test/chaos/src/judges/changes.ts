@@ -1,7 +1,7 @@
 // Changes one operation of a history. Three changes make any history illegal, which is known without a judge; what the others do to
 // it nobody knows beforehand, and so they find the cases in which two judges differ.
 import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
-import type { Operation } from '../../../../../../dist/testing/index.js'
+import type { KvOutput, Operation } from '../../../../../../dist/testing/index.js'
 import { type ChaosInput, type ChaosOutput, objectOf } from '../judge/operations.js'
 
 type Call = Operation<ChaosInput, ChaosOutput>
@@ -62,11 +62,38 @@ export const CHANGES: readonly Change[] = [
   },
 ]
 
+/** Only histories of `npm run chaos` have scripts. */
+export const SCRIPT_CHANGE: Change = {
+  name: 'lost script',
+  isIllegal: true,
+  of(call, others) {
+    // Its increment returns the same count as that of a script that had ended before.
+    if (incrementAt(call) < 0) return undefined
+    const lost = others.findLast((other) => incrementAt(other) >= 0 && other.returnedMs < call.invokedMs)
+    if (lost === undefined) return undefined
+    const count = repliesOf(lost)[incrementAt(lost)] ?? null
+    return { ...call, output: repliesOf(call).with(incrementAt(call), count) }
+  },
+}
+
+/** Which step of a script incremented a counter; -1 if none is known to have. */
+function incrementAt({ input, outcome, output }: Call): number {
+  const hasRun = outcome === 'ok' && output !== null && 'script' in input
+  return hasRun ? input.steps.findIndex(({ op }) => op === 'add') : -1
+}
+
+function repliesOf({ output }: Call): readonly KvOutput[] {
+  return output as readonly KvOutput[]
+}
+
 /** The history with that change at a random place; null if there is no place for it. */
 export function changed(history: Calls, change: Change, random: SimulationRandom): Calls | null {
   const sorted = history.toSorted((one, other) => one.invokedMs - other.invokedMs)
+  const byObject = new Map<string, Calls>()
   for (const call of random.shuffle(history)) {
-    const others = sorted.filter(({ input }) => objectOf(input) === objectOf(call.input))
+    const object = objectOf(call.input)
+    const others = byObject.get(object) ?? sorted.filter(({ input }) => objectOf(input) === object)
+    byObject.set(object, others)
     const replacement = change.of(call, others)
     if (replacement !== undefined) return history.with(history.indexOf(call), replacement)
   }

@@ -2,7 +2,7 @@
 import type { KvInput } from '../../../../../../dist/testing/index.js'
 import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import type { Reply } from '../../../../dist/resp/resp-client.js'
-import type { ChaosInput, ChaosOutput } from '../judge/operations.js'
+import type { ChaosInput, ChaosOutput, TransactionInput } from '../judge/operations.js'
 import { chosen } from './client.js'
 import type { KeyGroup, RoundKeys } from './keys.js'
 
@@ -84,7 +84,7 @@ export function inputOf(
   { name }: KeyGroup,
   steps: readonly KvInput[],
   expects: Readonly<Record<string, string | null>> = {},
-): ChaosInput {
+): TransactionInput {
   return { op: 'transaction', group: name, expects, steps }
 }
 

@@ -1,5 +1,7 @@
 // One connection over HTTP to one node, and what its answers mean for the one who asked.
 import { Agent, request } from 'node:http'
+import { Agent as TlsAgent } from 'node:https'
+import { tlsOptions } from '../../../../dist/doors/outbound.js'
 import type { Login, Member } from '../cluster/member.js'
 
 const ANSWER_MS = 8_000
@@ -22,21 +24,28 @@ export interface HttpRequest {
 export class HttpCaller {
   readonly #member: Member
   readonly #authorization: Readonly<Record<string, string>>
-  readonly #agent = new Agent({ keepAlive: true, maxSockets: 4 })
+  readonly #agent: Agent
 
   constructor(member: Member, login: Login | null) {
     this.#member = member
+    const { id, host, http: port, trust } = member
+    const pool = { keepAlive: true, maxSockets: 4 }
+    this.#agent =
+      trust === null
+        ? new Agent(pool)
+        : new TlsAgent({ ...pool, ...tlsOptions(trust, { address: { host, port }, id }) })
     const basic = login && Buffer.from(`${login.name}:${login.password}`).toString('base64')
     this.#authorization = basic === null ? {} : { Authorization: `Basic ${basic}` }
   }
 
   /** Rejects when there is no whole answer in time. */
   async ask({ method, path, headers = {}, body, forMs = ANSWER_MS }: HttpRequest): Promise<HttpAnswer> {
-    const { host, http: port } = this.#member
+    const { host, http: port, trust } = this.#member
+    const protocol = trust === null ? 'http:' : 'https:'
     const signal = AbortSignal.timeout(forMs)
     return await new Promise((resolve, reject) => {
       const options = { host, port, method, path, headers: { ...this.#authorization, ...headers }, agent: this.#agent }
-      const asked = request({ ...options, signal }, (response) => {
+      const asked = request({ ...options, protocol, signal }, (response) => {
         const pieces: Buffer[] = []
         response.on('data', (piece: Buffer) => pieces.push(piece))
         response.on('error', reject)

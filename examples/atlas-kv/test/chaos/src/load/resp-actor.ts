@@ -1,10 +1,12 @@
-// A client over RESP: single commands, several in a pipeline, and transactions with and without WATCH.
+// A client over RESP: single commands, several in a pipeline, transactions with and without WATCH, and scripts.
 import type { Reply } from '../../../../dist/resp/resp-client.js'
-import type { Answer, ChaosInput } from '../judge/operations.js'
+import type { Answer, ChaosInput, ChaosOutput, TransactionInput } from '../judge/operations.js'
 import { chosen, type Client, type ClientOptions, Identity } from './client.js'
 import { argsOf, type Command, groupCommand, inputOf, list, singleCommand, transactionSteps } from './commands.js'
+import type { KeyGroup } from './keys.js'
 import { RespCaller } from './resp-caller.js'
 import type { Round } from './round.js'
+import { scriptCommand } from './scripts.js'
 
 type Action = () => Promise<unknown>
 
@@ -36,6 +38,7 @@ export class RespActor implements Client {
       [3, () => this.#onGroup(round, caller)],
       [2, () => this.#transaction(round, caller)],
       [2, () => this.#compareAndSet(round, caller)],
+      [2, () => this.#script(round, caller)],
     ])()
   }
 
@@ -52,8 +55,8 @@ export class RespActor implements Client {
     return caller
   }
 
-  async #send(round: Round, caller: RespCaller, { args, input, output = list }: Command): Promise<void> {
-    await round.call(this.#self.caller, input, async () => {
+  async #send(round: Round, caller: RespCaller, { args, input, output = list }: Command): Promise<Answer> {
+    return await round.call(this.#self.caller, input, async () => {
       const answer = await caller.ask(...args)
       if (answer.outcome !== 'unknown' || !this.#options.repeatsUnknown) return mapped(answer, output)
       this.#self.moveOn()
@@ -77,18 +80,24 @@ export class RespActor implements Client {
   /** Looks at the group, and changes it only if it is still the same. */
   async #compareAndSet(round: Round, caller: RespCaller): Promise<void> {
     const group = this.#self.random.pick(round.keys.groups)
-    const keys = [...group.values, group.counter]
+    const keys = keysIn(group)
     // One that failed is in force all the same: the next EXEC would change nothing.
     if ((await caller.ask('WATCH', ...keys)).outcome !== 'ok') return void (await caller.ask('UNWATCH'))
-    const look = inputOf(
-      group,
-      keys.map((key) => ({ op: 'get', key })),
-    )
+    const look = readOf(group)
     const seen = await round.call(this.#self.caller, look, async () => mapped(await caller.ask('MGET', ...keys), list))
     if (seen.outcome !== 'ok') return void (await caller.ask('UNWATCH'))
-    const values = seen.output as readonly (string | null)[]
-    const expects = Object.fromEntries(keys.map((key, at) => [key, values[at] ?? null]))
+    const expects = valuesOf(group, seen.output)
     await this.#execute(round, caller, inputOf(group, transactionSteps(group, this.#newValue), expects))
+  }
+
+  /** The same with scripts, and half of the time without a condition. A script compares values, so its refusal is judged, too. */
+  async #script(round: Round, caller: RespCaller): Promise<void> {
+    const { random } = this.#self
+    const group = random.pick(round.keys.groups)
+    const seen = random.chance(0.5) ? await this.#send(round, caller, scriptCommand('EVAL_RO', readOf(group))) : null
+    const expects = seen?.outcome === 'ok' ? valuesOf(group, seen.output) : {}
+    const input = inputOf(group, transactionSteps(group, this.#newValue), expects)
+    await this.#send(round, caller, scriptCommand(random.chance(0.5) ? 'EVAL' : 'EVALSHA', input))
   }
 
   /** MULTI, the steps and EXEC, in one piece. */
@@ -103,6 +112,22 @@ export class RespActor implements Client {
       return mapped(executed, list)
     })
   }
+}
+
+function keysIn({ values, counter }: KeyGroup): readonly string[] {
+  return [...values, counter]
+}
+
+function readOf(group: KeyGroup): TransactionInput {
+  return inputOf(
+    group,
+    keysIn(group).map((key) => ({ op: 'get', key })),
+  )
+}
+
+/** @param output - of `readOf` */
+function valuesOf(group: KeyGroup, output: ChaosOutput): TransactionInput['expects'] {
+  return Object.fromEntries(keysIn(group).map((key, at) => [key, (output as readonly (string | null)[])[at] ?? null]))
 }
 
 function mapped(answer: Answer<Reply>, output: NonNullable<Command['output']>): Answer {

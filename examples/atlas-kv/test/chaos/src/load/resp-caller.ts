@@ -1,4 +1,5 @@
 // One connection over RESP to one node, and what its answers mean for the one who asked.
+import { dial } from '../../../../dist/doors/outbound.js'
 import { type Reply, RespClient } from '../../../../dist/resp/resp-client.js'
 import type { Login, Member } from '../cluster/member.js'
 import type { Answer } from '../judge/operations.js'
@@ -9,8 +10,8 @@ import type { Tally } from './tally.js'
 const ANSWER_MS = 8_000
 const CONNECT_MS = 2_000
 
-/** Nothing was applied: the README says so of these. */
-const REJECTED = ['CLUSTERDOWN', 'LOADING', 'BUSY', 'TRYAGAIN', 'READONLY', 'EXECABORT']
+/** Errors that mean that nothing was applied. */
+const REJECTED = ['CLUSTERDOWN', 'LOADING', 'BUSY', 'TRYAGAIN', 'READONLY', 'EXECABORT', 'NOSCRIPT']
 const UNKNOWN = ['TIMEOUT', 'UNKNOWN']
 /** What is queued behind a refused MULTI. */
 const NOT_QUEUED = 'ERR not run: MULTI was refused'
@@ -28,7 +29,8 @@ export class RespCaller {
 
   /** Null when the node isn't there or doesn't let us in. */
   static async connect(member: Member, login: Login | null, tally: Tally): Promise<RespCaller | null> {
-    const connecting = RespClient.connect(member.resp, member.host)
+    const { id, host, resp: port, trust } = member
+    const connecting = RespClient.over(dial(trust, { address: { host, port }, id }))
     let client: RespClient
     try {
       client = await within(CONNECT_MS, connecting)

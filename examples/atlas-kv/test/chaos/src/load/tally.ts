@@ -1,5 +1,6 @@
 // Counts what the clients were told, and for how much of the time writes were possible.
 import type { Answer, ChaosInput } from '../judge/operations.js'
+import { Pauses, type PauseSummary } from './pauses.js'
 
 /** A tenth of a second counts as available when a write was acknowledged in it. */
 const SLOT_MS = 100
@@ -11,18 +12,23 @@ export interface LoadSummary {
   readonly ok: number
   readonly rejected: number
   readonly unknown: number
+  /** Scripts that were run and answered. */
+  readonly scripts: number
   readonly acknowledgedWrites: number
   /** Share of the time in which writes were acknowledged, 0 to 1. */
   readonly availability: number
   /** The longest time without an acknowledged write, ms. */
   readonly longestGapMs: number
+  readonly pauses: PauseSummary
 }
 
 export class Tally {
   readonly #outcomes = { ok: 0, rejected: 0, unknown: 0 }
   /** Answers that the documentation doesn't know. */
   readonly surprises: string[] = []
+  readonly pauses = new Pauses()
   acknowledgedWrites = 0
+  #scripts = 0
   #longestGapMs = 0
   readonly #startedMs = performance.now()
   #lastWriteMs = this.#startedMs
@@ -31,10 +37,11 @@ export class Tally {
 
   count(outcome: Answer['outcome'], input: ChaosInput): void {
     this.#outcomes[outcome] += 1
+    if (outcome === 'ok' && 'script' in input) this.#scripts += 1
     if (outcome !== 'ok' || isRead(input)) return
     const nowMs = performance.now()
     this.acknowledgedWrites += 1
-    this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - this.#lastWriteMs)
+    this.#pauseUntil(nowMs)
     this.#lastWriteMs = nowMs
     const slot = Math.floor((nowMs - this.#startedMs) / SLOT_MS)
     if (slot === this.#lastSlot) return
@@ -53,9 +60,15 @@ export class Tally {
   /** Of the time since the beginning. */
   summary(): LoadSummary {
     const slots = Math.max(1, Math.floor((performance.now() - this.#startedMs) / SLOT_MS))
-    const { acknowledgedWrites } = this
-    const longestGapMs = Math.max(this.#longestGapMs, performance.now() - this.#lastWriteMs)
-    return { ...this.#outcomes, acknowledgedWrites, availability: Math.min(1, this.#slots / slots), longestGapMs }
+    this.#pauseUntil(performance.now())
+    const { acknowledgedWrites, pauses } = this
+    const times = { availability: Math.min(1, this.#slots / slots), longestGapMs: this.#longestGapMs, pauses }
+    return { ...this.#outcomes, scripts: this.#scripts, acknowledgedWrites, ...times }
+  }
+
+  #pauseUntil(nowMs: number): void {
+    this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - this.#lastWriteMs)
+    this.pauses.record(nowMs - this.#lastWriteMs)
   }
 }
 

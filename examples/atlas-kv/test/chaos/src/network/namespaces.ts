@@ -15,7 +15,7 @@ const run = promisify(execFile)
 
 /** Nodes that have whole machines to themselves, as far as they can tell. */
 export function isolatedMembers(ids: readonly string[]): readonly Member[] {
-  return ids.map((id, at) => ({ id, host: `10.213.77.${at + 1}`, resp: 6379, raft: 7000, http: 8080 }))
+  return ids.map((id, at) => ({ id, host: `10.213.77.${at + 1}`, resp: 6379, raft: 7000, http: 8080, trust: null }))
 }
 
 export class Namespaces implements Network {
