@@ -1,5 +1,5 @@
 // What clients over RESP and over HTTP have in common: a number, chance of their own, values that nobody else writes, and a node that
-// they leave only when it can't be reached.
+// they leave when it can't be reached, and now and then at random.
 import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import type { Login, Member } from '../cluster/member.js'
 import type { Caller, Round } from './round.js'
@@ -21,6 +21,9 @@ export interface ClientOptions {
   readonly tally: Tally
 }
 
+/** For each action. Without it, faults would drive all clients to one node, and nobody would compare the answers of two. */
+const ROAMING = 0.02
+
 export class Identity {
   readonly random: SimulationRandom
   readonly number: number
@@ -41,6 +44,11 @@ export class Identity {
 
   get caller(): Caller {
     return { client: this.number, node: this.member.id }
+  }
+
+  /** Whether to leave a node that works. */
+  roams(): boolean {
+    return this.random.chance(ROAMING)
   }
 
   moveOn(): void {

@@ -41,6 +41,7 @@ export class HttpActor implements Client {
   async act(round: Round): Promise<void> {
     if (round !== this.#round) this.#seen = new Map()
     this.#round = round
+    if (this.#self.roams()) this.#moveOn()
     const { random } = this.#self
     const key = random.pick(round.keys.registers)
     const isRepeated = random.chance(0.03)

@@ -28,6 +28,10 @@ export class RespActor implements Client {
   }
 
   async act(round: Round): Promise<void> {
+    if (this.#self.roams()) {
+      this.close()
+      this.#self.moveOn()
+    }
     if (this.#caller === null || this.#caller.isBroken) this.#caller = await this.#connected()
     const caller = this.#caller
     if (caller === null) return this.#self.moveOn()
