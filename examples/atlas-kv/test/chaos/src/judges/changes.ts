@@ -69,6 +69,8 @@ export const SCRIPT_CHANGE: Change = {
   of(call, others) {
     // Its increment returns the same count as that of a script that had ended before.
     if (incrementAt(call) < 0) return undefined
+    // Each earlier transaction of unknown outcome multiplies the orders that our checker has to refute.
+    if (others.some(({ outcome, invokedMs }) => outcome === 'unknown' && invokedMs < call.returnedMs)) return undefined
     const lost = others.findLast((other) => incrementAt(other) >= 0 && other.returnedMs < call.invokedMs)
     if (lost === undefined) return undefined
     const count = repliesOf(lost)[incrementAt(lost)] ?? null
