@@ -23,7 +23,7 @@ const LOOK_MS = 50
 const OTHER_ADDRESS = /is already a member at /
 
 interface JoinLoopOptions {
-  readonly node: Pick<RaftNode<KvCommand, KvResult>, 'status'>
+  readonly node: Pick<RaftNode<KvCommand, KvResult>, 'status' | 'read'>
   /** HTTP or RESP addresses, at least one. */
   readonly members: readonly Address[]
   readonly joiner: Joiner
@@ -71,7 +71,7 @@ export class JoinLoop {
       await this.#pause(delayMs)
       delayMs = Math.min(MAX_DELAY_MS, 2 * delayMs)
       // Somebody else may have added it.
-      if (node.status().suffrage === 'voter') this.#finish()
+      if (await this.#votes()) this.#finish()
     }
   }
 
@@ -95,6 +95,15 @@ export class JoinLoop {
       if (this.#isInside() && OTHER_ADDRESS.test(reason)) return this.#finish()
       logger.warn({ member: from, reason, retryMs }, 'Not joined yet')
     }
+  }
+
+  /** While it catches up, a node may see an old configuration in which an earlier member with its id voted. The read waits for the current one. */
+  async #votes(): Promise<boolean> {
+    const { node } = this.#options
+    const isVoter = (): boolean => node.status().suffrage === 'voter'
+    if (!isVoter()) return false
+    const current = await node.read(isVoter, { signal: this.#ended.signal }).catch(() => null)
+    return current?.value === true
   }
 
   #finish(): void {

@@ -45,7 +45,7 @@ function joinLoop(
     lines.push(`${message} ${(fields as { reason?: string }).reason ?? ''}`.trim())
   }
   const logger = { debug: log, info: log, warn: log, error: log }
-  const node = { status: statusNow }
+  const node = { status: statusNow, read: (async (query: () => unknown) => ({ value: query() })) as never }
   return { lines, loop: new JoinLoop({ node, members, joiner: JOINER, logger, settleMs: 0, patienceMs }) }
 }
 
@@ -81,6 +81,28 @@ describe('JoinLoop', () => {
     const { loop, lines } = joinLoop([member], () => insideOnce(seen.length > 0))
     await loop.run()
     expect(lines).toEqual(['Asking to join', 'Joined the cluster'])
+  })
+
+  it.each([
+    ['learner', 2],
+    ['voter', 1],
+  ])('sees a vote under its id while it catches up, and is a %s afterwards: %i requests', async (current, requests) => {
+    const seen: string[] = []
+    const member = await listen(
+      httpMember(seen, [
+        [504, {}],
+        [200, {}],
+      ]),
+    )
+    let suffrage = 'voter'
+    const status = () => (seen.length === 0 ? STRANGER : { ...insideOnce(true), suffrage })
+    const read = async (query: () => unknown) => {
+      suffrage = current
+      return { value: query() }
+    }
+    const logger = { debug() {}, info() {}, warn() {}, error() {} }
+    await new JoinLoop({ node: { status, read } as never, members: [member], joiner: JOINER, logger }).run()
+    expect(seen).toHaveLength(requests)
   })
 
   it('hints at the Raft port where the connection is closed without an answer', async () => {
