@@ -5,7 +5,6 @@ import { checkName } from '../cluster/names.js'
 import { MAX_SPAN_MS } from '../cluster/state/command-form.js'
 import type { Deduplication, NewJob, Parent, Template } from '../cluster/state/queues/bullmq/commands.js'
 import { type BullJob, hasEnded, keyOf } from '../cluster/state/queues/bullmq/job.js'
-import { toWellFormed } from '../codec/plain-value.js'
 import { refuse, show } from '../option-checks.js'
 
 /** Maximum length of a failure reason, and of all stack traces of a job together, in characters. */
@@ -20,7 +19,9 @@ export function whole(value: unknown): number {
 
 /** Without half characters, which decoders read differently: the states of the nodes would differ. */
 export function textOf(value: unknown, maxLength?: number): string {
-  return toWellFormed(String(value).slice(0, maxLength))
+  return String(value)
+    .slice(0, maxLength)
+    .replace(/\p{Surrogate}/gu, '\ufffd')
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION */
