@@ -5,16 +5,16 @@ const page = (text, path) => `[${text}](../../${path})`
 
 /** By name of the entry. */
 export const ABOUT = {
-  'helios-raft': `Everything to embed a node, but for what needs Node.js itself: it runs in a browser, too. The class that most programs begin with has a page of its own: [\`RaftNode\`](raft-node.md).`,
+  'helios-raft': `Everything you need to embed a node, except what depends on Node.js, so it also runs in a browser. The main class has its own page: [\`RaftNode\`](raft-node.md).`,
   core: `The protocol by itself, without time, disk and network: for model checkers, simulators and drivers of your own. Programs that embed a node don't need it. ${page('How it works', 'explanation/architecture.md')}.`,
-  level: `Keeps the log of a node in LevelDB, or in another database of the \`abstract-level\` family. ${page('Which storage to take', 'how-to/embed.md#which-storage')}.`,
-  wal: `Keeps the log of a node in append-only files, and its snapshots beside them. ${page('What it survives', 'explanation/durability.md')}.`,
-  files: `Keeps snapshots in files, beside a log store of your own. [\`walStorage\`](wal.md#walstorage) and [\`levelStorage\`](level.md#levelstorage) bring it along.`,
-  tcp: `Connects nodes by TCP, with TLS or a shared secret. ${page('Secure a cluster', 'how-to/secure-a-cluster.md')}.`,
+  level: `Keeps the log of a node in LevelDB, or in another database of the \`abstract-level\` family. ${page('Which storage to choose', 'how-to/embed.md#which-storage')}.`,
+  wal: `Keeps the log of a node in append-only files, and its snapshots next to them. ${page('What it survives', 'explanation/durability.md')}.`,
+  files: `Keeps snapshots in files, for use with your own log store. [\`walStorage\`](wal.md#walstorage) and [\`levelStorage\`](level.md#levelstorage) include it.`,
+  tcp: `Connects nodes over TCP, with TLS or a shared secret. ${page('Secure a cluster', 'how-to/secure-a-cluster.md')}.`,
   prometheus: `Metrics of a node for \`prom-client\`. ${page('All metrics', 'how-to/watch-a-cluster.md')}.`,
   cluster: `Locks, roles, jobs and maps for the processes of an application, without a state machine of your own. ${page('What each of them promises', 'reference/cluster.md')}.`,
   bullmq: `A backend for BullMQ 6 on the cluster, in place of Redis.`,
-  'status-page': `A page that shows the cluster to people. ${page('See the cluster', 'how-to/see-the-cluster.md')}.`,
+  'status-page': `A web page that shows the state of the cluster. ${page('See the cluster', 'how-to/see-the-cluster.md')}.`,
   opentelemetry: `Traces of writes for OpenTelemetry. ${page('Trace a write', 'how-to/trace-a-write.md')}.`,
   testing: `Tests what you build on the library: state machines, stores, transports, and whole clusters in virtual time. ${page('Which tool is for what', 'reference/testing.md')}.`,
 }
@@ -23,7 +23,7 @@ export const ABOUT = {
 const MORE = {
   RaftNode: ['start one, step by step', 'how-to/embed.md'],
   RaftNodeOptions: ['all options, with their defaults and limits', 'reference/options.md'],
-  RaftNodeEvents: ['when each event comes', 'reference/events-and-status.md#events'],
+  RaftNodeEvents: ['when each event fires', 'reference/events-and-status.md#events'],
   RaftStatus: ['how to read a status', 'reference/events-and-status.md#status'],
   RaftErrorCode: ['each code, and what to do about it', 'reference/errors.md'],
   RaftError: ['each code, and what to do about it', 'reference/errors.md'],
@@ -31,7 +31,7 @@ const MORE = {
   LogStore: ['how to write one', 'how-to/write-a-log-store.md'],
   Transport: ['how to write one', 'how-to/write-a-log-store.md#a-transport'],
   Session: ['clients that write exactly once', 'how-to/exactly-once-clients.md'],
-  combine: ['several things in one node', 'reference/state-machine.md#combine-state-machines'],
+  combine: ['several state machines in one node', 'reference/state-machine.md#combine-state-machines'],
   diagnose: ['what is wrong, and what to do', 'how-to/find-what-is-wrong.md'],
   recoverCluster: ['recover from a lost quorum', 'how-to/back-up-and-restore.md#recover-from-a-lost-quorum'],
   restoreBackup: ['back up and restore', 'how-to/back-up-and-restore.md'],
@@ -44,7 +44,7 @@ const MORE = {
   addMember: ['change the members', 'how-to/change-the-members.md'],
   reconfigure: ['change a running node', 'how-to/tune.md#change-a-running-node'],
   status: ['how to read a status', 'reference/events-and-status.md#status'],
-  on: ['when each event comes', 'reference/events-and-status.md#events'],
+  on: ['when each event fires', 'reference/events-and-status.md#events'],
   onLeadership: ['a lock and a scheduler of your own', 'how-to/write-a-lock-or-scheduler.md'],
 }
 
@@ -57,13 +57,13 @@ const cluster = readFileSync(new URL('cluster.mjs', import.meta.url), 'utf8').tr
 
 export const EXAMPLES = `## The examples
 
-Put this import before an example, and it runs as it stands:
+Put this import before an example, and it runs unchanged:
 
 \`\`\`js
 import { Counter, counter, newNode, node } from './cluster.mjs'
 \`\`\`
 
-\`node\` leads a cluster of three in one process, and \`counter\` is its state machine, a \`Counter\`, which adds up numbers. Behind \`//\` is what a line prints.
+\`node\` leads a cluster of three in one process, and \`counter\` is its state machine, a \`Counter\`, which adds up numbers. A comment shows what its line prints.
 
 <details><summary>cluster.mjs</summary>
 

@@ -230,7 +230,7 @@ export class Fleet {
     }
   }
 
-  /** What the shipped transport can do beside carrying messages. The guards against copies and wrong addresses run only with that. */
+  /** What the shipped transport can do besides carrying messages. The guards against copies and wrong addresses run only with that. */
   #asTcp(transport: Transport, { id, clock, random }: WrappedProcess): Transport {
     const addressesOf = async (address: string): Promise<readonly string[]> =>
       address === SERVICE ? this.running.map((pod) => VirtualNetwork.addressOf(pod.id)) : [address]

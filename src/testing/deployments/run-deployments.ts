@@ -16,7 +16,7 @@ import { loseAllFounders } from './total-loss.js'
 import { VotesJudge } from './votes-judge.js'
 import { Writer } from './writer.js'
 
-/** In `aliveMs`, beside the silences: for elections, and for the pauses of a process that asks to be added. */
+/** In `aliveMs`, in addition to the silences: for elections, and for the pauses of a process that asks to be added. */
 const SETTLING = 25
 /** The leader looks ten times in `aliveMs`: after this part of it without a change it has none in mind. */
 const AT_REST = 0.25

@@ -55,10 +55,10 @@ interface PendingWrite extends WriteWatch {
 /** Survives the crashes of its node. */
 export class VirtualDisk {
   speed: DiskSpeed = CALM_DISK
-  /** @internal The note beside plain entries. It stays when the disk is put back, as in a store that keeps it elsewhere. */
+  /** @internal The note kept with plain entries. It stays when the disk is put back, as in a store that keeps it elsewhere. */
   committed: LogPosition | undefined
   readonly #options: VirtualDiskOptions
-  /** The snapshots that lie beside the log. */
+  /** The snapshots stored next to the log. */
   readonly snapshots: VirtualSnapshots
   /** What it held before it was wiped or put back. */
   readonly past: DiskPast = new DiskPast(this)

@@ -35,7 +35,7 @@ export class WalMedium implements LogMedium {
   readonly #random: SimulationRandom
   readonly #wrapFiles: (files: LogFiles) => LogFiles
   #files = new VirtualFiles()
-  /** Changes of files under way, beside the write of a batch. */
+  /** File changes in progress, other than the write of a batch. */
   readonly #beside = new Set<FileChange>()
   #torn: readonly FileWrite[] = []
   #rot: Rot | null = null
