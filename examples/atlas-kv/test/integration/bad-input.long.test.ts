@@ -113,10 +113,14 @@ describe('helios-atlasd', () => {
 
   it('goes on with the members that a directory knows, whatever the flags say, and says so', async () => {
     const directory = temporaryDirectory()
-    const first = await single(directory)
+    const [port = 0, peer] = await freePorts(2)
+    const first = await single(directory, `--listen=127.0.0.1:${port}`)
     await first.says(/is the LEADER/)
+    // Without a write it would give up its own cluster and create one with the peers.
+    const client = await RespClient.connect(port)
+    expect(await client.call('SET', 'k', 'v')).toBe('OK')
+    client.close()
     await first.kill('SIGTERM')
-    const [peer] = await freePorts(1)
     rmSync(join(directory, 'founding.json'), { force: true })
     const again = await single(directory, '--raft-node-id=node-1', `--raft-peers=node-2:127.0.0.1:${peer}`)
     await again.says('--raft-peers (node-1, node-2) is ignored: the members of this cluster are node-1')
