@@ -94,10 +94,9 @@ export class Administration {
   /** A node that is down is added without a vote. That must not look like a refusal, which would mean that nothing changed. */
   async #throwHalfDone(error: unknown, added: string | null): Promise<never> {
     if (added === null || !isRaftError(error, 'RAFT_TIMEOUT') || error.outcome === 'unknown') throw error
-    const isIn = await this.#reach().then(
-      () => this.#find(added) !== null,
-      () => true,
-    )
+    const isIn = await this.#reach()
+      .then(() => this.#find(added) !== null)
+      .catch(() => true)
     throw isIn ? new HttpError(504, error.code, error.message, 'unknown') : error
   }
 
@@ -207,7 +206,11 @@ export class Administration {
   }
 
   #find(id: string): Member | null {
-    return this.#node.status().configuration.members.find((member) => member.id === id) ?? null
+    const { id: own, role, configuration } = this.#node.status()
+    // A read that began earlier is still answered while the node stops, but by then its status no longer has the members.
+    if (role === 'stopped' || role === 'failed')
+      throw new RaftError('RAFT_STOPPED', `'${own}' is stopping: ask another node`)
+    return configuration.members.find((member) => member.id === id) ?? null
   }
 }
 

@@ -1,0 +1,24 @@
+// The operator's calls on real nodes.
+import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
+import { expect, it, onTestFinished } from 'vitest'
+import { Administration } from '../../src/admin/administration.js'
+
+const stateless = { apply: () => null, async *snapshot() {}, async restore() {} }
+
+it('does not deny a member because the node that is asked is stopping', async () => {
+  const network = new MemoryNetwork()
+  const start = async (id: string, place: object): Promise<RaftNode> => {
+    const parts = { stateMachine: stateless, transport: network.transport(id), ...memoryStorage() }
+    const node = new RaftNode({ id, ...parts, ...place })
+    onTestFinished(() => node.stop({ transferMs: 0 }))
+    await node.start()
+    await node.ready()
+    return node
+  }
+  await start('a', { bootstrap: [{ id: 'a', address: 'a' }] })
+  // It has no bootstrap list, so its status names no members once it stops.
+  const joined = await start('b', { join: 'a' })
+  const removing = new Administration({ node: joined as never }).remove('a').catch((error: unknown) => error)
+  await joined.stop()
+  expect(await removing).toMatchObject({ code: 'RAFT_STOPPED' })
+})
