@@ -14,8 +14,11 @@ const ALL = `${TEST}/**/*.test.ts`
 const LONG = `${TEST}/**/*.long.test.ts`
 /** Sockets, disks and processes. */
 const REAL = `${TEST}/integration/**/*.test.ts`
-/** They mock a module, which works only where it isn't loaded yet. */
-const MOCKING = 'test/unit/stores/{file-system,shortage,spare-descriptor}.test.ts'
+/**
+ * Each needs a process of its own. Mocking a module works only where it isn't loaded yet, and the virtual `setTimeout` of the BullMQ tests
+ * would catch timers that an earlier file left running.
+ */
+const MOCKING = 'test/unit/{stores/{file-system,shortage,spare-descriptor},bullmq/{bullmq,workers}}.test.ts'
 /** `npx vitest run -t TestRaft` is for readers of the tutorial. The four names are here; to look for them everywhere takes minutes. */
 const TUTORIAL = 'test/learn-raft/*.test.ts'
 const isForTutorial = process.argv.some((word) => /^(?:-t=?|--testNamePattern=)?TestRaft/.test(word))

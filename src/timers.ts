@@ -60,6 +60,14 @@ export function after(delayMs: number, fire: () => void, isByClock = false): () 
   return cancel
 }
 
+/** `setTimeout` for housekeeping: it doesn't keep the process alive, and a test that replaces the global timers never sees it. */
+export function inBackground(delayMs: number, fire: () => void): () => void {
+  const timer = realSetTimeout(fire, delayMs)
+  // A browser's timers are numbers, and so are jsdom's.
+  if (typeof timer === 'object') timer.unref()
+  return () => realClearTimeout(timer)
+}
+
 /** `setImmediate`; null in a browser, which has none. */
 export const immediately: ((run: () => void) => void) | null =
   typeof realSetImmediate === 'function' ? (run) => onBoth(realSetImmediate, globalThis.setImmediate, run) : null

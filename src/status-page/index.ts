@@ -2,6 +2,7 @@
 import type { Clock } from '../interfaces/clock.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import { checkFunction, checkGivenKeys, checkMethods, checkMs, checkObject, isOptions } from '../option-checks.js'
+import { inBackground } from '../timers.js'
 import { PageHandler, type PageRequest, type PageResponse } from './handler.js'
 import { type MembersToAsk, Inquiry, type Others } from './inquiry.js'
 import { type PageNode, Recorder } from './recorder.js'
@@ -32,10 +33,7 @@ const TIMEOUT_MS = 1_000
 /** Its timers don't keep the process alive. */
 const backgroundClock: Clock = {
   ...systemClock,
-  schedule(atMs, fire) {
-    const timer = setTimeout(fire, Math.max(0, atMs - systemClock.now())).unref()
-    return { cancel: () => clearTimeout(timer) }
-  },
+  schedule: (atMs, fire) => ({ cancel: inBackground(Math.max(0, atMs - systemClock.now()), fire) }),
 }
 /** Pages of the same node share a recorder, so that calling `statusPage` for each request doesn't add listeners each time. */
 const recorders = new WeakMap<PageNode, Recorder>()

@@ -4,6 +4,7 @@ import { constants, fdatasync, fstat, read, write } from 'node:fs'
 import { rename, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { inBackground } from '../../timers.js'
 import { DirectoryLock } from '../files/directory-lock.js'
 import { ensureDirectory, syncDirectory } from '../files/directory.js'
 import { syncsWrites } from '../files/file-system.js'
@@ -84,7 +85,7 @@ export class DirectoryFiles implements LogFiles {
   }
 
   inAWhile(work: () => void): void {
-    setTimeout(work, A_WHILE_MS).unref()
+    inBackground(A_WHILE_MS, work)
   }
 }
 

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { RaftStatus } from 'helios-raft'
 import { type PageNode, statusPage } from 'helios-raft/status-page'
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { begin, endAll } from '../node/diagnosis/stage.js'
 import { bytes, type TestCluster } from '../node/harness.js'
 import { ask, asBrowser, look } from './reader.js'
@@ -268,6 +268,14 @@ test('a page that is made for each request adds no listeners, and never keeps an
   for (let i = 0; i < 10; i += 1) await look(leader)
   expect(leader.listenerCount('applied')).toBe(before)
   expect(leader.listenerCount('fatal')).toBe(0)
+})
+
+test("a leader's page keeps its timer away from a test's fake ones", async () => {
+  const { leader } = await begin()
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  statusPage(leader)
+  expect(vi.getTimerCount()).toBe(0)
 })
 
 test('wrong arguments are refused', () => {
