@@ -112,6 +112,8 @@ export interface Usage {
   readonly heapBytes: number
   /** Memory of the whole process, bytes. */
   readonly residentBytes: number
+  /** How long the last snapshot from a leader took from its first chunk until it was stored, ms; 0 if none came. */
+  readonly receivingMs: number
 }
 
 interface SnapshotTaken {

@@ -44,7 +44,7 @@ export class Host {
   readonly #setup: Setup
   readonly #nodes = new Map<string, Node>()
   readonly #tcp: TcpTransport | null
-  readonly #counted = { logWrites: 0, messages: 0 }
+  readonly #counted = { logWrites: 0, messages: 0, receivingMs: 0 }
   #nextKey = 0
   #loadEnd: AbortController | null = null
   readonly #profiler = new Profiler()
@@ -86,6 +86,11 @@ export class Host {
       count(storage.logStore, 'write', () => (this.#counted.logWrites += 1))
       count(transport, 'send', () => (this.#counted.messages += 1))
       const stateMachine = state.keys === null ? new Counter() : new KeyedState(state.keys, state.valueBytes)
+      let createdAt: number | null = null
+      count(storage.snapshotStore, 'create', () => (createdAt = performance.now()))
+      count(stateMachine, 'restore', () => {
+        if (createdAt !== null) this.#counted.receivingMs = performance.now() - createdAt
+      })
       const snapshot = takesSnapshots ? {} : { everyEntries: never, everyBytes: never }
       const node = new RaftNode({ id, stateMachine, codec: IN_PLACE, transport, bootstrap, snapshot, ...storage })
       this.#nodes.set(id, node)

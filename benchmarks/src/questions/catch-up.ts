@@ -34,6 +34,7 @@ export async function catchUpBenchmark(options: OptionsOf<'catch-up'>, progress:
   await cluster.restart(away, { untilReady: false })
   const caughtUp = await untilCaughtUp(cluster, away)
   const catchUpSeconds = (performance.now() - since) / 1_000
+  const { receivingMs } = await cluster.ask(away, 'usage', { afterGc: false })
   await cluster.ask(cluster.leader, 'endLoad', {})
   const during = await load
   progress(`${seconds} s of ${callers} proposers with all three`)
@@ -42,10 +43,14 @@ export async function catchUpBenchmark(options: OptionsOf<'catch-up'>, progress:
   const stateBytes = Math.min(keys, missed.commitIndex) * commandBytes
   const mib = (bytes: number) => `${Math.round(bytes / 2 ** 20)} MiB`
   const extra = { leader: caughtUp.leaderBytes - leaderBytes, node: caughtUp.nodeBytes - stateBytes }
+  const way =
+    caughtUp.snapshotIndex > began
+      ? `by a snapshot, which took ${(receivingMs / 1_000).toFixed(1)} s to arrive`
+      : 'by the log'
   return {
     notes: [
       `Three processes on one machine, ${store} store, ${callers} proposers in the leader's, ${commandBytes} B a value.`,
-      `One node missed ${missed.commitIndex - began} writes to ${keys} keys, and caught up in ${catchUpSeconds.toFixed(1)} s ${caughtUp.snapshotIndex > began ? 'by a snapshot' : 'by the log'}.`,
+      `One node missed ${missed.commitIndex - began} writes to ${keys} keys, and caught up in ${catchUpSeconds.toFixed(1)} s ${way}.`,
       `Elections meanwhile: ${elections}. Memory: the leader ${mib(extra.leader)} more than before, the node ${mib(extra.node)} on top of its state of ${mib(stateBytes)}.`,
     ],
     tables: [{ title: 'What writers notice', columns: COLUMNS, rows: rows({ before, during, after }) }],

@@ -172,7 +172,7 @@ async function warmUp(cluster: Cluster, seconds: number, commandBytes: number): 
   return parts
 }
 
-const NOTHING: Usage = { cpuUs: 0, logWrites: 0, messages: 0, heapBytes: 0, residentBytes: 0 }
+const NOTHING: Usage = { cpuUs: 0, logWrites: 0, messages: 0, heapBytes: 0, residentBytes: 0, receivingMs: 0 }
 
 /** Processor time of a call that does nothing, µs. */
 async function generatorCost(): Promise<number> {
