@@ -10,10 +10,13 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { checkOffset, equalBytes } from '../snapshot-rules.js'
 import { fileFailure } from './directory.js'
 import { type OpenFile, openFile } from './open-file.js'
+import { readAhead } from './read-ahead.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
 
 /** Bytes of each chunk that a read yields; the last one may be smaller. */
 export const READ_CHUNK_BYTES: number = 256 * 1024
+/** As much as a leader sends in one message by default. */
+const CHUNKS_AHEAD = 4
 const NAME = /^snapshot-(\d{16})-(\d{16})\.snap$/
 
 /** Orders the committed snapshots. */
@@ -97,7 +100,10 @@ export class SnapshotFile {
     try {
       const handle = await this.#open()
       try {
-        yield* this.#verified(handle, header, fromOffset)
+        for await (const chunk of readAhead(this.#verified(handle, header, fromOffset), CHUNKS_AHEAD)) {
+          this.#requireOpen()
+          yield chunk
+        }
       } catch (error) {
         throw fileFailure(`Reading the snapshot '${this.#path}' failed`, error)
       } finally {
@@ -111,11 +117,11 @@ export class SnapshotFile {
   }
 
   /** The content from `fromOffset` on. All of it is hashed; the last chunk is only handed out when the digest is right. */
-  async *#verified(handle: OpenFile, header: SnapshotHeader, fromOffset: number): AsyncGenerator<Uint8Array> {
+  async *#verified(handle: OpenFile, header: SnapshotHeader, fromOffset: number): AsyncGenerator<Uint8Array, void> {
     const hash = createHash('sha256')
     let offset = 0
     do {
-      if (this.#isClosed()) throw new RaftError('RAFT_STOPPED', 'The snapshot store was closed while it was read.')
+      this.#requireOpen()
       const wanted = Math.min(READ_CHUNK_BYTES, header.sizeBytes - offset)
       const chunk = await readExactly(handle, this.#headerBytes + offset, wanted)
       if (chunk.byteLength < wanted) throw this.#damaged(`it ends at byte ${offset + chunk.byteLength} of its content`)
@@ -127,6 +133,10 @@ export class SnapshotFile {
       }
       if (skipped < wanted) yield skipped === 0 ? chunk : chunk.subarray(skipped)
     } while (offset < header.sizeBytes)
+  }
+
+  #requireOpen(): void {
+    if (this.#isClosed()) throw new RaftError('RAFT_STOPPED', 'The snapshot store was closed while it was read.')
   }
 
   async #open(): Promise<OpenFile> {

@@ -1,5 +1,5 @@
-// Writes a file from beginning to end in pieces. Small chunks are gathered, and one piece is written while the next one
-// fills. A writer that waited for the disk at each small chunk would mostly wait for its turn in a busy event loop.
+// Writes a file from beginning to end in pieces. One piece is written while the next one fills, so the disk works while
+// the next chunk is made or crosses the network.
 // Each piece goes to the disk at once, because the writes of the log wait for everything that a later sync would bring
 // there. Finishing the file is up to the owner.
 import type { OpenFile } from './open-file.js'
@@ -28,16 +28,14 @@ export class WriteBehind {
    * written.
    */
   async append(bytes: Uint8Array): Promise<void> {
-    if (this.#filled + bytes.byteLength > PIECE_BYTES) await this.#begin()
-    if (bytes.byteLength >= PIECE_BYTES) {
-      await this.#writing
-      for (let at = 0; at < bytes.byteLength; at += PIECE_BYTES)
-        await this.#writeDurably(bytes.subarray(at, at + PIECE_BYTES))
-      return
+    for (let at = 0; at < bytes.length; ) {
+      if (this.#pieces[0] === NOTHING) this.#pieces = [new Uint8Array(PIECE_BYTES), this.#pieces[1]]
+      const part = bytes.subarray(at, at + PIECE_BYTES - this.#filled)
+      this.#pieces[0].set(part, this.#filled)
+      this.#filled += part.length
+      at += part.length
+      if (this.#filled === PIECE_BYTES) await this.#begin()
     }
-    if (this.#pieces[0] === NOTHING) this.#pieces = [new Uint8Array(PIECE_BYTES), this.#pieces[1]]
-    this.#pieces[0].set(bytes, this.#filled)
-    this.#filled += bytes.byteLength
   }
 
   /** Resolves when everything that was taken is written. The last piece isn't synced. */

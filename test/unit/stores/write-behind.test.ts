@@ -38,3 +38,13 @@ it.each([1_000, 64 * 1024, LIMIT, 3 * LIMIT + 5])('chunks of %d bytes are synced
   }
   expect(file.bytes[7 + count * size]).toBe(0)
 })
+
+it('takes a large chunk before its end is on the disk, and reports a failure of that write with the next call', async () => {
+  const file = memoryFile()
+  let fail = (_: Error): void => {}
+  const syncs = [Promise.resolve(), new Promise<void>((_, reject) => (fail = reject))]
+  const content = new WriteBehind({ ...file.handle, datasync: () => syncs.shift()! } as FileHandle, 0)
+  await content.append(new Uint8Array(2 * LIMIT))
+  fail(new Error('the disk is full'))
+  await expect(content.flush()).rejects.toThrow('the disk is full')
+})

@@ -1,0 +1,44 @@
+import { setImmediate as settle } from 'node:timers/promises'
+import { expect, it } from 'vitest'
+import { readAhead } from '../../../src/stores/files/read-ahead.js'
+
+function counting({ failsAt = Number.NaN } = {}) {
+  const seen = { made: 0, isEnded: false }
+  async function* source(): AsyncGenerator<number, void> {
+    try {
+      while (seen.made < 10) {
+        await Promise.resolve()
+        if (++seen.made === failsAt) throw new Error('damaged')
+        yield seen.made
+      }
+    } finally {
+      seen.isEnded = true
+    }
+  }
+  return { seen, items: readAhead(source(), 3) }
+}
+
+it('stays so many items ahead of its consumer, and no more', async () => {
+  const { seen, items } = counting()
+  await items.next()
+  await settle()
+  expect(seen.made).toBe(4)
+  const rest = []
+  for await (const item of items) rest.push(item)
+  expect(rest).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10])
+})
+
+it('hands out what came before an error', async () => {
+  const { items } = counting({ failsAt: 3 })
+  expect([(await items.next()).value, (await items.next()).value]).toEqual([1, 2])
+  await expect(items.next()).rejects.toThrow('damaged')
+})
+
+it('has ended its source when the consumer leaves, and drops an error that nobody asked for', async () => {
+  for (const { seen, items } of [counting(), counting({ failsAt: 3 })]) {
+    await items.next()
+    await items.return()
+    expect(seen.isEnded).toBe(true)
+  }
+  await settle()
+})
