@@ -3,8 +3,8 @@
 // Anything else gives null, and then the table finds out what is wrong, if anything is. Runs in a browser.
 import type { AppendEntries, AppendEntriesResponse } from '../core/messages.js'
 import type { LogEntry } from '../core/types.js'
-import { entryOverheadBytes, MAX_ENTRIES_PER_MESSAGE } from './entries-field.js'
-import { integerAt, putInteger, putUint32, uint32At } from './integers.js'
+import { ENTRY_TYPES, entryOverheadBytes, MAX_ENTRIES_PER_MESSAGE, putEntry } from './entries-field.js'
+import { float64At, integerAt, isCount, putInteger, putUint32, uint32At } from './integers.js'
 
 /** Returns memory of that size. What it holds doesn't matter: the caller writes all of it. */
 export type Allocate = (size: number) => Uint8Array<ArrayBuffer>
@@ -17,7 +17,7 @@ const ENTRIES_OFFSET = 52
 const ANSWER_BYTES = 49
 const OUTCOMES = ['success', 'mismatch', 'busy'] as const
 
-/** Null unless its entries are commands that follow each other. */
+/** Null unless its entries follow each other, without a configuration among them. */
 export function encodeAppend(
   message: AppendEntries,
   prefixBytes: number,
@@ -27,7 +27,6 @@ export function encodeAppend(
   const payloadBytes = payloadBytesOf(message)
   if (payloadBytes === -1 || entries.length > MAX_ENTRIES_PER_MESSAGE) return null
   const bytes = allocate(prefixBytes + ENTRIES_OFFSET + entries.length * entryOverheadBytes + payloadBytes)
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   putUint32(bytes, prefixBytes, APPEND_HEAD)
   putUint32(bytes, prefixBytes + 4, 0)
   putInteger(bytes, prefixBytes + 8, message.term)
@@ -37,24 +36,18 @@ export function encodeAppend(
   putInteger(bytes, prefixBytes + 40, message.leaderCommit)
   putUint32(bytes, prefixBytes + COUNT_OFFSET, entries.length)
   let at = prefixBytes + ENTRIES_OFFSET
-  for (const { index, term, timestamp, data } of entries) {
-    putInteger(bytes, at, index)
-    putInteger(bytes, at + 8, term)
-    view.setFloat64(at + 16, timestamp)
-    // A command has the type 0, and the reserved bytes are 0 too.
-    putUint32(bytes, at + 24, 0)
-    putUint32(bytes, at + 28, data.length)
-    bytes.set(data, at + entryOverheadBytes)
-    at += entryOverheadBytes + data.length
-  }
+  for (const entry of entries) at = putEntry(bytes, at, entry)
   return bytes
 }
 
-/** Copies the payloads. Null unless its entries are commands that follow each other and take all of `bytes`. */
-export function decodeAppend(bytes: Uint8Array): AppendEntries | null {
+/**
+ * Null unless its entries are as for `encodeAppend` and take all of `bytes`.
+ * @param mayKeep - nobody changes `bytes` afterwards, so the payloads needn't be copied
+ */
+export function decodeAppend(bytes: Uint8Array, mayKeep = false): AppendEntries | null {
   const size = bytes.length
   if (size < ENTRIES_OFFSET || uint32At(bytes, 0) !== APPEND_HEAD || uint32At(bytes, 4) !== 0) return null
-  const entries = entriesIn(bytes, uint32At(bytes, COUNT_OFFSET))
+  const entries = entriesIn(bytes, uint32At(bytes, COUNT_OFFSET), mayKeep)
   if (entries === null) return null
   const message: AppendEntries = {
     type: 'appendEntries',
@@ -103,7 +96,7 @@ export function decodeAnswer(bytes: Uint8Array): AppendEntriesResponse | null {
   return { type: 'appendEntriesResponse', term, addedAt, outcome, index, hintIndex, hintTerm }
 }
 
-/** Bytes of all payloads; -1 unless all fields are possible and all entries are commands that follow each other. */
+/** Bytes of all payloads; -1 unless all fields are possible and the entries follow each other, without a configuration. */
 function payloadBytesOf({ term, addedAt, prevLogIndex, prevLogTerm, leaderCommit, entries }: AppendEntries): number {
   const areCounts = isCount(term) && isCount(addedAt) && isCount(prevLogIndex) && isCount(prevLogTerm)
   if (!areCounts || !isCount(leaderCommit) || !isCount(prevLogIndex + entries.length)) return -1
@@ -112,7 +105,8 @@ function payloadBytesOf({ term, addedAt, prevLogIndex, prevLogTerm, leaderCommit
   let size = 0
   for (const entry of entries) {
     index += 1
-    if (entry.type !== 'command' || entry.index !== index) return -1
+    const { type } = entry
+    if ((type !== 'command' && type !== 'session' && type !== 'noop') || entry.index !== index) return -1
     if (entry.term !== lastTerm && !(Number.isInteger(entry.term) && entry.term > lastTerm)) return -1
     lastTerm = entry.term
     // Zero has two forms, one of which is refused.
@@ -122,32 +116,30 @@ function payloadBytesOf({ term, addedAt, prevLogIndex, prevLogTerm, leaderCommit
   return entries.length > 0 && lastTerm > term ? -1 : size
 }
 
-/** Null when they aren't all commands, or don't fit. What they say about themselves is checked by `payloadBytesOf`. */
-function entriesIn(bytes: Uint8Array, count: number): LogEntry[] | null {
+/** Null when they don't fit, or have no known type. What else they say about themselves is checked by `payloadBytesOf`. */
+function entriesIn(bytes: Uint8Array, count: number, mayKeep: boolean): LogEntry[] | null {
   const entries: LogEntry[] = []
-  const size = bytes.length - ENTRIES_OFFSET
-  if (count > MAX_ENTRIES_PER_MESSAGE || count * entryOverheadBytes > size) return null
+  const size = bytes.length
+  if (count > MAX_ENTRIES_PER_MESSAGE || count * entryOverheadBytes > size - ENTRIES_OFFSET) return null
   if (count === 0) return entries
-  // All payloads share one copy: an allocation for each would cost more than everything else here.
-  const copy = new Uint8Array(size)
-  copy.set(bytes.subarray(ENTRIES_OFFSET))
-  const { buffer } = copy
-  const view = new DataView(buffer)
-  let at = 0
+  // All payloads share their memory: an allocation for each would cost more than everything else here. A view keeps its whole buffer
+  // alive, so a message that is a small part of one is copied anyway (H96).
+  const isKept = mayKeep && bytes.buffer.byteLength <= 2 * size
+  const { buffer } = isKept ? bytes : new Uint8Array(bytes.subarray(ENTRIES_OFFSET))
+  const shift = isKept ? bytes.byteOffset : -ENTRIES_OFFSET
+  let at = ENTRIES_OFFSET
   for (let place = 0; place < count; place += 1) {
     const start = at + entryOverheadBytes
-    if (start > size || uint32At(copy, at + 24) !== 0) return null
-    const length = uint32At(copy, at + 28)
-    if (length > size - start) return null
-    const index = integerAt(copy, at)
-    const term = integerAt(copy, at + 8)
-    const data = new Uint8Array(buffer, start, length)
-    entries.push({ index, term, type: 'command', timestamp: view.getFloat64(at + 16), data })
+    if (start > size) return null
+    const typeAndReserved = uint32At(bytes, at + 24)
+    const type = ENTRY_TYPES[typeAndReserved >>> 24]
+    const length = uint32At(bytes, at + 28)
+    if (type === undefined || (typeAndReserved & 0xff_ffff) !== 0 || length > size - start) return null
+    const index = integerAt(bytes, at)
+    const term = integerAt(bytes, at + 8)
+    const data = new Uint8Array(buffer, start + shift, length)
+    entries.push({ index, term, type, timestamp: float64At(bytes, at + 16), data })
     at = start + length
   }
   return entries
-}
-
-function isCount(value: number): boolean {
-  return Number.isSafeInteger(value) && value >= 0
 }

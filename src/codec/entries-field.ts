@@ -5,7 +5,8 @@ import { readConfiguration } from '../core/configuration-codec.js'
 import type { AppendEntries } from '../core/messages.js'
 import type { LogEntry } from '../core/types.js'
 import type { ByteReader, ByteWriter } from './binary.js'
-import { type Field, integer, milliseconds, oneOf, refuse } from './field.js'
+import { AN_INTEGER, type Field, isMilliseconds, MILLISECONDS, milliseconds, oneOf, refuse } from './field.js'
+import { isCount, putFloat64, putInteger, putUint32 } from './integers.js'
 
 /** index 8, term 8, timestamp 8, type 1, reserved 3, length 4. */
 export const entryOverheadBytes = 32
@@ -13,7 +14,8 @@ export const entryOverheadBytes = 32
 export const MAX_ENTRIES_PER_MESSAGE = 65_536
 
 // A number on the wire never changes its meaning.
-const entryType: Field<LogEntry['type']> = oneOf<LogEntry['type']>(['command', 'noop', 'configuration', 'session'])
+export const ENTRY_TYPES: readonly LogEntry['type'][] = ['command', 'noop', 'configuration', 'session']
+const entryType = oneOf(ENTRY_TYPES)
 
 export const entryList: Field<readonly LogEntry[]> = {
   sizeOf: (entries) => entries.reduce((size, { data }) => size + entryOverheadBytes + data.byteLength, 4),
@@ -38,14 +40,25 @@ export const entryList: Field<readonly LogEntry[]> = {
 
 /** Writes one entry: `entryOverheadBytes` and its payload. The append-only log has the same bytes on disk. */
 export function writeEntry(writer: ByteWriter, entry: LogEntry): void {
-  integer.write(writer, entry.index, 'the index of an entry')
-  integer.write(writer, entry.term, 'the term of an entry')
-  milliseconds.write(writer, entry.timestamp, 'the timestamp of an entry')
-  entryType.write(writer, entry.type, 'the type of an entry')
-  writer.uint8(0)
-  writer.uint16(0)
-  writer.uint32(entry.data.byteLength)
-  writer.raw(entry.data)
+  const { index, term, timestamp, type } = entry
+  if (!isCount(index)) refuse('the index of an entry', index, AN_INTEGER)
+  if (!isCount(term)) refuse('the term of an entry', term, AN_INTEGER)
+  if (!isMilliseconds(timestamp)) refuse('the timestamp of an entry', timestamp, MILLISECONDS)
+  if (type !== 'command' && !ENTRY_TYPES.includes(type))
+    refuse('the type of an entry', type, `one of ${ENTRY_TYPES.join(', ')}`)
+  writer.offset = putEntry(writer.bytes, writer.offset, entry)
+}
+
+/** The same for an entry that was checked. Returns where it ends. */
+export function putEntry(bytes: Uint8Array, at: number, { index, term, timestamp, type, data }: LogEntry): number {
+  putInteger(bytes, at, index)
+  putInteger(bytes, at + 8, term)
+  putFloat64(bytes, at + 16, timestamp)
+  // The type and the reserved bytes.
+  putUint32(bytes, at + 24, type === 'command' ? 0 : ENTRY_TYPES.indexOf(type) << 24)
+  putUint32(bytes, at + 28, data.length)
+  bytes.set(data, at + entryOverheadBytes)
+  return at + entryOverheadBytes + data.length
 }
 
 /** Reads the next entry and copies its payload. */

@@ -3,8 +3,13 @@
 // a wrong number must not leave the node that made it.
 import { RaftError } from '../errors.js'
 import type { ByteReader, ByteWriter } from './binary.js'
+import { isCount } from './integers.js'
 
 const MAX_UINT32 = 2 ** 32 - 1
+
+/** What `refuse` says was expected. */
+export const AN_INTEGER = 'a whole number from 0 to 2^53 - 1'
+export const MILLISECONDS = 'a finite number of milliseconds that is not negative'
 
 /** One field on the wire. */
 export interface Field<T> {
@@ -33,7 +38,7 @@ export function unencodable(problem: string): never {
 export const integer: Field<number> = {
   sizeOf: () => 8,
   write(writer, value, name) {
-    if (!Number.isSafeInteger(value) || value < 0) refuse(name, value, 'a whole number from 0 to 2^53 - 1')
+    if (!isCount(value)) refuse(name, value, AN_INTEGER)
     writer.integer(value)
   },
   read: (reader, name) => reader.integer(name),
@@ -58,7 +63,7 @@ export const integerOrNone: Field<number> = {
 export const milliseconds: Field<number> = {
   sizeOf: () => 8,
   write(writer, value, name) {
-    if (!isMilliseconds(value)) refuse(name, value, 'a finite number of milliseconds that is not negative')
+    if (!isMilliseconds(value)) refuse(name, value, MILLISECONDS)
     writer.float64(value)
   },
   read(reader, name) {
@@ -157,7 +162,7 @@ export const byteList: Field<readonly Uint8Array[]> = {
   },
 }
 
-function isMilliseconds(value: number): boolean {
+export function isMilliseconds(value: number): boolean {
   // Minus zero is refused so that every value has one encoding.
   return Number.isFinite(value) && value >= 0 && !Object.is(value, -0)
 }

@@ -62,6 +62,14 @@ export function decodeMessage(bytes: Uint8Array): Message {
   return decodeAppend(bytes) ?? decodeAnswer(bytes) ?? decodeByTable(bytes)
 }
 
+/**
+ * The same for bytes that nobody changes afterwards, of which entries may keep views. A copy would add to the memory outside the heap,
+ * and V8 starts a full garbage collection each time that has grown by some tens of MiB.
+ */
+export function decodeReceived(bytes: Uint8Array): Message {
+  return decodeAppend(bytes, true) ?? decodeAnswer(bytes) ?? decodeByTable(bytes)
+}
+
 function decodeByTable(bytes: Uint8Array): Message {
   const reader = new ByteReader(bytes, 'A message')
   const version = reader.uint8('the version')

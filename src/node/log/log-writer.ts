@@ -47,7 +47,7 @@ class Batch {
       for (const entry of append.entries) this.entries.push(entry)
     }
     this.epoch = append.epoch
-    for (const { data } of append.entries) this.#costBytes += data.byteLength + ENTRY_COST_BYTES
+    for (const { data } of append.entries) this.#costBytes += data.length + ENTRY_COST_BYTES
   }
 
   get isFull(): boolean {

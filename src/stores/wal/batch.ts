@@ -40,7 +40,7 @@ export interface Draft {
 /** Throws RAFT_TOO_LARGE for more than a start could read. */
 export function draftOf(note: Uint8Array, entries: readonly LogEntry[]): Draft {
   let contentBytes = note.byteLength
-  for (const { data } of entries) contentBytes += entryOverheadBytes + data.byteLength
+  for (const { data } of entries) contentBytes += entryOverheadBytes + data.length
   if (contentBytes <= MAX_CONTENT_BYTES) return { note, entries, sizeBytes: BATCH_HEADER_BYTES + contentBytes }
   const text = `A write of ${contentBytes} bytes was refused and nothing was stored`
   throw new RaftError('RAFT_TOO_LARGE', `${text}: write at most ${MAX_CONTENT_BYTES} at once.`)

@@ -1,7 +1,7 @@
 // One socket: first a hello both ways, then frames of messages, and pings when either end is silent (H95). Tells its
 // owner who the peer is, what came, and how the connection ended. The owner decides which connection is used for what.
 // Everything sent within one turn goes out in one system call.
-import { decodeMessage } from '../../codec/message-codec.js'
+import { decodeReceived } from '../../codec/message-codec.js'
 import { MAX_HELLO_BYTES } from '../../codec/hello.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
@@ -281,11 +281,11 @@ export class Connection {
 
   #onFrame(kind: FrameKind, payload: Uint8Array): boolean {
     if (kind === 'message' && this.isEstablished) {
-      this.#owner.onMessage(this, decodeMessage(payload))
+      this.#owner.onMessage(this, decodeReceived(payload))
       return !this.#hasEnded
     }
     if (this.#state === 'leaving') {
-      if (kind === 'message') this.#owner.onMessage(this, decodeMessage(payload))
+      if (kind === 'message') this.#owner.onMessage(this, decodeReceived(payload))
       return true
     }
     const isHello = kind === 'controlHello' || kind === 'bulkHello'
@@ -301,7 +301,7 @@ export class Connection {
     // The first frame confirms our hello, and answers no ping.
     if (this.#state === 'confirming') this.#establish()
     else if (kind === 'pong') this.#onPong()
-    if (kind === 'message') this.#owner.onMessage(this, decodeMessage(payload))
+    if (kind === 'message') this.#owner.onMessage(this, decodeReceived(payload))
     else if (kind === 'ping') {
       this.#pongsOwed += 1
       this.#answerPings()

@@ -54,7 +54,7 @@ export function makeFrame(kind: FrameKind, payload: Uint8Array = new Uint8Array(
 interface FrameHandler {
   /** Largest payload that may come now, bytes; asked again for each frame. */
   maxPayloadBytes(): number
-  /** `payload` is valid within the call only. Returns false when nothing more is wanted. */
+  /** `payload` is part of a chunk, or memory that the parser doesn't touch again. Returns false when nothing more is wanted. */
   onFrame(kind: FrameKind, payload: Uint8Array): boolean
 }
 

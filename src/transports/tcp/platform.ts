@@ -24,6 +24,7 @@ export interface TcpSocket {
   readonly closed: boolean
   /** Bytes that were written and that the kernel has not taken yet. */
   readonly writableLength: number
+  /** The listener may keep the chunk. */
   on(event: 'data', listener: (chunk: Uint8Array) => void): unknown
   on(event: 'error', listener: (error: NodeJS.ErrnoException) => void): unknown
   once(event: 'connect' | 'end' | 'close', listener: () => void): unknown

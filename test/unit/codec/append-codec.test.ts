@@ -2,7 +2,13 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeAnswer, decodeAppend, encodeAnswer, encodeAppend } from '../../../src/codec/append-codec.js'
 import { ByteWriter } from '../../../src/codec/binary.js'
-import { decodeMessage, encodedSize, encodeMessage, encodeMessageAfter } from '../../../src/codec/message-codec.js'
+import {
+  decodeMessage,
+  decodeReceived,
+  encodedSize,
+  encodeMessage,
+  encodeMessageAfter,
+} from '../../../src/codec/message-codec.js'
 import { layoutsByType } from '../../../src/codec/message-layout.js'
 import type { AppendEntries, AppendEntriesResponse, Message } from '../../../src/core/index.js'
 import { isRaftError } from '../../../src/errors.js'
@@ -22,18 +28,19 @@ function byTable(message: Message): string {
 
 const count = fc.oneof(fc.nat(), fc.constantFrom(0, 2 ** 32 - 1, 2 ** 32, 2 ** 32 + 1, 2 ** 53 - 1))
 const timestamp = fc.double({ min: Number.MIN_VALUE, noNaN: true, noDefaultInfinity: true })
+const type = fc.constantFrom('command' as const, 'noop' as const, 'session' as const)
 const arbAppend: fc.Arbitrary<AppendEntries> = fc
   .record({
     prevLogIndex: fc.oneof(fc.nat(), fc.constantFrom(2 ** 32 - 2, 2 ** 53 - 20)),
     terms: fc.array(count, { minLength: 3, maxLength: 3 }),
     addedAt: count,
     leaderCommit: count,
-    parts: fc.array(fc.record({ timestamp, data: fc.uint8Array({ maxLength: 40 }) }), { maxLength: 6 }),
+    parts: fc.array(fc.record({ type, timestamp, data: fc.uint8Array({ maxLength: 40 }) }), { maxLength: 6 }),
   })
   .map(({ terms, parts, prevLogIndex, ...rest }) => {
     const [prevLogTerm, own, term] = terms.toSorted((one, other) => one - other) as [number, number, number]
     const entries = parts.map((part, place) => {
-      return { index: prevLogIndex + 1 + place, term: own, type: 'command', ...part } as const
+      return { index: prevLogIndex + 1 + place, term: own, ...part }
     })
     return { type: 'appendEntries', term, prevLogIndex, prevLogTerm, entries, ...rest }
   })
@@ -54,6 +61,7 @@ describe('append codec', () => {
         const bytes = encodeAppend(message, 0, zeros)!
         expect(hex(bytes)).toBe(byTable(message))
         expect(decodeAppend(bytes)).toEqual(message)
+        expect(decodeReceived(Uint8Array.of(1, 2, 3, ...bytes).subarray(3))).toEqual(message)
       }),
       { numRuns: 500 },
     )
@@ -76,10 +84,10 @@ describe('append codec', () => {
     }
   })
 
-  it('leaves to the table what is no command, or not in order', () => {
+  it('leaves to the table what holds a configuration, or is not in order', () => {
     const [first, second] = commandsOnly.entries as [AppendEntries['entries'][0], AppendEntries['entries'][0]]
     const others: readonly AppendEntries[] = [
-      samples.appendEntries,
+      { ...commandsOnly, entries: [first, { ...second, type: 'configuration' }] },
       { ...commandsOnly, term: 6 },
       { ...commandsOnly, term: 1.5 },
       { ...commandsOnly, addedAt: -1 },
@@ -113,6 +121,18 @@ describe('append codec', () => {
     }
   })
 
+  it('reads a received message in place, unless that would keep more than twice its size alive', () => {
+    const encoded = encodeMessage(commandsOnly)
+    const isInPlace = (bufferBytes: number): boolean => {
+      const chunk = new Uint8Array(bufferBytes)
+      chunk.set(encoded, 12)
+      const decoded = decodeReceived(chunk.subarray(12, 12 + encoded.length)) as AppendEntries
+      expect(decoded).toEqual(commandsOnly)
+      return decoded.entries.every(({ data }) => data.buffer === chunk.buffer)
+    }
+    expect([2 * encoded.length, 2 * encoded.length + 1].map(isInPlace)).toEqual([true, false])
+  })
+
   it('copies payloads, and keeps no more memory alive than the message had bytes (H96)', () => {
     const slab = new Uint8Array(100_000)
     const encoded = encodeMessage(commandsOnly)
@@ -121,5 +141,8 @@ describe('append codec', () => {
     slab.fill(0xee)
     expect(decoded).toEqual(commandsOnly)
     for (const { data } of decoded.entries) expect(data.buffer.byteLength).toBeLessThan(encoded.length)
+    const ofWholeBuffer = decodeMessage(encoded)
+    encoded.fill(0xee)
+    expect(ofWholeBuffer).toEqual(commandsOnly)
   })
 })
