@@ -59,6 +59,11 @@ export interface Transport {
    */
   send(to: Destination, message: Message): void
   /**
+   * Opens a connection to that peer without sending a message. Never throws and never waits; if it fails, nothing is retried. A restarted
+   * node calls it for each voter. Without this method the leader finds the node with its next attempt to dial.
+   */
+  announceTo?(to: Destination): void
+  /**
    * Whether that peer, identified by its hello, answers at `address` now. Carries no messages and does not affect the
    * connections that do. Never rejects, and resolves to false after a few seconds without an answer. Without this
    * method the node can't tell.

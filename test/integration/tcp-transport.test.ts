@@ -327,3 +327,26 @@ describe('TcpTransport, connections', () => {
     expect(b.received).toEqual(['a readIndexRequest 6'])
   })
 })
+
+describe('TcpTransport, announcing', () => {
+  it('connects without a message, and the peer can answer without an address', async () => {
+    const [a, b] = [await started('a'), await started('b')]
+    a.transport.announceTo({ id: 'b', address: b.address })
+    await until(() => b.statuses.length > 0, 'b hears of a')
+    b.transport.send({ id: 'a' }, control(1))
+    await until(() => a.received.length > 0, 'a has the message')
+    expect([b.statuses, b.received]).toEqual([['a up'], []])
+  })
+
+  it('warns of a peer that is down only when there is something to send', async () => {
+    const [a, b] = [await started('a'), await started('b')]
+    const to = { id: 'b', address: b.address }
+    await b.transport.stop()
+    a.transport.announceTo(to)
+    await until(() => a.transport.counters.failedDials === 1, 'the attempt fails')
+    expect(a.warnings).toEqual([])
+    a.transport.send(to, control(1))
+    await until(() => a.transport.counters.failedDials === 2, 'the next attempt fails')
+    expect(a.warnings).toEqual([expect.stringMatching(/^the connection with 'b' .* ECONNREFUSED/)])
+  })
+})

@@ -128,8 +128,9 @@ export class Peers implements Room {
     }
   }
 
-  /** Starts the timers. */
+  /** Starts the timers, and the first connections. */
   begin(): void {
+    this.#outbound.announce()
     this.#founding.begin()
     this.#joining.begin()
   }

@@ -70,6 +70,10 @@ export class Hub implements ConnectionOwner {
     if (!isTaken) this.#ledger.note('droppedMessages')
   }
 
+  connect(to: Destination): void {
+    if (!this.#isStopped && to.address !== undefined) this.#peer(to.id).connect(to.address, to.otherAddresses)
+  }
+
   /** Whether the peer itself answers at `address` now. */
   async answersAt(id: NodeId, address: string): Promise<boolean> {
     return (await this.#ask({ id, address, lane: 'control' })).id !== null
@@ -212,12 +216,15 @@ export class Hub implements ConnectionOwner {
     this.#remove(connection)
     const hasOtherWay = this.#hasOtherWay(connection, counter)
     const id = connection.peer ?? connection.dialled?.id ?? null
-    if (counter !== null) {
+    const peer = id === null ? undefined : this.#peers.get(id)
+    // After a restart of the whole cluster, the first node finds nobody. That matters only once it has something to send.
+    if (counter === 'failedDials' && peer?.isWanted === false) this.#ledger.note(counter)
+    else if (counter !== null) {
       const who = id === null ? 'a stranger' : `'${id}'`
       this.#ledger.note(counter, `the connection with ${who} at ${connection.remote} was given up: ${reason}`, kind)
     }
     if (id === null || connection.lane === null) return
-    if (this.#peers.get(id)?.ended(connection.lane, connection, hasOtherWay) === true) this.#report(id, status)
+    if (peer?.ended(connection.lane, connection, hasOtherWay) === true) this.#report(id, status)
   }
 
   /** Whether the same place is worth a dial in another way at once. A way is given up only for its own failure: the next one is worse. */

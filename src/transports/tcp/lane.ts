@@ -59,6 +59,17 @@ export class Lane {
     return this.#heard ?? this.#active
   }
 
+  /** It has had something to send, and no connection of its own since. */
+  get isWanted(): boolean {
+    return this.#wantingSinceMs !== null || this.#isWaiting
+  }
+
+  /** Dials the likeliest place, unless there is a connection. */
+  connect(): void {
+    this.#lastUsedMs = this.#context.platform.now()
+    if (this.#active === null) this.#dialler.seek()
+  }
+
   /** Whether nothing is open or waiting, and the lane was last used long ago. */
   isForgettable(nowMs: number): boolean {
     const isIdle = this.#dialled === null && this.#accepted === null && this.#dialler.isIdle

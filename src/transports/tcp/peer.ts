@@ -34,11 +34,16 @@ export class Peer {
     this.#lanes = { control: lane('control', MAX_CONTROL_QUEUED_BYTES), bulk: lane('bulk', maxQueuedBytes) }
   }
 
+  /** Something was to be sent to it for which there was no connection. */
+  get isWanted(): boolean {
+    return this.#lanes.control.isWanted || this.#lanes.bulk.isWanted
+  }
+
   /** False when there is no address and no connection on which the peer spoke. */
   send(name: LaneName, frame: Uint8Array, { address, otherAddresses = NONE }: Destination): boolean {
     const lane = this.#lanes[name]
     if (address !== undefined) {
-      if (this.#places.name(address, otherAddresses)) this.#eachLane((each) => each.onNewPlaces())
+      this.#name(address, otherAddresses)
       lane.send(frame)
       return true
     }
@@ -47,6 +52,11 @@ export class Peer {
     if (connection === null) return false
     lane.sendOn(connection, frame)
     return true
+  }
+
+  connect(address: string, otherAddresses: readonly string[] = NONE): void {
+    this.#name(address, otherAddresses)
+    this.#lanes.control.connect()
   }
 
   /** It answered at `address` when another node was dialled there. */
@@ -94,6 +104,10 @@ export class Peer {
 
   clear(): void {
     this.#eachLane((lane) => lane.clear())
+  }
+
+  #name(address: string, otherAddresses: readonly string[]): void {
+    if (this.#places.name(address, otherAddresses)) this.#eachLane((lane) => lane.onNewPlaces())
   }
 
   /** Returns whether it was down. */

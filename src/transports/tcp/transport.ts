@@ -130,6 +130,11 @@ export class TcpTransport implements Transport {
     this.#hub?.send(to, message)
   }
 
+  /** Dials once, unless there is a connection. A failure is counted, without a warning. */
+  announceTo(to: Destination): void {
+    this.#hub?.connect(to)
+  }
+
   /**
    * Whether that peer itself answers at `address` now, checked on a connection that carries no messages. Never rejects.
    */
