@@ -16,7 +16,7 @@ export interface Reached {
 const now = (): number => Number(process.hrtime.bigint()) / 1e6
 
 const firstLine = now()
-const { openCluster } = await import('helios-raft/cluster')
+const { openCluster } = (await import(process.argv[3] as string)) as typeof import('helios-raft/cluster')
 const loaded = now()
 const cluster = await openCluster(JSON.parse(process.argv[2] ?? '{}') as ClusterOptions)
 const opened = now()

@@ -36,12 +36,17 @@ export async function startEmpty(): Promise<Start> {
 
 export class Apps implements AsyncDisposable {
   readonly #directory: string
+  readonly #library: string
   readonly #apps = new Map<string, App>()
   #members: Readonly<Record<string, string>> = {}
   #leader: string | null = null
 
-  /** Makes a directory of its own in the given one, and removes it at the end. */
-  constructor(parent: string) {
+  /**
+   * Makes a directory of its own in the given one, and removes it at the end.
+   * @param library - what the processes import for helios-raft/cluster
+   */
+  constructor(parent: string, library: string) {
+    this.#library = library
     mkdirSync(parent, { recursive: true })
     this.#directory = mkdtempSync(resolve(parent, 'start-'))
     running.add(this)
@@ -81,7 +86,11 @@ export class Apps implements AsyncDisposable {
     const spawned = now()
     const processes = await Promise.all(
       ids.map((id) => {
-        const app = runNode([APP, JSON.stringify({ id, members: this.#members, directory: this.#directory })])
+        const app = runNode([
+          APP,
+          JSON.stringify({ id, members: this.#members, directory: this.#directory }),
+          this.#library,
+        ])
         this.#apps.set(id, app)
         return app.reached
       }),

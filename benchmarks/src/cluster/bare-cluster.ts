@@ -40,6 +40,11 @@ export class BareCluster implements AsyncDisposable {
     return this.#children.flatMap(({ pid }) => pid ?? [])
   }
 
+  /** The leader comes first. */
+  get processes(): readonly Process[] {
+    return this.#children
+  }
+
   load(request: BareCalls['load'][0]): Promise<Load> {
     return this.#children[0].ask('load', request)
   }

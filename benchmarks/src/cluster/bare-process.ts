@@ -1,12 +1,13 @@
 // One of the three processes of bare-node. Its parent calls it over IPC, and it ends with its parent.
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { Moments } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
 import { follow, lead, recycledFile } from './bare-node.js'
-import type { Answered } from './calls.js'
+import type { Answered, MomentCalls } from './calls.js'
 
 /** Request and reply of each call. */
-export interface BareCalls {
+export interface BareCalls extends MomentCalls {
   readonly follow: [request: object, port: number]
   readonly lead: [request: { readonly ports: readonly [number, number] }, reply: null]
   readonly load: [
@@ -17,6 +18,7 @@ export interface BareCalls {
 
 const { file } = JSON.parse(process.argv[2] ?? '{}') as { readonly file: string }
 const save = recycledFile(file)
+const moments = new Moments()
 let propose: ReturnType<typeof lead>
 
 /** Without one of its processes, the cluster isn't what was to be measured. */
@@ -40,8 +42,10 @@ const calls: { readonly [C in keyof BareCalls]: (request: BareCalls[C][0]) => Pr
   },
   load({ callers, seconds, commandBytes }) {
     const command = new Uint8Array(commandBytes).fill(1)
-    return closedLoop({ callers, seconds, call: () => propose(command) })
+    return closedLoop({ callers, seconds, call: moments.timed(() => propose(command)) })
   },
+  beginMoments: async () => moments.begin(),
+  endMoments: async () => moments.end(),
 }
 
 // A call that fails ends the process, which rejects the call in the parent.

@@ -1,6 +1,7 @@
 // What the driver of a cluster can ask a node's process: requests and replies over one channel, numbered, so that
 // several can be under way.
 import type { ReadConsistency } from 'helios-raft'
+import type { Moment } from '../measure/hops.js'
 import type { Load } from '../measure/load.js'
 import type { Credentials } from './protection.js'
 import type { Store } from './stores.js'
@@ -29,8 +30,14 @@ export interface StateShape {
   readonly valueBytes: number
 }
 
+/** Between these two, the process notes when it uses its sockets and its disk. */
+export interface MomentCalls {
+  readonly beginMoments: [request: object, reply: null]
+  readonly endMoments: [request: object, reply: readonly Moment[]]
+}
+
 /** Request and reply of each call. `on` names a node of the process that is asked. */
-export interface Calls {
+export interface Calls extends MomentCalls {
   readonly listen: [request: object, reply: string]
   /** Resolves when the nodes serve, or, if that isn't waited for, when they have started. */
   readonly start: [request: StartRequest, reply: Started]

@@ -100,6 +100,11 @@ export class Cluster implements AsyncDisposable {
     return this.#places.map(({ id }) => id).filter((id) => id !== this.#leader)
   }
 
+  /** The leader comes first. */
+  get processes(): readonly Child[] {
+    return [this.#leader, ...this.followers].map((id) => this.#place(id).child)
+  }
+
   ask<C extends CallName>(id: string, call: C, request: Omit<Calls[C][0], 'on'>): Promise<Calls[C][1]> {
     return this.#place(id).child.ask(call, { ...request, on: id } as Calls[C][0])
   }

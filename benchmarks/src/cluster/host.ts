@@ -11,6 +11,7 @@ import { walStorage } from 'helios-raft/wal'
 import type { Calls, HoldRequest, LoadRequest, NodeView, Setup, Started, StartRequest, Usage } from './calls.js'
 import { Counter } from './counter.js'
 import { KeyedState } from './keyed-state.js'
+import { Moments } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
 import { Profiler } from '../measure/profiler.js'
 import type { Store } from './stores.js'
@@ -48,6 +49,7 @@ export class Host {
   #nextKey = 0
   #loadEnd: AbortController | null = null
   readonly #profiler = new Profiler()
+  readonly #moments = new Moments()
 
   constructor(setup: Setup) {
     this.#setup = setup
@@ -70,6 +72,8 @@ export class Host {
     snapshot: ({ on }) => this.#snapshot(this.#node(on)),
     hold: ({ on, ...request }) => hold(this.#node(on), request),
     profile: ({ file }) => this.#profiler.take(file),
+    beginMoments: async () => this.#moments.begin(),
+    endMoments: async () => this.#moments.end(),
     stop: async () => {
       await Promise.all([...this.#nodes.values()].map((node) => node.stop({ transferMs: 0 })))
       return null
@@ -110,7 +114,13 @@ export class Host {
     const command = () => (keys === undefined ? same : KeyedState.command(this.#nextKey++ % keys, commandBytes))
     const call = read === undefined ? () => node.propose(command()) : () => node.read(() => 1, { consistency: read })
     this.#loadEnd = new AbortController()
-    return closedLoop({ callers, seconds, call, watchesStalls, signal: this.#loadEnd.signal })
+    return closedLoop({
+      callers,
+      seconds,
+      call: this.#moments.timed(call),
+      watchesStalls,
+      signal: this.#loadEnd.signal,
+    })
   }
 
   #usage(afterGc: boolean): Usage {

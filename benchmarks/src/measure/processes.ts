@@ -21,6 +21,11 @@ export function usedBy(pids: readonly number[]): Used {
   }
 }
 
+/** Only the processor time of the thread that runs JavaScript. */
+export function usedByMainThread(pid: number): Used {
+  return { cpuUs: sum([pid], `task/${pid}/stat`, (text) => parseStat(text) * TICK_US), readsAndWrites: null }
+}
+
 /** How much of the machine the processes of a cluster kept busy, in words. */
 export function busyText(servers: number, processors: number): string {
   const ours = servers === 1 ? 'our server keeps' : `our ${servers} servers keep`

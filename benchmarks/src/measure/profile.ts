@@ -42,15 +42,22 @@ export function profileTables(profile: Profile): readonly Table[] {
 /** For readers who don't know the source: what files are for, by the beginnings of their names. The first that fits counts. */
 const DEEDS: readonly (readonly [deed: string, ...files: readonly string[]])[] = [
   ['messages between nodes', 'transports/'],
-  ['the snapshot and its hash', 'node/snapshots/', 'stores/files/snapshot-', 'stores/files/write-behind'],
+  [
+    'the snapshot and its hash',
+    'node/snapshots/',
+    'stores/files/snapshot-',
+    'stores/files/write-behind',
+    'state-machine/snapshot-',
+  ],
   ['the files beside the log', 'stores/files/'],
   ['checking the files of LevelDB', ...inLevel('table', 'binary-reader', 'snappy', 'crc32c', 'journal', 'manifest')],
   ['the log', 'stores/'],
   ['the rules of Raft', 'core/'],
   ['encoding', 'codec/'],
-  ['running the node', 'node/'],
+  ['running the node', 'node/', 'timers.js'],
   ['talking to clients', 'resp'],
   ['the state machine', 'state-machine'],
+  ['metrics', 'prometheus/', 'metrics/'],
   ['the load and its state machine', 'benchmarks/'],
   ['garbage collection', '(garbage collector)'],
   ['Node itself', '(program)'],
@@ -84,16 +91,21 @@ export function profileSummary(
 
 /** What the process was busy with, largest first. */
 export function sharesOf(profile: Profile): string {
+  const most = deedsOf(profile)
+    .slice(0, SUMMARY_PARTS)
+    .filter(([, share]) => share >= LEAST_SHARE)
+  return most.map(([deed, share]) => `${deed} ${percent(share, 1)}`).join(', ')
+}
+
+/** The same as shares of the time in which it was busy, which add up to 1. */
+export function deedsOf(profile: Profile): readonly (readonly [deed: string, share: number])[] {
   const { files, busy } = timesOf(profile)
   const deeds = new Map<string, number>()
   for (const [name, time] of files) {
     const [deed] = DEEDS.find(([, ...files]) => files.some((file) => name.startsWith(file))) ?? [name]
     add(deeds, deed, time)
   }
-  const most = byTime(deeds)
-    .slice(0, SUMMARY_PARTS)
-    .filter(([, time]) => time >= LEAST_SHARE * busy)
-  return most.map(([deed, time]) => `${deed} ${percent(time, busy)}`).join(', ')
+  return byTime(deeds).map(([deed, time]) => [deed, time / busy])
 }
 
 function percent(time: number, of: number): string {

@@ -42,6 +42,10 @@ export function startAtlas(place: Place): Promise<System> {
     return {
       // Another node may lead since the last time, if the machine was busy.
       measure: async (workload, seconds) => load.measure(await leader(), workload, seconds),
+      leaderAndFollower: async () => {
+        const leads = programs.get(await leader()) as Program
+        return [leads, [...programs.values()].find((each) => each !== leads) as Program]
+      },
       profile: async (file) => {
         if (file === null) profiled = await leader()
         await programs.get(profiled)?.profile(file)

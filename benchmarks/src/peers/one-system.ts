@@ -7,6 +7,7 @@ import { busyText, type Used, usedBy, usedFor } from '../measure/processes.js'
 import { profileSummary, readProfile } from '../measure/profile.js'
 import { median } from '../measure/samples.js'
 import { countSystemCalls } from '../measure/system-calls.js'
+import type { Table } from '../report/report.js'
 import { type SystemName, type Workload, workloadName } from './comparisons.js'
 import { type Measurement, NODES, type System } from './system.js'
 
@@ -36,6 +37,8 @@ export interface Taken {
   systemCalls: number | null
   /** Where the time of the leader goes; null for a system that isn't ours. */
   why: string | null
+  /** What each part costs; only for one load of one system. */
+  parts?: Table | null
 }
 
 /** What a system did in its first seconds under load. */

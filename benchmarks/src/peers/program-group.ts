@@ -94,7 +94,7 @@ class ProgramGroup implements AsyncDisposable {
 /** The programs that `begin` starts end with the system, or at once if it can't be started. */
 export async function startPrograms(
   { directory }: Place,
-  begin: (group: ProgramGroup) => Promise<Pick<System, 'measure' | 'profile'>>,
+  begin: (group: ProgramGroup) => Promise<Pick<System, 'measure' | 'profile' | 'leaderAndFollower'>>,
 ): Promise<System> {
   const group = new ProgramGroup(directory)
   try {

@@ -38,7 +38,13 @@ export function peersReport({ conditions, versions, options, anchors, fresh, tak
         : 'While one system is measured, the others are idle, but run: each does less than it would alone.',
       ...(taken.some(({ systemCalls }) => systemCalls === null) ? [UNCOUNTED] : []),
     ],
-    tables: [anchorTable(anchors), systemTable(taken), freshTable(fresh, taken), ratioTable(compared)],
+    tables: [
+      anchorTable(anchors),
+      systemTable(taken),
+      freshTable(fresh, taken),
+      ratioTable(compared),
+      ...taken.flatMap(({ parts }) => parts ?? []),
+    ],
     figures: Object.fromEntries(compared.map((each) => [comparisonName(each.comparison), each.throughput.median])),
     targets: verdicts(compared),
   }

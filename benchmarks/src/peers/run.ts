@@ -17,6 +17,7 @@ import {
   warmUp,
 } from './one-system.js'
 import type { PeersOptions } from './options.js'
+import { partsOf } from './parts.js'
 import { isInterrupted } from './program-group.js'
 import { COMMAND_BYTES, type System } from './system.js'
 import { Systems } from './systems.js'
@@ -87,6 +88,8 @@ export async function runRounds(
   await inOrder(names, async (system, each) => {
     each.systemCalls = await systemCallsOf(system, each.workload)
     each.why = await profiled(system, each, directory)
+    const { system: name, workload } = each
+    if (workloadName(workload) === 'set-at-64') each.parts = await partsOf(system, { name, workload, directory })
   })
   const { failures } = attempts
   const isWhole = ({ system }: { readonly system: SystemName }) => !failures.has(system)

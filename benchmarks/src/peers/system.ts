@@ -15,11 +15,20 @@ export interface System extends AsyncDisposable {
   readonly pids: readonly number[]
   /** Of the leader of a system in Node. Without a file it begins a CPU profile; with a file it ends it and writes it there. */
   profile?(file: string | null): Promise<unknown>
+  /** Of a server in Node whose parts are reported. */
+  leaderAndFollower?(): Promise<readonly [Member, Member]>
   /** Pauses its processes until `resume`. */
   pause(): void
   resume(): void
   /** Resolves when the load has ended. */
   measure(workload: Workload, seconds: number): Promise<Measurement>
+}
+
+/** One process of a system in Node. */
+export interface Member {
+  readonly pid: number | undefined
+  /** As `profile` of a System. */
+  profile(file: string | null): Promise<unknown>
 }
 
 export interface Place {

@@ -4,10 +4,15 @@
 import { join } from 'node:path'
 import { type Anchors, anchorTable, leastUs, measureAnchors } from '../measure/anchors.js'
 import { BareCluster } from '../cluster/bare-cluster.js'
-import { WARM } from '../cluster/cluster.js'
+import type { MomentCalls } from '../cluster/calls.js'
+import type { Child } from '../cluster/child.js'
+import { type Cluster, WARM } from '../cluster/cluster.js'
 import { Clusters } from '../cluster/clusters.js'
 import type { OptionsOf } from './options.js'
 import { inTurns, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
+import { HOPS, hopsOf } from '../measure/hops.js'
+import { median } from '../measure/samples.js'
+import type { Table } from '../report/report.js'
 import { BEST_STORE } from '../cluster/stores.js'
 
 const NODES = 3
@@ -32,6 +37,7 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
     for (const { variant: store, cluster } of inTurns(all, round))
       loads.add([store], await cluster.load({ callers: 1, seconds, commandBytes }))
   }
+  const hops = await hopsTable(all, options)
   const best = clusters.all.find(({ variant }) => variant === BEST_STORE)?.cluster
   const why = await best?.profile(
     join(directory, 'profiles/latency.cpuprofile'),
@@ -59,8 +65,39 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
         columns: ['store', 'p50', 'p99', `p50 in that of ${BARE}`],
         rows,
       },
+      hops,
     ],
     figures: { 'one-proposer-p50-in-A+R': p50, 'one-proposer-p99-in-A+R': p99 },
     reasons: why === undefined ? {} : { 'one-proposer-p50-in-A+R': why, 'one-proposer-p99-in-A+R': why },
+  }
+}
+
+/** Only for logs that write through `fs.write`. Each column has the medians of its hops, so they needn't add up to the whole. */
+async function hopsTable(
+  all: readonly { readonly variant: string; readonly cluster: Cluster | BareCluster }[],
+  { seconds, commandBytes }: OptionsOf<'latency'>,
+): Promise<Table> {
+  const followed = all.filter(({ variant }) => variant === BEST_STORE || variant === BARE)
+  const columns: (readonly (readonly number[])[])[] = []
+  for (const { cluster } of followed) {
+    const processes = cluster.processes as readonly unknown[] as readonly Child<MomentCalls>[]
+    await Promise.all(processes.map((each) => each.ask('beginMoments', {})))
+    await cluster.load({ callers: 1, seconds: 3 * seconds, commandBytes })
+    const [leader = [], ...followers] = await Promise.all(processes.map((each) => each.ask('endMoments', {})))
+    const calls = hopsOf(leader, followers, commandBytes)
+    // During the first half, V8 compiles the code that takes the notes.
+    columns.push(calls.slice(calls.length / 2))
+  }
+  const rowOf = (name: string, usOf: (hops: readonly number[]) => number) => [
+    name,
+    ...columns.map((calls) => median(calls.map(usOf))),
+  ]
+  return {
+    title: 'One write, hop by hop, µs',
+    columns: ['hop', ...followed.map(({ variant }) => variant)],
+    rows: [
+      ...HOPS.map((hop, at) => rowOf(hop, (hops) => hops[at] ?? Number.NaN)),
+      rowOf('the whole write, while it is watched', (hops) => hops.reduce((sum, us) => sum + us)),
+    ],
   }
 }

@@ -96,7 +96,7 @@ export const BENCHMARKS = {
   },
   start: {
     question: 'how long does an application take from `node app.mjs` to its first answered call?',
-    defaults: { ...COMMON, rounds: 7 },
+    defaults: { ...COMMON, rounds: 7, package: '' },
   },
   restart: {
     question: 'how long does a node take to start with a long log?',
@@ -202,6 +202,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
     flag: 'profile',
     help: 'file for the CPU profile of the leader (default DIRECTORY/profiles/cost.cpuprofile)',
   },
+  package: { flag: 'package', help: 'folder of the unpacked package that is started (default: this checkout)' },
   page: { flag: 'page', help: 'page that holds the results' },
   directory: { flag: 'directory', help: 'where the durable files lie: the disk that is measured' },
   json: { flag: 'json', help: 'where the result goes (default DIRECTORY/NAME.json)' },

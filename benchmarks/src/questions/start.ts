@@ -1,17 +1,23 @@
 // How long an application takes from `node app.mjs` to its first answered call, and where that time goes.
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { UsageError } from '../base/command-line.js'
 import { Apps, type Start, startEmpty } from '../cluster/apps.js'
 import { type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import type { Table } from '../report/report.js'
 import type { OptionsOf } from './options.js'
 
-export async function startBenchmark({ directory, rounds }: OptionsOf<'start'>, progress: Progress): Promise<Result> {
+export async function startBenchmark(options: OptionsOf<'start'>, progress: Progress): Promise<Result> {
+  const { directory, rounds } = options
+  const library = libraryIn(options.package)
   const starts = new Map<string, Start[]>()
   const add = (name: string, start: Start) => starts.set(name, [...(starts.get(name) ?? []), start])
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
     add('an empty process', await startEmpty())
-    await using apps = new Apps(directory)
+    await using apps = new Apps(directory, library)
     add('three create a cluster', await apps.create())
     add('a follower returns after close()', await apps.restartFollower('close'))
     add('a follower returns after SIGKILL', await apps.restartFollower('kill'))
@@ -19,10 +25,23 @@ export async function startBenchmark({ directory, rounds }: OptionsOf<'start'>, 
   return {
     notes: [
       `Each process imports helios-raft/cluster, calls openCluster with a directory and no secret, and sets one key of a map; medians of ${rounds} rounds.`,
+      ...(options.package === ''
+        ? ['The modules are those of the checkout. The published package joins them, and loads faster.']
+        : []),
       'Of three processes, the one that is answered last counts. The log of a returning follower is nearly empty; `restart` measures long ones.',
     ],
     tables: [startTable(starts)],
   }
+}
+
+/** @throws UsageError */
+function libraryIn(folder: string): string {
+  if (folder === '') return 'helios-raft/cluster'
+  const file = resolve(folder, 'dist/cluster/index.js')
+  if (existsSync(file)) return pathToFileURL(file).href
+  throw new UsageError(
+    `${file} doesn't exist: give --package the folder in which \`npm run pack:library\`'s file was unpacked`,
+  )
 }
 
 /** Each column is a median of its own, so the steps needn't add up to the total. */

@@ -1,0 +1,119 @@
+// Where the time of a single write goes. Each process notes when it uses its sockets and its disk, below the program that is measured, so
+// the library and the bare program are timed alike. The notes are joined on the monotonic clock that all processes of a machine share.
+import fs from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import { Socket } from 'node:net'
+
+type Kind = 'call' | 'answer' | 'sent' | 'received' | 'writing' | 'written'
+
+export interface Moment {
+  readonly kind: Kind
+  readonly atUs: number
+  readonly bytes: number
+}
+
+export const HOPS = [
+  'leader: from the call to its socket',
+  'to the faster follower',
+  'follower: until its write begins',
+  'follower: durable write',
+  'follower: until it answers',
+  'back to the leader',
+  'leader: until the call resolves',
+] as const
+
+type Call = (...args: unknown[]) => unknown
+
+/** For one process. */
+export class Moments {
+  #noted: Moment[] | null = null
+  readonly #undo: (() => void)[] = []
+
+  /** Wraps a caller's function, to note when it is called and answered. */
+  timed(call: () => Promise<unknown>): () => Promise<unknown> {
+    if (this.#noted === null) return call
+    return async () => {
+      this.#note('call')
+      await call()
+      this.#note('answer')
+    }
+  }
+
+  begin(): null {
+    this.#noted = []
+    this.#before(Socket.prototype, 'write', ([bytes]) => this.#note('sent', bytes))
+    this.#before(Socket.prototype, 'push', ([bytes]) => this.#note('received', bytes))
+    this.#before(fs, 'write', (args) => {
+      this.#note('writing', args[1])
+      const done = args.pop() as Call
+      args.push((...results: unknown[]) => {
+        this.#note('written', args[1])
+        done(...results)
+      })
+    })
+    syncBuiltinESMExports()
+    return null
+  }
+
+  end(): readonly Moment[] {
+    for (const undo of this.#undo.splice(0)) undo()
+    syncBuiltinESMExports()
+    const noted = this.#noted ?? []
+    this.#noted = null
+    return noted
+  }
+
+  #note(kind: Kind, bytes?: unknown): void {
+    const atUs = Number(process.hrtime.bigint()) / 1_000
+    this.#noted?.push({ kind, atUs, bytes: bytes instanceof Uint8Array ? bytes.length : 0 })
+  }
+
+  #before(target: object, name: string, notice: (args: unknown[]) => void): void {
+    const methods = target as Record<string, Call>
+    const original = methods[name] as Call
+    methods[name] = function (this: unknown, ...args) {
+      notice(args)
+      return original.apply(this, args)
+    }
+    this.#undo.push(() => void (methods[name] = original))
+  }
+}
+
+/**
+ * The length of each hop, µs, for each call of a single caller. A command is recognized by its size. Calls that can't be followed are
+ * left out, as when a follower is still busy with the one before.
+ */
+export function hopsOf(
+  leader: readonly Moment[],
+  followers: readonly (readonly Moment[])[],
+  commandBytes: number,
+): readonly (readonly number[])[] {
+  return leader.flatMap(({ kind, atUs: called }) => {
+    if (kind !== 'call') return []
+    const sent = firstAfter(leader, called, 'sent', commandBytes)
+    const ways = followers.map((follower) => {
+      const received = firstAfter(follower, sent, 'received', commandBytes)
+      const writing = firstAfter(follower, received, 'writing', commandBytes)
+      const written = firstAfter(follower, writing, 'written', commandBytes)
+      return [received, writing, written, firstAfter(follower, written, 'sent')] as const
+    })
+    const faster = ways.reduce((best, way) => (way[3] < best[3] ? way : best))
+    const answered = firstAfter(leader, called, 'answer')
+    const times = [called, sent, ...faster, firstAfter(leader, faster[3], 'received'), answered]
+    const hops = times.slice(1).map((time, at) => time - (times[at] as number))
+    return hops.every((us) => us >= 0 && Number.isFinite(us)) ? [hops] : []
+  })
+}
+
+/** Infinity if there is none. */
+function firstAfter(moments: readonly Moment[], afterUs: number, kind: Kind, leastBytes = 0): number {
+  let [low, high] = [0, moments.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((moments[middle] as Moment).atUs < afterUs) low = middle + 1
+    else high = middle
+  }
+  for (let moment = moments[low]; moment !== undefined; moment = moments[++low])
+    if (moment.kind === kind && moment.bytes >= leastBytes) return moment.atUs
+  return Number.POSITIVE_INFINITY
+}

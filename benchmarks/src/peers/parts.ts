@@ -1,0 +1,67 @@
+// What each part of a server costs for one operation, on its leader and on a follower. The kernel says how much processor time a thread
+// took, and a profile says what it was for.
+import { mkdirSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { usedBy, usedByMainThread, usedFor } from '../measure/processes.js'
+import { deedsOf, readProfile } from '../measure/profile.js'
+import type { Table } from '../report/report.js'
+import { type SystemName, type Workload, workloadName } from './comparisons.js'
+import type { Member, System } from './system.js'
+
+const SECONDS = 3
+/** Parts that take less on every node are added up, µs. */
+const LEAST_US = 0.5
+const REST = 'the rest'
+const OTHER_THREADS = 'other threads: disk, garbage collection, compiler'
+
+/** Null for a system that can't be looked into, and where the kernel doesn't tell. */
+export async function partsOf(
+  system: System,
+  { name, workload, directory }: { readonly name: SystemName; readonly workload: Workload; readonly directory: string },
+): Promise<Table | null> {
+  const members = await system.leaderAndFollower?.()
+  if (members === undefined) return null
+  const times = await timesOf(system, members, workload)
+  if (times.flat().includes(Number.NaN)) return null
+  const folder = resolve(directory, 'profiles')
+  const fileOf = (at: number) => resolve(folder, `${name}-${at === 0 ? 'leader' : 'follower'}-parts.cpuprofile`)
+  mkdirSync(folder, { recursive: true })
+  await Promise.all(members.map((member) => member.profile(null)))
+  await system.measure(workload, SECONDS)
+  await Promise.all(members.map((member, at) => member.profile(fileOf(at))))
+  const [leader, follower] = times.map(([allUs, mainUs], at) => {
+    const parts = deedsOf(readProfile(fileOf(at))).map(([deed, share]) => [deed, share * mainUs] as const)
+    return new Map([...parts, [OTHER_THREADS, allUs - mainUs]])
+  }) as [Map<string, number>, Map<string, number>]
+  return partsTable(`What each part of ${name} costs with ${workloadName(workload)}, µs an operation`, leader, follower)
+}
+
+/** Of each process and of its main thread, µs an operation. Without a profiler, which takes time of its own. */
+async function timesOf(system: System, members: readonly Member[], workload: Workload) {
+  const read = () => members.map(({ pid = 0 }) => [usedBy([pid]), usedByMainThread(pid)] as const)
+  const before = read()
+  const { operations } = await system.measure(workload, SECONDS)
+  return read().map((after, at) => {
+    const cpuUs = (which: 0 | 1) => usedFor(operations, (before[at] ?? after)[which], after[which]).cpuUs ?? Number.NaN
+    return [cpuUs(0), cpuUs(1)] as const
+  })
+}
+
+export function partsTable(
+  title: string,
+  leader: ReadonlyMap<string, number>,
+  follower: ReadonlyMap<string, number>,
+): Table {
+  const parts = [...new Set([...leader.keys(), ...follower.keys()])]
+  const rowOf = (name: string, of: readonly string[]) => {
+    const sum = (times: ReadonlyMap<string, number>) => of.reduce((total, part) => total + (times.get(part) ?? 0), 0)
+    return [name, sum(leader), sum(follower), sum(leader) + 2 * sum(follower)] as const
+  }
+  const small = parts.filter((part) => Math.max(leader.get(part) ?? 0, follower.get(part) ?? 0) < LEAST_US)
+  const rows = parts.filter((part) => !small.includes(part)).map((part) => rowOf(part, [part]))
+  return {
+    title,
+    columns: ['part', 'leader', 'each follower', 'three nodes'],
+    rows: [...rows.toSorted((one, other) => other[3] - one[3]), rowOf(REST, small), rowOf('all', parts)],
+  }
+}

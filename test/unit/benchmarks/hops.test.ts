@@ -1,0 +1,24 @@
+// How the moments of three processes become the hops of a write. No process is started.
+import { expect, it } from 'vitest'
+import { hopsOf, type Moment } from '../../../benchmarks/src/measure/hops.js'
+
+/** Such as 'sent 10 300': what, when, and how many bytes. */
+const moments = (...lines: string[]): Moment[] =>
+  lines.map((line) => {
+    const [kind, atUs, bytes = 0] = line.split(' ')
+    return { kind, atUs: Number(atUs), bytes: Number(bytes) } as Moment
+  })
+
+const slower = moments('received 20 300', 'writing 21 300', 'written 500 300', 'sent 501 60')
+const faster = moments('received 5 40', 'received 30 300', 'writing 60 300', 'written 100 300', 'sent 150 60')
+
+it('follows the command through the follower that answers first, past a heartbeat', () => {
+  const leader = moments('call 0', 'sent 2 40', 'sent 10 300', 'received 90 40', 'received 210 60', 'answer 280')
+  expect(hopsOf(leader, [slower, faster], 256)).toEqual([[10, 20, 30, 40, 50, 60, 70]])
+})
+
+it('leaves out a call that was answered before its way ends, or never', () => {
+  const early = moments('call 0', 'sent 10 300', 'answer 120', 'received 210 60')
+  expect(hopsOf(early, [slower, faster], 256)).toEqual([])
+  expect(hopsOf(moments('call 0', 'sent 10 300', 'received 210 60'), [slower, faster], 256)).toEqual([])
+})
