@@ -1,5 +1,5 @@
 // The entries of an AppendEntries on the wire: a count, then a fixed header and the payload of each (§5.3). Payloads
-// are copied when they are read, because a log keeps them longer than the buffer that they came in. `checkEntries`
+// are copied when they are read here, because a log keeps them longer than the buffer that they came in. `checkEntries`
 // checks on both ends that the entries fit their message.
 import { readConfiguration } from '../core/configuration-codec.js'
 import type { AppendEntries } from '../core/messages.js'

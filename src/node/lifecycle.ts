@@ -49,6 +49,8 @@ export class Lifecycle {
   #termTold: Term | null = null
   #hasOpenStores = false
   #hasTransport = false
+  /** The question of whether another process runs on a copy of this disk is still open. */
+  #mayBeCopy = false
   /** It began with entries that its log store had noted as committed. */
   #reliesOnNote = false
 
@@ -204,6 +206,7 @@ export class Lifecycle {
     if (!nodeRulesOf(this.#internals).looksForOriginal()) return
     const answered = check.ask(driver.configuration?.configuration ?? null)?.then((error) => this.#endCopy(error))
     if (answered === undefined) return
+    this.#mayBeCopy = true
     await settlesWithin(answered, { clock, limitMs: Math.min(this.#limitMs, MAX_COPY_WAIT_MS) })
     check.stopWaiting()
     this.#throwIfStopping()
@@ -211,6 +214,7 @@ export class Lifecycle {
 
   /** An answer that arrives after the start still stops a node that is a copy. */
   #endCopy(error: RaftError | null): void {
+    this.#mayBeCopy = error !== null
     if (error === null || (this.#phase !== 'starting' && this.#phase !== 'running')) return
     this.#driver?.close(error)
     this.#onFailure(error)
@@ -222,6 +226,8 @@ export class Lifecycle {
     sayHowItStarts(this.#options, inForce?.configuration ?? null)
     if (inForce !== null) this.#hooks.emit('configuration', inForce.configuration, inForce.index)
     this.#driver?.begin()
+    // A peer that has heard the hello of a copy would refuse the original (H19).
+    if (!this.#mayBeCopy) this.#driver?.announce()
   }
 
   async #startFailed(failure: RaftError): Promise<RaftError> {

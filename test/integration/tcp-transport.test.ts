@@ -1,5 +1,6 @@
 // The life of TcpTransport on real sockets: listening, dialling, losing and finding peers, stopping.
-import { createServer } from 'node:net'
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import { encodeMessage, type Message } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, vi } from 'vitest'
@@ -336,6 +337,26 @@ describe('TcpTransport, announcing', () => {
     b.transport.send({ id: 'a' }, control(1))
     await until(() => a.received.length > 0, 'a has the message')
     expect([b.statuses, b.received]).toEqual([['a up'], []])
+  })
+
+  it('begins the next dial with TLS again after an announcement was cut off', async () => {
+    const a = await started('a', { secret: 'a secret of more than sixteen characters', insecure: true })
+    const isTls: boolean[] = []
+    const server = createServer((socket) => {
+      socket.on('error', () => {})
+      socket.once('data', (chunk: Buffer) => {
+        isTls.push(chunk[0] === 0x16)
+        socket.destroy()
+      })
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    cleanups.push(() => server.close())
+    const to = { id: 'b', address: `127.0.0.1:${(server.address() as AddressInfo).port}` }
+    a.transport.announceTo(to)
+    await until(() => a.transport.counters.failedDials === 1, 'the attempt fails')
+    a.transport.send(to, control(1))
+    await until(() => isTls.length > 1, 'it dials again')
+    expect(isTls.slice(0, 2)).toEqual([true, true])
   })
 
   it('warns of a peer that is down only when there is something to send', async () => {

@@ -89,6 +89,10 @@ export class Driver {
     this.#wiring.snapshots.begin()
   }
 
+  announce(): void {
+    this.#wiring.peers.announce()
+  }
+
   propose(proposal: Proposal, options: ResolvedProposeOptions): Promise<unknown> {
     return this.#wiring.proposals.propose(proposal, options).promise
   }

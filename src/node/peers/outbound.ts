@@ -69,15 +69,6 @@ export class Outbound {
     }
   }
 
-  /** Lets the voters know that this node is back. A leader that found it gone would wait up to a second before it dials again. */
-  announce(): void {
-    const { configuration, options } = this.#wire
-    for (const { id, suffrage } of configuration?.members ?? []) {
-      if (suffrage === 'voter' && id !== options.id)
-        options.transport.announceTo?.(this.#context.addresses.destination(id))
-    }
-  }
-
   /** Sends a chunk. Its sender decides how many are in flight. */
   sendSnapshot(to: NodeId, message: InstallSnapshot): void {
     this.#transmit(to, message)

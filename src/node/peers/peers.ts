@@ -54,6 +54,7 @@ export class Peers implements Room {
   readonly #wire: PeersWire
   readonly #log: Log
   readonly #identity: Identity
+  readonly #addresses: AddressBook
   readonly #founding: Founding
   readonly #joining: Joining
   readonly #inbound: Inbound
@@ -75,6 +76,7 @@ export class Peers implements Room {
     this.#log = log
     this.#traced = traced
     this.#identity = identity
+    this.#addresses = addresses
     this.#founding = founding
     this.#joining = joining
     this.#inbound = new Inbound(wire, { identity, addresses, founding, joining, claims, log, traced })
@@ -128,9 +130,22 @@ export class Peers implements Room {
     }
   }
 
-  /** Starts the timers, and the first connections. */
+  /** Lets the voters know that this member is back. A leader that found it gone would wait up to a second before it dials again. */
+  announce(): void {
+    const { configuration, options, isClosed } = this.#wire
+    const members = isClosed ? [] : (configuration?.members ?? [])
+    if (!members.some(({ id }) => id === options.id)) return
+    for (const voter of members.filter(({ id, suffrage }) => suffrage === 'voter' && id !== options.id)) {
+      try {
+        options.transport.announceTo?.(this.#addresses.placesOf(voter))
+      } catch {
+        // The contract forbids exceptions. The leader will dial.
+      }
+    }
+  }
+
+  /** Starts the timers. */
   begin(): void {
-    this.#outbound.announce()
     this.#founding.begin()
     this.#joining.begin()
   }

@@ -214,11 +214,13 @@ export class Hub implements ConnectionOwner {
   onEnded(connection: Connection, { status, counter, reason, kind }: Ending): void {
     this.#giveBackPlace(connection)
     this.#remove(connection)
-    const hasOtherWay = this.#hasOtherWay(connection, counter)
     const id = connection.peer ?? connection.dialled?.id ?? null
     const peer = id === null ? undefined : this.#peers.get(id)
-    // After a restart of the whole cluster, the first node finds nobody. That matters only once it has something to send.
-    if (counter === 'failedDials' && peer?.isWanted === false) this.#ledger.note(counter)
+    // A failed announcement isn't repeated. It must not make a dial of some later day begin with a weaker security mode, and it deserves
+    // no warning: after a restart of the whole cluster, the first node finds nobody.
+    const isWanted = peer?.isWanted !== false
+    const hasOtherWay = isWanted && this.#hasOtherWay(connection, counter)
+    if (counter === 'failedDials' && !isWanted) this.#ledger.note(counter)
     else if (counter !== null) {
       const who = id === null ? 'a stranger' : `'${id}'`
       this.#ledger.note(counter, `the connection with ${who} at ${connection.remote} was given up: ${reason}`, kind)

@@ -130,7 +130,7 @@ export class TcpTransport implements Transport {
     this.#hub?.send(to, message)
   }
 
-  /** Dials once, unless there is a connection. A failure is counted, without a warning. */
+  /** Dials once, unless there is a connection. A peer that is down is counted in `failedDials`, without a warning. */
   announceTo(to: Destination): void {
     this.#hub?.connect(to)
   }

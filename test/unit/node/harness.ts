@@ -240,7 +240,7 @@ export interface TestClusterOptions {
   readonly options?: Partial<RaftNodeOptions<Uint8Array, number>>
   readonly perNode?: Readonly<Record<string, Partial<RaftNodeOptions<Uint8Array, number>>>>
   /** What the transports can do besides carrying messages. */
-  readonly transport?: Pick<Transport, 'announceTo' | 'answersAt' | 'addressProblem'>
+  readonly transport?: Pick<Transport, 'answersAt' | 'addressProblem'>
 }
 
 /** What the nodes of test clusters have in common: commands of raw bytes, short timings, a cluster that counts as founded. */

@@ -1,21 +1,47 @@
 // A node that is back tells the voters, so that the leader needn't find out by dialling.
-import { type Destination, memoryStorage } from 'helios-raft'
+import { memoryStorage, type Transport } from 'helios-raft'
 import { expect, onTestFinished, test } from 'vitest'
 import { TestCluster } from '../harness.js'
 
-test('a node that starts again announces itself to the other voters, and not to learners', async () => {
-  const announced: Destination[] = []
-  const transport = { announceTo: (to: Destination) => void announced.push(to) }
+/** Restarts b after `change`, with a transport that has these methods too. Resolves with the peers that it announced itself to. */
+async function restart(methods: Partial<Transport>, change?: (cluster: TestCluster) => Promise<unknown>) {
   // The stores of the harness forget configurations.
-  const cluster = await new TestCluster({ transport, perNode: { b: memoryStorage() } }).start()
+  const storage = memoryStorage()
+  const cluster = await new TestCluster({ perNode: { b: storage } }).start()
   onTestFinished(() => cluster.stop())
   await cluster.settled(cluster.leader.addMember({ id: 'learner', address: 'learner:1', suffrage: 'learner' }))
+  if (change !== undefined) await cluster.settled(change(cluster))
   await cluster.clock.run(100)
   await cluster.node('b').stop({ transferMs: 0 })
-  announced.length = 0
-  await cluster.make('b').start()
-  expect(announced).toEqual([
-    { id: 'a', address: 'a:1' },
-    { id: 'c', address: 'c:1' },
-  ])
+  const announced: string[] = []
+  const announceTo: Transport['announceTo'] = (to) => {
+    announced.push(`${to.id} at ${to.address}`)
+    methods.announceTo?.(to)
+  }
+  const transport = Object.assign(cluster.network.transport('b'), methods, { announceTo })
+  await cluster.settled(cluster.make('b', { transport }).start())
+  return announced
+}
+
+const VOTERS = ['a at a:1', 'c at c:1']
+
+test('a member that starts again announces itself to the other voters, and not to learners', async () => {
+  expect(await restart({})).toEqual(VOTERS)
+})
+
+test('a transport that throws from it does not keep the node from starting', async () => {
+  const announceTo = (): never => {
+    throw new Error('no route')
+  }
+  expect(await restart({ announceTo })).toEqual(VOTERS)
+})
+
+test('a node that knows it was removed stays silent', async () => {
+  expect(await restart({}, (cluster) => cluster.leader.removeMember('b'))).toEqual([])
+})
+
+test('a node that may be a copy stays silent, and one that knows it has moved does not (H19)', async () => {
+  const answersAt = async () => false
+  expect(await restart({ answersAt, whoIsAt: () => new Promise(() => {}) })).toEqual([])
+  expect(await restart({ answersAt, whoIsAt: () => Promise.reject(new Error('nobody')) })).toEqual(VOTERS)
 })
