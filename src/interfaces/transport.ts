@@ -59,8 +59,9 @@ export interface Transport {
    */
   send(to: Destination, message: Message): void
   /**
-   * Opens a connection to that peer without sending a message. Never throws and never waits; if it fails, nothing is retried. A restarted
-   * node calls it for each voter. Without this method the leader finds the node with its next attempt to dial.
+   * Opens a connection to that peer and exchanges hellos, without sending a message. Never throws and never waits; a failure isn't
+   * retried. A restarted member calls it for each voter, and the leader sends it a heartbeat as soon as its own transport reports
+   * `peerStatus(id, 'up')`. Without this method the leader finds the member with its next attempt to dial.
    */
   announceTo?(to: Destination): void
   /**

@@ -72,7 +72,7 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
   }
 }
 
-/** Only for logs that write through `fs.write`. Each column has the medians of its hops, so they needn't add up to the whole. */
+/** Only for logs that write through `fs.write`. */
 async function hopsTable(
   all: readonly { readonly variant: string; readonly cluster: Cluster | BareCluster }[],
   { seconds, commandBytes }: OptionsOf<'latency'>,
@@ -93,11 +93,11 @@ async function hopsTable(
     ...columns.map((calls) => median(calls.map(usOf))),
   ]
   return {
-    title: 'One write, hop by hop, µs',
+    title: "One write, hop by hop, µs (medians, which don't add up)",
     columns: ['hop', ...followed.map(({ variant }) => variant)],
     rows: [
       ...HOPS.map((hop, at) => rowOf(hop, (hops) => hops[at] ?? Number.NaN)),
-      rowOf('the whole write, while it is watched', (hops) => hops.reduce((sum, us) => sum + us)),
+      rowOf('the whole write, with tracing on', (hops) => hops.reduce((sum, us) => sum + us)),
     ],
   }
 }

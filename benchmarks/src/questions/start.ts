@@ -26,7 +26,7 @@ export async function startBenchmark(options: OptionsOf<'start'>, progress: Prog
     notes: [
       `Each process imports helios-raft/cluster, calls openCluster with a directory and no secret, and sets one key of a map; medians of ${rounds} rounds.`,
       ...(options.package === ''
-        ? ['The modules are those of the checkout. The published package joins them, and loads faster.']
+        ? ['The modules are those of the checkout. The published package bundles them, and loads faster.']
         : []),
       'Of three processes, the one that is answered last counts. The log of a returning follower is nearly empty; `restart` measures long ones.',
     ],
@@ -39,9 +39,7 @@ function libraryIn(folder: string): string {
   if (folder === '') return 'helios-raft/cluster'
   const file = resolve(folder, 'dist/cluster/index.js')
   if (existsSync(file)) return pathToFileURL(file).href
-  throw new UsageError(
-    `${file} doesn't exist: give --package the folder in which \`npm run pack:library\`'s file was unpacked`,
-  )
+  throw new UsageError(`${file} doesn't exist: --package must be the unpacked package, such as data/package`)
 }
 
 /** Each column is a median of its own, so the steps needn't add up to the total. */
