@@ -15,7 +15,10 @@ const realClearTimeout = original('clearTimeout')
 const realSetImmediate = original('setImmediate')
 const realQueueMicrotask = original('queueMicrotask')
 
-/** Offset that joins the readings of fake and real clocks into one monotonic time, ms. It stays 0 without fake timers. */
+/**
+ * Offset that joins the readings of fake and real clocks into one monotonic time, ms. It stays 0 without fake timers. It is a whole number,
+ * so that sums of fake times are exact: a rounding error would make a wait outlast a test that advances by just that long.
+ */
 let offsetMs = 0
 let lastSource = performance
 let lastReadMs = performance.now()
@@ -24,7 +27,7 @@ let lastReadMs = performance.now()
 export function monotonicNow(): number {
   const source = performance
   const readMs = source.now()
-  if (source !== lastSource || readMs < lastReadMs) offsetMs += lastReadMs - readMs
+  if (source !== lastSource || readMs < lastReadMs) offsetMs += Math.ceil(lastReadMs - readMs)
   lastSource = source
   lastReadMs = readMs
   return readMs + offsetMs
@@ -54,7 +57,7 @@ export function after(delayMs: number, fire: () => void, isByClock = false): () 
   const real = realSetTimeout(() => {
     // The time has passed, even if a frozen clock says otherwise.
     const lackingMs = dueMs - monotonicNow()
-    if (lackingMs > 0 && isFake(performance)) offsetMs += lackingMs
+    if (lackingMs > 0 && isFake(performance)) offsetMs += Math.ceil(lackingMs)
     end()
   }, delayMs)
   return cancel

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { systemClock } from '../../src/node/platform/system-clock.js'
-import type * as Timers from '../../src/timers.js'
+import * as Timers from '../../src/timers.js'
 
 afterEach(() => void vi.useRealTimers())
 
@@ -21,4 +21,17 @@ it('lets no fake timer wake the system clock while that is real, so that a test 
   const fired = new Promise<void>((resolve) => systemClock.schedule(systemClock.now() + 5, resolve))
   expect(vi.getTimerCount()).toBe(0)
   await fired
+})
+
+// With a fraction, `now + delay - now` can be a hair more than `delay`, and a wait outlasts a test that advances by exactly that.
+it('reads whole milliseconds under fake timers, whatever the real clock read before', async () => {
+  const real = vi.spyOn(performance, 'now').mockReturnValue(Math.ceil(performance.now()) + 0.1)
+  const beforeMs = systemClock.now()
+  real.mockRestore()
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+  const fakeMs = systemClock.now()
+  expect(fakeMs).toBe(Math.ceil(beforeMs))
+  // The real timer ends this wait, and moves the frozen clock.
+  await new Promise<void>((resolve) => Timers.after(1.5, resolve))
+  expect(systemClock.now()).toBe(fakeMs + 2)
 })

@@ -34,7 +34,8 @@ export function wakingClock({ now, wallTime, uptime }: Sources): () => number {
       // The monotonic clock is read again, and last: if the process pauses between two readings, that must not look like a sleep.
       const sleptNowMs = up === null ? 0 : Math.max(0, up - now() - upAheadMs)
       upAheadMs += sleptNowMs
-      if (sleptNowMs > ROUNDED_MS) sleptMs += Math.min(gainedMs, sleptNowMs)
+      // Whole milliseconds keep the time exact under fake timers, whose frozen clock can look like a sleep.
+      if (sleptNowMs > ROUNDED_MS) sleptMs += Math.floor(Math.min(gainedMs, sleptNowMs))
     }
     return awakeMs + sleptMs
   }

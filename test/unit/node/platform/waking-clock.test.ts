@@ -51,6 +51,13 @@ describe('wakingClock', () => {
     expect(machine.now() - machine.awakeMs).toBe(9 * HOUR)
   })
 
+  test('counts a sleep in whole milliseconds, rounded down', () => {
+    const machine = new Machine()
+    machine.pass(0.25)
+    machine.sleep(HOUR)
+    expect(machine.now() - machine.awakeMs).toBe(HOUR - 1)
+  })
+
   test('does not take a wall clock that was set for a sleep', () => {
     const machine = new Machine()
     for (const jumpMs of [HOUR, -HOUR, 5_000]) {
