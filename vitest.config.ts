@@ -1,10 +1,12 @@
+import { readdirSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { configDefaults, defineConfig, type Plugin } from 'vitest/config'
+import { configDefaults, defineConfig, type Plugin, type ViteUserConfig } from 'vitest/config'
 import { GroupSequencer } from './scripts/test-groups.mjs'
 
-const source = (path: string) => fileURLToPath(new URL(`./src/${path}`, import.meta.url))
+const inProject = (path: string) => fileURLToPath(new URL(`./${path}`, import.meta.url))
+const source = (path: string) => inProject(`src/${path}`)
 
 const { exclude } = configDefaults
 /** The tests of the library, and those of Atlas KV. */
@@ -15,10 +17,17 @@ const LONG = `${TEST}/**/*.long.test.ts`
 /** Sockets, disks and processes. */
 const REAL = `${TEST}/integration/**/*.test.ts`
 /**
- * Each needs a process of its own. Mocking a module works only where it isn't loaded yet, and the virtual `setTimeout` of the BullMQ tests
- * would catch timers that an earlier file left running.
+ * Files that replace a clock, a global or a module get a process each. In a shared one they would meet what earlier files left
+ * running or had loaded, and which those are differs from run to run. The BullMQ tests do it through a helper.
  */
-const MOCKING = 'test/unit/{stores/{file-system,shortage,spare-descriptor},bullmq/{bullmq,workers}}.test.ts'
+const MOCKS = /\bvi\s*\.(?:useFakeTimers|setSystemTime|spyOn|stub|mock|doMock|resetModules)|\/on-stage\.js'/
+const mocking = ['test', 'examples/atlas-kv/test']
+  .flatMap((folder) =>
+    readdirSync(inProject(folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
+  )
+  .filter((file) => file.endsWith('.test.ts') && MOCKS.test(readFileSync(inProject(file), 'utf8')))
+  .map((file) => file.replaceAll(sep, '/'))
+const isReal = (file: string) => file.includes('test/integration/')
 /** `npx vitest run -t TestRaft` is for readers of the tutorial. The four names are here; to look for them everywhere takes minutes. */
 const TUTORIAL = 'test/learn-raft/*.test.ts'
 const isForTutorial = process.argv.some((word) => /^(?:-t=?|--testNamePattern=)?TestRaft/.test(word))
@@ -35,6 +44,12 @@ const isScheduledByHand = process.argv.some((word) => /^--(max-?workers|sequence
 const schedule = isScheduledByHand ? {} : { maxWorkers, sequence: { sequencer: GroupSequencer } }
 /** Real tests often wait for timers and processes, so they get a worker more. They run last, so that no simulation starves them. */
 const realSchedule = isScheduledByHand ? {} : { maxWorkers: maxWorkers + 1, sequence: { groupOrder: 1 } }
+
+/** A part of `npm test`. */
+const project = (name: string, test: NonNullable<ViteUserConfig['test']>) => ({
+  extends: true as const,
+  test: { name, env, ...test, exclude: [...exclude, LONG, ...(test.exclude ?? [])] },
+})
 
 /** The fuzzer and the chaos run are compiled, and import what is compiled. In a test they get its sources. */
 const sourcesForCompiled: Plugin = {
@@ -60,16 +75,11 @@ export default defineConfig({
     projects: isForTutorial
       ? [{ extends: true, test: { name: 'quick', include: [TUTORIAL] } }]
       : [
-          { extends: true, test: { name: 'mocking', include: [MOCKING] } },
-          // These two share their modules: loading them again for each file took half of the time. So a test leaves no global changed.
-          {
-            extends: true,
-            test: { name: 'quick', include: [ALL], exclude: [...exclude, LONG, REAL, MOCKING], isolate: false, env },
-          },
-          {
-            extends: true,
-            test: { name: 'real', include: [REAL], exclude: [...exclude, LONG], isolate: false, env, ...realSchedule },
-          },
+          project('mocking', { include: mocking.filter((file) => !isReal(file)) }),
+          project('real-mocking', { include: mocking.filter(isReal), ...realSchedule }),
+          // These two share their modules: loading them again for each file took half of the time.
+          project('quick', { include: [ALL], exclude: [REAL, ...mocking], isolate: false }),
+          project('real', { include: [REAL], exclude: mocking, isolate: false, ...realSchedule }),
           { extends: true, test: { name: 'long', include: [LONG] } },
         ],
   },
