@@ -11,6 +11,8 @@ test.runIf(process.platform === 'linux')('a pipe in the place of a note holds up
   const { dev, ino } = await stat(directory)
   const path = `/dev/shm/helios-raft-${process.getuid?.()}-${dev}-${ino}`
   try {
+    // Inodes are used again, and a process that another test killed may have left its note under this one.
+    await rm(path, { force: true })
     execFileSync('mkfifo', [path])
     const note = await MachineNote.about(directory)
     expect(await note.holds('a text\n')).toBe(false)
