@@ -140,7 +140,10 @@ test('after a crash all must be there that was written more than a second before
   expect(await start(cutTo(length - 200))).toBe(ENTRIES - 1)
   await vi.advanceTimersByTimeAsync(1_000)
   const folder = join(directory, 'log')
-  await vi.waitFor(async () => expect((await readFile(join(folder, 'reached'))).length).toBeGreaterThan(0))
+  // `waitFor` advances fake timers, which would give the store more than its second.
+  vi.useRealTimers()
+  await vi.waitFor(async () => expect((await readFile(join(folder, 'reached'))).length).toBeGreaterThan(0), 30_000)
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   expect(await start(cutTo(length - 200))).toMatchObject({ code: 'RAFT_CORRUPTION' })
   await logStore.write({ entries: [entry(ENTRIES + 1)] })
   expect(await start(cutTo(length + 100))).toBe(ENTRIES)

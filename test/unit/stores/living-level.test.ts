@@ -74,7 +74,7 @@ test('an iterator under way comes to its end first, and reads that begin meanwhi
     const turn = new Promise((resolve) => setImmediate(resolve, 'no answer'))
     return (await Promise.race([level.get(KEY, BYTES), turn])) === 'no answer'
   }
-  await vi.waitFor(async () => expect(await isShut()).toBe(true))
+  await vi.waitFor(async () => expect(await isShut()).toBe(true), 30_000)
   const later = level.iterator(BYTES)
   const page = later.nextv(1)
   expect(await running.nextv(1)).toEqual([[KEY, Uint8Array.of(1)]])

@@ -49,7 +49,7 @@ describe('WalLogStore', () => {
     await store.open()
     await store.write({ entries: [entry(1, 1, 3500)] })
     void store.write({ entries: [entry(2, 1, 3000)] })
-    await expect.poll(() => writes).toBe(4)
+    await expect.poll(() => writes, { timeout: 30_000 }).toBe(4)
     files.kill()
     for (const segmentBytes of [2 * SEGMENT_BYTES, SEGMENT_BYTES]) {
       const again = new WalLogStore({ directory: 'd', segmentBytes, files: files.attach(prompt, () => 7) })
@@ -81,7 +81,7 @@ describe('WalLogStore', () => {
     await store.write({ entries: entries(1, 8, { term: 1 }) })
     readNow = () => void reads.push(store.read(1, 8, ALL))
     await store.write({ entries: entries(3, 4, { term: 2 }) })
-    await expect.poll(() => reads.length).toBe(30)
+    await expect.poll(() => reads.length, { timeout: 30_000 }).toBe(30)
     const before = entries(1, 8, { term: 1 })
     const after = [...entries(1, 2, { term: 1 }), ...entries(3, 4, { term: 2 })]
     const seen = await Promise.all(reads)

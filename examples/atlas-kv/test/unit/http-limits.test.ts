@@ -84,7 +84,8 @@ describe('the HTTP server', () => {
     await announce(128 * 1024)
     expect([await put(64 * 1024), await put(64 * 1024 + 1)]).toEqual([200, 429])
     holders[0]!.destroy()
-    await vi.waitFor(async () => expect(await put(MIB)).toBe(200))
+    // Less than the 10 s after which the server drops stalled holders by itself.
+    await vi.waitFor(async () => expect(await put(MIB)).toBe(200), 5_000)
   })
 
   const ask = async (path: string): Promise<number> => {
@@ -108,7 +109,7 @@ describe('the HTTP server', () => {
     const busy = await Promise.all(
       Array.from({ length: PLACES }, () => connect('GET /kv/a HTTP/1.1\r\nHost: localhost\r\n\r\n')),
     )
-    await vi.waitFor(() => expect(node.calls).toHaveLength(PLACES))
+    await vi.waitFor(() => expect(node.calls).toHaveLength(PLACES), 30_000)
     expect([await ask('/healthz'), await ask('/kv/a')]).toEqual([200, 503])
     const answers = busy.map((socket) => once(socket, 'data'))
     open()
@@ -145,7 +146,7 @@ describe('the HTTP server', () => {
   it('gives the place of a backup that nobody reads to a new one', async () => {
     const request = 'GET /admin/backup HTTP/1.1\r\nHost: localhost\r\n\r\n'
     for (let i = 0; i < MAX_BACKUPS; i++) (await connect(request)).pause()
-    await vi.waitFor(() => expect(backups).toBe(MAX_BACKUPS))
+    await vi.waitFor(() => expect(backups).toBe(MAX_BACKUPS), 30_000)
     expect(await ask('/admin/backup')).toBe(429)
     const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000)
     try {

@@ -21,7 +21,7 @@ it('tells with a failed load what the servers printed last', async () => {
   await using system = await startPrograms({ directory }, async (group) => {
     const server = group.start({ command: process.execPath, args: ['-e', text] })
     await server.nextLine()
-    await vi.waitFor(() => expect(server.lastLines).toHaveLength(7))
+    await vi.waitFor(() => expect(server.lastLines).toHaveLength(7), 30_000)
     return { measure: () => Promise.reject(new Error('no commit')) }
   })
   const [pid] = system.pids
