@@ -208,7 +208,7 @@ const ELSEWHERE: readonly Case[] = [
     text: 'export const is = (value: unknown): boolean => value instanceof Uint8Array',
     by: 'no-restricted-syntax: false for values of another realm',
   },
-  { what: 'a file of 401 lines', file: 'src/node/bad.ts', text: 'export {}\n'.repeat(401), by: 'max-lines: ' },
+  { what: 'a file of 501 lines', file: 'src/node/bad.ts', text: 'export {}\n'.repeat(501), by: 'max-lines: ' },
   {
     what: 'a function of 61 lines',
     file: 'src/node/bad.ts',

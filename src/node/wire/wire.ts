@@ -1,5 +1,5 @@
 // Connects the rooms of a running node: everything that a room may ask of the node, or tell it, without knowing the rooms above it. Only
-// declared here. `Wiring` in driver/wiring.ts implements all of it, and the `Narrator` the log lines.
+// declared here. `Driver` in driver/driver.ts implements all of it, and the `Narrator` the log lines.
 import type { CoreEvent, ProposeEvent, ReadEvent, Timeless } from '../../core/event.js'
 import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
