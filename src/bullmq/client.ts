@@ -1,7 +1,7 @@
 // A worker or a reader of events, as the cluster knows it. BullMQ's worker asks for one job after the other, and each
 // request would be an entry. So a worker that waits says once how much room it has, the entry that adds a job assigns
 // it, and the job is held here until BullMQ asks. What BullMQ doesn't ask for is given back.
-import type { ProcessKey } from '../cluster/state/part.js'
+import type { Incarnation } from '../cluster/state/part.js'
 import type { ClientPlan } from '../cluster/state/queues/bullmq/commands.js'
 import type { BullJob } from '../cluster/state/queues/bullmq/job.js'
 import { BULL_LIMITS } from '../cluster/state/queues/bullmq/limits.js'
@@ -34,7 +34,7 @@ export class LocalClient implements Listener {
   /** Given and not begun, by the numbers of their runs. */
   readonly #inbox = new Map<number, { readonly job: BullJob; readonly since: number }>()
   #timer: Timer | null = null
-  #life: ProcessKey | null = null
+  #life: Incarnation | null = null
   #opening: Promise<void> | null = null
   /** The greatest number of a run that it was given. */
   #lastRun = 0
@@ -166,13 +166,13 @@ export class LocalClient implements Listener {
     if (this.#waits > 0) this.#held = 0
     this.#link.wake(this.#options.queue)
     // BullMQ waits for them before it closes a worker, and without a majority they would never end.
-    for (const end of this.#takes) void this.#link.engine.life.waits.pause(TELL_MS).then(() => end(0))
+    for (const end of this.#takes) void this.#link.engine.liveness.waiters.pause(TELL_MS).then(() => end(0))
     await this.withdraw()
   }
 
   /** It is given no more jobs until it asks, and gives back those that haven't begun. */
   async withdraw(): Promise<void> {
-    await this.#link.engine.life.waits.settled(this.#rest(), { timeoutMs: TELL_MS })
+    await this.#link.engine.liveness.waiters.settled(this.#rest(), { timeoutMs: TELL_MS })
   }
 
   /** The jobs that have begun stay its own until their locks end. */
@@ -187,7 +187,7 @@ export class LocalClient implements Listener {
    */
   async #lastJob(): Promise<void> {
     this.#isStopping = true
-    await this.#link.engine.life.waits.settled(Promise.resolve(this.#offering), { timeoutMs: TELL_MS })
+    await this.#link.engine.liveness.waiters.settled(Promise.resolve(this.#offering), { timeoutMs: TELL_MS })
     // One turn ends the wait, and by the next one the worker has picked the job.
     await this.#link.turn()
     await this.#link.turn()
@@ -200,7 +200,7 @@ export class LocalClient implements Listener {
 
   /** Not while nobody answers this process: the others may declare it dead. */
   get #mayBegin(): boolean {
-    return !this.#link.isClosing && this.#link.engine.life.lease.isValid
+    return !this.#link.isClosing && this.#link.engine.liveness.lease.isValid
   }
 
   async #take(): Promise<number> {
@@ -218,18 +218,18 @@ export class LocalClient implements Listener {
 
   async #open(): Promise<void> {
     const { queue, name, workerName, maxStalls, max, durationMs, onError } = this.#options
-    const { life } = this.#link.engine
+    const { liveness } = this.#link.engine
     const request = { type: 'open', client: this.number, name, workerName, maxStalls, max, durationMs } as const
-    while (this.#own === undefined && !this.#isClosed && !life.isOver) {
+    while (this.#own === undefined && !this.#isClosed && !liveness.isClosed) {
       try {
         await this.#link.ready()
-        const { process } = await life.linked({ timeoutMs: Number.POSITIVE_INFINITY })
+        const { process } = await liveness.registered({ timeoutMs: Number.POSITIVE_INFINITY })
         if (this.#isClosed) return
         this.#life = process
         accepted(await this.#link.tell(process, queue, request), { call: 'open' })
       } catch (error) {
-        if (!this.#isClosed && !life.isOver) onError(error)
-        await life.waits.pause(RETRY_MS)
+        if (!this.#isClosed && !liveness.isClosed) onError(error)
+        await liveness.waiters.pause(RETRY_MS)
       }
     }
   }
@@ -264,9 +264,9 @@ export class LocalClient implements Listener {
   }
 
   #watchInbox(): void {
-    const { clock, life } = this.#link.engine
+    const { clock, liveness } = this.#link.engine
     const [oldest] = this.#inbox.values()
-    if (this.#timer !== null || oldest === undefined || life.isOver) return
+    if (this.#timer !== null || oldest === undefined || liveness.isClosed) return
     this.#timer = clock.schedule(oldest.since + UNASKED_MS, () => void this.#giveBackIfUnasked(oldest.job))
   }
 

@@ -17,7 +17,7 @@ import { guarded } from './newer-bullmq.js'
 /** Events that a reader gets at once. */
 const EVENTS_AT_ONCE = 1_000
 /** How often a stopping worker checks whether an answer may still come, ms. */
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 
 // biome-ignore format: a list of names
 const KEYS = [
@@ -103,7 +103,7 @@ export class Connection extends EventEmitter {
   }
 
   async readEvents(id: string, blockTimeout: number): Promise<StreamReadRaw> {
-    const { clock, life } = this.link.engine
+    const { clock, liveness } = this.link.engine
     const until = blockTimeout > 0 ? clock.now() + blockTimeout : Number.POSITIVE_INFINITY
     const after = id === '$' ? (this.#readsAfter ??= this.link.store.lastNumber) : numberOfEvent(id)
     const disconnections = this.#disconnections
@@ -112,7 +112,7 @@ export class Connection extends EventEmitter {
       const events = this.link.store.events.after(this.qualifiedName, after, EVENTS_AT_ONCE)
       if (events.length > 0)
         return [[this.toKey('events'), events.map(({ number, fields }) => [idOfEvent(number), [...fields]])]]
-      if (clock.now() >= until && !life.isOver) break
+      if (clock.now() >= until && !liveness.isClosed) break
       await this.link.changed(this.qualifiedName, until - clock.now())
     }
     return null
@@ -197,9 +197,9 @@ export class Connection extends EventEmitter {
   }
 
   async #giveUpWhenCutOff(told: Promise<unknown>): Promise<void> {
-    const { waits, lease } = this.link.engine.life
+    const { waiters, lease } = this.link.engine.liveness
     // At least once: after a job that blocked the event loop the lease may be over although the cluster answers.
-    do await waits.settled(told, { timeoutMs: LOOK_MS })
+    do await waiters.settled(told, { timeoutMs: POLL_MS })
     while (this.#unanswered.has(told) && lease.isValid)
     const text = 'the worker stops without an answer from the cluster: its job may run again'
     this.#unanswered.get(told)?.(new RaftError('RAFT_TIMEOUT', text, { outcome: 'unknown' }))

@@ -3,7 +3,7 @@
 import type { Engine } from '../cluster/engine.js'
 import { THIRD_VERSION } from '../cluster/state/command-form.js'
 import { THIRD_WANTED } from '../cluster/state/cluster-state.js'
-import type { ProcessKey } from '../cluster/state/part.js'
+import type { Incarnation } from '../cluster/state/part.js'
 import type { BullCommand, BullRequest, Outcome, Outcomes, Refused } from '../cluster/state/queues/bullmq/commands.js'
 import type { BullJob } from '../cluster/state/queues/bullmq/job.js'
 import type { Store } from '../cluster/state/queues/bullmq/store.js'
@@ -54,26 +54,26 @@ export class Link {
   #lastClient = 0
 
   constructor(engine: Engine) {
-    const { state, clock, node, life } = engine
+    const { state, clock, node, liveness } = engine
     this.engine = engine
     this.#gate = new VersionGate(engine, { version: THIRD_VERSION, wanted: THIRD_WANTED, what: 'queues of BullMQ' })
     this.#logClock = new LogClock({ logTime: () => state.logTime, now: () => clock.now() })
     this.#inTurn = turnScheduler(clock)
     node.on('applied', () => this.#logClock.observe())
-    state.news.on('bullmq', (queues, given) => {
+    state.events.on('bullmq', (queues, given) => {
       for (const job of given) if (job.run !== null) this.clients.get(job.run.client)?.given(job)
       for (const queue of queues) this.wake(queue)
       this.wake(null)
     })
-    state.news.on('ended', () => this.#lookAgain())
+    state.events.on('ended', () => this.#lookAgain())
     let before = this.store
-    state.news.on('restored', () => {
+    state.events.on('restored', () => {
       // `waitUntilFinished` would wait forever for an event that the snapshot has skipped.
       this.store.recallEnds(before.lastNumber)
       before = this.store
       this.#lookAgain()
     })
-    life.over.addEventListener('abort', () => {
+    liveness.closeSignal.addEventListener('abort', () => {
       this.locks.clear()
       this.#wakeAll()
     })
@@ -90,7 +90,7 @@ export class Link {
 
   /** No job begins any more. */
   get isClosing(): boolean {
-    return this.#isClosing || this.engine.life.isOver
+    return this.#isClosing || this.engine.liveness.isClosed
   }
 
   get logTime(): number {
@@ -150,16 +150,16 @@ export class Link {
    * `textOf` or `whole` first. Null when that life of the process is over.
    * @throws RaftError RAFT_TOO_LARGE
    */
-  async tell(life: ProcessKey, queue: string, request: BullRequest): Promise<Outcome> {
-    const answer = await this.engine.tell(life, 'bullmq', commandOf(queue, request))
+  async tell(life: Incarnation, queue: string, request: BullRequest): Promise<Outcome> {
+    const answer = await this.engine.proposeUntilApplied(life, 'bullmq', commandOf(queue, request))
     return answer?.outcome ?? null
   }
 
   /** Resolves in a turn after the queue has changed, the time is over, or somebody calls `wake`. */
   async changed(queue: string | null, timeoutMs: number): Promise<void> {
-    const { clock, life } = this.engine
+    const { clock, liveness } = this.engine
     await new Promise<void>((resolve) => {
-      const isTimed = Number.isFinite(timeoutMs) && !life.isOver
+      const isTimed = Number.isFinite(timeoutMs) && !liveness.isClosed
       const wake = (): void => {
         timer?.cancel()
         waiters.delete(wake)
@@ -186,16 +186,16 @@ export class Link {
     const isBusy = (): boolean => [...this.clients.values()].some((client) => client.isBusy)
     if (!isBusy()) return null
     for (const client of this.clients.values()) void client.withdraw()
-    const { clock, life } = this.engine
+    const { clock, liveness } = this.engine
     const until = clock.now() + CLOSE_MS
     return (async () => {
-      while (isBusy() && clock.now() < until && !life.isOver) await this.changed(null, until - clock.now())
+      while (isBusy() && clock.now() < until && !liveness.isClosed) await this.changed(null, until - clock.now())
     })()
   }
 
   async #becomeReady(): Promise<void> {
     const left = this.engine.deadline(CALL)
-    await this.engine.life.linked(left())
+    await this.engine.liveness.registered(left())
     await this.#gate.opened(left)
     this.#isReady = true
   }

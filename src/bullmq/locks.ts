@@ -1,7 +1,7 @@
 // BullMQ's locks on the jobs that this process has. They are counted here, by this process's clock, so renewing one costs no entry. Only
 // when nobody has renewed a lock in time does the cluster hear of it.
 import type { Engine } from '../cluster/engine.js'
-import type { ProcessKey } from '../cluster/state/part.js'
+import type { Incarnation } from '../cluster/state/part.js'
 import type { BullRequest, JobName } from '../cluster/state/queues/bullmq/commands.js'
 import { type BullRun, keyOf } from '../cluster/state/queues/bullmq/job.js'
 import type { Store } from '../cluster/state/queues/bullmq/store.js'
@@ -24,7 +24,7 @@ interface Lock {
 interface Link {
   readonly engine: Engine
   readonly store: Store
-  tell(life: ProcessKey, queue: string, request: BullRequest): Promise<unknown>
+  tell(life: Incarnation, queue: string, request: BullRequest): Promise<unknown>
 }
 
 export class Locks {
@@ -58,7 +58,7 @@ export class Locks {
     const run = this.runOf(job, token)
     if (run === undefined || !this.#isCurrent(job, run)) return false
     this.set(job, { token, run }, durationMs)
-    return this.#link.engine.life.lease.isValid
+    return this.#link.engine.liveness.lease.isValid
   }
 
   /** Not a later lock on the same job. */

@@ -16,7 +16,7 @@ const MARK = '.damaged-'
 type Place = Partial<RaftNodeOptions> & { readonly [HEALING]?: Healing }
 
 /** The folder of one process, and any copy that was set aside. */
-export class DamagedDisk {
+export class Quarantine {
   readonly folder: string
   /** The folder that was already set aside when this start began; null for none. */
   readonly #aside: string | null
@@ -29,8 +29,8 @@ export class DamagedDisk {
   }
 
   /** @param folder - an absolute path, which need not exist. @throws RaftError RAFT_STORAGE */
-  static async of(folder: string, folders: Folders = systemFolders): Promise<DamagedDisk> {
-    return new DamagedDisk(folder, await asideOf(folder, folders), folders)
+  static async of(folder: string, folders: Folders = systemFolders): Promise<Quarantine> {
+    return new Quarantine(folder, await asideOf(folder, folders), folders)
   }
 
   /** Whether another process has set the folder aside since, so that `placeFor` is out of date. @throws RaftError RAFT_STORAGE */

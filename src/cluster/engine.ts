@@ -8,15 +8,15 @@ import { reportError } from '../node/platform/last-resort.js'
 import { ignore } from '../node/platform/promises.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { DueTicker } from '../state-machines/due-ticker.js'
-import { LastWords } from './last-words.js'
-import { Life, type LifeOptions, type Link } from './life.js'
+import { ShutdownReleases } from './last-words.js'
+import { Liveness, type LivenessOptions, type Registration } from './life.js'
 import { clusterRules, type ClusterRules } from './rules.js'
-import { SilenceWatch } from './silence.js'
+import { FailureDetector } from './silence.js'
 import type { AnswerOf, ClusterAnswer, ClusterState, CommandOf, PartName } from './state/cluster-state.js'
-import type { ProcessKey } from './state/part.js'
+import type { Incarnation } from './state/part.js'
 import { TimeJumps } from './time-jumps.js'
 import type { Held } from './types.js'
-import { Waits } from './waits.js'
+import { Waiters } from './waits.js'
 
 /** Default deadline of a call, ms: the same as a node's. */
 export const CALL_TIMEOUT_MS = 5_000
@@ -37,7 +37,7 @@ type CommandKind = 'once' | 'repeatable' | 'foreign'
 /** Same as the node's option. */
 const DRIFT_RATIO = 0.25
 
-export interface EngineOptions extends Omit<LifeOptions, 'rules' | 'maxClockDriftRatio'> {
+export interface EngineOptions extends Omit<LivenessOptions, 'rules' | 'maxClockDriftRatio'> {
   /** As given to the node. @defaultValue 0.25 */
   readonly maxClockDriftRatio?: number | undefined
   /** Only tests override these. */
@@ -51,16 +51,16 @@ export class Engine {
   readonly clock: Clock
   readonly logger: Logger
   readonly state: ClusterState
-  readonly life: Life
+  readonly liveness: Liveness
   readonly jumps: TimeJumps
   readonly rules: ClusterRules
   readonly aliveMs: number
-  readonly #options: LifeOptions
-  readonly #silence: SilenceWatch
+  readonly #options: LivenessOptions
+  readonly #silence: FailureDetector
   readonly #ticker: DueTicker
   readonly #tasks = new Set<Promise<void>>()
   #closed: Promise<void> | null = null
-  #lastWords: LastWords | null = null
+  #lastWords: ShutdownReleases | null = null
 
   constructor({ rules = clusterRules, maxClockDriftRatio = DRIFT_RATIO, ...options }: EngineOptions) {
     const { node, clock, logger, state } = options
@@ -71,11 +71,11 @@ export class Engine {
     this.state = state
     this.rules = rules
     this.aliveMs = options.aliveMs
-    state.news.report = (error) =>
+    state.events.report = (error) =>
       reportError(logger, { node: node.id }, 'The cluster layer failed to process an entry', error)
-    this.life = new Life(this.#options)
-    this.jumps = new TimeJumps({ ...options, onKnown: () => this.life.waits.changed(this.jumps) })
-    this.#silence = new SilenceWatch(this.#options)
+    this.liveness = new Liveness(this.#options)
+    this.jumps = new TimeJumps({ ...options, onKnown: () => this.liveness.waiters.changed(this.jumps) })
+    this.#silence = new FailureDetector(this.#options)
     this.#ticker = new DueTicker({
       ...{ node, clock },
       nextDue: () => state.nextDue(),
@@ -89,7 +89,7 @@ export class Engine {
    * does this too.
    */
   begin(): void {
-    this.life.begin()
+    this.liveness.begin()
   }
 
   /**
@@ -101,7 +101,7 @@ export class Engine {
     command: CommandOf<Name>,
     options: CallOptions = {},
   ): Promise<AnswerOf<Name>> {
-    const entryFor = ({ process }: Link): unknown => this.#options.wrap([part, process, command] as never)
+    const entryFor = ({ process }: Registration): unknown => this.#options.wrap([part, process, command] as never)
     return (await this.#send(entryFor, 'once', options)) as AnswerOf<Name>
   }
 
@@ -110,13 +110,13 @@ export class Engine {
    * @throws RaftError as `propose` of a session
    */
   async proposeIn<Name extends PartName>(
-    life: ProcessKey,
+    life: Incarnation,
     part: Name,
     command: CommandOf<Name>,
     options: CallOptions = {},
   ): Promise<AnswerOf<Name> | null> {
     const entry = this.#options.wrap([part, life, command] as never)
-    const entryFor = ({ process }: Link): unknown => (process === life ? entry : null)
+    const entryFor = ({ process }: Registration): unknown => (process === life ? entry : null)
     return (await this.#send(entryFor, 'repeatable', options)) as AnswerOf<Name> | null
   }
 
@@ -124,17 +124,17 @@ export class Engine {
    * The same, retried until it succeeds. Null when that life of the process is over, or the cluster is closed.
    * @throws RaftError RAFT_TOO_LARGE
    */
-  async tell<Name extends PartName>(
-    life: ProcessKey,
+  async proposeUntilApplied<Name extends PartName>(
+    life: Incarnation,
     part: Name,
     command: CommandOf<Name>,
   ): Promise<AnswerOf<Name> | null> {
-    while (!this.life.isOver) {
+    while (!this.liveness.isClosed) {
       try {
         return await this.proposeIn(life, part, command, { timeoutMs: Number.POSITIVE_INFINITY })
       } catch (error) {
         if (isRaftError(error, 'RAFT_TOO_LARGE')) throw error
-        await this.life.waits.pause(RETRY_MS)
+        await this.liveness.waiters.pause(RETRY_MS)
       }
     }
     return null
@@ -142,19 +142,20 @@ export class Engine {
 
   /**
    * Tells the cluster that something has ended here that nobody else can free. Resolves once the cluster knows, or
-   * after a few seconds. It also works while the cluster closes: see `LastWords`.
+   * after a few seconds. It also works while the cluster closes: see `ShutdownReleases`.
    */
-  async insist<Name extends PartName>(life: ProcessKey, part: Name, command: CommandOf<Name>): Promise<void> {
-    if (!this.life.isOver) await this.life.waits.settled(this.tell(life, part, command), { timeoutMs: CALL_TIMEOUT_MS })
+  async release<Name extends PartName>(life: Incarnation, part: Name, command: CommandOf<Name>): Promise<void> {
+    if (!this.liveness.isClosed)
+      await this.liveness.waiters.settled(this.proposeUntilApplied(life, part, command), { timeoutMs: CALL_TIMEOUT_MS })
     // Listeners of the signals get here before `close` has returned.
     else if (this.#lastWords === null) await Promise.resolve()
     // A job that the close has cut short neither failed nor is done: the goodbye marks it as broken.
-    const session = part === 'orders' ? null : this.life.session
+    const session = part === 'orders' ? null : this.liveness.session
     await this.#lastWords?.say(session, this.#options.wrap([part, life, command] as never))
   }
 
   /** For another state machine of the same node. @param command - as that of the node takes it. @throws RaftError as `propose` of a session */
-  async proposeElsewhere(command: unknown, options: CallOptions = {}): Promise<unknown> {
+  async proposeToUserState(command: unknown, options: CallOptions = {}): Promise<unknown> {
     return this.#send(() => command, 'foreign', options)
   }
 
@@ -181,7 +182,7 @@ export class Engine {
     const onAbort = (): void => {
       // After an abort by the application itself the process still holds the lock, so nobody else can begin. The end of
       // `forMs` leaves the lease valid too, and isn't reported.
-      if (!this.life.lease.isValid) void this.#warnOfOverrun(name, running)
+      if (!this.liveness.lease.isValid) void this.#warnOfOverrun(name, running)
     }
     const forget = (): void => unwatchAbort(signal, onAbort)
     watchAbort(signal, onAbort)
@@ -207,7 +208,7 @@ export class Engine {
    */
   close(whole?: Promise<void>): Promise<void> {
     this.#closed ??= this.#close(whole !== undefined)
-    this.#lastWords ??= new LastWords(this.clock, whole ?? this.#closed, () => this.#tasks.size > 0)
+    this.#lastWords ??= new ShutdownReleases(this.clock, whole ?? this.#closed, () => this.#tasks.size > 0)
     return this.#closed
   }
 
@@ -215,8 +216,8 @@ export class Engine {
   async #warnOfOverrun(name: string, running: Promise<unknown>): Promise<void> {
     let hasEnded = false
     const ended = running.then(ignore, ignore).then(() => (hasEnded = true))
-    await this.life.waits.settled(ended, { timeoutMs: OVERRUN_MS })
-    if (hasEnded || this.life.isOver) return
+    await this.liveness.waiters.settled(ended, { timeoutMs: OVERRUN_MS })
+    if (hasEnded || this.liveness.isClosed) return
     this.logger.warn(
       { node: this.node.id, task: name, afterMs: OVERRUN_MS },
       'A task is still running after its signal aborted: another process may be running it too. Stop the task when its signal aborts',
@@ -225,17 +226,17 @@ export class Engine {
 
   /** @param handsVoteOver - a later step does that, and only if the goodbye has counted */
   async #close(handsVoteOver: boolean): Promise<void> {
-    const { isOver } = this.life
-    this.life.end(new RaftError('RAFT_STOPPED', 'the cluster was closed here'))
+    const { isClosed } = this.liveness
+    this.liveness.end(new RaftError('RAFT_STOPPED', 'the cluster was closed here'))
     this.#silence.stop()
     this.#ticker.stop()
     // The node has stopped or failed: it reaches nobody any more.
-    if (isOver) return
-    const tasks = new Waits(this.clock)
+    if (isClosed) return
+    const tasks = new Waiters(this.clock)
     void Promise.all(this.#tasks).then(() => tasks.end(new RaftError('RAFT_STOPPED', 'all tasks have ended')))
     const ended = tasks.pause(TASKS_MS)
-    await (handsVoteOver && this.#tasks.size > 0 ? this.life.linger(ended) : ended)
-    await this.life.leave(LEAVE_MS).catch((error: unknown) => {
+    await (handsVoteOver && this.#tasks.size > 0 ? this.liveness.linger(ended) : ended)
+    await this.liveness.leave(LEAVE_MS).catch((error: unknown) => {
       const { id } = this.node
       this.logger.warn(
         { node: id, reason: textOf(error) },
@@ -248,10 +249,10 @@ export class Engine {
    * The session retries through changes of the leader. This loop only moves a command on to the next session or the next life of the
    * process. The command is made for those that it goes through; null ends the call.
    */
-  async #send(commandFor: (link: Link) => unknown, kind: CommandKind, call: CallOptions): Promise<unknown> {
+  async #send(commandFor: (link: Registration) => unknown, kind: CommandKind, call: CallOptions): Promise<unknown> {
     const left = this.deadline(call)
     for (;;) {
-      const link = await this.life.linked(left())
+      const link = await this.liveness.registered(left())
       const command = commandFor(link)
       if (command === null) return null
       try {
@@ -260,13 +261,13 @@ export class Engine {
         if (kind === 'foreign' || (result as ClusterAnswer).type !== 'ended') return result
       } catch (error) {
         // Somebody stopped the node itself. Callers that retry forever have to learn that it is over.
-        if (isRaftError(error, 'RAFT_STOPPED')) this.life.end(error)
+        if (isRaftError(error, 'RAFT_STOPPED')) this.liveness.end(error)
         if (this.#isJustRaising(error) && (left().timeoutMs ?? 0) > RETRY_MS) {
-          await this.life.waits.pause(RETRY_MS, call.signal)
+          await this.liveness.waiters.pause(RETRY_MS, call.signal)
           continue
         }
         if (!isRaftError(error, 'RAFT_SESSION_EXPIRED')) throw error
-        this.life.expired(link)
+        this.liveness.expired(link)
         if (error.outcome === 'unknown' && kind !== 'repeatable') throw error
       }
     }

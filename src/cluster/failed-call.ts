@@ -11,7 +11,7 @@ const OF_KEY = / of '.*' failed: /s
  * this one lists all functions that await the call.
  * @param what - the call, such as `map 'pages': set of 'a'`
  */
-export function failedCall(what: string, error: unknown): unknown {
+export function withCallContext(what: string, error: unknown): unknown {
   if (!isRaftError(error)) return error
   const { code, outcome, retryable, leader, cause, sequence } = error
   const message = `${what} failed: ${error.message.replaceAll(OF_SESSION, 'the call')}`

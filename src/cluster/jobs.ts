@@ -6,7 +6,7 @@ import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
 import { checkFunction, checkKeys, refuse, show } from '../option-checks.js'
 import { CALL_TIMEOUT_MS, type Engine } from './engine.js'
 import { checkName } from './names.js'
-import type { ProcessKey } from './state/part.js'
+import type { Incarnation } from './state/part.js'
 import type { Held, JobRun } from './types.js'
 
 /**
@@ -16,7 +16,7 @@ import type { Held, JobRun } from './types.js'
 const LONGEST_WAIT_MS = 30_000
 
 interface Claim {
-  readonly process: ProcessKey
+  readonly process: Incarnation
   readonly ticket: number
   readonly held: Held
   /** Forgets the signal. */
@@ -31,7 +31,7 @@ interface Begun extends Pick<Claim, 'process' | 'ticket'> {
 
 type Task = (held: Held) => Promise<void> | void
 
-export class Jobs {
+export class OnceRunner {
   readonly #engine: Engine
   #lastTicket = 0
 
@@ -53,7 +53,7 @@ export class Jobs {
       isDone = true
     } finally {
       end()
-      await this.#engine.insist(process, 'orders', { type: 'finish', key, ticket, isDone })
+      await this.#engine.release(process, 'orders', { type: 'finish', key, ticket, isDone })
     }
     return true
   }
@@ -67,10 +67,10 @@ export class Jobs {
 
   /** Null if another process has it. */
   async #claim(key: string, forMs: number): Promise<Claim | null> {
-    const { life, node } = this.#engine
+    const { liveness, node } = this.#engine
     const left = this.#engine.deadline({ timeoutMs: longestWaitMs(forMs) })
     for (;;) {
-      const { process } = await life.linked(left())
+      const { process } = await liveness.registered(left())
       if (await this.#isStillTaken(key, left())) return null
       this.#lastTicket += 1
       const ticket = this.#lastTicket
@@ -84,20 +84,20 @@ export class Jobs {
         if (answer?.type !== 'claimed') continue
         // Log time may have jumped at this very entry.
         if (await this.#isStillTaken(key, left(), answer.token)) {
-          await this.#engine.insist(process, 'orders', { type: 'withdraw', key, ticket })
+          await this.#engine.release(process, 'orders', { type: 'withdraw', key, ticket })
           return null
         }
         // Null: this process was declared dead before it could begin, and another one may have run it.
         const begin = (): Claim | null | undefined => {
           const order = this.#engine.state.parts.orders.get(key)
           if (order?.process !== process || order.ticket !== ticket || order.outcome !== 'running') return null
-          return life.lease.isValid ? this.#begin({ key, process, ticket, token: answer.token, forMs }) : undefined
+          return liveness.lease.isValid ? this.#begin({ key, process, ticket, token: answer.token, forMs }) : undefined
         }
-        const claim = await life.waits.until(begin, { ...left(), what: 'the cluster to answer this process' })
+        const claim = await liveness.waiters.until(begin, { ...left(), what: 'the cluster to answer this process' })
         if (claim !== null) return claim
       } catch (error) {
         // It never began, so others may take it.
-        void this.#engine.insist(process, 'orders', { type: 'withdraw', key, ticket })
+        void this.#engine.release(process, 'orders', { type: 'withdraw', key, ticket })
         throw error
       }
     }
@@ -105,13 +105,13 @@ export class Jobs {
 
   /** Whether the time of the last run is over by a jump of log time alone. */
   #isStillTaken(key: string, call: CallOptions, ownToken?: number): Promise<boolean> {
-    const { life, jumps } = this.#engine
+    const { liveness, jumps } = this.#engine
     const what = 'the other processes to show whether log time has jumped correctly'
-    return life.waits.until(() => jumps.isTaken(key, ownToken), { ...call, what, topic: jumps })
+    return liveness.waiters.until(() => jumps.isTaken(key, ownToken), { ...call, what, topic: jumps })
   }
 
   #begin({ key, process, ticket, token, forMs }: Begun): Claim {
-    const { life, clock } = this.#engine
+    const { liveness, clock } = this.#engine
     let until = clock.now() + forMs
     const stop = (): void => {
       until = Number.POSITIVE_INFINITY
@@ -122,18 +122,18 @@ export class Jobs {
       stop()
       abort.abort(new RaftError('RAFT_TIMEOUT', 'the time of the job is over: another process may run it'))
       // Until then nobody else may, whatever log time says.
-      void this.#engine.insist(process, 'orders', { type: 'finish', key, ticket, isDone: false })
+      void this.#engine.release(process, 'orders', { type: 'finish', key, ticket, isDone: false })
     }
-    const abort = life.lease.controller(endIfOver)
-    const forget = life.lease.hold((reason) => abort.abort(reason))
+    const abort = liveness.lease.controller(endIfOver)
+    const forget = liveness.lease.hold((reason) => abort.abort(reason))
     const timer: Timer = clock.schedule(until, endIfOver)
     const end = (): void => {
       forget()
       stop()
-      unwatchAbort(life.over, stop)
+      unwatchAbort(liveness.closeSignal, stop)
     }
     // A task that never ends must not keep the program from ending.
-    watchAbort(life.over, stop)
+    watchAbort(liveness.closeSignal, stop)
     return { process, ticket, held: { token, signal: abort.signal }, end }
   }
 }

@@ -9,9 +9,9 @@ import type { Session } from '../node/sessions/session.js'
 import { Lease } from './lease.js'
 import type { ClusterRules } from './rules.js'
 import type { ClusterCommand, ClusterState } from './state/cluster-state.js'
-import type { ProcessKey } from './state/part.js'
+import type { Incarnation } from './state/part.js'
 import type { ProcessAnswer } from './state/processes.js'
-import { Waits } from './waits.js'
+import { Waiters } from './waits.js'
 
 /**
  * Number of checks per `aliveMs` for whether a sign of life is due. One is due at every second check, or at every check
@@ -21,7 +21,7 @@ const LOOKS = 6
 /** A failed attempt is repeated after this fraction of `aliveMs`. */
 const RETRIES = 40
 
-export interface LifeOptions {
+export interface LivenessOptions {
   readonly node: AnyRaftNode
   readonly clock: Clock
   readonly logger: Logger
@@ -34,73 +34,73 @@ export interface LifeOptions {
 }
 
 /** What a command needs. */
-export interface Link {
+export interface Registration {
   readonly session: Session<unknown, unknown>
-  readonly process: ProcessKey
+  readonly process: Incarnation
 }
 
-export class Life {
+export class Liveness {
   readonly lease: Lease
-  readonly waits: Waits
-  readonly #options: LifeOptions
+  readonly waiters: Waiters
+  readonly #options: LivenessOptions
   readonly #over = new AbortController()
-  #session: Link['session'] | null = null
-  #process: ProcessKey | null = null
+  #session: Registration['session'] | null = null
+  #process: Incarnation | null = null
   /** Both of them, when they are known to be good. */
-  #link: Link | null = null
+  #link: Registration | null = null
   #isLinking = false
   /** When the last sign of life that was answered was sent. */
   #saidAt = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
 
-  constructor(options: LifeOptions) {
+  constructor(options: LivenessOptions) {
     const { clock, state, rules, aliveMs, maxClockDriftRatio } = options
     this.#options = options
     this.lease = new Lease(clock, rules.leaseMs(aliveMs, maxClockDriftRatio))
-    this.waits = new Waits(clock)
-    state.news.on('ended', (process) => {
+    this.waiters = new Waiters(clock)
+    state.events.on('ended', (process) => {
       if (process === this.#process) this.#onEnded()
     })
-    state.news.on('granted', (_, ticket) => this.waits.changed(ticket))
-    state.news.on('restored', () => {
-      this.waits.changed()
+    state.events.on('granted', (_, ticket) => this.waiters.changed(ticket))
+    state.events.on('restored', () => {
+      this.waiters.changed()
       if (this.#process !== null && state.processes.get(this.#process) === undefined) this.#onEnded()
     })
   }
 
-  get isOver(): boolean {
+  get isClosed(): boolean {
     return this.#over.signal.aborted
   }
 
   /** Aborts when it is over. The reason is a RaftError, whose cause is what ended the node, if that failed. */
-  get over(): AbortSignal {
+  get closeSignal(): AbortSignal {
     return this.#over.signal
   }
 
   /** For what is said between the end and the goodbye. */
-  get session(): Link['session'] | null {
+  get session(): Registration['session'] | null {
     return this.#session
   }
 
   /** May be called again. */
   begin(): void {
-    if (this.#timer !== null || this.isOver) return
+    if (this.#timer !== null || this.isClosed) return
     void this.#join()
-    this.#lookLater()
+    this.#scheduleHeartbeat()
   }
 
   /** Begins, if need be, and resolves when this process is part of the cluster. @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED */
-  linked({ timeoutMs, signal }: CallOptions): Promise<Link> {
+  registered({ timeoutMs, signal }: CallOptions): Promise<Registration> {
     this.begin()
     const what = (): string => {
       const { explanation } = this.#options.node.status()
       return `the cluster to answer this process${explanation === null ? '' : `: ${explanation}`}`
     }
-    return this.waits.until(() => this.#link ?? undefined, { what, timeoutMs, signal })
+    return this.waiters.until(() => this.#link ?? undefined, { what, timeoutMs, signal })
   }
 
   /** The session of `link` has ended. */
-  expired({ session }: Link): void {
+  expired({ session }: Registration): void {
     if (session !== this.#session) return
     this.#session = null
     this.#link = null
@@ -109,11 +109,11 @@ export class Life {
 
   /** Aborts what is held. Nothing new starts, and all waiters are notified. */
   end(reason: RaftError): void {
-    if (this.isOver) return
+    if (this.isClosed) return
     this.#over.abort(reason)
     this.lease.end(reason)
     this.#timer?.cancel()
-    this.waits.end(reason)
+    this.waiters.end(reason)
   }
 
   /** After `end`, keeps giving signs of life until `wait` is over: the others ignore the goodbye of a process that they took for dead. */
@@ -145,7 +145,7 @@ export class Life {
    * Its hello may be under way. The others would consider it alive, and might give it a vote. After the end of the
    * session that is known.
    */
-  async #leaveUnanswered(session: Link['session'], timeoutMs: number): Promise<void> {
+  async #leaveUnanswered(session: Registration['session'], timeoutMs: number): Promise<void> {
     const { node, state, clock, wrap } = this.#options
     const until = clock.now() + timeoutMs
     await session.close({ timeoutMs })
@@ -157,18 +157,18 @@ export class Life {
   async #join(): Promise<void> {
     if (this.#isLinking) return
     this.#isLinking = true
-    while (this.#link === null && !this.isOver) {
+    while (this.#link === null && !this.isClosed) {
       try {
-        await this.#takePlace()
+        await this.#register()
       } catch (error) {
         await this.#onFailure(error)
       }
     }
     this.#isLinking = false
-    this.waits.changed()
+    this.waiters.changed()
   }
 
-  async #takePlace(): Promise<void> {
+  async #register(): Promise<void> {
     const { node, state } = this.#options
     const call = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#over.signal }
     // Nobody here asks again for the answer of a call that was given up.
@@ -180,7 +180,7 @@ export class Life {
     else this.#link = { session, process: this.#process }
   }
 
-  async #sayHello(session: Link['session'], call: CallOptions): Promise<ProcessKey> {
+  async #sayHello(session: Registration['session'], call: CallOptions): Promise<Incarnation> {
     const { node, clock, state, aliveMs, wrap } = this.#options
     let after = state.processes.of(node.id)?.process ?? 0
     for (;;) {
@@ -203,18 +203,18 @@ export class Life {
     else if (isRaftError(error, 'RAFT_STOPPED')) this.end(error)
     else {
       logger.debug({ node: node.id, reason: textOf(error) }, 'This process is not part of the cluster yet')
-      await this.waits.pause(aliveMs / RETRIES)
+      await this.waiters.pause(aliveMs / RETRIES)
     }
   }
 
-  #lookLater(): void {
+  #scheduleHeartbeat(): void {
     const { clock, aliveMs } = this.#options
-    if (this.isOver) return
+    if (this.isClosed) return
     this.#timer = clock.schedule(clock.now() + aliveMs / LOOKS, () => {
       // One and a half check intervals: the last sign of life was sent at a check, or slightly later.
       const isDue = clock.now() - this.#saidAt > (1.5 * aliveMs) / LOOKS
       if (isDue && this.#process !== null) void this.#beat(this.#process)
-      this.#lookLater()
+      this.#scheduleHeartbeat()
     })
   }
 
@@ -222,7 +222,7 @@ export class Life {
    * Not through the session, where it would queue after everything else. It may come late or twice: it says only that
    * this process lived.
    */
-  async #beat(process: ProcessKey): Promise<void> {
+  async #beat(process: Incarnation): Promise<void> {
     const { node, clock, state, aliveMs, wrap } = this.#options
     const saidAt = clock.now()
     const beat = {
@@ -233,7 +233,7 @@ export class Life {
     try {
       const { result } = await node.propose(wrap(['processes', beat]), { timeoutMs: aliveMs })
       const isAlive = (result as ProcessAnswer).type === 'alive' && process === this.#process
-      if (isAlive && !this.isOver) this.#onAnswered(saidAt)
+      if (isAlive && !this.isClosed) this.#onAnswered(saidAt)
     } catch (error) {
       // Otherwise the next one may get through.
       if (isRaftError(error, 'RAFT_STOPPED')) this.end(error)
@@ -244,21 +244,21 @@ export class Life {
     const { clock, rules } = this.#options
     this.#saidAt = Math.max(this.#saidAt, saidAt)
     this.lease.extend(rules.leaseBegins({ sentAt: saidAt, answeredAt: clock.now() }))
-    this.waits.changed()
+    this.waiters.changed()
   }
 
   /** The others declared this process dead, or it was restarted. It continues with a new life. */
   #onEnded(): void {
     this.#process = null
     this.#link = null
-    if (this.isOver) return
+    if (this.isClosed) return
     const { logger, node, aliveMs } = this.#options
     logger.warn(
       { node: node.id, aliveMs },
       'The cluster heard nothing of this process for too long: what it held is free',
     )
     this.lease.end(new RaftError('RAFT_TIMEOUT', 'the cluster heard nothing of this process for too long'))
-    this.waits.changed()
+    this.waiters.changed()
     void this.#join()
   }
 }

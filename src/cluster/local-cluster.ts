@@ -8,7 +8,7 @@ import { ClusterChannel } from './channels/channel.js'
 import type { Channel } from './channels/types.js'
 import type { Engine } from './engine.js'
 import { refuseCluster } from './given-cluster.js'
-import { Jobs } from './jobs.js'
+import { OnceRunner } from './jobs.js'
 import { ClusterLocks } from './lock.js'
 import { ClusterMaps } from './map.js'
 import { Members } from './members/members.js'
@@ -16,8 +16,8 @@ import { checkName } from './names.js'
 import { ClusterQueues } from './queues/cluster-queues.js'
 import { ClusterQueue } from './queues/queue.js'
 import type { AddedJob, Queue, QueueSummary } from './queues/types.js'
-import { RoleTurns } from './role-turns.js'
-import { RoleStanding } from './standing.js'
+import { RoleStagger } from './role-turns.js'
+import { RoleCandidate } from './standing.js'
 import { Tickets } from './tickets.js'
 import type {
   CloseOptions,
@@ -41,9 +41,9 @@ export class LocalCluster implements Cluster {
   readonly #engine: Engine
   readonly #states: ClusterStates
   readonly #locks: ClusterLocks
-  readonly #roles: ConstructorParameters<typeof RoleStanding>[0]
+  readonly #roles: ConstructorParameters<typeof RoleCandidate>[0]
   readonly #maps: ClusterMaps
-  readonly #jobs: Jobs
+  readonly #jobs: OnceRunner
   readonly #queues: ClusterQueues
   readonly #members: Members
   readonly #onClosed: (() => void) | undefined
@@ -62,9 +62,9 @@ export class LocalCluster implements Cluster {
     this.#engine = engine
     this.#states = states
     this.#locks = new ClusterLocks(engine)
-    this.#roles = { engine, tickets: new Tickets(engine, 'roles'), turns: new RoleTurns(engine) }
+    this.#roles = { engine, tickets: new Tickets(engine, 'roles'), turns: new RoleStagger(engine) }
     this.#maps = new ClusterMaps(engine)
-    this.#jobs = new Jobs(engine)
+    this.#jobs = new OnceRunner(engine)
     this.#queues = new ClusterQueues(engine)
     this.#members = members
     this.#onClosed = onClosed
@@ -112,7 +112,7 @@ export class LocalCluster implements Cluster {
 
   lead(role: string, task: (held: Held) => Promise<void> | void): Standing {
     checkFunction('the second argument of lead', task, 'the function to run while this process has the role')
-    return new RoleStanding(this.#roles, checkName('the role', role), task)
+    return new RoleCandidate(this.#roles, checkName('the role', role), task)
   }
 
   leaderOf(role: string): string | null {
@@ -140,7 +140,7 @@ export class LocalCluster implements Cluster {
     }
     const machine = this.#states[name] as unknown as StateMachine<Command, Result>
     const propose = async (command: Command, options?: CallOptions): Promise<Result> =>
-      (await this.#engine.proposeElsewhere({ part: name, command }, options)) as Result
+      (await this.#engine.proposeToUserState({ part: name, command }, options)) as Result
     return { machine, propose }
   }
 

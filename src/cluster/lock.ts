@@ -6,7 +6,7 @@ import { BoundedMap } from '../node/platform/bounded-map.js'
 import { checkFunction, checkKeys, refuse, show } from '../option-checks.js'
 import { oneLine } from '../values.js'
 import { CALL_TIMEOUT_MS, type Engine } from './engine.js'
-import { failedCall } from './failed-call.js'
+import { withCallContext } from './failed-call.js'
 import { type Holding, Tickets } from './tickets.js'
 import type { Held, HeldLock, Lock, LockOptions } from './types.js'
 
@@ -74,7 +74,7 @@ class ClusterLock implements Lock {
     try {
       return await this.#engine.run(this.#name, held, task)
     } finally {
-      await held.giveBack()
+      await held.release()
     }
   }
 
@@ -82,10 +82,10 @@ class ClusterLock implements Lock {
     try {
       const held = await this.#locks.tickets.take(this.#name, { waits: false, timeoutMs: CALL_TIMEOUT_MS })
       if (held === null) return null
-      const release = held.giveBack
+      const release = held.release
       return { token: held.token, signal: held.signal, release, [Symbol.asyncDispose]: release }
     } catch (error) {
-      throw failedCall(`lock '${this.#name}': tryAcquire`, error)
+      throw withCallContext(`lock '${this.#name}': tryAcquire`, error)
     }
   }
 
@@ -106,7 +106,8 @@ class ClusterLock implements Lock {
       const held = await this.#locks.tickets.take(this.#name, { waits, timeoutMs, signal, onAsked })
       if (held !== null) return held
     } catch (error) {
-      if (!isRaftError(error, 'RAFT_TIMEOUT') || offsetMs === null) throw failedCall(`lock '${this.#name}': run`, error)
+      if (!isRaftError(error, 'RAFT_TIMEOUT') || offsetMs === null)
+        throw withCallContext(`lock '${this.#name}': run`, error)
       this.#checkAnswered(waitMs)
     } finally {
       timer?.cancel()
@@ -125,9 +126,9 @@ class ClusterLock implements Lock {
 
   /** Without a majority nobody can give the lock back, and its holder may have tried long ago. @throws RaftError RAFT_TIMEOUT */
   #checkAnswered(waitMs: number): void {
-    const { node, life } = this.#engine
+    const { node, liveness } = this.#engine
     const { quorumOk, explanation } = node.status()
-    if (quorumOk && life.lease.isValid) return
+    if (quorumOk && liveness.lease.isValid) return
     const text = `lock '${this.#name}': run failed: ${waitMs} ms are over, and the cluster does not answer this process`
     throw new RaftError('RAFT_TIMEOUT', explanation === null ? text : `${text}: ${explanation}`)
   }

@@ -8,7 +8,7 @@ import type { MapTable } from './state/map-table.js'
 /** Entries that are read in one turn. */
 const SLICE = 5_000
 
-export interface Everything {
+export interface MapContents {
   readonly version: number
   readonly entries: ReadonlyMap<string, unknown>
 }
@@ -17,7 +17,7 @@ interface Held {
   readonly table: MapTable
   readonly prefix: string
   readonly version: number
-  readonly everything: Promise<Everything>
+  readonly everything: Promise<MapContents>
 }
 
 /** Maximum number kept for reuse, across all maps and prefixes. */
@@ -33,7 +33,7 @@ export class MapResets {
   }
 
   /** At the current version, or an earlier one that the history still covers. */
-  of(table: MapTable, prefix: string): Promise<Everything> {
+  of(table: MapTable, prefix: string): Promise<MapContents> {
     this.#forgetOld()
     const held = this.#held.find((each) => each.table === table && each.prefix === prefix)
     if (held !== undefined) return held.everything
@@ -57,7 +57,7 @@ export class MapResets {
     this.#held = this.#held.filter(isOfUse)
   }
 
-  async #read({ entries, version }: MapTable, prefix: string): Promise<Everything> {
+  async #read({ entries, version }: MapTable, prefix: string): Promise<MapContents> {
     // All of them at this moment; entries never change.
     const captured: readonly MapEntry[] = [...entries.values()]
     const all = new Map<string, unknown>()

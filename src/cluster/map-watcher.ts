@@ -110,7 +110,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
   #take(): Change<V> | null {
     const table = this.#table
     while (table !== undefined) {
-      const change = table.history.behind(this.#version)
+      const change = table.history.after(this.#version)
       if (change === undefined) break
       this.#version += 1
       if (change.key.startsWith(this.#prefix)) return told<V>(change, this.#version)

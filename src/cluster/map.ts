@@ -2,7 +2,7 @@
 import type { RaftError } from '../errors.js'
 import { checkFunction, checkGivenKeys, checkMethods } from '../option-checks.js'
 import type { Engine } from './engine.js'
-import { failedCall } from './failed-call.js'
+import { withCallContext } from './failed-call.js'
 import { checkValueBytes, checkVersion, deleteCommandOf, fullError, setCommandOf } from './map-checks.js'
 import { MapResets } from './map-reset.js'
 import { MapUpdates, ThrownByChange } from './map-updates.js'
@@ -27,22 +27,22 @@ export class ClusterMaps implements WatchContext {
   constructor(engine: Engine) {
     this.engine = engine
     this.resets = new MapResets(engine.clock)
-    const { news } = engine.state
-    news.on('changed', (map, key, version) => {
+    const { events } = engine.state
+    events.on('changed', (map, key, version) => {
       this.resets.changed()
       this.#wake(map, key, version)
     })
-    news.on('restored', () => {
+    events.on('restored', () => {
       this.resets.forgetAll()
       this.#wakeAll()
     })
-    engine.life.over.addEventListener('abort', () => this.#wakeAll())
+    engine.liveness.closeSignal.addEventListener('abort', () => this.#wakeAll())
   }
 
   get end(): { readonly failure: RaftError | null } | null {
-    const { over } = this.engine.life
-    if (!over.aborted) return null
-    const reason = over.reason as RaftError
+    const { closeSignal } = this.engine.liveness
+    if (!closeSignal.aborted) return null
+    const reason = closeSignal.reason as RaftError
     return { failure: reason.cause === undefined ? null : reason }
   }
 
@@ -130,7 +130,7 @@ export class ClusterMap<V> implements ReplicatedMap<V> {
       const answer = await this.#write(setCommandOf({ map: this.#name, key }, value, options))
       return answer.type === 'changed' ? answer.version : null
     } catch (error) {
-      throw failedCall(`map '${this.#name}': set of '${key}'`, error)
+      throw withCallContext(`map '${this.#name}': set of '${key}'`, error)
     }
   }
 
@@ -140,7 +140,7 @@ export class ClusterMap<V> implements ReplicatedMap<V> {
       const answer = await this.#write(deleteCommandOf({ map: this.#name, key }, options))
       return answer.type === 'changed'
     } catch (error) {
-      throw failedCall(`map '${this.#name}': delete of '${key}'`, error)
+      throw withCallContext(`map '${this.#name}': delete of '${key}'`, error)
     }
   }
 
@@ -160,7 +160,9 @@ export class ClusterMap<V> implements ReplicatedMap<V> {
     try {
       return (await this.#maps.updates.update(target, change as (value: unknown) => unknown)) as V
     } catch (error) {
-      throw error instanceof ThrownByChange ? error.cause : failedCall(`map '${this.#name}': update of '${key}'`, error)
+      throw error instanceof ThrownByChange
+        ? error.cause
+        : withCallContext(`map '${this.#name}': update of '${key}'`, error)
     }
   }
 

@@ -10,10 +10,10 @@ import type { RaftNodeOptions } from '../node/raft-node.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import type { TcpTransport } from '../transports/tcp/index.js'
 import { walStorage } from '../stores/wal/index.js'
-import { DamagedDisk, startAgain, watchRestore } from './damaged-disk.js'
+import { Quarantine, startAgain, watchRestore } from './damaged-disk.js'
 import { Engine } from './engine.js'
 import { LocalCluster } from './local-cluster.js'
-import { withMarks } from '../node/rules/marks.js'
+import { withTags } from '../node/rules/marks.js'
 import { Members } from './members/members.js'
 import type { ClusterOptions } from './options.js'
 import { Predecessor } from './predecessor.js'
@@ -22,7 +22,7 @@ import { type ResolvedClusterOptions, resolveClusterOptions } from './resolve-op
 import { closeAtSignals } from './signals.js'
 import { ClusterState } from './state/cluster-state.js'
 import type { Cluster } from './types.js'
-import { WaitReport } from './wait-report.js'
+import { StartupLogger } from './wait-report.js'
 
 /** The state of the layer, alongside the application's states. */
 const PART = 'cluster'
@@ -54,7 +54,7 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
     )
   }
   const logger = options?.node?.logger ?? consoleLogger('warn')
-  const waits = new WaitReport(logger)
+  const waits = new StartupLogger(logger)
   const resolved = await resolveClusterOptions(options, (warning) => waits.warned(warning))
   try {
     return await begin(resolved, logger, waits)
@@ -65,12 +65,12 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
   }
 }
 
-async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: WaitReport): Promise<Cluster> {
+async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: StartupLogger): Promise<Cluster> {
   const { node: given, states, aliveMs, signals } = resolved
-  const disk = resolved.folder === null ? null : await DamagedDisk.of(resolved.folder)
+  const disk = resolved.folder === null ? null : await Quarantine.of(resolved.folder)
   const predecessor = new Predecessor(resolved, disk, logger)
   predecessor.outlastAt(resolved.storage.logStore)
-  const usual = { addresses: given.addresses, ...(await predecessor.outlast(() => placeOf(resolved))) }
+  const usual = { addresses: given.addresses, ...(await predecessor.retryWhileBusy(() => placeOf(resolved))) }
   const place = disk?.placeFor(usual) ?? usual
   const state = new ClusterState()
   const machine = combine({ ...states, [PART]: state })
@@ -81,9 +81,9 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
     ...{ node, clock, logger, state, aliveMs, maxClockDriftRatio },
     wrap: (command) => ({ part: PART, command }),
   })
-  const members = new Members(engine, resolved.marks, resolved.founders)
+  const members = new Members(engine, resolved.tags, resolved.founders)
   node.on('fatal', (error) => {
-    engine.life.end(
+    engine.liveness.end(
       new RaftError('RAFT_STOPPED', `the node of this process failed: ${error.message}`, { cause: error }),
     )
     if (node.listenerCount('fatal') === 1) throwUncaught(error)
@@ -98,12 +98,12 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
     return begin({ ...resolved, storage: walStorage({ directory: disk.folder }) }, logger, waits)
   }
   await disk?.afterStart(node, place, logger)
-  predecessor.succeed(node, engine.life.over)
+  predecessor.succeed(node, engine.liveness.closeSignal)
   // A test clock may not advance until this has resolved.
   if (clock === systemClock) await replay(node)
   engine.begin()
   members.begin()
-  waits.follow(node, clock, engine.life.over)
+  waits.follow(node, clock, engine.liveness.closeSignal)
   if (resolved.entrance === 'alone') sayWhere(node, logger)
   const finish = typeof signals === 'function' ? signals : undefined
   const onClosed = signals === false ? undefined : closeAtSignals({ finish, close: () => cluster.close(), logger })
@@ -113,9 +113,9 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: Wa
 
 /** What the node needs to find its cluster, or to create one. */
 export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<RaftNodeOptions>> {
-  const { id, entrance, marks, storage, transport, node } = options
+  const { id, entrance, tags, storage, transport, node } = options
   // Every process joins without a vote. The leader decides who gets one.
-  const joinAs = { suffrage: 'learner', metadata: withMarks(marks) } as const
+  const joinAs = { suffrage: 'learner', metadata: withTags(tags) } as const
   const common = { id, ...storage, transport, joinAs }
   if (typeof entrance === 'object' && 'members' in entrance) {
     const bootstrap = Object.entries(entrance.members).map(([member, address]) => {
@@ -123,7 +123,7 @@ export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<
       return {
         id: member,
         address,
-        metadata: withMarks(member === id ? marks : { votes: 'may', voters: marks.voters, states: marks.states }),
+        metadata: withTags(member === id ? tags : { votes: 'may', voters: tags.voters, states: tags.states }),
       }
     })
     const others = [...bootstrap.flatMap((member) => (member.id === id ? [] : member.address)), ...options.join]

@@ -9,7 +9,7 @@ import type { AnyRaftNode } from '../node/raft-node.js'
 import { processWide } from '../process-wide.js'
 import { ownerIn } from '../stores/files/directory-lock.js'
 import { hasCode, oneLine } from '../values.js'
-import type { DamagedDisk } from './damaged-disk.js'
+import type { Quarantine } from './damaged-disk.js'
 import type { ResolvedClusterOptions } from './resolve-options.js'
 
 const RETRY_MS = 100
@@ -24,19 +24,19 @@ const COPIES =
 /** Of one start. */
 export class Predecessor {
   readonly #options: Pick<ResolvedClusterOptions, 'id' | 'aliveMs'>
-  readonly #disk: DamagedDisk | null
+  readonly #disk: Quarantine | null
   readonly #logger: Logger
   /** When the waiting is over; null until it has begun. */
   #until: number | null = null
 
-  constructor(options: ResolvedClusterOptions, disk: DamagedDisk | null, logger: Logger) {
+  constructor(options: ResolvedClusterOptions, disk: Quarantine | null, logger: Logger) {
     this.#options = options
     this.#disk = disk
     this.#logger = logger
   }
 
   /** Tries `take` again while the folder or the port is in use, for `aliveMs`. @throws RaftError RAFT_LOCKED; what `take` throws */
-  async outlast<T>(take: () => Promise<T>): Promise<T> {
+  async retryWhileBusy<T>(take: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
         return await take()
@@ -50,7 +50,7 @@ export class Predecessor {
   outlastAt(logStore: LogStore): void {
     if (this.#disk === null) return
     const open = logStore.open.bind(logStore)
-    logStore.open = () => this.outlast(open)
+    logStore.open = () => this.retryWhileBusy(open)
   }
 
   /** The node has started. Once `over` aborts or the node is stopped, the next one waits for it. */

@@ -12,7 +12,7 @@ import { TcpTransport } from '../transports/tcp/index.js'
 import { ownAddressTowards } from '../transports/tcp/own-address.js'
 import { memoryStorage } from '../index.js'
 import { walStorage } from '../stores/wal/index.js'
-import type { Marks } from '../node/rules/marks.js'
+import type { MemberTags } from '../node/rules/marks.js'
 import type { ClusterOptions } from './options.js'
 import { triedOut } from './try-out.js'
 
@@ -28,7 +28,7 @@ type Entrance =
 export interface ResolvedClusterOptions {
   readonly id: string
   readonly entrance: Entrance
-  readonly marks: Marks
+  readonly tags: MemberTags
   /** How many `members` has. */
   readonly founders: number
   /** Where else to ask to join; empty if nowhere. */
@@ -102,13 +102,13 @@ export async function resolveClusterOptions(
     refuse("a state can't be named 'cluster', which is the name of the state of the cluster itself: choose another one")
   }
   const isDiskless = typeof entrance === 'object' && 'join' in entrance && hasNoStore(options)
-  const marks = marksIn(options, { isDiskless, isFounder: typeof entrance !== 'object' || 'members' in entrance })
+  const tags = marksIn(options, { isDiskless, isFounder: typeof entrance !== 'object' || 'members' in entrance })
   const storage = isDiskless ? memoryStorage() : storageOf(options, id)
   const transport = await transportOf(options, { id, members, onWarning })
   const address = options.listen !== undefined && isNamed(options.listen) ? options.listen : null
   const [founders, join] = [Object.keys(members ?? {}).length, [options.join ?? []].flat()]
   const folder = options.directory === undefined ? null : folderOf(options.directory, id)
-  return { id, entrance, marks, founders, join, storage, folder, transport, address, states, aliveMs, signals, node }
+  return { id, entrance, tags, founders, join, storage, folder, transport, address, states, aliveMs, signals, node }
 }
 
 /** A codec of the application carries the commands of the layer too, and values of maps are bytes in them. */
@@ -199,7 +199,7 @@ function hasNoStore({ directory, storage }: ClusterOptions): boolean {
 function marksIn(
   options: ClusterOptions,
   { isDiskless, isFounder }: { readonly isDiskless: boolean; readonly isFounder: boolean },
-): Marks {
+): MemberTags {
   const { voters, votes = !isDiskless, zone, leads } = options
   if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MOST_VOTERS && voters % 2 === 1)) {
     refuse(

@@ -5,7 +5,7 @@ import type { Engine } from './engine.js'
 /** How long the others have to ask for the next role, ms. */
 const PAUSE_MS = 500
 
-export class RoleTurns {
+export class RoleStagger {
   readonly #engine: Engine
   #last: Promise<void> = Promise.resolve()
 
@@ -24,14 +24,14 @@ export class RoleTurns {
       end = resolve
     })
     this.#last = before.then(() => ended)
-    await this.#engine.life.waits.settled(before, { signal })
+    await this.#engine.liveness.waiters.settled(before, { signal })
     let isOver = false
     return (isFree) => {
       if (isOver) return
       isOver = true
-      const { node, life } = this.#engine
+      const { node, liveness } = this.#engine
       const isAlone = node.status().configuration.members.length === 1
-      if (isFree && !isAlone) void life.waits.pause(PAUSE_MS).then(end)
+      if (isFree && !isAlone) void liveness.waiters.pause(PAUSE_MS).then(end)
       else end()
     }
   }

@@ -1,6 +1,6 @@
 // The decisions that the safety of this layer depends on, as pure functions. Tests and the simulator substitute wrong
 // ones, and must notice.
-import type { Seen } from './members/seen.js'
+import type { MemberHealth } from './members/seen.js'
 import { wantedVoters } from './members/wanted-voters.js'
 
 export interface ClusterRules {
@@ -14,7 +14,7 @@ export interface ClusterRules {
   /** Whether a process was silent for too long: `heardAt` is when its last beat was applied on the node that asks. */
   isSilent(times: { readonly heardAt: number; readonly now: number; readonly aliveMs: number }): boolean
   /** Who should vote; null if all stays as it is. */
-  wantedVoters(seen: readonly Seen[], wanted: number): readonly string[] | null
+  wantedVoters(seen: readonly MemberHealth[], wanted: number): readonly string[] | null
 }
 
 export const clusterRules: ClusterRules = {

@@ -1,10 +1,10 @@
 // Notes when each process was last heard, on this node's own clock, and proposes to declare dead those that were silent
 // for too long. Only the leader does so; the entry takes effect only if the process wasn't heard meanwhile.
 import type { Leadership } from '../node/manual/running.js'
-import type { LifeOptions } from './life.js'
-import type { ProcessKey } from './state/part.js'
+import type { LivenessOptions } from './life.js'
+import type { Incarnation } from './state/part.js'
 import type { ProcessRecord } from './state/processes.js'
-import { Waits } from './waits.js'
+import { Waiters } from './waits.js'
 
 /**
  * A new leader gives each process this fraction of its `aliveMs`, because while there was none nobody could be heard.
@@ -16,20 +16,20 @@ const SHORTEST_PAUSE = 1 / 100
 /** A check that is later than this shows that the leader itself was stalled. */
 const LATE = 1 / 10
 
-export class SilenceWatch {
-  readonly #options: LifeOptions
-  readonly #waits: Waits
-  readonly #heardAt = new Map<ProcessKey, number>()
+export class FailureDetector {
+  readonly #options: LivenessOptions
+  readonly #waits: Waiters
+  readonly #heardAt = new Map<Incarnation, number>()
   /** Call it when the cluster is closed. */
   readonly stop: () => void
 
-  constructor(options: LifeOptions) {
+  constructor(options: LivenessOptions) {
     const { node, clock, state } = options
     this.#options = options
-    this.#waits = new Waits(clock)
-    state.news.on('heard', (process) => void this.#heardAt.set(process, clock.now()))
-    state.news.on('ended', (process) => void this.#heardAt.delete(process))
-    state.news.on('restored', () => this.#heardAt.clear())
+    this.#waits = new Waiters(clock)
+    state.events.on('heard', (process) => void this.#heardAt.set(process, clock.now()))
+    state.events.on('ended', (process) => void this.#heardAt.delete(process))
+    state.events.on('restored', () => this.#heardAt.clear())
     this.stop = node.onLeadership((leadership) => this.#watch(leadership))
   }
 
@@ -64,7 +64,7 @@ export class SilenceWatch {
   }
 
   /** One that came with a snapshot counts as heard now: a later time only lets it live longer. */
-  #heardAtOf(process: ProcessKey): number {
+  #heardAtOf(process: Incarnation): number {
     const heardAt = this.#heardAt.get(process) ?? this.#options.clock.now()
     this.#heardAt.set(process, heardAt)
     return heardAt

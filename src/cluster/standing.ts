@@ -3,7 +3,7 @@
 import { isRaftError } from '../errors.js'
 import { reportError } from '../node/platform/last-resort.js'
 import type { Engine } from './engine.js'
-import type { RoleTurns } from './role-turns.js'
+import type { RoleStagger } from './role-turns.js'
 import type { Holding, Tickets } from './tickets.js'
 import type { Held, Standing } from './types.js'
 
@@ -11,17 +11,17 @@ import type { Held, Standing } from './types.js'
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 60_000
 
-export class RoleStanding implements Standing {
+export class RoleCandidate implements Standing {
   readonly #engine: Engine
   readonly #tickets: Tickets
-  readonly #turns: RoleTurns
+  readonly #turns: RoleStagger
   readonly #role: string
   readonly #task: (held: Held) => Promise<void> | void
   readonly #stopped = new AbortController()
   readonly #done: Promise<void>
 
   constructor(
-    { engine, tickets, turns }: { readonly engine: Engine; readonly tickets: Tickets; readonly turns: RoleTurns },
+    { engine, tickets, turns }: { readonly engine: Engine; readonly tickets: Tickets; readonly turns: RoleStagger },
     role: string,
     task: (held: Held) => Promise<void> | void,
   ) {
@@ -40,15 +40,15 @@ export class RoleStanding implements Standing {
 
   async #stand(): Promise<void> {
     const { signal } = this.#stopped
-    const { life, clock } = this.#engine
+    const { liveness, clock } = this.#engine
     let pauseMs = FIRST_PAUSE_MS
-    while (!signal.aborted && !life.isOver) {
+    while (!signal.aborted && !liveness.isClosed) {
       const beganAt = clock.now()
       const hasFailed = await this.#leadOnce()
       // A task that ran well for a long time is failing for a new reason.
       if (clock.now() - beganAt > LONGEST_PAUSE_MS) pauseMs = FIRST_PAUSE_MS
       if (!hasFailed) continue
-      await life.waits.pause(pauseMs, signal)
+      await liveness.waiters.pause(pauseMs, signal)
       pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
     }
   }
@@ -80,7 +80,7 @@ export class RoleStanding implements Standing {
       return !isMeant
     } finally {
       onAsked(false)
-      await held?.giveBack()
+      await held?.release()
     }
   }
 }

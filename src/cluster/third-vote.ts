@@ -7,14 +7,14 @@ import { RaftError, textOf } from '../errors.js'
 import { combine } from '../index.js'
 import type { TransportLocal } from '../interfaces/transport.js'
 import { TcpTransport } from '../transports/tcp/index.js'
-import { marksOf } from '../node/rules/marks.js'
+import { tagsOf } from '../node/rules/marks.js'
 import { openCluster } from './open.js'
 import type { ClusterOptions } from './options.js'
 import { TCP_CLASS } from './resolve-options.js'
 import { ClusterState } from './state/cluster-state.js'
 import type { Cluster } from './types.js'
 
-const LOOK_MS = 250
+const POLL_MS = 250
 const INSTEAD = "Run the program of the servers here instead, with leads: 'seldom', and without calling lead or once"
 
 /**
@@ -22,12 +22,12 @@ const INSTEAD = "Run the program of the servers here instead, with leads: 'seldo
  * @param say - called whenever the health of the cluster changes
  * @throws RaftError RAFT_VERSION if it can't take part in this cluster; as `openCluster`; what ended the node
  */
-export async function beThirdVote(options: ClusterOptions, say: (line: string) => void): Promise<never> {
+export async function runTiebreaker(options: ClusterOptions, say: (line: string) => void): Promise<never> {
   const end = new AbortController()
   const own = { leads: 'seldom', signals: true, [TCP_CLASS]: waryTransport((refusal) => end.abort(refusal)) } as const
   const cluster = await openCluster({ ...options, ...own })
   cluster.node.on('fatal', (error) => end.abort(error))
-  for (let said = ''; !end.signal.aborted; await pause(LOOK_MS)) {
+  for (let said = ''; !end.signal.aborted; await pause(POLL_MS)) {
     const { ready, suffrage, configuration } = cluster.node.status()
     if (!ready || suffrage === 'none') continue
     const line = `'${cluster.node.id}' ${suffrage === 'voter' ? 'votes' : 'has no vote now'}. ${cluster.health().text}`
@@ -63,10 +63,10 @@ function waryTransport(onRefusal: (refusal: RaftError) => void): typeof TcpTrans
 const OLDER_VERSION = 2
 
 function refusalAtDoor({ members, stateVersion = 1 }: Configuration): RaftError | null {
-  const [states] = members.flatMap((member) => marksOf(member)?.states ?? [])
+  const [states] = members.flatMap((member) => tagsOf(member)?.states ?? [])
   if (states !== undefined) return refusalOf(states, 'It has not joined')
   // The versions of all parts are added up, so an older release with one state of its own has the number of this release with queues.
-  const isOlder = members.every((member) => marksOf(member) === null)
+  const isOlder = members.every((member) => tagsOf(member) === null)
   if (stateVersion <= (isOlder ? OLDER_VERSION : combine({ cluster: new ClusterState() }).version)) return null
   // An older release doesn't name its states.
   const text = 'This cluster runs a newer release than helios-raft vote, or has states of its own. It has not joined'
@@ -75,7 +75,7 @@ function refusalAtDoor({ members, stateVersion = 1 }: Configuration): RaftError 
 
 /** Not before the last server has them: while the servers are restarted one by one, the third vote is needed most. */
 function statesOfAllIn({ members }: Configuration): string | undefined {
-  const marks = members.filter(({ suffrage }) => suffrage === 'voter').map((member) => marksOf(member))
+  const marks = members.filter(({ suffrage }) => suffrage === 'voter').map((member) => tagsOf(member))
   const states = marks.filter((each) => each?.leads !== 'seldom').map((each) => each?.states)
   return states.includes(undefined) ? undefined : states[0]
 }

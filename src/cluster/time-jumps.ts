@@ -2,7 +2,7 @@
 // is ahead, the replicated state frees jobs before their time. This process then doesn't ask for those. Nothing of it is replicated.
 import type { Clock } from '../interfaces/clock.js'
 import type { ClusterState } from './state/cluster-state.js'
-import type { ProcessKey } from './state/part.js'
+import type { Incarnation } from './state/part.js'
 
 /** Jumps that are remembered. Beyond it the oldest is forgotten, whose jobs the later ones have taken over. */
 const MAX_JUMPS = 8
@@ -21,7 +21,7 @@ interface Jump {
    * The processes that were alive before the jump. If all of them end without another word, the whole cluster was down,
    * and only wall clocks know for how long.
    */
-  readonly witnesses: ReadonlySet<ProcessKey>
+  readonly witnesses: ReadonlySet<Incarnation>
   isLivedThrough: boolean
 }
 
@@ -42,19 +42,19 @@ export class TimeJumps {
 
   constructor(options: TimeJumpsOptions) {
     this.#options = options
-    const { news } = options.state
-    news.on('gap', (timestamp) => this.#onGap(timestamp))
-    news.on('heard', (process) => {
+    const { events } = options.state
+    events.on('gap', (timestamp) => this.#onGap(timestamp))
+    events.on('heard', (process) => {
       this.#setClock()
       for (const jump of this.#jumps) jump.isLivedThrough ||= jump.witnesses.has(process)
       this.#review()
     })
-    news.on('withdrawn', (key, token) => {
+    events.on('withdrawn', (key, token) => {
       for (const { jobs } of this.#jumps) if (jobs.get(key)?.token === token) jobs.delete(key)
       this.#review()
     })
-    news.on('ended', () => this.#review())
-    news.on('restored', () => {
+    events.on('ended', () => this.#review())
+    events.on('restored', () => {
       this.#setClock()
       this.#review()
     })
@@ -106,7 +106,7 @@ export class TimeJumps {
   #review(): void {
     if (this.#jumps.length === 0) return
     const { state, onKnown } = this.#options
-    const isAlive = (process: ProcessKey): boolean => state.processes.get(process) !== undefined
+    const isAlive = (process: Incarnation): boolean => state.processes.get(process) !== undefined
     this.#jumps = this.#jumps.filter(
       ({ lastUntil, isLivedThrough, witnesses }) =>
         lastUntil > state.logTime && (isLivedThrough || [...witnesses].some(isAlive)),

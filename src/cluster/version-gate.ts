@@ -3,7 +3,7 @@ import { isRaftError, RaftError } from '../errors.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import type { Engine } from './engine.js'
 import type { CommandOf } from './state/cluster-state.js'
-import type { ProcessKey } from './state/part.js'
+import type { Incarnation } from './state/part.js'
 
 /** The first pause between two checks for the version, ms. */
 const FIRST_LOOK_MS = 20
@@ -20,16 +20,16 @@ export class VersionGate {
   readonly #engine: Engine
   readonly #need: Need
   /** The processes that said that they know the version, while it isn't in force. */
-  readonly #upgraded = new Set<ProcessKey>()
+  readonly #upgraded = new Set<Incarnation>()
   #isLooking = false
 
   constructor(engine: Engine, need: Need) {
     this.#engine = engine
     this.#need = need
-    const { news } = engine.state
-    news.on('knows', (process, version) => void (version >= need.version && this.#upgraded.add(process)))
-    news.on('ended', (process) => void this.#upgraded.delete(process))
-    news.on('raised', () => engine.life.waits.changed(this))
+    const { events } = engine.state
+    events.on('knows', (process, version) => void (version >= need.version && this.#upgraded.add(process)))
+    events.on('ended', (process) => void this.#upgraded.delete(process))
+    events.on('raised', () => engine.liveness.waiters.changed(this))
   }
 
   get isOpen(): boolean {
@@ -39,17 +39,17 @@ export class VersionGate {
   /** @param left - as `deadline` of the engine gives it. @throws RaftError RAFT_VERSION, and as `propose` of the engine */
   async opened(left: () => CallOptions): Promise<void> {
     if (this.isOpen) return
-    const { life, state } = this.#engine
+    const { liveness, state } = this.#engine
     const { wanted, what } = this.#need
     // Not by `wantedVersion`: members that know only this version don't understand the wish for a later one.
-    if (state.parts.orders.get(wanted.key) !== undefined) await life.linked(left())
+    if (state.parts.orders.get(wanted.key) !== undefined) await liveness.registered(left())
     else if ((await this.#engine.propose('orders', wanted, left())).type === 'full') {
       const text = `the first use of ${what} needs room for one job of once, and the cluster remembers too many: call again when one is over`
       throw new RaftError('RAFT_OVERLOADED', text)
     }
     void this.#look()
     try {
-      await life.waits.until(() => this.isOpen || undefined, { ...left(), what, topic: this })
+      await liveness.waiters.until(() => this.isOpen || undefined, { ...left(), what, topic: this })
     } catch (error) {
       throw isRaftError(error, 'RAFT_TIMEOUT') ? this.#tooEarlyError() : error
     }
@@ -62,10 +62,10 @@ export class VersionGate {
   async #look(): Promise<void> {
     if (this.#isLooking) return
     this.#isLooking = true
-    const { life, aliveMs } = this.#engine
-    for (let pauseMs = FIRST_LOOK_MS; pauseMs < aliveMs / 3 && !this.isOpen && !life.isOver; pauseMs *= 1.5) {
+    const { liveness, aliveMs } = this.#engine
+    for (let pauseMs = FIRST_LOOK_MS; pauseMs < aliveMs / 3 && !this.isOpen && !liveness.isClosed; pauseMs *= 1.5) {
       await this.#engine.tick().catch(() => {})
-      await life.waits.pause(pauseMs)
+      await liveness.waiters.pause(pauseMs)
     }
   }
 

@@ -7,7 +7,7 @@ import type { AnyRaftNode } from '../node/raft-node.js'
 /** After this long without an answer, the reason is reported, and again whenever it changes, ms. */
 const PATIENCE_MS = 5_000
 
-export class WaitReport {
+export class StartupLogger {
   readonly #logger: Logger
   /** Null until the node is followed. */
   #clock: Clock | null = null

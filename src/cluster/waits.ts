@@ -16,7 +16,7 @@ export interface WaitOptions {
 }
 
 /** Returns the value, or undefined to keep waiting. */
-type Look<T> = () => T | undefined
+type Check<T> = () => T | undefined
 
 interface Waiter {
   readonly topic: unknown
@@ -25,7 +25,7 @@ interface Waiter {
 }
 
 /** The waiters for one thing. Code that changes it calls `changed`. */
-export class Waits {
+export class Waiters {
   readonly #clock: Clock
   /** By topic. */
   readonly #waiters = new Map<unknown, Set<Waiter>>()
@@ -39,7 +39,7 @@ export class Waits {
    * Resolves with the first value that `look` returns: now, or after a change.
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED
    */
-  async until<T>(look: Look<T>, options: WaitOptions): Promise<T> {
+  async until<T>(look: Check<T>, options: WaitOptions): Promise<T> {
     const { what, timeoutMs = Number.POSITIVE_INFINITY, signal, topic } = options
     if (signal?.aborted) throw abortedError(what, signal.reason)
     if (this.#end !== null) throw this.#end

@@ -2,7 +2,7 @@
 import { RaftError } from '../errors.js'
 import { isThenable } from '../node/platform/promises.js'
 import { checkFunction, refuse } from '../option-checks.js'
-import { failedCall } from './failed-call.js'
+import { withCallContext } from './failed-call.js'
 import { deleteCommandOf, fullError as mapsFullError, setCommandOf } from './map-checks.js'
 import { checkName } from './names.js'
 import { addCommandOf, fullError as queuesFullError } from './queues/checks.js'
@@ -32,7 +32,7 @@ export async function write(
       return queues.addedOf({ queue, id, number }, isNew)
     })
   } catch (error) {
-    throw failedCall('write', error)
+    throw withCallContext('write', error)
   }
 }
 

@@ -5,7 +5,7 @@ import type { AnyRaftNode } from '../node/raft-node.js'
 import type { RaftStatus } from '../node/driver/status.js'
 import { Growth } from './growth.js'
 import type { AnyRegistry, Labels, Shape } from './shape.js'
-import { ToldMetrics } from './told-metrics.js'
+import { EventMetrics } from './told-metrics.js'
 import { NODE_READINGS, PEER_READINGS } from './readings.js'
 
 const ORIGINS = ['local', 'leader'] as const
@@ -22,7 +22,7 @@ interface Watched {
 
 export class RaftMetrics {
   readonly labelNames: readonly string[]
-  readonly told: ToldMetrics
+  readonly told: EventMetrics
   readonly #registers: AnyRegistry[]
   /** By the values of their labels. */
   readonly #watched = new Map<string, Watched>()
@@ -52,7 +52,7 @@ export class RaftMetrics {
       ),
     ]
     this.#makeRpcErrors()
-    this.told = new ToldMetrics((name, help, own) => this.#shape(name, help, own))
+    this.told = new EventMetrics((name, help, own) => this.#shape(name, help, own))
   }
 
   /** Returns a function that removes it. A node with the labels of an earlier one takes its place. */

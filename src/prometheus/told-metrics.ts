@@ -63,7 +63,7 @@ interface Told<Metric> {
   readonly values: Set<string>
 }
 
-export class ToldMetrics {
+export class EventMetrics {
   readonly #counters: ReadonlyMap<string, Told<Counter>>
   readonly #histograms: ReadonlyMap<string, Told<Histogram>>
   /** Of each node, by its key. */

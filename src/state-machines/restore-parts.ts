@@ -2,7 +2,7 @@
 // completely or not at all. So that earlier parts can be rolled back too, their previous state is kept until the last part has been restored.
 import { RaftError, textOf } from '../errors.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
-import { Pieces } from '../node/platform/peekable-stream.js'
+import { ChunkBuffer } from '../node/platform/peekable-stream.js'
 import type { Part } from './part.js'
 import { readTable, type Section, SectionReader } from './sections.js'
 import { beginSnapshot, letGo } from './take-snapshot.js'
@@ -33,7 +33,7 @@ interface Replaced {
  */
 export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   const { parts } = restore
-  const pieces = new Pieces(chunks, 'the snapshot')
+  const pieces = new ChunkBuffer(chunks, 'the snapshot')
   const replaced: Replaced[] = []
   try {
     const sections = await readTable(pieces)

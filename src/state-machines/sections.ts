@@ -2,7 +2,7 @@
 // of one size. So the same states give the same bytes, however a part splits its chunks.
 import { ByteReader, ByteWriter } from '../codec/binary.js'
 import { RaftError } from '../errors.js'
-import type { Pieces } from '../node/platform/peekable-stream.js'
+import type { ChunkBuffer } from '../node/platform/peekable-stream.js'
 import { isBytes, kindOf } from '../values.js'
 
 /** "HRSTPART" */
@@ -41,7 +41,7 @@ export function encodeTable(sections: readonly Section[]): Uint8Array {
 }
 
 /** @throws RaftError RAFT_CORRUPTION, RAFT_VERSION; what the stream throws */
-export async function readTable(pieces: Pieces): Promise<readonly Section[]> {
+export async function readTable(pieces: ChunkBuffer): Promise<readonly Section[]> {
   const head = new ByteReader(await take(pieces, HEAD_BYTES), 'The beginning of the parts')
   const magic = head.copy(MAGIC.length, 'magic')
   if (!magic.every((byte, at) => byte === MAGIC[at])) {
@@ -91,12 +91,12 @@ export async function* encodeBlocks(chunks: AsyncIterator<Uint8Array>): AsyncGen
 
 /** The bytes of one part in a snapshot. Its blocks come next in `pieces`. */
 export class SectionReader {
-  readonly #pieces: Pieces
+  readonly #pieces: ChunkBuffer
   /** Nothing may follow it. */
   readonly #isLast: boolean
   #isAtEnd = false
 
-  constructor(pieces: Pieces, isLast: boolean) {
+  constructor(pieces: ChunkBuffer, isLast: boolean) {
     this.#pieces = pieces
     this.#isLast = isLast
   }
@@ -128,7 +128,7 @@ function sealed(block: Uint8Array<ArrayBuffer>, used: number): Uint8Array {
   return used === BLOCK_BYTES ? block : block.slice(0, LENGTH_BYTES + used)
 }
 
-async function take(pieces: Pieces, length: number): Promise<Uint8Array> {
+async function take(pieces: ChunkBuffer, length: number): Promise<Uint8Array> {
   if (!(await pieces.has(length))) throw damaged(`it ends ${length - pieces.heldBytes} bytes too early`)
   const bytes = pieces.peek(length)
   pieces.drop(length)

@@ -2,7 +2,7 @@
 // cost little more than one.
 import type { Clock } from '../interfaces/clock.js'
 import { isError } from '../values.js'
-import type { Inquiry } from './inquiry.js'
+import type { StatusPoller } from './inquiry.js'
 import { overviewOf } from './overview.js'
 import type { PageNode, Recorder } from './recorder.js'
 import { documentOf, POLICY } from './view/document.js'
@@ -38,7 +38,7 @@ interface HandlerOptions {
   readonly node: PageNode
   readonly recorder: Recorder
   /** Null when the page can't ask the others. */
-  readonly inquiry: Inquiry | null
+  readonly inquiry: StatusPoller | null
   readonly clock: Clock
   readonly queues: () => readonly PageQueue[]
 }

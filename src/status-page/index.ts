@@ -4,7 +4,7 @@ import { systemClock } from '../node/platform/system-clock.js'
 import { checkFunction, checkGivenKeys, checkMethods, checkMs, checkObject, isOptions } from '../option-checks.js'
 import { inBackground } from '../timers.js'
 import { PageHandler, type PageRequest, type PageResponse } from './handler.js'
-import { type MembersToAsk, Inquiry, type Others } from './inquiry.js'
+import { type MembersToAsk, StatusPoller, type Others } from './inquiry.js'
 import { type PageNode, Recorder } from './recorder.js'
 import type { PageQueue } from './view/queues.js'
 
@@ -55,7 +55,7 @@ export function statusPage(
   checkGivenKeys(options, ['others', 'timeoutMs'], 'option of statusPage')
   const { others, timeoutMs = TIMEOUT_MS } = options
   if (others !== undefined) checkFunction('others', others, 'a function that returns the statuses of the other members')
-  const inquiry = others === undefined ? null : new Inquiry(others, checkMs('timeoutMs', timeoutMs))
+  const inquiry = others === undefined ? null : new StatusPoller(others, checkMs('timeoutMs', timeoutMs))
   let recorder = recorders.get(node)
   if (recorder === undefined) recorders.set(node, (recorder = new Recorder(node, backgroundClock)))
   const handler = new PageHandler({

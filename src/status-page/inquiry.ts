@@ -26,7 +26,7 @@ export interface Answers {
 /** Without a limit, requests that never settle would fill the memory. */
 const MOST_OPEN = 256
 
-export class Inquiry {
+export class StatusPoller {
   readonly #others: Others
   readonly #timeoutMs: number
   /** Requests that have not settled. */

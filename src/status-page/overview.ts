@@ -6,14 +6,14 @@ import { duration, type Finding, named } from '../node/diagnosis/finding.js'
 import { mayStayAway } from '../node/diagnosis/votes.js'
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
-import { marksOf } from '../node/rules/marks.js'
+import { tagsOf } from '../node/rules/marks.js'
 import type { Answers } from './inquiry.js'
-import { type Standing, standingOf } from './standing.js'
+import { type MemberState, standingOf } from './standing.js'
 
 /** One member, as it reports itself and as the leader sees it. */
 export interface MemberView {
   readonly member: Member
-  readonly standing: Standing
+  readonly standing: MemberState
   /** Its own status; null if it wasn't asked or didn't answer. */
   readonly own: RaftStatus | null
   /** The leader's view of it; null for the leader itself, and without a status of the leader. */
@@ -122,7 +122,7 @@ function groupOf({ member, standing }: MemberView, { leaderId }: Known): number 
   if (member.id === leaderId) return 0
   if (member.suffrage === 'voter') return 1
   if (standing.kind === 'away') return 4
-  return marksOf(member)?.votes === 'may' ? 2 : 3
+  return tagsOf(member)?.votes === 'may' ? 2 : 3
 }
 
 /** A new leader doesn't know a member's log until it has heard from it. */

@@ -7,7 +7,7 @@ import type { RaftStatus } from '../node/driver/status.js'
 /** A member that lacks entries for this long is behind. Shorter lags are normal. */
 const BEHIND_MS = 2_000
 
-export interface Standing {
+export interface MemberState {
   readonly kind:
     | 'leader'
     | 'follower'
@@ -44,7 +44,7 @@ export interface StandingFacts {
   readonly isAsked: boolean
 }
 
-export function standingOf(facts: StandingFacts): Standing {
+export function standingOf(facts: StandingFacts): MemberState {
   const { id, isMember, own, peer, leaderId } = facts
   if (own?.role === 'failed') return standing('down', 'Failed')
   if (own?.role === 'stopped') return facts.mayStayAway ? standing('away', 'Away') : standing('down', 'Stopped')
@@ -55,7 +55,7 @@ export function standingOf(facts: StandingFacts): Standing {
   return byItself(facts)
 }
 
-function byLeader(facts: StandingFacts, peer: PeerStatus): Standing {
+function byLeader(facts: StandingFacts, peer: PeerStatus): MemberState {
   const { own, suffrage } = facts
   if (peer.silent === true) return own === null ? absence(facts) : standing('cutOff', 'Cut off')
   if (isUnderRepair(peer)) return standing('behind', 'Being repaired', true)
@@ -65,7 +65,7 @@ function byLeader(facts: StandingFacts, peer: PeerStatus): Standing {
 }
 
 /** Without the leader's view of it. */
-function byItself(facts: StandingFacts): Standing {
+function byItself(facts: StandingFacts): MemberState {
   const { own, suffrage, isAsked, isMissed } = facts
   if (own === null) return isMissed ? absence(facts) : standing('unknown', isAsked ? 'No answer' : 'Not asked')
   if (own.standstill) return standing('candidate', 'Waiting for a leader')
@@ -76,11 +76,11 @@ function byItself(facts: StandingFacts): Standing {
 }
 
 /** Silence alone doesn't show that a process has ended: it may be frozen, or the network may be. */
-function absence({ mayStayAway, isRefused }: StandingFacts): Standing {
+function absence({ mayStayAway, isRefused }: StandingFacts): MemberState {
   if (mayStayAway) return standing('away', 'Away')
   return isRefused ? standing('down', 'Down') : standing('silent', 'Silent')
 }
 
-function standing(kind: Standing['kind'], word: string, isHeard: boolean = false): Standing {
+function standing(kind: MemberState['kind'], word: string, isHeard: boolean = false): MemberState {
   return { kind, word, isHeard }
 }

@@ -15,7 +15,7 @@ import { Lines } from './lines.js'
 const GRACE_MS = 5_000
 const COMMANDS = new Set(['kill', 'stop', 'start'])
 
-export class Copies {
+export class ChildProcesses {
   readonly #options: TryArguments
   readonly #lines: Lines
   readonly #running = new Map<string, ChildProcess>()

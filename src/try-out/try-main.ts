@@ -4,7 +4,7 @@
 import { createInterface } from 'node:readline'
 import { textOf } from '../errors.js'
 import { argumentsOf, HELP, type TryArguments } from './arguments.js'
-import { Copies } from './copies.js'
+import { ChildProcesses } from './copies.js'
 import { VOTE_HELP, type VoteArguments, voteArgumentsOf } from './vote-arguments.js'
 
 const PARENT_POLL_MS = 250
@@ -27,7 +27,7 @@ if ('problem' in asked) {
 }
 
 async function tryOut(options: TryArguments): Promise<number> {
-  const copies = new Copies(options)
+  const copies = new ChildProcesses(options)
   const end = (): void => void copies.end()
   process.on('SIGINT', end)
   process.on('SIGTERM', end)
@@ -45,9 +45,9 @@ async function tryOut(options: TryArguments): Promise<number> {
 
 async function vote({ options }: VoteArguments): Promise<void> {
   // Only this command needs the library.
-  const { beThirdVote } = await import('../cluster/third-vote.js')
+  const { runTiebreaker } = await import('../cluster/third-vote.js')
   onShellGone(() => process.kill(process.pid, 'SIGTERM'))
-  await beThirdVote(options, (line) => console.log(line))
+  await runTiebreaker(options, (line) => console.log(line))
 }
 
 /**

@@ -4,7 +4,7 @@ import { SimulationRandom } from '../../src/testing/base/prng.js'
 import { Fleet } from '../../src/testing/deployments/fleet.js'
 import { isReady } from '../../src/testing/deployments/pod.js'
 import { drawDeployments } from '../../src/testing/deployments/settings.js'
-import { VotesJudge } from '../../src/testing/deployments/votes-judge.js'
+import { VotesChecker } from '../../src/testing/deployments/votes-judge.js'
 import { runSeed } from '../../src/testing/sim/run-seed.js'
 
 describe('the profile of deployments', () => {
@@ -54,7 +54,7 @@ describe('the profile of deployments', () => {
     const fleet = new Fleet(settings, random, { writerOf: () => null })
     const founders = [await fleet.add('may'), await fleet.add('may'), await fleet.add('may')]
     await fleet.poll(10, () => founders.every(isReady))
-    const judge = new VotesJudge(fleet)
+    const judge = new VotesChecker(fleet)
     fleet.onEvent = () => judge.look()
     const pod = founders.find(({ id }) => id !== fleet.cluster.leader?.id)!
     fleet.kill(pod)

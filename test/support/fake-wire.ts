@@ -6,18 +6,18 @@ import type { CoreState } from '../../src/core/state.js'
 import type { Configuration, NodeId } from '../../src/core/types.js'
 import { NotLeaderError, type RaftError } from '../../src/errors.js'
 import type { Clock } from '../../src/interfaces/clock.js'
-import type { Narrator } from '../../src/node/driver/narrator.js'
+import type { NodeLogger } from '../../src/node/driver/narrator.js'
 import { type NodeOptions, resolveOptions } from '../../src/node/options/options.js'
 import { Settings } from '../../src/node/options/settings.js'
 import { ReplicatedState } from '../../src/node/replicated/replicated-state.js'
 import { NODE_RULES, type NodeRules } from '../../src/node/rules/node-rules.js'
 import type {
-  CallsWire,
+  CallsRuntime,
   InboxItem,
-  LogWire,
-  PeersWire,
+  LogRuntime,
+  PeersRuntime,
   RunningOptions,
-  SnapshotsWire,
+  SnapshotsRuntime,
 } from '../../src/node/wire/wire.js'
 import { CORE_OPTIONS, EMPTY_STORES, ManualClock } from '../unit/node/harness.js'
 import { memoryStorage } from '../../src/index.js'
@@ -33,7 +33,7 @@ export const SILENT = { debug: nothing, info: nothing, warn: nothing, error: not
 export const NO_TRANSPORT = { maxMessageBytes: 8 << 20, start: async () => {}, stop: async () => {}, send: nothing }
 
 /** Of node 'a', with empty stores. A test sets the fields that its part reads, and replaces the methods that it wants to watch. */
-export class FakeWire implements CallsWire, LogWire, PeersWire, SnapshotsWire {
+export class FakeRuntime implements CallsRuntime, LogRuntime, PeersRuntime, SnapshotsRuntime {
   options: RunningOptions
   readonly clock: Clock
   readonly settings: Settings
@@ -43,10 +43,10 @@ export class FakeWire implements CallsWire, LogWire, PeersWire, SnapshotsWire {
   applyDelay: string | null = null
   isClosed = false
   isFounding = false
-  reads: LogWire['reads'] = { isDue: () => false, runDue: () => [] }
+  reads: LogRuntime['reads'] = { isDue: () => false, runDue: () => [] }
   /** Says nothing, whatever it is told. */
-  narrator = new Proxy({ awakeMs: (_nowMs) => Number.POSITIVE_INFINITY } as Narrator, {
-    get: (own, name) => own[name as keyof Narrator] ?? nothing,
+  nodeLogger = new Proxy({ awakeMs: (_nowMs) => Number.POSITIVE_INFINITY } as NodeLogger, {
+    get: (own, name) => own[name as keyof NodeLogger] ?? nothing,
   })
   readonly pushed: InboxItem[] = []
   readonly sent: Envelope[] = []
@@ -84,9 +84,9 @@ export class FakeWire implements CallsWire, LogWire, PeersWire, SnapshotsWire {
   onReadDue = nothing
   onTransferEnded = nothing
   sendAll = (envelopes: readonly Envelope[]): void => envelopes.forEach((envelope) => this.sent.push(envelope))
-  apply: LogWire['apply'] = nothing
-  onApplied: LogWire['onApplied'] = nothing
-  onAppliedBatch: LogWire['onAppliedBatch'] = nothing
+  apply: LogRuntime['apply'] = nothing
+  onApplied: LogRuntime['onApplied'] = nothing
+  onAppliedBatch: LogRuntime['onAppliedBatch'] = nothing
   onApplyStalled = nothing
   checkpoint = (): null => null
   onSnapshotTaken = nothing

@@ -4,8 +4,8 @@
 import type { MemberSpec } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
 import { named } from './health.js'
-import { isBusy, type Look, type Outlook } from './outlook.js'
-import type { Seen } from './seen.js'
+import { isBusy, type MembersView, type MemberMonitor } from './outlook.js'
+import type { MemberHealth } from './seen.js'
 
 /**
  * Maximum number of non-voting members kept while they are away. Deployments under new names leave some behind each
@@ -14,8 +14,8 @@ import type { Seen } from './seen.js'
 const MAX_AWAY = 8
 const RANKS = { rather: 1, seldom: -1 }
 
-export class Care {
-  readonly #outlook: Outlook
+export class Autopilot {
+  readonly #monitor: MemberMonitor
   readonly #signal: AbortSignal
   /** Since when each voter that should rather lead has been fit. */
   #fitSince = new Map<string, number>()
@@ -23,14 +23,14 @@ export class Care {
   readonly #warned = new Map<string, string>()
 
   /** @param signal - aborts when this node no longer leads */
-  constructor(outlook: Outlook, signal: AbortSignal) {
-    this.#outlook = outlook
+  constructor(monitor: MemberMonitor, signal: AbortSignal) {
+    this.#monitor = monitor
     this.#signal = signal
   }
 
   async run(): Promise<void> {
     while (!this.#signal.aborted) {
-      const look = this.#outlook.look()
+      const look = this.#monitor.view()
       this.#compareOptions(look.seen)
       try {
         if (await this.#step(look)) continue
@@ -38,15 +38,15 @@ export class Care {
         const isCalledOff = this.#signal.aborted || isRaftError(error, 'RAFT_ABORTED')
         if (!isBusy(error) && !isCalledOff) this.#warn('step', `The members can't be changed yet: ${textOf(error)}`)
       }
-      await this.#outlook.news(this.#signal)
+      await this.#monitor.nextChange(this.#signal)
     }
   }
 
   /** Returns whether something was changed. */
-  async #step(look: Look): Promise<boolean> {
+  async #step(look: MembersView): Promise<boolean> {
     const { status, seen, wanted } = look
     if (status.configuration.votersOutgoing.length > 0) return false
-    const voters = this.#outlook.engine.rules.wantedVoters(seen, wanted)
+    const voters = this.#monitor.engine.rules.wantedVoters(seen, wanted)
     const forgotten = forgottenAmong(seen)
     const blocking = seen.find(({ blocksItsName }) => blocksItsName)
     if (voters !== null) await this.#giveVotes(look, voters)
@@ -56,8 +56,8 @@ export class Care {
     return true
   }
 
-  async #giveVotes({ status, seen }: Look, voters: readonly string[]): Promise<void> {
-    const { node, logger } = this.#outlook.engine
+  async #giveVotes({ status, seen }: MembersView, voters: readonly string[]): Promise<void> {
+    const { node, logger } = this.#monitor.engine
     const come = seen.filter(({ id, votes }) => !votes && voters.includes(id)).map(({ id }) => id)
     const go = seen.filter(({ id, votes }) => votes && !voters.includes(id)).map(({ id }) => id)
     const members = status.configuration.members.map(({ id, address }): MemberSpec => {
@@ -82,22 +82,22 @@ export class Care {
    */
   async #callOffIfMissing(spares: readonly string[], change: AbortController): Promise<void> {
     const areThere = (): boolean =>
-      this.#outlook.look().seen.every(({ id, answers }) => answers || !spares.includes(id))
+      this.#monitor.view().seen.every(({ id, isResponsive }) => isResponsive || !spares.includes(id))
     const signal = AbortSignal.any([this.#signal, change.signal])
-    while (!signal.aborted && areThere()) await this.#outlook.news(signal)
+    while (!signal.aborted && areThere()) await this.#monitor.nextChange(signal)
     change.abort()
   }
 
   /** Its votes are lost with its disk, so it is no longer a member. The process then asks to be added as a new one. */
-  async #makeRoom({ id, marks }: Seen): Promise<void> {
-    const { node, logger } = this.#outlook.engine
+  async #makeRoom({ id, tags }: MemberHealth): Promise<void> {
+    const { node, logger } = this.#monitor.engine
     await node.removeMember(id, { signal: this.#signal })
     const text = 'A process came back without its disk: it is added as a new one, and gets its data from the others'
-    logger[marks?.votes === 'diskless' ? 'info' : 'warn']({ node: node.id, member: id }, text)
+    logger[tags?.votes === 'diskless' ? 'info' : 'warn']({ node: node.id, member: id }, text)
   }
 
-  async #forget({ status }: Look, ids: readonly string[]): Promise<void> {
-    const { node, logger } = this.#outlook.engine
+  async #forget({ status }: MembersView, ids: readonly string[]): Promise<void> {
+    const { node, logger } = this.#monitor.engine
     const others = status.configuration.members.filter(({ id }) => !ids.includes(id))
     const members = others.map(({ id, address, suffrage }) => ({ id, address, suffrage }))
     await node.changeMembership(members, { signal: this.#signal })
@@ -108,17 +108,17 @@ export class Care {
   }
 
   /** Elections know nothing of preferences, so these can never hinder one. */
-  async #handOver(seen: readonly Seen[]): Promise<boolean> {
-    const { marks, engine } = this.#outlook
+  async #handOver(seen: readonly MemberHealth[]): Promise<boolean> {
+    const { tags, engine } = this.#monitor
     const { node, clock, aliveMs } = engine
     const rankOf = (leads: 'rather' | 'seldom' | undefined): number => (leads === undefined ? 0 : RANKS[leads])
     const better = seen.filter(
-      (one) => one.votes && one.isFit && one.id !== node.id && rankOf(one.marks?.leads) > rankOf(marks.leads),
+      (one) => one.votes && one.isHealthy && one.id !== node.id && rankOf(one.tags?.leads) > rankOf(tags.leads),
     )
     this.#fitSince = new Map(better.map(({ id }) => [id, this.#fitSince.get(id) ?? clock.now()]))
     const [best] = better
       .filter(({ id }) => clock.now() - (this.#fitSince.get(id) ?? Number.NaN) >= aliveMs)
-      .toSorted((one, other) => rankOf(other.marks?.leads) - rankOf(one.marks?.leads))
+      .toSorted((one, other) => rankOf(other.tags?.leads) - rankOf(one.tags?.leads))
     if (best === undefined) return false
     // If it fails, the other one has to prove itself again.
     this.#fitSince.delete(best.id)
@@ -126,10 +126,10 @@ export class Care {
     return true
   }
 
-  #compareOptions(seen: readonly Seen[]): void {
-    const { voters } = this.#outlook.marks
+  #compareOptions(seen: readonly MemberHealth[]): void {
+    const { voters } = this.#monitor.tags
     const others = seen.filter(
-      ({ answers, marks }) => answers && marks?.voters !== undefined && marks.voters !== voters,
+      ({ isResponsive, tags }) => isResponsive && tags?.voters !== undefined && tags.voters !== voters,
     )
     if (others.length === 0) return
     const text = `The option voters is ${voters ?? 'not set'} here, and another in ${named(others.map(({ id }) => id))}`
@@ -137,16 +137,16 @@ export class Care {
   }
 
   #warn(topic: string, text: string): void {
-    const { node, logger } = this.#outlook.engine
+    const { node, logger } = this.#monitor.engine
     if (this.#warned.get(topic) !== text) logger.warn({ node: node.id }, text)
     this.#warned.set(topic, text)
   }
 }
 
 /** Only members with marks are forgotten: they ask again by themselves. */
-function forgottenAmong(seen: readonly Seen[]): readonly string[] {
-  const away = seen.filter(({ votes, marks, isGone, isAway }) => !votes && marks !== null && isGone && isAway)
-  const mayReturn = away.filter(({ marks, isLongGone }) => marks?.votes !== 'diskless' && !isLongGone)
+function forgottenAmong(seen: readonly MemberHealth[]): readonly string[] {
+  const away = seen.filter(({ votes, tags, isGone, isAway }) => !votes && tags !== null && isGone && isAway)
+  const mayReturn = away.filter(({ tags, isLongGone }) => tags?.votes !== 'diskless' && !isLongGone)
   const kept = mayReturn.toSorted((one, other) => other.addedAt - one.addedAt).slice(0, MAX_AWAY)
   return away.filter((one) => !kept.includes(one)).map(({ id }) => id)
 }

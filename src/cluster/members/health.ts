@@ -1,13 +1,13 @@
 // How many more failures the cluster can tolerate, in numbers and in words.
 import type { Health } from '../types.js'
-import { lossesBorne, weakerHalf } from '../../node/rules/losses.js'
-import type { Look } from './outlook.js'
-import { type Seen, votersIn } from './seen.js'
+import { failureTolerance, weakerHalf } from '../../node/rules/losses.js'
+import type { MembersView } from './outlook.js'
+import { type MemberHealth, votersIn } from './seen.js'
 
 /** @param isInside - false while this process has not caught up, and so doesn't know who is there */
-export function healthOf({ status, seen, outgoing }: Look, isInside: boolean): Omit<Health, 'ready' | 'wanted'> {
+export function healthOf({ status, seen, outgoing }: MembersView, isInside: boolean): Omit<Health, 'ready' | 'wanted'> {
   const incoming = seen.filter(({ votes }) => votes)
-  const silent = isInside ? [...incoming, ...outgoing].filter(({ answers }) => !answers) : []
+  const silent = isInside ? [...incoming, ...outgoing].filter(({ isResponsive }) => !isResponsive) : []
   const missing = [...new Set(silent.map(({ id }) => id))]
   const counts = { voters: votersIn(status.configuration).length, missing }
   if (!status.quorumOk) {
@@ -16,25 +16,25 @@ export function healthOf({ status, seen, outgoing }: Look, isInside: boolean): O
   }
   if (!isInside)
     return { ...counts, bears: 0, text: "This process hears a leader, and doesn't know yet who else answers" }
-  const voters = weakerHalf({ incoming, outgoing }, ({ answers }) => answers)
+  const voters = weakerHalf({ incoming, outgoing }, ({ isResponsive }) => isResponsive)
   // A leader is heard, so there is a majority, even if not all of it has said hello yet.
   const bears = Math.max(
     0,
-    lossesBorne(voters, ({ answers }) => answers),
+    failureTolerance(voters, ({ isResponsive }) => isResponsive),
   )
-  const answer = `${voters.filter(({ answers }) => answers).length} of ${countOf(voters.length)} ${voters.length === 1 ? 'answers' : 'answer'}`
+  const answer = `${voters.filter(({ isResponsive }) => isResponsive).length} of ${countOf(voters.length)} ${voters.length === 1 ? 'answers' : 'answer'}`
   const more = ['none may fail', 'one more may fail'][bears] ?? `${bears} more may fail`
   return { ...counts, bears, text: `${answer}: ${more}${missing.length === 0 ? '' : `. Missing: ${named(missing)}`}` }
 }
 
 /** The warning from a closed voter that takes the majority with it while others keep running; otherwise null. */
-export function lastWordOf(id: string, seen: readonly Seen[]): string | null {
+export function lastWordOf(id: string, seen: readonly MemberHealth[]): string | null {
   const voters = seen.filter(({ votes }) => votes)
-  const goesOn = (one: Seen): boolean => one.answers && one.id !== id
-  const isLast = voters.some((voter) => voter.id === id) && lossesBorne(voters, goesOn) === -1
+  const goesOn = (one: MemberHealth): boolean => one.isResponsive && one.id !== id
+  const isLast = voters.some((voter) => voter.id === id) && failureTolerance(voters, goesOn) === -1
   if (!isLast || !seen.some(goesOn)) return null
   const left = voters.filter(goesOn).length
-  const down = voters.filter((voter) => !voter.answers && voter.id !== id).map((voter) => voter.id)
+  const down = voters.filter((voter) => !voter.isResponsive && voter.id !== id).map((voter) => voter.id)
   const text = `After this ${left} of ${countOf(voters.length)} ${left === 1 ? 'is' : 'are'} left, and nothing can be written`
   if (down.length === 0) return `${text} until '${id}' is back. If it won't be, close it with { leave: true }`
   return `${text}: ${named(down)} ${down.length === 1 ? 'is' : 'are'} down. Start ${named([...down, id], ' or ')} again`

@@ -3,23 +3,23 @@
 import { RaftError } from '../../errors.js'
 import type { Engine } from '../engine.js'
 import type { Health } from '../types.js'
-import { Care } from './care.js'
+import { Autopilot } from './care.js'
 import { healthOf, named } from './health.js'
-import type { Marks } from '../../node/rules/marks.js'
-import { Outlook } from './outlook.js'
-import { OwnPlace } from './own-place.js'
-import { lossesBorne } from '../../node/rules/losses.js'
+import type { MemberTags } from '../../node/rules/marks.js'
+import { MemberMonitor } from './outlook.js'
+import { SelfRegistration } from './own-place.js'
+import { failureTolerance } from '../../node/rules/losses.js'
 
 /** Create it before the node starts, so that it sees every entry. */
 export class Members {
-  readonly #outlook: Outlook
-  readonly #place: OwnPlace
+  readonly #monitor: MemberMonitor
+  readonly #place: SelfRegistration
   #hasBeenSafe = false
 
   /** @param founders - how many the option `members` has */
-  constructor(engine: Engine, marks: Marks = { votes: 'may' }, founders = 0) {
-    this.#outlook = new Outlook(engine, marks, founders)
-    this.#place = new OwnPlace(this.#outlook)
+  constructor(engine: Engine, tags: MemberTags = { votes: 'may' }, founders = 0) {
+    this.#monitor = new MemberMonitor(engine, tags, founders)
+    this.#place = new SelfRegistration(this.#monitor)
   }
 
   /**
@@ -27,31 +27,32 @@ export class Members {
    * away.
    */
   begin(): void {
-    this.#outlook.engine.node.onLeadership(({ signal }) => new Care(this.#outlook, signal).run())
+    this.#monitor.engine.node.onLeadership(({ signal }) => new Autopilot(this.#monitor, signal).run())
     void this.#place.keep()
   }
 
   health(): Health {
-    const { marks, engine, presence } = this.#outlook
-    const look = this.#outlook.look()
+    const { tags, engine, presence } = this.#monitor
+    const look = this.#monitor.view()
     const { status, wanted } = look
     const isInside = presence.isAlive(status.id)
     const health = healthOf(look, isInside)
     // It stays so. If readiness fell with each loss, one dead process would take all the others out of their service.
-    const isSafe = health.bears > 0 || health.voters < 3 || marks.votes !== 'may'
+    const isSafe = health.bears > 0 || health.voters < 3 || tags.votes !== 'may'
     this.#hasBeenSafe ||= status.ready && status.quorumOk && isInside && isSafe
     // By its signs of life, which outlast a change of the leader.
-    return { ...health, wanted, ready: this.#hasBeenSafe && engine.life.lease.isValid }
+    return { ...health, wanted, ready: this.#hasBeenSafe && engine.liveness.lease.isValid }
   }
 
   /** @throws RaftError if the others could not continue without this process */
   checkLeave(): void {
-    const { status, seen } = this.#outlook.look()
+    const { status, seen } = this.#monitor.view()
     const others = seen.filter(({ id }) => id !== status.id)
     const voters = others.filter(({ votes }) => votes)
-    const hasSpare = others.some(({ votes, marks, answers }) => !votes && marks?.votes === 'may' && answers)
-    if (status.suffrage !== 'voter' || hasSpare || lossesBorne(voters, ({ answers }) => answers) >= 0) return
-    const down = voters.filter(({ answers }) => !answers).map(({ id }) => id)
+    const hasSpare = others.some(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
+    if (status.suffrage !== 'voter' || hasSpare || failureTolerance(voters, ({ isResponsive }) => isResponsive) >= 0)
+      return
+    const down = voters.filter(({ isResponsive }) => !isResponsive).map(({ id }) => id)
     const why =
       voters.length === 0
         ? 'it is the last voter'

@@ -4,43 +4,43 @@ import type { Configuration } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { RaftStatus } from '../../node/driver/status.js'
 import type { Engine } from '../engine.js'
-import { Waits } from '../waits.js'
-import { type Marks, marksOf } from '../../node/rules/marks.js'
+import { Waiters } from '../waits.js'
+import { type MemberTags, tagsOf } from '../../node/rules/marks.js'
 import { Presence } from './presence.js'
-import { type Seen, seenBy, votersIn } from './seen.js'
+import { type MemberHealth, seenBy, votersIn } from './seen.js'
 
 /** With three, a cluster that was scaled to five would tolerate one failure instead of two. */
 const DEFAULT_VOTERS = 5
 /** Time alone also changes the view: number of checks per `aliveMs`. */
 const LOOKS = 10
 
-export interface Look {
+export interface MembersView {
   readonly status: RaftStatus
-  readonly seen: readonly Seen[]
+  readonly seen: readonly MemberHealth[]
   /** While votes move, the voters from before: they need a majority too. Else empty. */
-  readonly outgoing: readonly Seen[]
+  readonly outgoing: readonly MemberHealth[]
   /** How many votes there should be, by the options of the leader. */
   readonly wanted: number
 }
 
-export class Outlook {
+export class MemberMonitor {
   readonly engine: Engine
   /** Those of this process. */
-  readonly marks: Marks
+  readonly tags: MemberTags
   readonly presence: Presence
   readonly #founders: number
-  readonly #waits: Waits
+  readonly #waits: Waiters
   #changes = 0
   #leadsSince = 0
   #committed: Configuration | null = null
 
   /** @param founders - how many the option `members` has */
-  constructor(engine: Engine, marks: Marks, founders: number) {
+  constructor(engine: Engine, tags: MemberTags, founders: number) {
     const { node, state, clock } = engine
     this.engine = engine
-    this.marks = marks
+    this.tags = tags
     this.#founders = founders
-    this.#waits = new Waits(clock)
+    this.#waits = new Waiters(clock)
     this.presence = new Presence(state, clock, () => this.#onChange())
     node.on('configuration', (configuration) => {
       this.#committed = configuration
@@ -53,14 +53,14 @@ export class Outlook {
   }
 
   /** @param by - `log` on a leader, too: one that was elected a moment ago has not heard how far its peers are */
-  look(by: 'peers' | 'log' = 'peers'): Look {
+  view(by: 'peers' | 'log' = 'peers'): MembersView {
     const { node, clock, aliveMs } = this.engine
     const status = node.status()
     const ledMs = node.isLeader ? clock.now() - this.#leadsSince : 0
     const sight = { status: by === 'log' ? { ...status, peers: [] } : status, presence: this.presence, aliveMs, ledMs }
     const { members, votersOutgoing } = status.configuration
     const [seen, outgoing] = [seenBy(members, sight), seenBy(votersOutgoing, sight)]
-    const given = node.isLeader || status.leader === null ? this.marks.voters : marksOf(status.leader)?.voters
+    const given = node.isLeader || status.leader === null ? this.tags.voters : tagsOf(status.leader)?.voters
     // Unless somebody names a number, no voter loses its vote to it.
     const usual = Math.max(DEFAULT_VOTERS, this.#founders, seen.filter(({ votes }) => votes).length)
     return { status, seen, outgoing, wanted: given ?? usual + 1 - (usual % 2) }
@@ -74,7 +74,7 @@ export class Outlook {
   }
 
   /** Resolves when a process has come or closed, or members or leader have changed; else after a while, or when the signal aborts. */
-  async news(signal: AbortSignal): Promise<void> {
+  async nextChange(signal: AbortSignal): Promise<void> {
     const before = this.#changes
     const wait = { what: 'news of the members', timeoutMs: this.engine.aliveMs / LOOKS, signal }
     await this.#waits.until(() => this.#changes !== before || undefined, wait).catch(() => {})

@@ -20,17 +20,17 @@ export class Presence {
     this.#state = state
     this.#clock = clock
     this.#since = clock.now()
-    state.news.on('heard', (process) => {
+    state.events.on('heard', (process) => {
       const record = state.processes.get(process)
       if (record === undefined) return
       this.#last.set(record.id, { at: clock.now(), hasClosed: false })
       if (record.beats === 0) onChange()
     })
-    state.news.on('closed', (id) => {
+    state.events.on('closed', (id) => {
       this.#last.set(id, { at: clock.now(), hasClosed: true })
       onChange()
     })
-    state.news.on('restored', () => {
+    state.events.on('restored', () => {
       this.#last.clear()
       this.#since = clock.now()
     })

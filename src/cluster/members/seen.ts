@@ -3,20 +3,20 @@
 import type { Configuration, Member } from '../../core/types.js'
 import type { PeerStatus } from '../../node/driver/peer-status.js'
 import type { RaftStatus } from '../../node/driver/status.js'
-import { type Marks, marksOf } from '../../node/rules/marks.js'
+import { type MemberTags, tagsOf } from '../../node/rules/marks.js'
 import type { Presence } from './presence.js'
 
-export interface Seen {
+export interface MemberHealth {
   readonly id: string
   readonly votes: boolean
   /** Null for an older release. */
-  readonly marks: Marks | null
+  readonly tags: MemberTags | null
   /** Larger for members that were added later. */
   readonly addedAt: number
   /** It runs, is heard, and has caught up since its start. */
-  readonly answers: boolean
+  readonly isResponsive: boolean
   /** It answers, and keeps up with the log. */
-  readonly isFit: boolean
+  readonly isHealthy: boolean
   /** It has closed, lost its disk, or been silent for longer than a restart takes: a spare should have its vote. */
   readonly isGone: boolean
   /** Nobody should count on its return. */
@@ -43,17 +43,17 @@ interface Sight {
   readonly ledMs: number
 }
 
-export function seenBy(members: readonly Member[], sight: Sight): readonly Seen[] {
+export function seenBy(members: readonly Member[], sight: Sight): readonly MemberHealth[] {
   const peers = new Map(sight.status.peers.map((peer) => [peer.id, peer]))
   const all = members.map((member) => see(member, peers.get(member.id), sight))
   const staying = all.filter(({ votes, isGone }) => votes && !isGone)
   // A deployment has replaced a voter that has closed when all that stay came after it. The next one may begin at any moment.
-  const isReplaced = ({ id, votes, addedAt }: Seen): boolean =>
+  const isReplaced = ({ id, votes, addedAt }: MemberHealth): boolean =>
     votes && sight.presence.hasClosed(id) && staying.every((voter) => voter.addedAt > addedAt)
   return all.map((one) => (isReplaced(one) ? { ...one, isLongGone: true } : one))
 }
 
-function see(member: Member, peer: PeerStatus | undefined, sight: Sight): Seen {
+function see(member: Member, peer: PeerStatus | undefined, sight: Sight): MemberHealth {
   const { status, presence, aliveMs } = sight
   const { id, addedAt = 0 } = member
   const isKnownToRun = id === status.id || (id === status.leader?.id && status.quorumOk)
@@ -62,10 +62,10 @@ function see(member: Member, peer: PeerStatus | undefined, sight: Sight): Seen {
   const [isAlive, hasClosed] = [presence.isAlive(id), presence.hasClosed(id)]
   // While the member itself is heard, a second process of its name takes nothing from it.
   const hasLostDisk = peer?.lostStore === true && !isHeard
-  const answers = isAlive && isHeard
+  const isResponsive = isAlive && isHeard
   return {
-    ...{ id, votes: member.suffrage === 'voter', marks: marksOf(member), addedAt, answers },
-    isFit: answers && (peer === undefined || (peer.matchIndex > 0 && (peer.behindMs ?? 0) < BEHIND * aliveMs)),
+    ...{ id, votes: member.suffrage === 'voter', tags: tagsOf(member), addedAt, isResponsive },
+    isHealthy: isResponsive && (peer === undefined || (peer.matchIndex > 0 && (peer.behindMs ?? 0) < BEHIND * aliveMs)),
     isGone: hasClosed || hasLostDisk || silentMs >= GONE * aliveMs,
     // A process that closed cleanly and stays away was taken out on purpose. A silent one may only be cut off.
     isLongGone: silentMs >= (hasClosed ? GONE : LONG_GONE) * aliveMs,

@@ -12,7 +12,7 @@ const NAMED_JOBS = 3
 
 type JobName = Pick<Job, 'queue' | 'id'>
 
-export class BlockWatch {
+export class BlockingDetector {
   readonly #engine: Engine
   readonly #throttle: LogThrottle
   readonly #running = new Set<JobName>()
@@ -22,7 +22,7 @@ export class BlockWatch {
   constructor(engine: Engine) {
     this.#engine = engine
     this.#throttle = new LogThrottle(engine.clock)
-    engine.life.over.addEventListener('abort', () => this.#timer?.cancel())
+    engine.liveness.closeSignal.addEventListener('abort', () => this.#timer?.cancel())
   }
 
   /**
@@ -47,8 +47,8 @@ export class BlockWatch {
   }
 
   #lookLater(): void {
-    const { clock, aliveMs, life } = this.#engine
-    if (this.#timer !== null || this.#running.size === 0 || life.isOver) return
+    const { clock, aliveMs, liveness } = this.#engine
+    if (this.#timer !== null || this.#running.size === 0 || liveness.isClosed) return
     this.#timer = clock.schedule(clock.now() + aliveMs * LOOK, () => {
       this.#timer = null
       this.#look(this.#running)
@@ -57,12 +57,12 @@ export class BlockWatch {
   }
 
   #look(suspects: Iterable<JobName>): void {
-    const { clock, aliveMs, logger, node, life } = this.#engine
+    const { clock, aliveMs, logger, node, liveness } = this.#engine
     const now = clock.now()
     const blockedMs = Math.round(now - this.#lookedAt)
     this.#lookedAt = now
     // No timer checks after a close.
-    if (blockedMs < aliveMs * TOO_LONG || life.isOver) return
+    if (blockedMs < aliveMs * TOO_LONG || liveness.isClosed) return
     const all = [...suspects]
     const [first] = all
     if (first === undefined || !this.#throttle.allows(first.queue)) return

@@ -4,9 +4,9 @@ import { checkFunction } from '../../option-checks.js'
 import type { Engine } from '../engine.js'
 import type { Job } from '../state/queues/job.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
-import { BlockWatch } from './block-watch.js'
+import { BlockingDetector } from './block-watch.js'
 import { checkWorkOptions } from './checks.js'
-import { JobNews } from './job-news.js'
+import { JobEvents } from './job-news.js'
 import { QueueLink } from './queue-link.js'
 import { ScheduleRules } from './schedule-rules.js'
 import { Threads } from './threads.js'
@@ -19,27 +19,27 @@ const CLOSE_MS = 5_000
 
 export class ClusterQueues {
   readonly link: QueueLink
-  readonly news: JobNews
+  readonly events: JobEvents
   readonly rules: ScheduleRules
-  readonly #blocks: BlockWatch
+  readonly #blocks: BlockingDetector
   readonly #workers = new Map<number, QueueWorker>()
   #lastWorker = 0
   #isClosing = false
 
   constructor(engine: Engine) {
     this.link = new QueueLink(engine)
-    this.news = new JobNews(engine)
+    this.events = new JobEvents(engine)
     this.rules = new ScheduleRules(this.link)
-    this.#blocks = new BlockWatch(engine)
-    const { news } = engine.state
-    news.on('job', (job) => job.run && this.#workers.get(job.run.worker)?.given(job, job.run))
-    news.on('job', (job) => job.state === 'failed' && job.stalls >= QUEUE_LIMITS.stalls && sayPutAside(engine, job))
-    news.on('cancelled', ({ run }) => run && this.#workers.get(run.worker)?.cancelled(run))
-    news.on('restored', () => {
+    this.#blocks = new BlockingDetector(engine)
+    const { events } = engine.state
+    events.on('job', (job) => job.run && this.#workers.get(job.run.worker)?.given(job, job.run))
+    events.on('job', (job) => job.state === 'failed' && job.stalls >= QUEUE_LIMITS.stalls && sayPutAside(engine, job))
+    events.on('cancelled', ({ run }) => run && this.#workers.get(run.worker)?.cancelled(run))
+    events.on('restored', () => {
       for (const worker of this.#workers.values()) worker.lookAgain()
     })
     // The node has failed, and nobody may call `close`.
-    engine.life.over.addEventListener('abort', () => this.#isClosing || queueMicrotask(() => this.leave()))
+    engine.liveness.closeSignal.addEventListener('abort', () => this.#isClosing || queueMicrotask(() => this.leave()))
   }
 
   summaries(): readonly QueueSummary[] {
@@ -53,7 +53,7 @@ export class ClusterQueues {
     job: { readonly queue: string; readonly id: string; readonly number: number },
     added: boolean,
   ): AddedJob<unknown> {
-    return { id: job.id, added, result: (options = {}) => this.news.resultOf(job, options) }
+    return { id: job.id, added, result: (options = {}) => this.events.resultOf(job, options) }
   }
 
   /** @throws RaftError RAFT_INVALID_OPTION */
@@ -71,7 +71,7 @@ export class ClusterQueues {
     const { atOnceInAll, atOncePerGroup, closeMs = CLOSE_MS } = options
     const { atOnce = threads === null ? AT_ONCE : Math.max(1, availableParallelism() - 1) } = options
     // Like a role requested after the close, it never starts.
-    if (this.#isClosing || engine.life.isOver) return workingOf(() => Promise.resolve())
+    if (this.#isClosing || engine.liveness.isClosed) return workingOf(() => Promise.resolve())
     this.#lastWorker += 1
     const number = this.#lastWorker
     const worker = new QueueWorker(this.link, {
@@ -79,7 +79,7 @@ export class ClusterQueues {
       work: threads?.run ?? this.#blocks.around(queue, run as RunJob<unknown, unknown>),
       threads,
       closeMs,
-      onGone: () => void (engine.life.isOver || this.#workers.delete(number)),
+      onGone: () => void (engine.liveness.isClosed || this.#workers.delete(number)),
     })
     this.#workers.set(number, worker)
     return workingOf(() => worker.stop())

@@ -26,7 +26,7 @@ export function valueOf(kept: KeptBytes): unknown {
   return kept.length === 0 ? undefined : storedValue(bytesOfKept(kept)).value
 }
 
-export class JobNews {
+export class JobEvents {
   readonly #engine: Engine
   /** By the number of a job: how it ended, once it has, for each call of `result`. An ended job may be forgotten or replaced at once. */
   readonly #awaited = new Map<number, Set<{ end: Job | null | undefined }>>()
@@ -34,8 +34,8 @@ export class JobNews {
 
   constructor(engine: Engine) {
     this.#engine = engine
-    engine.state.news.on('job', (job) => this.#heard(job, false))
-    engine.state.news.on('cancelled', (job) => this.#heard(job, true))
+    engine.state.events.on('job', (job) => this.#heard(job, false))
+    engine.state.events.on('cancelled', (job) => this.#heard(job, true))
   }
 
   infoOf(job: Job, isCancelled: boolean = job.run?.recall === 'cancelled'): Info {
@@ -62,7 +62,7 @@ export class JobNews {
     const all = this.#awaited.get(name.number) ?? new Set()
     this.#awaited.set(name.number, all.add(own))
     const look = (): Job | null | undefined => (own.end === undefined ? this.#endOf(name) : own.end)
-    const job = await this.#engine.life.waits
+    const job = await this.#engine.liveness.waiters
       .until(look, { ...options, what: () => `${what}${this.#holdUpOf(name)}`, topic: all })
       .finally(() => {
         all.delete(own)
@@ -77,10 +77,10 @@ export class JobNews {
 
   /** It collects changes from this call on, not from its first `next`. */
   watch(queue: string, signal: AbortSignal | undefined): AsyncIterable<Info> {
-    const { over } = this.#engine.life
+    const { closeSignal } = this.#engine.liveness
     const watcher: Watcher = { unread: [], bytes: 0, isBehind: false, wake: () => {} }
     const all = this.#watchers.get(queue) ?? new Set()
-    const signals = signal === undefined ? [over] : [over, signal]
+    const signals = signal === undefined ? [closeSignal] : [closeSignal, signal]
     const isOver = (): boolean => !all.has(watcher)
     const end = (): void => {
       if (all.delete(watcher) && all.size === 0) this.#watchers.delete(queue)
@@ -118,7 +118,7 @@ export class JobNews {
       if (unread.length === 0) await new Promise<void>((resolve) => (watcher.wake = resolve))
     }
     // The node of this process has failed.
-    const reason = this.#engine.life.over.reason as RaftError | undefined
+    const reason = this.#engine.liveness.closeSignal.reason as RaftError | undefined
     if (reason?.cause !== undefined) throw reason
   }
 
@@ -144,7 +144,7 @@ export class JobNews {
     const awaiting = this.#awaited.size > 0 ? this.#awaited.get(job.number) : undefined
     if (awaiting !== undefined && (isCancelled || job.state === 'done' || job.state === 'failed')) {
       for (const each of awaiting) each.end = isCancelled ? null : job
-      this.#engine.life.waits.changed(awaiting)
+      this.#engine.liveness.waiters.changed(awaiting)
     }
     for (const watcher of this.#watchers.get(job.queue) ?? []) {
       watcher.bytes += sizeOf(job)

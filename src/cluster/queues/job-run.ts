@@ -37,8 +37,10 @@ export class JobRun {
 
   /** Call it while the lease is valid. Never rejects. */
   async perform(work: RunJob<unknown, unknown>): Promise<RunEnd> {
-    const { life, clock } = this.#engine
-    const forget = life.lease.hold((reason) => this.abort(reason, { how: life.isOver ? 'returned' : 'stalled' }))
+    const { liveness, clock } = this.#engine
+    const forget = liveness.lease.hold((reason) =>
+      this.abort(reason, { how: liveness.isClosed ? 'returned' : 'stalled' }),
+    )
     if (this.job.timeoutMs > 0) {
       this.#until = clock.now() + this.job.timeoutMs
       this.#timer = clock.schedule(this.#until, () => this.#timeOut())
@@ -56,11 +58,11 @@ export class JobRun {
 
   abort(reason: RaftError, end: RunEnd): void {
     if (this.#aborted !== null || this.#settle === null) return
-    const { life, clock } = this.#engine
+    const { liveness, clock } = this.#engine
     this.#aborted = { reason, end }
     this.#controller?.abort(reason)
     this.#timer?.cancel()
-    this.#timer = life.isOver ? null : clock.schedule(clock.now() + IGNORED_MS, () => this.#settle?.(end))
+    this.#timer = liveness.isClosed ? null : clock.schedule(clock.now() + IGNORED_MS, () => this.#settle?.(end))
   }
 
   /** The cluster is closed: nothing of this run keeps the program alive. */
@@ -101,8 +103,8 @@ export class JobRun {
 
   #signal(): AbortSignal {
     if (this.#controller === null) {
-      const { life, clock } = this.#engine
-      this.#controller = life.lease.controller(() => void (clock.now() >= this.#until && this.#timeOut()))
+      const { liveness, clock } = this.#engine
+      this.#controller = liveness.lease.controller(() => void (clock.now() >= this.#until && this.#timeOut()))
       if (this.#aborted !== null) this.#controller.abort(this.#aborted.reason)
     }
     return this.#controller.signal

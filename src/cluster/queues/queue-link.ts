@@ -3,7 +3,7 @@
 import { isRaftError } from '../../errors.js'
 import type { Engine } from '../engine.js'
 import { type AnswerOf, type CommandOf, QUEUES_WANTED } from '../state/cluster-state.js'
-import type { ProcessKey } from '../state/part.js'
+import type { Incarnation } from '../state/part.js'
 import { QUEUES_VERSION } from '../state/queues/limits.js'
 import { VersionGate } from '../version-gate.js'
 
@@ -28,22 +28,22 @@ export class QueueLink {
   }
 
   /** Calls `begin` once in each life of this process, and again if it rejects, until the signal aborts or the cluster is closed. */
-  async inEachLife(begin: (life: ProcessKey) => Promise<unknown>, signal?: AbortSignal): Promise<void> {
-    const { life, state, logger, node } = this.engine
+  async inEachLife(begin: (life: Incarnation) => Promise<unknown>, signal?: AbortSignal): Promise<void> {
+    const { liveness, state, logger, node } = this.engine
     let isSaid = false
-    while (!life.isOver && signal?.aborted !== true) {
+    while (!liveness.isClosed && signal?.aborted !== true) {
       try {
         await this.#gate.opened(this.engine.deadline({ signal }))
-        const { process } = await life.linked({ ...FOREVER, signal })
+        const { process } = await liveness.registered({ ...FOREVER, signal })
         await begin(process)
         const isOver = (): true | undefined => state.processes.get(process) === undefined || undefined
-        await life.waits.until(isOver, { what: 'the end of this life', signal })
+        await liveness.waiters.until(isOver, { what: 'the end of this life', signal })
       } catch (error) {
         if (isRaftError(error, 'RAFT_VERSION') && !isSaid) {
           logger.warn({ node: node.id, reason: error.message }, 'A worker waits until queues can be used')
           isSaid = true
         }
-        await life.waits.pause(RETRY_MS, signal)
+        await liveness.waiters.pause(RETRY_MS, signal)
       }
     }
   }

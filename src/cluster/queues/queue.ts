@@ -1,6 +1,6 @@
 // `cluster.queue(name)`: reads the state of its own node at once, and writes through the cluster.
 import { checkCount, checkGivenKeys, checkMethods, oneOf, refuse, show } from '../../option-checks.js'
-import { failedCall } from '../failed-call.js'
+import { withCallContext } from '../failed-call.js'
 import { checkName } from '../names.js'
 import type { Added, QueueAnswer, QueueCommand } from '../state/queues/commands.js'
 import type { Job } from '../state/queues/job.js'
@@ -98,7 +98,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     checkGivenKeys(options, ['signal'], 'option of watch')
     const { signal } = options
     if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
-    return this.#queues.news.watch(this.name, signal) as AsyncIterable<Public.JobInfo<Data, Result>>
+    return this.#queues.events.watch(this.name, signal) as AsyncIterable<Public.JobInfo<Data, Result>>
   }
 
   get #table(): QueueTable {
@@ -106,7 +106,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
   }
 
   #infoOf(job: Job): Public.JobInfo<Data, Result> {
-    return this.#queues.news.infoOf(job) as Public.JobInfo<Data, Result>
+    return this.#queues.events.infoOf(job) as Public.JobInfo<Data, Result>
   }
 
   async #isYes(command: QueueCommand): Promise<boolean> {
@@ -119,7 +119,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
       if (answer.type === 'full') throw fullError(answer.limit)
       return answer
     } catch (error) {
-      throw failedCall(`queue '${this.name}': ${command.type}`, error)
+      throw withCallContext(`queue '${this.name}': ${command.type}`, error)
     }
   }
 }

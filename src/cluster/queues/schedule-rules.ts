@@ -36,13 +36,13 @@ export class ScheduleRules {
 
   constructor(link: QueueLink) {
     this.#link = link
-    const { news } = link.engine.state
+    const { events } = link.engine.state
     // Not inside of `apply`.
-    news.on('undated', (schedule) => queueMicrotask(() => void this.#answer(schedule)))
-    news.on('unruled', (schedule) => {
+    events.on('undated', (schedule) => queueMicrotask(() => void this.#answer(schedule)))
+    events.on('unruled', (schedule) => {
       if (this.#rules.get(keyOf(schedule))?.isHeard) this.#rules.delete(keyOf(schedule))
     })
-    news.on('restored', () => {
+    events.on('restored', () => {
       for (const rule of this.#rules.values()) void this.#answer(rule)
     })
   }
@@ -63,22 +63,28 @@ export class ScheduleRules {
       const all = [...this.#rules.values()]
       return Promise.all(
         all.map((rule) =>
-          this.#link.engine.tell(life, 'queues', { type: 'knows', queue: rule.queue, name: rule.name }),
+          this.#link.engine.proposeUntilApplied(life, 'queues', { type: 'knows', queue: rule.queue, name: rule.name }),
         ),
       )
     })
   }
 
   async #answer({ queue, name }: ScheduleName): Promise<void> {
-    const { state, node, life, logger } = this.#link.engine
+    const { state, node, liveness, logger } = this.#link.engine
     const next = this.#rules.get(keyOf({ queue, name }))?.next
     const schedule = state.parts.queues.table(queue)?.schedules.get(name)
     const own = state.processes.of(node.id)?.process
-    if (next === undefined || own === undefined || schedule?.dueAt !== 0 || schedule.knownTo[0] !== own || life.isOver)
+    if (
+      next === undefined ||
+      own === undefined ||
+      schedule?.dueAt !== 0 ||
+      schedule.knownTo[0] !== own ||
+      liveness.isClosed
+    )
       return
     try {
       const { question, after } = schedule
-      await this.#link.engine.tell(own, 'queues', {
+      await this.#link.engine.proposeUntilApplied(own, 'queues', {
         type: 'date',
         queue,
         name,
@@ -92,7 +98,7 @@ export class ScheduleRules {
         'The rule of a schedule gave no date: it is asked again in a minute',
         error,
       )
-      await life.waits.pause(AGAIN_MS)
+      await liveness.waiters.pause(AGAIN_MS)
       void this.#answer({ queue, name })
     }
   }

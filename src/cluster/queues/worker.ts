@@ -4,7 +4,7 @@ import { isRaftError, RaftError } from '../../errors.js'
 import { reportError } from '../../node/platform/last-resort.js'
 import { LogThrottle } from '../../node/platform/logger.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine.js'
-import type { ProcessKey } from '../state/part.js'
+import type { Incarnation } from '../state/part.js'
 import type { QueueAnswer, RoomCommand, RunEnd } from '../state/queues/commands.js'
 import type { Job, Run } from '../state/queues/job.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
@@ -35,7 +35,7 @@ export class QueueWorker {
   /** By token, from when a job is given until the cluster has heard how it ended. Null before it begins, and after its function has ended. */
   readonly #runs = new Map<number, JobRun | null>()
   #busy = 0
-  #life: ProcessKey | null = null
+  #life: Incarnation | null = null
   #told: Promise<unknown> = Promise.resolve()
   #stopped: Promise<void> | null = null
 
@@ -96,14 +96,14 @@ export class QueueWorker {
     } catch (error) {
       const fields = { node: node.id, queue: this.#plan.room.queue }
       const text = 'The module of a worker could not be loaded: this process takes no jobs of its queue'
-      if (!signal.aborted && !this.#engine.life.isOver) reportError(logger, fields, text, error)
+      if (!signal.aborted && !this.#engine.liveness.isClosed) reportError(logger, fields, text, error)
       return this.stop()
     }
     await link.inEachLife((life) => this.#offer(life), signal)
   }
 
-  async #offer(life: ProcessKey): Promise<void> {
-    const { state, life: own } = this.#engine
+  async #offer(life: Incarnation): Promise<void> {
+    const { state, liveness: own } = this.#engine
     const { signal } = this.#stopping
     const { room } = this.#plan
     const isWorthAsking = (): true | undefined =>
@@ -114,13 +114,13 @@ export class QueueWorker {
       if (answer === null || (answer.type === 'room' && answer.room === room.room)) return
       if (isFirst) this.#sayShort(answer)
       // It is checked with each sign of life.
-      await own.waits.until(isWorthAsking, { what: 'room', signal })
+      await own.waiters.until(isWorthAsking, { what: 'room', signal })
     }
   }
 
   /** One after the other: an offer that was refused and sent again must not overtake the stop, or jobs would go to nobody. */
-  #tellRoom(life: ProcessKey, room: number): Promise<QueueAnswer | null> {
-    const told = this.#told.then(() => this.#engine.tell(life, 'queues', { ...this.#plan.room, room }))
+  #tellRoom(life: Incarnation, room: number): Promise<QueueAnswer | null> {
+    const told = this.#told.then(() => this.#engine.proposeUntilApplied(life, 'queues', { ...this.#plan.room, room }))
     this.#told = told.catch(() => {})
     return told
   }
@@ -144,18 +144,18 @@ export class QueueWorker {
       .finally(onGone)
     await this.#until(() => this.#busy === 0)
     // After a close they have a moment more to end.
-    if (!this.#engine.life.isOver) threads?.close()
-    await this.#engine.life.waits.settled(gone, { timeoutMs: CALL_TIMEOUT_MS })
+    if (!this.#engine.liveness.isClosed) threads?.close()
+    await this.#engine.liveness.waiters.settled(gone, { timeoutMs: CALL_TIMEOUT_MS })
   }
 
   /** Also resolves when the cluster is closed. */
   async #until(isSo: () => boolean, timeoutMs?: number): Promise<void> {
     const options = { what: 'jobs', topic: this, timeoutMs }
-    await this.#engine.life.waits.until(() => isSo() || undefined, options).catch(() => {})
+    await this.#engine.liveness.waiters.until(() => isSo() || undefined, options).catch(() => {})
   }
 
   async #take(job: Job, run: Run): Promise<void> {
-    const { waits } = this.#engine.life
+    const { waiters } = this.#engine.liveness
     this.#runs.set(run.token, null)
     this.#busy += 1
     // Not inside of `apply`.
@@ -163,24 +163,24 @@ export class QueueWorker {
     const end = await this.#perform(job, run)
     this.#runs.set(run.token, null)
     this.#busy -= 1
-    if (this.#stopped !== null) waits.changed(this)
+    if (this.#stopped !== null) waiters.changed(this)
     if (end.how === 'failed') this.#sayFailed(job, end)
     await this.#finish(job, run, end)
     this.#runs.delete(run.token)
-    if (this.#stopped !== null) waits.changed(this)
+    if (this.#stopped !== null) waiters.changed(this)
   }
 
   async #perform(job: Job, run: Run): Promise<RunEnd> {
-    const { life, state } = this.#engine
+    const { liveness, state } = this.#engine
     const isWanted = (): boolean => {
       const now = state.parts.queues.table(job.queue)?.jobs.get(job.id)?.run
-      return now?.token === run.token && now.recall === null && !this.#stopping.signal.aborted && !life.isOver
+      return now?.token === run.token && now.recall === null && !this.#stopping.signal.aborted && !liveness.isClosed
     }
     if (run.isPending && isWanted()) await this.#sayBegun(job, run)
     // Nothing begins while nobody answers this process: the others may declare it dead.
-    while (isWanted() && !life.lease.isValid) {
+    while (isWanted() && !liveness.lease.isValid) {
       const options = { what: 'an answer', signal: this.#stopping.signal }
-      await life.waits.until(() => life.lease.isValid || !isWanted() || undefined, options).catch(() => {})
+      await liveness.waiters.until(() => liveness.lease.isValid || !isWanted() || undefined, options).catch(() => {})
     }
     if (!isWanted()) return { how: 'returned' }
     const jobRun = new JobRun(this.#engine, job, run)
@@ -189,24 +189,24 @@ export class QueueWorker {
   }
 
   async #sayBegun({ queue, id }: Job, { process, token }: Run): Promise<void> {
-    const told = this.#engine.tell(process, 'queues', {
+    const told = this.#engine.proposeUntilApplied(process, 'queues', {
       type: 'progress',
       queue,
       id,
       token,
       progress: new Uint8Array(0),
     })
-    await this.#engine.life.waits.settled(told, { signal: this.#stopping.signal })
+    await this.#engine.liveness.waiters.settled(told, { signal: this.#stopping.signal })
   }
 
   async #finish({ queue, id }: Job, { process, token }: Run, end: RunEnd): Promise<void> {
     try {
-      await this.#engine.tell(process, 'queues', { type: 'finish', queue, id, token, ...end })
+      await this.#engine.proposeUntilApplied(process, 'queues', { type: 'finish', queue, id, token, ...end })
     } catch (error) {
       if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
       // The node was given a lower limit for commands.
       const { error: text } = failureOf(error)
-      await this.#engine.insist(process, 'queues', {
+      await this.#engine.release(process, 'queues', {
         type: 'finish',
         queue,
         id,

@@ -5,11 +5,11 @@ import { RaftError } from '../../errors.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import { refuse, show } from '../../option-checks.js'
 import { isCommand, MAX_SPAN_MS, THIRD_VERSION } from './command-form.js'
-import { StateNews } from './events.js'
+import { StateEmitter } from './events.js'
 import { Locks } from './locks.js'
 import { Maps } from './maps.js'
-import { Orders } from './orders.js'
-import type { PartContext, ProcessKey, StatePart } from './part.js'
+import { OnceJobs } from './orders.js'
+import type { PartContext, Incarnation, StatePart } from './part.js'
 import { Processes, type ProcessAnswer, type ProcessCommand } from './processes.js'
 import { BullQueues } from './queues/bullmq/bull-queues.js'
 import { QUEUES_VERSION } from './queues/limits.js'
@@ -24,7 +24,7 @@ interface Parts {
   readonly roles: Locks
   readonly maps: Maps
   /** For `once`. */
-  readonly orders: Orders
+  readonly orders: OnceJobs
   readonly queues: Queues
   readonly bullmq: BullQueues
   readonly writes: Writes
@@ -33,13 +33,13 @@ interface Parts {
 }
 
 /** This order is used in snapshots, and for what is due at one entry: add new parts after the others. */
-function makeParts(tell: StateNews['tell']): Parts {
+function makeParts(tell: StateEmitter['tell']): Parts {
   const [maps, queues] = [new Maps(tell), new Queues(tell)]
   return {
     locks: new Locks(tell, 'first'),
     roles: new Locks(tell, 'fewest'),
     maps,
-    orders: new Orders(tell),
+    orders: new OnceJobs(tell),
     queues,
     bullmq: new BullQueues(tell),
     writes: new Writes(maps, queues),
@@ -56,7 +56,7 @@ export type ClusterCommand =
   | readonly ['processes', ProcessCommand]
   /** Lets log time pass. */
   | readonly ['tick']
-  | { readonly [Name in PartName]: readonly [Name, ProcessKey, CommandOf<Name>] }[PartName]
+  | { readonly [Name in PartName]: readonly [Name, Incarnation, CommandOf<Name>] }[PartName]
 
 export type ClusterAnswer =
   | ProcessAnswer
@@ -87,7 +87,7 @@ interface Whole {
 export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer> {
   readonly version: number = THIRD_VERSION
   /** What happens here, for this node alone. */
-  readonly news: StateNews = new StateNews()
+  readonly events: StateEmitter = new StateEmitter()
   #whole: Whole = this.#make()
   #logTime = 0
   #versionInForce = 1
@@ -122,13 +122,13 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
 
   readonly apply = (command: ClusterCommand, entry: ApplyContext): ClusterAnswer => {
     const context = this.#contextOf(entry)
-    if (entry.timestamp - this.#logTime > GAP_MS) this.news.emit('gap', entry.timestamp)
+    if (entry.timestamp - this.#logTime > GAP_MS) this.events.emit('gap', entry.timestamp)
     this.#logTime = entry.timestamp
-    if ((entry.version ?? 1) > this.#versionInForce) this.news.tell('raised')
+    if ((entry.version ?? 1) > this.#versionInForce) this.events.tell('raised')
     this.#versionInForce = entry.version ?? 1
     for (const part of this.#whole.all) part.takeDue(context)
     const answer = this.#answer(command, context)
-    this.news.flush()
+    this.events.flush()
     return answer
   }
 
@@ -172,11 +172,11 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     this.#whole = whole
     this.#logTime = meta?.lastIncludedTimestamp ?? 0
     this.#versionInForce = meta?.configuration.stateVersion ?? 1
-    this.news.emit('restored')
+    this.events.emit('restored')
   }
 
   #make(): Whole {
-    const { tell } = this.news
+    const { tell } = this.events
     const parts = makeParts(tell)
     return { processes: new Processes(tell), parts, all: Object.values(parts), lastToken: 0 }
   }
@@ -184,7 +184,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   #answer(command: ClusterCommand, context: PartContext): ClusterAnswer {
     if (command[0] === 'tick') return { type: 'none' }
     if (command[0] === 'processes') {
-      if (this.processes.isOfNewCluster(command[1])) this.parts.maps.foundedAnew(context)
+      if (this.processes.isOfNewCluster(command[1])) this.parts.maps.onClusterRecreated(context)
       const isClosed = command[1].type === 'bye'
       return this.processes.apply(command[1], (process) => {
         for (const part of this.#whole.all) part.processEnded(process, context, isClosed)

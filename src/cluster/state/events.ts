@@ -1,20 +1,20 @@
 // The events that ClusterState emits on its own node; none of them is replicated. They are emitted once an entry is
 // fully applied, so that a listener may read the state. Entries replayed after a restart emit them again.
 import { GuardedEmitter } from '../../node/platform/guarded-emitter.js'
-import type { ProcessKey } from './part.js'
+import type { Incarnation } from './part.js'
 import type { BullJob } from './queues/bullmq/job.js'
 import type { Job } from './queues/job.js'
 import type { Schedule } from './queues/queue-table.js'
 
 export interface StateEvents {
   /** A process was heard, for the first time or again. */
-  heard: (process: ProcessKey) => void
+  heard: (process: Incarnation) => void
   /** Everything it held is released. */
-  ended: (process: ProcessKey) => void
+  ended: (process: Incarnation) => void
   /** The process with this id closed cleanly. */
   closed: (id: string) => void
   /** A ticket got what it waited for. */
-  granted: (process: ProcessKey, ticket: number) => void
+  granted: (process: Incarnation, ticket: number) => void
   /** The job of `once` that was taken with this token never began, and is free again. */
   withdrawn: (key: string, token: number) => void
   /** The named map changed and now has this version. A null key means that its history started over. */
@@ -30,7 +30,7 @@ export interface StateEvents {
   /** A schedule is gone, or now uses an interval: no process is asked for its dates any more. */
   unruled: (schedule: Schedule) => void
   /** A process says that it can apply a version that isn't in force yet. */
-  knows: (process: ProcessKey, version: number) => void
+  knows: (process: Incarnation, version: number) => void
   /** Another version is in force. */
   raised: () => void
   /** The next entry has this timestamp, more than a second after the last one. Emitted before it is applied. */
@@ -43,7 +43,7 @@ type Told = {
   readonly [Name in keyof StateEvents]: readonly [Name, ...Parameters<StateEvents[Name]>]
 }[keyof StateEvents]
 
-export class StateNews extends GuardedEmitter<StateEvents> {
+export class StateEmitter extends GuardedEmitter<StateEvents> {
   #waiting: Told[] = []
   /** Where errors of listeners go. */
   report: (error: unknown) => void = () => {}

@@ -1,9 +1,9 @@
 // Who holds each lock and who waits for it, in request order. Each request takes a ticket. A lock is granted by the
 // entry that frees it, so a thousand waiters cost no more entries than one. The roles of `lead` are locks in a separate
 // instance.
-import type { StateNews } from './events.js'
+import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
-import type { PartContext, ProcessKey, StatePart } from './part.js'
+import type { PartContext, Incarnation, StatePart } from './part.js'
 
 export type LockCommand =
   /**
@@ -23,7 +23,7 @@ const MAX_TICKETS = 100_000
 
 interface Ticket {
   readonly lock: string
-  readonly process: ProcessKey
+  readonly process: Incarnation
   readonly ticket: number
   /** 0 while it waits. */
   readonly token: number
@@ -39,25 +39,25 @@ interface LockState {
 export type NextHolder = 'first' | 'fewest'
 
 export class Locks implements StatePart<LockCommand, LockAnswer> {
-  readonly #tell: StateNews['tell']
+  readonly #tell: StateEmitter['tell']
   readonly #next: NextHolder
   readonly #locks = new Map<string, LockState>()
-  readonly #tickets = new Map<ProcessKey, Map<number, Ticket>>()
-  readonly #held = new Map<ProcessKey, number>()
+  readonly #tickets = new Map<Incarnation, Map<number, Ticket>>()
+  readonly #held = new Map<Incarnation, number>()
   readonly #fingerprint = new Fingerprint()
   #count = 0
 
-  constructor(tell: StateNews['tell'], next: NextHolder) {
+  constructor(tell: StateEmitter['tell'], next: NextHolder) {
     this.#tell = tell
     this.#next = next
   }
 
-  holderOf(lock: string): { readonly process: ProcessKey; readonly token: number } | null {
+  holderOf(lock: string): { readonly process: Incarnation; readonly token: number } | null {
     return this.#locks.get(lock)?.holder ?? null
   }
 
   /** The token of a ticket; 0 while it waits, null when there is none. */
-  tokenOf(process: ProcessKey, ticket: number): number | null {
+  tokenOf(process: Incarnation, ticket: number): number | null {
     return this.#tickets.get(process)?.get(ticket)?.token ?? null
   }
 
@@ -65,7 +65,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     return `${this.#count}/${this.#fingerprint.text}`
   }
 
-  apply(command: LockCommand, process: ProcessKey, context: PartContext): LockAnswer {
+  apply(command: LockCommand, process: Incarnation, context: PartContext): LockAnswer {
     const known = this.#tickets.get(process)?.get(command.ticket)
     if (command.type === 'leave') {
       if (known !== undefined) this.#leave(known, context)
@@ -81,7 +81,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     return token > 0 ? { type: 'held', token } : { type: 'waiting' }
   }
 
-  processEnded(process: ProcessKey, context: PartContext): void {
+  processEnded(process: Incarnation, context: PartContext): void {
     // By number: after a snapshot they may be listed in another order, and the order decides the tokens.
     const all = [...(this.#tickets.get(process)?.values() ?? [])].sort((one, other) => one.ticket - other.ticket)
     for (const ticket of all) if (ticket.token === 0) this.#leave(ticket, context)
@@ -159,7 +159,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     return this.#held.get(process) ?? 0
   }
 
-  #countHeld(process: ProcessKey, change: number): void {
+  #countHeld(process: Incarnation, change: number): void {
     const count = (this.#held.get(process) ?? 0) + change
     if (count === 0) this.#held.delete(process)
     else this.#held.set(process, count)

@@ -2,7 +2,7 @@
 // keep it. The bytes are what all nodes have in common; the value is decoded from them on demand.
 import { portableCrc32 } from '../../codec/portable-crc32.js'
 import { bytesOfKept, copyOfKept, type KeptBytes, keptBytes, storedValue } from './map-value.js'
-import type { ProcessKey } from './part.js'
+import type { Incarnation } from './part.js'
 
 /** The map that it is in. */
 export interface MapName {
@@ -19,7 +19,7 @@ export interface EntryFields {
   /** Log time, ms since 1970; 0 for never. */
   readonly endsAt: number
   /** It is deleted when this process ends; 0 for none. */
-  readonly owner: ProcessKey
+  readonly owner: Incarnation
 }
 
 /** The value hasn't been asked for, or a caller could change it: then each call makes a new one. */
@@ -29,7 +29,7 @@ export class MapEntry implements EntryFields {
   readonly key: string
   readonly version: number
   readonly endsAt: number
-  readonly owner: ProcessKey
+  readonly owner: Incarnation
   readonly map: MapName
   readonly checksum: number
   readonly #bytes: KeptBytes

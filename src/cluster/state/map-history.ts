@@ -31,7 +31,7 @@ export class MapHistory {
   }
 
   /** The change after that version, which is `base` or a later one; undefined if there is none yet. */
-  behind(version: number): MapChange | undefined {
+  after(version: number): MapChange | undefined {
     return this.#changes[this.#first + version - this.#base]
   }
 

@@ -2,13 +2,13 @@
 // decides when it ends: by log time, with a process, or never. `map.ts` reads them.
 import { DueQueue } from '../../state-machines/due-queue.js'
 import { isBytes } from '../../values.js'
-import type { StateNews } from './events.js'
+import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import { type EntryFields, MapEntry } from './map-entry.js'
 import { HISTORY_BYTES, type MapChange } from './map-history.js'
 import { MAP_LIMITS, MAX_ENDS_AT_ONCE } from './map-limits.js'
 import { MapTable } from './map-table.js'
-import type { PartContext, ProcessKey, StatePart } from './part.js'
+import type { PartContext, Incarnation, StatePart } from './part.js'
 
 export type MapCommand = SetCommand | DeleteCommand
 
@@ -49,10 +49,10 @@ type Ending = 'delete' | 'expire'
 const COUNTS_PER_MS = 1_000
 
 export class Maps implements StatePart<MapCommand, MapAnswer> {
-  readonly #tell: StateNews['tell']
+  readonly #tell: StateEmitter['tell']
   readonly #tables = new Map<string, MapTable>()
   readonly #ends = new DueQueue<MapEntry>(({ endsAt }) => endsAt)
-  readonly #owned = new Map<ProcessKey, Set<MapEntry>>()
+  readonly #owned = new Map<Incarnation, Set<MapEntry>>()
   readonly #fingerprint = new Fingerprint()
   #keys = 0
   #bytes = 0
@@ -61,7 +61,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   /** The map that `load` fills. */
   #loading: MapTable | null = null
 
-  constructor(tell: StateNews['tell']) {
+  constructor(tell: StateEmitter['tell']) {
     this.#tell = tell
   }
 
@@ -74,7 +74,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     return `${this.#tables.size}/${this.#keys}/${this.#versions}/${this.#fingerprint.text}`
   }
 
-  apply(command: MapCommand, process: ProcessKey, { timestamp }: PartContext): MapAnswer {
+  apply(command: MapCommand, process: Incarnation, { timestamp }: PartContext): MapAnswer {
     const refusal = command.type === 'set' && !isWhole(command) ? 'other' : this.refusalOf([command], process)
     if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'full', limit: refusal }
     const table = this.#tables.get(command.map)
@@ -86,7 +86,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   }
 
   /** Why one of these commands, each for another key, would be refused; null if none would. Room that some of them free isn't counted. */
-  refusalOf(commands: readonly MapCommand[], process: ProcessKey): FullLimit | 'other' | null {
+  refusalOf(commands: readonly MapCommand[], process: Incarnation): FullLimit | 'other' | null {
     const more = { keys: 0, bytes: 0, keysOfProcess: 0, maps: new Set<string>() }
     for (const command of commands) {
       const before = this.#tables.get(command.map)?.entries.get(command.key)
@@ -103,7 +103,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     return more.maps.size + this.#tables.size > MAP_LIMITS.maps ? 'maps' : null
   }
 
-  processEnded(process: ProcessKey): void {
+  processEnded(process: Incarnation): void {
     // By their versions, because a node that began with a snapshot has them in another order.
     const owned = [...(this.#owned.get(process) ?? [])]
     owned.sort((one, other) => one.map.number - other.map.number || one.version - other.version)
@@ -122,7 +122,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
    * A watcher of another cluster, which may have started with the same data, can't continue here, so no change is
    * missed.
    */
-  foundedAnew({ timestamp }: PartContext): void {
+  onClusterRecreated({ timestamp }: PartContext): void {
     for (const table of this.#tables.values()) {
       const version = Math.max(table.version + 1, Math.floor(timestamp) * COUNTS_PER_MS)
       this.#count(table, version)
@@ -220,7 +220,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
 }
 
 interface SetPlace {
-  readonly process: ProcessKey
+  readonly process: Incarnation
   readonly timestamp: number
   readonly before: MapEntry | undefined
 }
@@ -231,7 +231,7 @@ interface MapRecord {
   readonly version: number
 }
 
-type EntryRecord = readonly [key: string, bytes: Uint8Array, version: number, endsAt: number, owner: ProcessKey]
+type EntryRecord = readonly [key: string, bytes: Uint8Array, version: number, endsAt: number, owner: Incarnation]
 
 interface CapturedMap {
   readonly name: string

@@ -1,11 +1,11 @@
 // Jobs that run once per key: who has taken each, until when nobody else may, and how it went. A job that is no longer
 // running expires by log time, because the caller specified a time. Nothing has to happen at that point, so there are
 // no ticks for it.
-import type { StateNews } from './events.js'
+import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
-import type { PartContext, ProcessKey, StatePart } from './part.js'
+import type { PartContext, Incarnation, StatePart } from './part.js'
 
-export type OrderCommand =
+export type OnceCommand =
   /** `ticket` is a number that the process never used before, `by` its id. */
   | {
       readonly type: 'claim'
@@ -19,16 +19,16 @@ export type OrderCommand =
   /** The task never began: others may take the job. */
   | { readonly type: 'withdraw'; readonly key: string; readonly ticket: number }
 
-export type OrderAnswer =
+export type OnceAnswer =
   | { readonly type: 'claimed'; readonly token: number }
   | { readonly type: 'taken' | 'full' | 'noted' }
 
 /** `broken`: its process ended while it ran, or took the job and never got to begin it. */
 type OrderOutcome = 'running' | 'done' | 'failed' | 'broken'
 
-export interface Order {
+export interface OnceJob {
   readonly key: string
-  readonly process: ProcessKey
+  readonly process: Incarnation
   readonly ticket: number
   readonly by: string
   readonly token: number
@@ -43,20 +43,20 @@ const MAX_ORDERS = 100_000
 const SWEPT = 2
 const SWEPT_WHEN_FULL = 64
 
-export class Orders implements StatePart<OrderCommand, OrderAnswer> {
+export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
   /** The most recently checked come last. */
-  readonly #orders = new Map<string, Order>()
+  readonly #orders = new Map<string, OnceJob>()
   /** Keys of the jobs that run. */
-  readonly #running = new Map<ProcessKey, Set<string>>()
+  readonly #running = new Map<Incarnation, Set<string>>()
   readonly #fingerprint = new Fingerprint()
-  readonly #tell: StateNews['tell']
+  readonly #tell: StateEmitter['tell']
 
-  constructor(tell: StateNews['tell']) {
+  constructor(tell: StateEmitter['tell']) {
     this.#tell = tell
   }
 
   /** May return an expired job. */
-  get(key: string): Order | undefined {
+  get(key: string): OnceJob | undefined {
     return this.#orders.get(key)
   }
 
@@ -64,7 +64,7 @@ export class Orders implements StatePart<OrderCommand, OrderAnswer> {
     return `${this.#orders.size}/${this.#fingerprint.text}`
   }
 
-  apply(command: OrderCommand, process: ProcessKey, context: PartContext): OrderAnswer {
+  apply(command: OnceCommand, process: Incarnation, context: PartContext): OnceAnswer {
     if (command.type === 'claim') return this.#claim(command, process, context)
     const order = this.#orders.get(command.key)
     // After `until` somebody else may have it.
@@ -76,7 +76,7 @@ export class Orders implements StatePart<OrderCommand, OrderAnswer> {
     return { type: 'noted' }
   }
 
-  processEnded(process: ProcessKey): void {
+  processEnded(process: Incarnation): void {
     for (const key of [...(this.#running.get(process) ?? [])]) {
       const order = this.#orders.get(key)
       if (order !== undefined) this.#put({ ...order, outcome: 'broken' })
@@ -89,19 +89,19 @@ export class Orders implements StatePart<OrderCommand, OrderAnswer> {
 
   takeDue(): void {}
 
-  save(): readonly Order[] {
+  save(): readonly OnceJob[] {
     return [...this.#orders.values()]
   }
 
   load(record: object): void {
-    this.#put(record as Order)
+    this.#put(record as OnceJob)
   }
 
   #claim(
-    { key, ticket, by, forMs }: Extract<OrderCommand, { readonly type: 'claim' }>,
-    process: ProcessKey,
+    { key, ticket, by, forMs }: Extract<OnceCommand, { readonly type: 'claim' }>,
+    process: Incarnation,
     context: PartContext,
-  ): OrderAnswer {
+  ): OnceAnswer {
     const { timestamp } = context
     this.#sweep(SWEPT, timestamp)
     const before = this.#orders.get(key)
@@ -129,7 +129,7 @@ export class Orders implements StatePart<OrderCommand, OrderAnswer> {
     }
   }
 
-  #put(order: Order): void {
+  #put(order: OnceJob): void {
     const before = this.#orders.get(order.key)
     if (before !== undefined) this.#mark('remove', before)
     this.#mark('add', order)
@@ -142,19 +142,19 @@ export class Orders implements StatePart<OrderCommand, OrderAnswer> {
     }
   }
 
-  #delete(order: Order): void {
+  #delete(order: OnceJob): void {
     this.#mark('remove', order)
     this.#orders.delete(order.key)
     this.#stopped(order)
   }
 
-  #stopped({ process, key }: Order): void {
+  #stopped({ process, key }: OnceJob): void {
     const running = this.#running.get(process)
     running?.delete(key)
     if (running?.size === 0) this.#running.delete(process)
   }
 
-  #mark(change: 'add' | 'remove', { key, token, outcome, until }: Order): void {
+  #mark(change: 'add' | 'remove', { key, token, outcome, until }: OnceJob): void {
     this.#fingerprint[change](key, token, outcome, until)
   }
 }

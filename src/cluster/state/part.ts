@@ -6,7 +6,7 @@ import type { ApplyContext } from '../../interfaces/state-machine.js'
  * too long. No number is ever given twice, so what a dead process still has under way can't be mistaken for the next
  * one's.
  */
-export type ProcessKey = number
+export type Incarnation = number
 
 /** The position of an entry in the log, for a part that is applying it. */
 export interface PartContext extends ApplyContext {
@@ -16,9 +16,9 @@ export interface PartContext extends ApplyContext {
 
 export interface StatePart<Command, Answer> {
   /** `process` has proposed the command, and is alive. */
-  apply(command: Command, process: ProcessKey, context: PartContext): Answer
+  apply(command: Command, process: Incarnation, context: PartContext): Answer
   /** Releases everything tied to this life of a process. `isClosed`: it closed cleanly. */
-  processEnded(process: ProcessKey, context: PartContext, isClosed: boolean): void
+  processEnded(process: Incarnation, context: PartContext, isClosed: boolean): void
   /**
    * Log time at which something ends; null for never. The leader makes sure that log time gets there, even when nobody
    * writes.

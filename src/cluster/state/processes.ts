@@ -1,36 +1,36 @@
 // Which processes of the application are alive. Each says so periodically. The leader detects silence, on its own clock
 // (see the README); only the order of the entries counts here.
-import type { StateNews } from './events.js'
+import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
-import type { ProcessKey } from './part.js'
+import type { Incarnation } from './part.js'
 
 export type ProcessCommand =
   /** Begins a life. `after` is the life that the process believes to be the last of this id: a hello that comes late begins nothing. */
   | {
       readonly type: 'hello'
       readonly id: string
-      readonly after: ProcessKey
+      readonly after: Incarnation
       readonly aliveMs: number
       /** From its node's status: distinguishes a cluster from another one that started from the same backup. */
       readonly foundingId: string
     }
   /** `knows` is the newest version that the process can apply, while the cluster waits for that. It changes no state. */
-  | { readonly type: 'beat'; readonly process: ProcessKey; readonly knows?: number | undefined }
+  | { readonly type: 'beat'; readonly process: Incarnation; readonly knows?: number | undefined }
   /** It closed the cluster. */
-  | { readonly type: 'bye'; readonly process: ProcessKey }
+  | { readonly type: 'bye'; readonly process: Incarnation }
   /** It was silent after this beat. If another one came first, this does nothing. */
-  | { readonly type: 'silent'; readonly process: ProcessKey; readonly beats: number }
+  | { readonly type: 'silent'; readonly process: Incarnation; readonly beats: number }
 
 export type ProcessAnswer =
-  | { readonly type: 'alive'; readonly process: ProcessKey }
+  | { readonly type: 'alive'; readonly process: Incarnation }
   | { readonly type: 'ended' }
   /** Another life of the id is the last one; 0 for none. */
-  | { readonly type: 'other'; readonly process: ProcessKey }
+  | { readonly type: 'other'; readonly process: Incarnation }
   | { readonly type: 'full' }
 
 export interface ProcessRecord {
   readonly id: string
-  readonly process: ProcessKey
+  readonly process: Incarnation
   /** How long it may be silent, ms. */
   readonly aliveMs: number
   /** Its signs of life so far. */
@@ -41,18 +41,18 @@ export interface ProcessRecord {
 const MAX_PROCESSES = 4_096
 
 export class Processes {
-  readonly #tell: StateNews['tell']
-  readonly #byKey = new Map<ProcessKey, ProcessRecord>()
+  readonly #tell: StateEmitter['tell']
+  readonly #byKey = new Map<Incarnation, ProcessRecord>()
   readonly #byId = new Map<string, ProcessRecord>()
   readonly #fingerprint = new Fingerprint()
-  #lastKey: ProcessKey = 0
+  #lastKey: Incarnation = 0
   #foundingId = ''
 
-  constructor(tell: StateNews['tell']) {
+  constructor(tell: StateEmitter['tell']) {
     this.#tell = tell
   }
 
-  get(process: ProcessKey): ProcessRecord | undefined {
+  get(process: Incarnation): ProcessRecord | undefined {
     return this.#byKey.get(process)
   }
 
@@ -75,7 +75,7 @@ export class Processes {
   }
 
   /** Calls `end` for a life that is over, when it isn't listed any more. */
-  apply(command: ProcessCommand, end: (process: ProcessKey) => void): ProcessAnswer {
+  apply(command: ProcessCommand, end: (process: Incarnation) => void): ProcessAnswer {
     if (command.type === 'hello') return this.#hello(command, end)
     const held = this.#byKey.get(command.process)
     if (held === undefined) return { type: 'ended' }
@@ -97,7 +97,7 @@ export class Processes {
 
   load(record: object): void {
     if ('lastKey' in record) {
-      const { lastKey, foundingId } = record as { readonly lastKey: ProcessKey; readonly foundingId: string }
+      const { lastKey, foundingId } = record as { readonly lastKey: Incarnation; readonly foundingId: string }
       this.#lastKey = lastKey
       this.#foundingId = foundingId
     } else this.#put(record as ProcessRecord)
@@ -105,7 +105,7 @@ export class Processes {
 
   #hello(
     { id, after, aliveMs, foundingId }: Extract<ProcessCommand, { readonly type: 'hello' }>,
-    end: (process: ProcessKey) => void,
+    end: (process: Incarnation) => void,
   ): ProcessAnswer {
     this.#foundingId = foundingId
     const before = this.#byId.get(id)
@@ -128,7 +128,7 @@ export class Processes {
     this.#byId.set(record.id, record)
   }
 
-  #end({ id, process, beats }: ProcessRecord, end: (process: ProcessKey) => void): void {
+  #end({ id, process, beats }: ProcessRecord, end: (process: Incarnation) => void): void {
     this.#fingerprint.remove(process, beats)
     this.#byKey.delete(process)
     this.#byId.delete(id)

@@ -1,7 +1,7 @@
 // Changes of maps and new jobs in one entry: all of them, or none. It has no state of its own. Both parts first check
 // whether they would refuse anything, and only then is anything applied.
 import type { FullLimit, MapCommand, Maps } from './maps.js'
-import type { PartContext, ProcessKey, StatePart } from './part.js'
+import type { PartContext, Incarnation, StatePart } from './part.js'
 import type { AddCommand, Added, FullQueues } from './queues/commands.js'
 import type { Queues } from './queues/queues.js'
 
@@ -30,7 +30,7 @@ export class Writes implements StatePart<WriteCommand, WriteAnswer> {
     this.#queues = queues
   }
 
-  apply({ changes, jobs }: WriteCommand, process: ProcessKey, context: PartContext): WriteAnswer {
+  apply({ changes, jobs }: WriteCommand, process: Incarnation, context: PartContext): WriteAnswer {
     const refusal = this.#maps.refusalOf(changes, process)
     if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'mapsFull', limit: refusal }
     const limit = this.#queues.limitOf(jobs)

@@ -20,7 +20,7 @@ const FORGOTTEN_AT_ONCE = RATE_LIMITS.counters / 10
 /** How long the number of members is cached, ms. */
 const MEMBERS_MS = 1_000
 
-export class LoneCounts {
+export class FallbackCounts {
   readonly #engine: Engine
   /** They outlast an outage, so that a second one in the same window brings no second share. */
   readonly #counts = new Map<string, Lone>()

@@ -19,7 +19,7 @@ export interface OutageOptions {
 const WAIT_MS = 3_000
 const MAX_WAIT_MS = 600_000
 
-export class Outage {
+export class CircuitBreaker {
   readonly waitMs: number
   readonly #mayGoOn: boolean
   readonly #probe: () => Promise<unknown>

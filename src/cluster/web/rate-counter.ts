@@ -4,13 +4,13 @@ import { RaftError } from '../../errors.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { show } from '../../option-checks.js'
 import type { Engine } from '../engine.js'
-import { failedCall } from '../failed-call.js'
+import { withCallContext } from '../failed-call.js'
 import { THIRD_WANTED } from '../state/cluster-state.js'
 import { THIRD_VERSION } from '../state/command-form.js'
 import { type Counter, type Drawn, RATE_LIMITS, type RateAnswer, type RateCommand } from '../state/rates.js'
 import { VersionGate } from '../version-gate.js'
-import { type Count, LoneCounts } from './lone-counts.js'
-import { Outage, type OutageOptions } from './outage.js'
+import { type Count, FallbackCounts } from './lone-counts.js'
+import { CircuitBreaker, type OutageOptions } from './outage.js'
 
 export interface Rule {
   /** Infinity if the caller doesn't say. */
@@ -49,8 +49,8 @@ export class RateCounter {
   readonly #engine: Engine
   readonly #name: string
   readonly #gate: VersionGate
-  readonly #outage: Outage
-  readonly #lone: LoneCounts
+  readonly #outage: CircuitBreaker
+  readonly #lone: FallbackCounts
   /** By the counter in the state, so a block goes when that ends, is reset or is forgotten, and no more are kept than the state's bound. */
   readonly #blocks = new WeakMap<Readonly<Counter>, Block>()
   /** By key, while a draw is under way: the requests that arrived after it was sent. */
@@ -78,12 +78,12 @@ export class RateCounter {
     this.#engine = engine
     this.#gate = gate
     this.#name = name
-    this.#lone = new LoneCounts(engine)
+    this.#lone = new FallbackCounts(engine)
     const probe = async (): Promise<void> => {
       await this.#gate.opened(() => FOREVER)
       await engine.propose('rates', { type: 'refund', name, key: '', window: 0 })
     }
-    this.#outage = new Outage(options, probe, ({ message }) => {
+    this.#outage = new CircuitBreaker(options, probe, ({ message }) => {
       const fields = { limiter: name, reason: message }
       this.#warn(fields, 'A rate limit is counted in this process alone until the cluster answers')
     })
@@ -172,7 +172,7 @@ export class RateCounter {
           for (const { rule, resolve } of served) resolve(this.#lone.hit(key, rule.windowMs, known))
         } else for (const [at, { resolve }] of served.entries()) resolve({ ...count, count: count.count + at })
       } catch (error) {
-        const failure = failedCall(`the rate limit '${this.#name}'`, error)
+        const failure = withCallContext(`the rate limit '${this.#name}'`, error)
         for (const { reject } of [...served, ...line.splice(0)]) reject(failure)
       }
       served = line.filter(({ rule, resolve }) => {

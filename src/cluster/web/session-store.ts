@@ -6,7 +6,7 @@ import { withoutKey } from '../failed-call.js'
 import { checkCluster } from '../given-cluster.js'
 import { MAX_SPAN_MS } from '../state/command-form.js'
 import type { Cluster, ReplicatedMap } from '../types.js'
-import { Outage } from './outage.js'
+import { CircuitBreaker } from './outage.js'
 import type { SessionStore, SessionStoreOptions } from './session-types.js'
 import { isCurrent, isOvertaken, isRenewal, type Stored, sessionOf } from './stored-session.js'
 
@@ -79,7 +79,7 @@ class Bare {
 class Sessions {
   readonly #map: ReplicatedMap<Stored>
   readonly #sync: () => Promise<void>
-  readonly #outage: Outage
+  readonly #outage: CircuitBreaker
   readonly #ttlMs: number
   readonly #maxSessions: number
 
@@ -88,7 +88,7 @@ class Sessions {
     checkCount('ttlMs', ttlMs, 1)
     checkCount('maxSessions', maxSessions, 1)
     this.#map = cluster.map<Stored>(map)
-    this.#outage = new Outage(options, () => cluster.sync())
+    this.#outage = new CircuitBreaker(options, () => cluster.sync())
     this.#sync = () => cluster.sync({ timeoutMs: this.#outage.waitMs })
     this.#ttlMs = ttlMs
     this.#maxSessions = maxSessions

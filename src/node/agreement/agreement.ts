@@ -6,7 +6,7 @@ import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import type { ResolvedReadOptions } from '../options/call-options.js'
 import { type Divergence, divergenceOf, holdsMajority } from './divergence.js'
 import { divergedError } from '../rules/failures.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 /** Election timeouts between two comparisons. */
 const PAUSE_TIMEOUTS = 20
@@ -14,7 +14,7 @@ const PAUSE_TIMEOUTS = 20
 const MAX_DIGEST_LENGTH = 256
 
 /** What `agreement` needs besides the wire. */
-export interface AgreementWire extends Wire {
+export interface DigestCheckRuntime extends NodeRuntime {
   onDiverged(divergence: Divergence): void
 }
 
@@ -26,8 +26,8 @@ interface Comparison {
   readonly digests: Map<NodeId, string>
 }
 
-export class Agreement {
-  readonly #wire: AgreementWire
+export class DigestCheck {
+  readonly #runtime: DigestCheckRuntime
   readonly #read: Read
   /** Digests the whole current state; undefined if the state machine has no digest. */
   readonly #digest: (() => unknown) | undefined
@@ -44,15 +44,15 @@ export class Agreement {
   /** The index at which a leader found that a majority's state differs from this node's; 0 if none. */
   outvotedAt: LogIndex = 0
 
-  constructor(wire: AgreementWire, read: Read) {
-    this.#wire = wire
+  constructor(runtime: DigestCheckRuntime, read: Read) {
+    this.#runtime = runtime
     this.#read = read
-    this.#digest = wire.options.stateMachine.stateDigest
+    this.#digest = runtime.options.stateMachine.stateDigest
   }
 
   /** At the end of a turn: a leader starts a comparison if one is due. */
   compareIfDue(): void {
-    const { state, settings } = this.#wire
+    const { state, settings } = this.#runtime
     if (state.now < this.#nextAt || this.#digest === undefined || this.#isClosed) return
     this.#nextAt = state.now + PAUSE_TIMEOUTS * settings.electionTimeoutMs
     if (state.role !== 'leader') {
@@ -79,12 +79,17 @@ export class Agreement {
   }
 
   async #compare(): Promise<void> {
-    const { options, state } = this.#wire
+    const { options, state } = this.#runtime
     const { currentTerm: term, log } = state
     const comparison: Comparison = { term, index: log.lastIndex, digests: new Map() }
     this.#comparison = comparison
     for (const peer of state.progress.keys()) {
-      this.#wire.send(peer, { type: 'digestRequest', term, index: comparison.index, outvotedAt: this.#outvoted(peer) })
+      this.#runtime.send(peer, {
+        type: 'digestRequest',
+        term,
+        index: comparison.index,
+        outvotedAt: this.#outvoted(peer),
+      })
     }
     const own = await this.#digestAt(comparison.index)
     if (own !== null) comparison.digests.set(options.id, own)
@@ -93,17 +98,17 @@ export class Agreement {
   /** The index at which that member was found to be outvoted; 0 if it wasn't. */
   #outvoted(member: NodeId): LogIndex {
     const verdict = this.#verdict
-    if (verdict === null || !holdsMajority(verdict, this.#wire.state.quorum.incoming)) return 0
+    if (verdict === null || !holdsMajority(verdict, this.#runtime.state.quorum.incoming)) return 0
     return verdict.groups.slice(1).some((group) => group.includes(member)) ? verdict.index : 0
   }
 
   async #answer(leader: NodeId, term: Term, index: LogIndex, outvotedAt: LogIndex): Promise<void> {
-    if (term < this.#wire.state.currentTerm) return
+    if (term < this.#runtime.state.currentTerm) return
     this.#onVerdict(outvotedAt === this.#answeredIndex ? outvotedAt : 0)
     const digest = await this.#digestAt(index)
     if (digest !== null && !this.#isClosed) {
       this.#answeredIndex = index
-      this.#wire.send(leader, { type: 'digestResponse', term, index, digest })
+      this.#runtime.send(leader, { type: 'digestResponse', term, index, digest })
     }
   }
 
@@ -115,7 +120,7 @@ export class Agreement {
   /** Null when the state is already past that index, or doesn't reach it soon. */
   async #digestAt(minIndex: LogIndex): Promise<string | null> {
     if (this.#digest === undefined || this.#isClosed) return null
-    const common = { signal: undefined, timeoutMs: 2 * this.#wire.settings.electionTimeoutMs, isOfNode: true }
+    const common = { signal: undefined, timeoutMs: 2 * this.#runtime.settings.electionTimeoutMs, isOfNode: true }
     try {
       const options = { ...common, consistency: 'local', minIndex, maxStalenessMs: Number.POSITIVE_INFINITY } as const
       const { value, index } = await this.#read(this.#digest, options)
@@ -129,8 +134,8 @@ export class Agreement {
     const found = divergenceOf(digests, { index, agreedIndex: this.#agreedIndex })
     const before = this.divergence
     this.#verdict = found
-    const { state } = this.#wire
-    const own = this.#wire.options.id
+    const { state } = this.#runtime
+    const own = this.#runtime.options.id
     const isMissing = (id: NodeId): boolean => (id === own || state.progress.has(id)) && !digests.has(id)
     if (found === null) {
       // Those that differed may not have answered. Former members don't need to.
@@ -138,14 +143,14 @@ export class Agreement {
       if (![own, ...state.progress.keys()].some(isMissing)) this.#agreedIndex = index
     } else {
       this.divergence = found
-      if (String(before?.groups) !== String(found.groups)) this.#wire.onDiverged(found)
+      if (String(before?.groups) !== String(found.groups)) this.#runtime.onDiverged(found)
     }
     this.#onVerdict(this.#outvoted(own))
   }
 
   #onVerdict(outvotedAt: LogIndex): void {
     this.outvotedAt = outvotedAt
-    const { id, onDivergence } = this.#wire.options
-    if (onDivergence === 'stop' && outvotedAt > 0) this.#wire.fail(divergedError(id, outvotedAt))
+    const { id, onDivergence } = this.#runtime.options
+    if (onDivergence === 'stop' && outvotedAt > 0) this.#runtime.fail(divergedError(id, outvotedAt))
   }
 }

@@ -3,22 +3,22 @@
 // told apart, so both are ended when the apply takes too long.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { EndReason } from '../rules/node-rules.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 interface InnerCall {
   readonly isSettled: boolean
   end(reason: EndReason, cause: unknown): void
 }
 
-export class InnerCalls {
-  readonly #wire: Wire
+export class ReentrantCalls {
+  readonly #runtime: NodeRuntime
   readonly #calls = new Set<InnerCall>()
   /** The entry whose apply made them. */
   #index: LogIndex = 0
   #isOpen = false
 
-  constructor(wire: Wire) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime) {
+    this.#runtime = runtime
   }
 
   /** Applies the entry to the state machine, and notes the calls that it makes. */
@@ -27,7 +27,7 @@ export class InnerCalls {
     this.#index = entry.index
     this.#isOpen = true
     try {
-      return this.#wire.options.stateMachine.applyEntry(entry)
+      return this.#runtime.options.stateMachine.applyEntry(entry)
     } finally {
       this.#isOpen = false
     }
@@ -40,7 +40,7 @@ export class InnerCalls {
 
   /** Whether the apply that made this call is still in progress. */
   has(call: InnerCall): boolean {
-    return this.#calls.has(call) && this.#wire.appliedIndex < this.#index
+    return this.#calls.has(call) && this.#runtime.appliedIndex < this.#index
   }
 
   /** The apply is taking too long. */

@@ -15,7 +15,7 @@ import { reportError, reportMistake } from '../platform/last-resort.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
 import type { ChangeEndReason, ChangeRefusal } from '../../core/messages.js'
-import type { CallsWire, RefusedHello } from '../wire/wire.js'
+import type { CallsRuntime, RefusedHello } from '../wire/wire.js'
 
 /** Maximum number of pending calls. The core makes one change at a time, and refuses the others. */
 const MAX_PENDING_CHANGES = 1_024
@@ -53,17 +53,17 @@ class ChangeCall extends PendingCall<Configuration> {
 }
 
 export class Membership {
-  readonly #wire: CallsWire
+  readonly #runtime: CallsRuntime
   readonly #calls: PendingCalls
   readonly #open = new Map<number, ChangeCall>()
   #waiting = 0
   #lastId: number
 
-  constructor(wire: CallsWire, calls: PendingCalls) {
-    this.#wire = wire
+  constructor(runtime: CallsRuntime, calls: PendingCalls) {
+    this.#runtime = runtime
     this.#calls = calls
     // A node that joins numbers its own requests up to there.
-    this.#lastId = wire.options.join.length === 0 ? 0 : LAST_JOIN_NUMBER
+    this.#lastId = runtime.options.join.length === 0 ? 0 : LAST_JOIN_NUMBER
   }
 
   /** No call is pending, not even one that is waiting for the next leader. */
@@ -77,8 +77,8 @@ export class Membership {
     this.#checkStores(change)
     this.#checkAddresses(change)
     const { onProgress, force } = options
-    const { spans } = this.#wire.options
-    const madeAt = this.#wire.state.log.configurations.at(-1)?.index ?? 0
+    const { spans } = this.#runtime.options
+    const madeAt = this.#runtime.state.log.configurations.at(-1)?.index ?? 0
     const release = (call: ChangeCall) => this.#release(call)
     const members = change.members.map(({ id }) => id).join(',')
     const span = spans?.begin('raft.membership', { 'raft.change': change.type, 'raft.members': members }) ?? null
@@ -114,7 +114,7 @@ export class Membership {
     call.id = this.nextNumber()
     this.#open.set(call.id, call)
     const { change, force } = call.parts
-    this.#wire.push({ type: 'changeMembership', id: call.id, change, force })
+    this.#runtime.push({ type: 'changeMembership', id: call.id, change, force })
   }
 
   /**
@@ -122,7 +122,7 @@ export class Membership {
    * its operator would wait forever.
    */
   #checkStores({ type, members }: MembershipChange): void {
-    const { state, configuration } = this.#wire
+    const { state, configuration } = this.#runtime
     if (state.role !== 'leader' || (type !== 'add' && type !== 'promote')) return
     for (const { id } of members) {
       const storeId = findMember(configuration, id)?.storeId
@@ -144,7 +144,7 @@ export class Membership {
    * good, and the new one may have taken its place.
    */
   #checkAddresses({ type, members }: MembershipChange): void {
-    const { configuration, options } = this.#wire
+    const { configuration, options } = this.#runtime
     // If the transport doesn't validate addresses, they may be meaningless to it.
     if (type !== 'add' || options.transport.addressProblem === undefined) return
     for (const { id, address } of members) {
@@ -161,7 +161,7 @@ export class Membership {
 
   /** Whether that member is known to be alive. Only the leader hears from all of them. */
   #isHeard(id: NodeId): boolean {
-    const { options, state, settings } = this.#wire
+    const { options, state, settings } = this.#runtime
     if (id === options.id) return true
     if (state.role !== 'leader') return id === state.leaderId
     const contactAt = state.progress.get(id)?.contactAt ?? null
@@ -169,12 +169,12 @@ export class Membership {
   }
 
   #refusalOf(id: NodeId): RefusedHello | null {
-    return this.#wire.refusalOf(id, SILENT_TIMEOUTS * this.#wire.settings.electionTimeoutMs)
+    return this.#runtime.refusalOf(id, SILENT_TIMEOUTS * this.#runtime.settings.electionTimeoutMs)
   }
 
   /** Asks again in a moment: there is no leader, or it is about to change. */
   #askLater(call: ChangeCall): void {
-    const { clock, settings } = this.#wire
+    const { clock, settings } = this.#runtime
     this.#waiting += 1
     call.retry = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {
       call.retry = undefined
@@ -189,7 +189,7 @@ export class Membership {
     { index, configuration }: Extract<ChangeOutcome, { type: 'done' }>,
   ): void {
     if (change.type !== 'remove' || index !== madeAt) return
-    const { id: node, logger } = this.#wire.options
+    const { id: node, logger } = this.#runtime.options
     const members = configuration.members.map(({ id }) => id).join(',')
     const removed = change.members.map(({ id }) => id).join(',')
     reportMistake(logger, { node, removed, members }, 'Nothing to remove: no member has this id')
@@ -198,11 +198,11 @@ export class Membership {
   #release(call: ChangeCall): void {
     if (call.retry !== undefined) this.#waiting -= 1
     // The call ended early, and the core is still working on its change.
-    if (this.#open.delete(call.id)) this.#wire.push({ type: 'cancelChange', id: call.id })
+    if (this.#open.delete(call.id)) this.#runtime.push({ type: 'cancelChange', id: call.id })
   }
 
   #onProgress(call: ChangeCall, { member, matchIndex, lastIndex }: Extract<ChangeOutcome, { type: 'progress' }>): void {
-    const { id: node, logger } = this.#wire.options
+    const { id: node, logger } = this.#runtime.options
     try {
       call.parts.onProgress?.({ id: member, matchIndex, lastIndex })
     } catch (error) {
@@ -212,7 +212,7 @@ export class Membership {
 
   #unheard(member: NodeId): RaftError {
     const refusal = this.#refusalOf(member)
-    const told = `'${member}' was not heard from for ${SILENT_TIMEOUTS * this.#wire.settings.electionTimeoutMs} ms: it stays a learner`
+    const told = `'${member}' was not heard from for ${SILENT_TIMEOUTS * this.#runtime.settings.electionTimeoutMs} ms: it stays a learner`
     if (refusal === null) {
       return new RaftError(
         'RAFT_TIMEOUT',
@@ -226,7 +226,7 @@ export class Membership {
   }
 
   #endOf(reason: Exclude<ChangeEndReason, 'steppedDown'>, member: NodeId): RaftError {
-    const { electionTimeoutMs } = this.#wire.settings
+    const { electionTimeoutMs } = this.#runtime.settings
     switch (reason) {
       case 'unreachable':
         return this.#unheard(member)

@@ -4,7 +4,7 @@ import { findMember } from '../../core/configuration.js'
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { Configuration, Member } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 import type { Membership } from './membership.js'
 import type { PendingCalls } from './pending-call.js'
 
@@ -21,7 +21,7 @@ const LONGEST_PAUSE_MS = 300_000
 type Changes = Pick<Membership, 'isIdle' | 'change'>
 
 export class OwnAddress {
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   readonly #membership: Changes
   readonly #calls: PendingCalls
   #configuration: Configuration | null = null
@@ -31,19 +31,19 @@ export class OwnAddress {
   #nextAtMs = Number.NEGATIVE_INFINITY
   #pauseMs = FIRST_PAUSE_MS
 
-  constructor(wire: Wire, membership: Changes, calls: PendingCalls) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, membership: Changes, calls: PendingCalls) {
+    this.#runtime = runtime
     this.#membership = membership
     this.#calls = calls
   }
 
   /** At the end of a turn. */
   askIfMoved(): void {
-    const { state, options } = this.#wire
+    const { state, options } = this.#runtime
     const { id, ownAddress, transport, clock } = options
     // With other transports, leaders can't verify addresses.
     if (ownAddress === null || transport.answersAt === undefined) return
-    const { configuration } = this.#wire
+    const { configuration } = this.#runtime
     if (configuration !== this.#configuration) {
       const member = findMember(configuration, id)
       this.#configuration = configuration
@@ -61,7 +61,7 @@ export class OwnAddress {
   }
 
   async #ask({ id, suffrage, address: old }: Member, address: string): Promise<void> {
-    const { options } = this.#wire
+    const { options } = this.#runtime
     const request = new AbortController()
     this.#request = request
     try {

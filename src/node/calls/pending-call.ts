@@ -7,7 +7,7 @@ import type { Span } from '../options/spans.js'
 import type { EndReason, NodeRules } from '../rules/node-rules.js'
 import { unwatchAbort, watchAbort } from '../platform/abort-watch.js'
 import { ignore } from '../platform/promises.js'
-import type { InnerCalls } from './inner-calls.js'
+import type { ReentrantCalls } from './inner-calls.js'
 
 /** How late a deadline may be noticed, ms. Calls that end at about the same time share a timer. */
 const RESOLUTION_MS = 10
@@ -173,7 +173,7 @@ export function endText(text: string, reason: EndReason, cause: unknown): string
 export class PendingCalls {
   readonly #clock: Clock
   readonly #rules: NodeRules
-  readonly #inner: InnerCalls | null
+  readonly #inner: ReentrantCalls | null
   readonly #explain: () => string | null
   readonly #isLeaderSilent: () => boolean
   /** Keyed by `endsAt`. Empty ones are dropped, except `#latest`: most calls have the same timeout, and join the bucket of the last. */
@@ -192,7 +192,7 @@ export class PendingCalls {
   constructor(
     clock: Clock,
     rules: NodeRules,
-    inner: InnerCalls | null = null,
+    inner: ReentrantCalls | null = null,
     explain: () => string | null = () => null,
     isLeaderSilent: () => boolean = () => false,
   ) {

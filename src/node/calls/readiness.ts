@@ -4,7 +4,7 @@ import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId, Term } from '../../core/types.js'
 import type { ReadCall } from './read-call.js'
 import type { Reads } from './reads.js'
-import type { CallsWire } from '../wire/wire.js'
+import type { CallsRuntime } from '../wire/wire.js'
 
 /** One leader of one term. */
 interface Leadership {
@@ -21,7 +21,7 @@ const PROBE_OPTIONS = {
 } as const
 
 export class Readiness {
-  readonly #wire: CallsWire
+  readonly #runtime: CallsRuntime
   readonly #reads: Reads
   /** The configuration that was last looked at, and whether this node is in it. */
   #configuration: Configuration | null = null
@@ -32,8 +32,8 @@ export class Readiness {
   /** The leadership in which the probe was answered. */
   #proven: Leadership | null = null
 
-  constructor(wire: CallsWire, reads: Reads) {
-    this.#wire = wire
+  constructor(runtime: CallsRuntime, reads: Reads) {
+    this.#runtime = runtime
     this.#reads = reads
   }
 
@@ -63,23 +63,23 @@ export class Readiness {
 
   /** The leadership that this node follows as a member; null for none. */
   #leadership(): Leadership | null {
-    const { leaderId, currentTerm: term } = this.#wire.state
+    const { leaderId, currentTerm: term } = this.#runtime.state
     return leaderId === null || !this.#isServed() ? null : { term, leaderId }
   }
 
   /** Whether this node is a member of a cluster that has finished bootstrapping. */
   #isServed(): boolean {
-    const { configuration } = this.#wire
+    const { configuration } = this.#runtime
     if (configuration !== this.#configuration) {
       this.#configuration = configuration
-      this.#isMember = findMember(configuration, this.#wire.options.id) !== null
+      this.#isMember = findMember(configuration, this.#runtime.options.id) !== null
     }
-    return this.#isMember && !this.#wire.isFounding
+    return this.#isMember && !this.#runtime.isFounding
   }
 
   /** Whether `known` is the current leadership. */
   #isOf(known: Leadership | null): boolean {
-    const { leaderId, currentTerm } = this.#wire.state
+    const { leaderId, currentTerm } = this.#runtime.state
     if (leaderId === null || !this.#isServed()) return known === null
     return known !== null && known.term === currentTerm && known.leaderId === leaderId
   }

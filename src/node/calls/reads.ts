@@ -11,7 +11,7 @@ import type { ReadConsistency, ResolvedReadOptions } from '../options/call-optio
 import type { Meter } from '../options/meter.js'
 import type { PendingCalls } from './pending-call.js'
 import { ReadCall, type ReadOwner } from './read-call.js'
-import type { CallsWire } from '../wire/wire.js'
+import type { CallsRuntime } from '../wire/wire.js'
 
 /** Maximum number of pending reads. */
 const MAX_PENDING_READS = 65_536
@@ -23,7 +23,7 @@ interface Attempt {
 
 export class Reads implements ReadOwner {
   readonly calls: PendingCalls
-  readonly #wire: CallsWire
+  readonly #runtime: CallsRuntime
   /** Reads that need a read index. */
   #asking: ReadCall[] = []
   /** Reads that have asked for one, by the id of the attempt. */
@@ -38,10 +38,10 @@ export class Reads implements ReadOwner {
   /** The commit index recorded in the stores: no read sees less. */
   readonly #knownAtStart: LogIndex
 
-  constructor(wire: CallsWire, calls: PendingCalls) {
+  constructor(runtime: CallsRuntime, calls: PendingCalls) {
     this.calls = calls
-    this.#wire = wire
-    this.#knownAtStart = wire.state.commitIndex
+    this.#runtime = runtime
+    this.#knownAtStart = runtime.state.commitIndex
   }
 
   /** Whether a read may run now that `appliedIndex` is applied. */
@@ -63,7 +63,7 @@ export class Reads implements ReadOwner {
 
   /** One attempt for all reads that need a round, and one for all that a lease is enough for; none while no leader is known. */
   next(): readonly { readonly id: number; readonly byLease: boolean }[] {
-    const { state } = this.#wire
+    const { state } = this.#runtime
     if (state.leaderId === null) return []
     const calls = this.#asking.filter((call) => !call.isSettled)
     this.#asking = []
@@ -90,13 +90,13 @@ export class Reads implements ReadOwner {
     }
     for (const call of attempt.calls) if (!call.isSettled) this.#asking.push(call)
     // In a new term the answer may be different. Within the same term asking at once would be a busy loop.
-    if (attempt.term < this.#wire.state.currentTerm) this.#wire.push({ type: 'reads' })
+    if (attempt.term < this.#runtime.state.currentTerm) this.#runtime.push({ type: 'reads' })
     else this.#retryLater()
   }
 
   /** A leader is known now. */
   onLeader(): void {
-    if (this.#asking.length > 0) this.#wire.push({ type: 'reads' })
+    if (this.#asking.length > 0) this.#runtime.push({ type: 'reads' })
   }
 
   /**
@@ -129,14 +129,14 @@ export class Reads implements ReadOwner {
   }
 
   describeWait(): string {
-    const { state, applyDelay } = this.#wire
+    const { state, applyDelay } = this.#runtime
     if (applyDelay !== null) return applyDelay
     return state.leaderId === null ? 'no leader is known' : `the leader is '${state.leaderId}'`
   }
 
   /** Whether this node still has its lease. An answer read by a lease counts only if the lease outlasted the query (H68). */
   holdsLease(): boolean {
-    const { clock, state } = this.#wire
+    const { clock, state } = this.#runtime
     return clock.now() < leaseEnd(state)
   }
 
@@ -145,7 +145,7 @@ export class Reads implements ReadOwner {
   }
 
   hasLeader(): boolean {
-    return this.#wire.state.leaderId !== null
+    return this.#runtime.state.leaderId !== null
   }
 
   released(): void {
@@ -155,16 +155,16 @@ export class Reads implements ReadOwner {
   #ask(call: ReadCall): void {
     this.#asking.push(call)
     if (this.#asking.length > MAX_PENDING_READS) this.#asking = this.#asking.filter((held) => !held.isSettled)
-    this.#wire.push({ type: 'reads' })
+    this.#runtime.push({ type: 'reads' })
   }
 
   #await(call: ReadCall, readIndex: LogIndex): void {
     if (call.isSettled) return
-    call.needsIndex = this.#wire.rules.readIndexOf(call.needsIndex, readIndex)
+    call.needsIndex = this.#runtime.rules.readIndexOf(call.needsIndex, readIndex)
     this.#waiting.push(call)
     this.#dueAt = Math.min(this.#dueAt, call.needsIndex)
     if (this.#waiting.length > MAX_PENDING_READS) this.#waiting = this.#waiting.filter((held) => !held.isSettled)
-    if (call.needsIndex <= this.#wire.appliedIndex) this.#wire.onReadDue()
+    if (call.needsIndex <= this.#runtime.appliedIndex) this.#runtime.onReadDue()
   }
 
   /**
@@ -172,7 +172,7 @@ export class Reads implements ReadOwner {
    * waits for all that is committed now. Entries committed meanwhile don't count: the read is fresh enough without them.
    */
   #localIndex(call: ReadCall): LogIndex {
-    const { state } = this.#wire
+    const { state } = this.#runtime
     if (state.role !== 'leader' || call.options.maxStalenessMs === Number.POSITIVE_INFINITY) return this.#knownAtStart
     const { commitIndex } = state
     const { now, ageMs } = this.#ageOf(commitIndex)
@@ -197,7 +197,7 @@ export class Reads implements ReadOwner {
 
   /** Age of a state that holds everything up to `lastApplied`, and everything that was committed at `freshAt`. */
   #ageOf(lastApplied: LogIndex, freshAt = Number.NEGATIVE_INFINITY): { readonly now: number; readonly ageMs: number } {
-    const { state, clock } = this.#wire
+    const { state, clock } = this.#runtime
     const clocks = { now: clock.now(), wallTime: clock.wallTime() }
     const { now } = clocks
     if (hasJumped(state, clocks)) return { now, ageMs: Number.POSITIVE_INFINITY }
@@ -207,10 +207,10 @@ export class Reads implements ReadOwner {
   }
 
   #retryLater(): void {
-    const { clock, settings } = this.#wire
+    const { clock, settings } = this.#runtime
     this.#retryTimer ??= clock.schedule(clock.now() + settings.heartbeatIntervalMs / 4, () => {
       this.#retryTimer = undefined
-      this.#wire.push({ type: 'reads' })
+      this.#runtime.push({ type: 'reads' })
     })
   }
 }

@@ -7,7 +7,7 @@ import type { Timer } from '../../interfaces/clock.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 /** Maximum number of pending calls. */
 const MAX_PENDING_COUNTS = 16_384
@@ -52,14 +52,14 @@ class CountCall extends PendingCall<number> {
 }
 
 export class ReplicaCounts {
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   readonly #calls: PendingCalls
   readonly #waiting = new Map<number, CountCall>()
   #lastId = 0
   #timer: Timer | null = null
 
-  constructor(wire: Wire, calls: PendingCalls) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, calls: PendingCalls) {
+    this.#runtime = runtime
     this.#calls = calls
   }
 
@@ -76,7 +76,7 @@ export class ReplicaCounts {
     const release = (): void => void this.#waiting.delete(id)
     const call = new CountCall(this.#calls, options, { index, count, release })
     this.#waiting.set(id, call)
-    this.#wire.push({ type: 'replicas', id, index })
+    this.#runtime.push({ type: 'replicas', id, index })
     this.#arm()
     return call.promise
   }
@@ -95,10 +95,10 @@ export class ReplicaCounts {
 
   /** The leader is asked four times per heartbeat interval. */
   #arm(): void {
-    const { clock, settings } = this.#wire
+    const { clock, settings } = this.#runtime
     this.#timer ??= clock.schedule(clock.now() + settings.heartbeatIntervalMs / 4, () => {
       this.#timer = null
-      for (const [id, { wanted }] of this.#waiting) this.#wire.push({ type: 'replicas', id, index: wanted.index })
+      for (const [id, { wanted }] of this.#waiting) this.#runtime.push({ type: 'replicas', id, index: wanted.index })
       if (this.#waiting.size > 0) this.#arm()
     })
   }

@@ -6,7 +6,7 @@ import { RaftError } from '../../errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
-import type { CallsWire } from '../wire/wire.js'
+import type { CallsRuntime } from '../wire/wire.js'
 
 /** Maximum number of pending calls. The core runs one transfer at a time, and refuses the others. */
 const MAX_PENDING_TRANSFERS = 1_024
@@ -41,25 +41,25 @@ class TransferCall extends PendingCall<void> {
 }
 
 export class Transfers {
-  readonly #wire: CallsWire
+  readonly #runtime: CallsRuntime
   readonly #calls: PendingCalls
   readonly #open = new Map<number, TransferCall>()
   #lastId = 0
 
-  constructor(wire: CallsWire, calls: PendingCalls) {
-    this.#wire = wire
+  constructor(runtime: CallsRuntime, calls: PendingCalls) {
+    this.#runtime = runtime
     this.#calls = calls
   }
 
   /** Resolves when another node leads: `to`, or any node for null. @throws RaftError when the transfer can't begin */
   transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
-    if (this.#wire.state.role !== 'leader') throw this.#refusal('notLeader', to)
+    if (this.#runtime.state.role !== 'leader') throw this.#refusal('notLeader', to)
     if (this.#open.size >= MAX_PENDING_TRANSFERS) throw this.#refusal('transferring', to)
     this.#lastId += 1
     const id = this.#lastId
     const call = new TransferCall(this.#calls, options, { to, release: () => this.#open.delete(id) })
     this.#open.set(id, call)
-    this.#wire.push({ type: 'transfer', id, to })
+    this.#runtime.push({ type: 'transfer', id, to })
     return call.promise
   }
 
@@ -70,7 +70,7 @@ export class Transfers {
   /** At the end of a turn: settles the calls whose transfer is over, once the new leader is known. */
   settleFinished(): void {
     if (this.#open.size === 0) return
-    const { options, state } = this.#wire
+    const { options, state } = this.#runtime
     if (state.leaderId === null) return
     for (const call of [...this.#open.values()]) {
       if (!call.isOver) continue
@@ -80,7 +80,7 @@ export class Transfers {
   }
 
   #onOutcome(outcome: TransferOutcome): void {
-    const { id: node, logger } = this.#wire.options
+    const { id: node, logger } = this.#runtime.options
     const call = this.#open.get(outcome.id)
     if (outcome.type === 'refused') {
       // The target is already the leader.
@@ -94,7 +94,7 @@ export class Transfers {
       logger.info({ node, to }, 'Handing over leadership')
       return
     }
-    this.#wire.onTransferEnded()
+    this.#runtime.onTransferEnded()
     const { reason } = outcome
     if (reason === 'steppedDown') {
       if (call !== undefined) call.isOver = true
@@ -108,7 +108,7 @@ export class Transfers {
     if (reason === 'notVoter') {
       return new RaftError('RAFT_INVALID_OPTION', `'${to}' stopped being a voter meanwhile: name another voter`)
     }
-    const { electionTimeoutMs } = this.#wire.settings
+    const { electionTimeoutMs } = this.#runtime.settings
     const why =
       reason === 'unreachable'
         ? `'${to}' ended its connection`
@@ -122,14 +122,14 @@ export class Transfers {
   }
 
   #refusal(reason: Exclude<TransferRefusal, 'self'>, to: NodeId | null): RaftError {
-    const { options, state } = this.#wire
+    const { options, state } = this.#runtime
     const { id } = options
     const { electionTimeoutMs } = options.settings
     const voters = state.quorum.incoming.filter((voter) => voter !== id).join(', ')
     const advice = voters === '' ? 'there is no other voter, add one first' : `name one of ${voters}, or leave it out`
     switch (reason) {
       case 'notLeader':
-        return this.#wire.notLeader(
+        return this.#runtime.notLeader(
           `'${id}' does not lead: only the leader can hand over leadership, so ask the leader`,
         )
       case 'transferring':

@@ -10,7 +10,7 @@ import { surelyTakenBytes } from '../options/limits.js'
 import type { Peers } from '../peers/peers.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { turnScheduler } from '../platform/system-clock.js'
-import type { Room, Wire } from '../wire/wire.js'
+import type { Component, NodeRuntime } from '../wire/wire.js'
 import { Arrivals } from './arrivals.js'
 import { CHANNEL_LIMITS } from './limits.js'
 import { Link } from './link.js'
@@ -32,8 +32,8 @@ export interface Receiver {
   end(failure: unknown): void
 }
 
-export class Channels implements Room {
-  readonly #wire: Wire
+export class Channels implements Component {
+  readonly #runtime: NodeRuntime
   readonly #peers: Pick<Peers, 'protocolOf'>
   readonly #boot: number
   readonly #arrivals = new Arrivals()
@@ -51,8 +51,8 @@ export class Channels implements Room {
   #scheduleTurn: ((turn: () => void) => void) | null = null
   #isTurnDue = false
 
-  constructor(wire: Wire, peers: Pick<Peers, 'protocolOf'>, boot: number) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, peers: Pick<Peers, 'protocolOf'>, boot: number) {
+    this.#runtime = runtime
     this.#peers = peers
     this.#boot = boot
   }
@@ -64,7 +64,7 @@ export class Channels implements Room {
    */
   send(name: string, data: Uint8Array, to: NodeId | null): void {
     this.#admit(name, data)
-    const { id } = this.#wire.options
+    const { id } = this.#runtime.options
     if (to === null || to === id) this.#deliver(name, id, [data], 0)
     const posted = { name, data, tick: this.#ticks }
     if (to === null) for (const member of this.#members) this.#linkTo(member.id)?.post(posted)
@@ -116,12 +116,12 @@ export class Channels implements Room {
   async idle(): Promise<void> {}
 
   get #members(): readonly { readonly id: NodeId }[] {
-    return this.#wire.configuration?.members ?? []
+    return this.#runtime.configuration?.members ?? []
   }
 
   /** Every peer takes a batch whose name and items have this size. */
   get #maxBytes(): number {
-    return surelyTakenBytes(this.#wire.settings.limits)
+    return surelyTakenBytes(this.#runtime.settings.limits)
   }
 
   #admit(name: string, { length }: Uint8Array): void {
@@ -146,11 +146,11 @@ export class Channels implements Room {
 
   /** Null for this node itself. */
   #linkTo(peer: NodeId): Link | null {
-    if (peer === this.#wire.options.id) return null
+    if (peer === this.#runtime.options.id) return null
     let link = this.#links.get(peer)
     if (link === undefined) {
       this.#linkCount += 1
-      link = new Link({ boot: this.#boot, link: this.#linkCount }, (batch) => this.#wire.send(peer, batch))
+      link = new Link({ boot: this.#boot, link: this.#linkCount }, (batch) => this.#runtime.send(peer, batch))
       this.#links.set(peer, link)
     }
     return link
@@ -173,13 +173,13 @@ export class Channels implements Room {
   #askForTurn(): void {
     if (this.#isTurnDue) return
     this.#isTurnDue = true
-    this.#scheduleTurn ??= turnScheduler(this.#wire.clock)
+    this.#scheduleTurn ??= turnScheduler(this.#runtime.clock)
     this.#scheduleTurn(() => this.#turn())
   }
 
   #turn(): void {
     this.#isTurnDue = false
-    for (const [to, receipt] of this.#receipts.splice(0)) this.#wire.send(to, receipt)
+    for (const [to, receipt] of this.#receipts.splice(0)) this.#runtime.send(to, receipt)
     for (const [peer, link] of this.#links) {
       if (this.#isOpen(peer)) link.pump(this.#maxBytes)
       else if (!this.#knocked.has(peer) && !link.isSettled) this.#knockAt(peer)
@@ -187,7 +187,7 @@ export class Channels implements Room {
   }
 
   #askForTick(): void {
-    const { clock } = this.#wire
+    const { clock } = this.#runtime
     this.#timer ??= clock.schedule(clock.now() + CHANNEL_LIMITS.tickMs, () => this.#tick())
   }
 
@@ -216,14 +216,14 @@ export class Channels implements Room {
     this.#links.delete(peer)
     if (this.#warned.has(peer)) return false
     this.#warned.set(peer, true)
-    const { id, logger } = this.#wire.options
+    const { id, logger } = this.#runtime.options
     logger.warn({ node: id, peer }, 'Peer runs a release without channels, and gets no messages until it is upgraded')
     return false
   }
 
   #knockAt(peer: NodeId): void {
-    if (peer === this.#wire.options.id || this.#peers.protocolOf(peer) !== null) return
+    if (peer === this.#runtime.options.id || this.#peers.protocolOf(peer) !== null) return
     if (this.#links.has(peer)) this.#knocked.add(peer)
-    this.#wire.send(peer, KNOCK)
+    this.#runtime.send(peer, KNOCK)
   }
 }

@@ -3,8 +3,8 @@ import type { Member, NodeId } from '../../core/types.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-words.js'
 import type { PeerStatus } from '../driver/peer-status.js'
 import type { RaftStatus } from '../driver/status.js'
-import { lossesBorne, weakerHalf } from '../rules/losses.js'
-import { marksOf } from '../rules/marks.js'
+import { failureTolerance, weakerHalf } from '../rules/losses.js'
+import { tagsOf } from '../rules/marks.js'
 import { type Evidence, isRunning } from './evidence.js'
 import { duration, type Finding, finding, isElsewhere, named, wrongAddress } from './finding.js'
 import { isUnderRepair, standstillAmong } from './old-disks.js'
@@ -92,7 +92,7 @@ function silence(evidence: Evidence, silent: SilentPeer): Finding | null {
   const { peer, member, own } = silent
   const [leader, id] = [silent.leader.id, member.id]
   const members = [id]
-  if (peer.lostStore === true && isCaredFor(evidence) && marksOf(member) !== null) {
+  if (peer.lostStore === true && isCaredFor(evidence) && tagsOf(member) !== null) {
     return finding('refused', mayStayAway(id, evidence) ? 'advice' : 'warning', {
       cause: `'${id}' has come back without its disk.`,
       mend: `Keep it running: the cluster adds it as a new member by itself, and it gets its data from the others.${marginText(silent)}`,
@@ -167,7 +167,7 @@ export function leaderless(evidence: Evidence): readonly Finding[] {
   const voters = weakerHalf({ incoming: membersWithVote(members), outgoing }, isThere)
   const up = voters.filter((id) => isRunning(nodes.get(id)))
   const needed = Math.floor(voters.length / 2) + 1
-  if (lossesBorne(voters, isThere) < 0) {
+  if (failureTolerance(voters, isThere) < 0) {
     const unheard = voters.filter((id) => !isThere(id))
     const noSpare = isCaredFor(evidence)
       ? " Other processes can't take over: votes move only while there is a majority."

@@ -1,7 +1,7 @@
 // Who votes and why, and what the cluster does about that automatically. Under `openCluster` the leader moves votes to spares and forgets
 // those that stay away, so nobody should be told to do that by hand. The marks of the members show whether it is such a cluster.
 import type { Member, NodeId } from '../../core/types.js'
-import { marksOf } from '../rules/marks.js'
+import { tagsOf } from '../rules/marks.js'
 import type { Evidence } from './evidence.js'
 import { named } from './finding.js'
 
@@ -13,18 +13,18 @@ const WHY_NO_VOTE = {
 
 /** A few words each. The zone is what a user has written. */
 export function voteWords(member: Member): readonly string[] {
-  const marks = marksOf(member)
-  if (marks === null) return [member.suffrage]
+  const tags = tagsOf(member)
+  if (tags === null) return [member.suffrage]
   return [
-    member.suffrage === 'voter' ? 'voter' : WHY_NO_VOTE[marks.votes],
-    ...(marks.zone === undefined ? [] : [`zone ${marks.zone}`]),
-    ...(marks.leads === undefined ? [] : [marks.leads === 'rather' ? 'preferred as leader' : 'seldom leads']),
+    member.suffrage === 'voter' ? 'voter' : WHY_NO_VOTE[tags.votes],
+    ...(tags.zone === undefined ? [] : [`zone ${tags.zone}`]),
+    ...(tags.leads === undefined ? [] : [tags.leads === 'rather' ? 'preferred as leader' : 'seldom leads']),
   ]
 }
 
 /** Whether the leader manages the votes. While there is no leader, the best-informed node represents it. */
 export function isCaredFor({ witness, members }: Evidence): boolean {
-  return marksOf(members.find(({ id }) => id === (witness.leader ?? witness).id)) !== null
+  return tagsOf(members.find(({ id }) => id === (witness.leader ?? witness).id)) !== null
 }
 
 /** Whether this member's absence is harmless: it has no vote, the leader forgets it if it stays away, and it asks again if it returns. */
@@ -32,12 +32,12 @@ export function mayStayAway(id: NodeId, evidence: Evidence): boolean {
   const { members, votersOutgoing } = evidence.configuration
   const member = members.find((each) => each.id === id)
   const hasVote = member?.suffrage === 'voter' || votersOutgoing.some((each) => each.id === id)
-  return isCaredFor(evidence) && !hasVote && marksOf(member) !== null
+  return isCaredFor(evidence) && !hasVote && tagsOf(member) !== null
 }
 
 /** The members that could get a vote, except those that the leader is known not to hear from. */
 export function sparesAmong(evidence: Evidence): readonly NodeId[] {
-  const spares = evidence.members.filter((member) => member.suffrage === 'learner' && marksOf(member)?.votes === 'may')
+  const spares = evidence.members.filter((member) => member.suffrage === 'learner' && tagsOf(member)?.votes === 'may')
   return spares.map(({ id }) => id).filter((id) => !isSilent(id, evidence))
 }
 

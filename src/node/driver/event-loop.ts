@@ -12,7 +12,7 @@ import type { Proposals } from '../proposals/proposals.js'
 import type { Reads } from '../calls/reads.js'
 import { turnScheduler } from '../platform/system-clock.js'
 import { TickTimer } from '../platform/tick-timer.js'
-import type { InboxItem, Room, Wire } from '../wire/wire.js'
+import type { InboxItem, Component, NodeRuntime } from '../wire/wire.js'
 
 /** Maximum number of messages that may wait for the next turn. Further ones are dropped, which Raft tolerates. */
 const MAX_INBOX_MESSAGES = 65_536
@@ -20,7 +20,7 @@ const MAX_INBOX_MESSAGES = 65_536
 /** What the driver does with a turn. If either throws, the node fails. */
 export interface Turns {
   /** Carries out an Output. */
-  readonly handOut: (output: Output) => void
+  readonly processOutput: (output: Output) => void
   /** Called at the end of each turn, for everything outside the core. */
   readonly afterTurn: () => void
 }
@@ -34,8 +34,8 @@ interface EventLoopContext {
   readonly reads: Reads
 }
 
-export class EventLoop implements Room {
-  readonly #wire: Wire
+export class EventLoop implements Component {
+  readonly #runtime: NodeRuntime
   readonly #context: EventLoopContext
   readonly #scheduleTurn: (turn: () => void) => void
   readonly #timer: TickTimer
@@ -58,12 +58,12 @@ export class EventLoop implements Room {
   #isInTurn = false
   #isDraining = false
 
-  constructor(wire: Wire, context: EventLoopContext) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, context: EventLoopContext) {
+    this.#runtime = runtime
     this.#context = context
-    this.#scheduleTurn = turnScheduler(wire.clock)
+    this.#scheduleTurn = turnScheduler(runtime.clock)
     const onTick = () => this.push({ type: 'tick' })
-    this.#timer = new TickTimer({ clock: wire.clock, settings: wire.settings, onTick })
+    this.#timer = new TickTimer({ clock: runtime.clock, settings: runtime.settings, onTick })
   }
 
   /** Events are being stepped, and `afterTurn` of this turn is still to come. */
@@ -125,7 +125,7 @@ export class EventLoop implements Room {
       this.#isDraining = false
       if (this.#isRunning) this.#context.turns.afterTurn()
     } catch (error) {
-      this.#wire.fail(invariantError(error))
+      this.#runtime.fail(invariantError(error))
     } finally {
       this.#isDraining = false
       this.#isInTurn = false
@@ -156,7 +156,7 @@ export class EventLoop implements Room {
 
   /** Reads the monotonic clock first, and never lets it go back: the core relies on that. */
   #readClocks(): void {
-    const { state, clock } = this.#wire
+    const { state, clock } = this.#runtime
     this.#now = Math.max(clock.now(), state.now)
     this.#wallTime = clock.wallTime()
   }
@@ -243,6 +243,6 @@ export class EventLoop implements Room {
     const { core, observer } = this.#context
     observer.observeHandOut?.(core.state)
     this.#unaccountedBytes = 0
-    if (!isEmpty && this.#isRunning) this.#context.turns.handOut(output)
+    if (!isEmpty && this.#isRunning) this.#context.turns.processOutput(output)
   }
 }

@@ -12,26 +12,26 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../agreement/divergence.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { LogThrottle } from '../platform/logger.js'
-import { marksOf } from '../rules/marks.js'
+import { tagsOf } from '../rules/marks.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-words.js'
 import { entriesText, forgottenText, standstillText } from './old-disk-words.js'
 import { PauseWatch } from './pause-watch.js'
 import type { Standstill } from './standstill.js'
 import { nobodyTakesOver } from './status.js'
 import type { SettingValues } from '../options/settings.js'
-import { WorkLines } from './work-lines.js'
-import type { LogNews, PeerNews, RunningOptions, SnapshotNews, Wire } from '../wire/wire.js'
+import { ProgressLogger } from './work-lines.js'
+import type { StorageLogger, PeerLogger, RunningOptions, SnapshotLogger, NodeRuntime } from '../wire/wire.js'
 
 /** How far the wall clock may lag behind log time before that is worth a line, ms. */
 const CLOCK_LAG_MS = 1_000
 /** Maximum number of lost peers whose return is logged; the most recent are kept. Most processes that exit never return under the same name. */
 const MAX_UNREACHABLE = 1_024
 
-export class Narrator implements LogNews, PeerNews, SnapshotNews {
+export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
   readonly #options: RunningOptions
   readonly #logger: Logger
   readonly #throttle: LogThrottle
-  readonly #work: WorkLines
+  readonly #work: ProgressLogger
   readonly #clock: Clock
   readonly #pauses: PauseWatch
   readonly #unreachable = new BoundedMap<NodeId, true>(MAX_UNREACHABLE)
@@ -41,17 +41,17 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
   /** The heartbeat round after which we last checked for lost messages. */
   #lookedBefore = 0
 
-  constructor(wire: Wire) {
-    const { options, clock, state } = wire
+  constructor(runtime: NodeRuntime) {
+    const { options, clock, state } = runtime
     this.#options = options
     this.#logger = options.logger
     this.#throttle = new LogThrottle(clock)
     this.#lastIndex = state.log.lastIndex
-    this.#work = new WorkLines(options.id, options.logger, this.#throttle)
+    this.#work = new ProgressLogger(options.id, options.logger, this.#throttle)
     this.#clock = clock
     this.#pauses = new PauseWatch(options.settings, (pausedMs) => {
       // A stopping node has no more turns.
-      if (!wire.isClosed) this.#onPause(pausedMs)
+      if (!runtime.isClosed) this.#onPause(pausedMs)
     })
   }
 
@@ -146,7 +146,7 @@ export class Narrator implements LogNews, PeerNews, SnapshotNews {
       this.#unreachable.set(peer, true)
       this.#work.onPeerLost(peer)
       // Under `openCluster` processes exit all the time, and the leader warns about one that exited without notice.
-      const level = marksOf(this.#options.joinAs) === null ? 'warn' : 'info'
+      const level = tagsOf(this.#options.joinAs) === null ? 'warn' : 'info'
       if (this.#hasJustWoken) this.#logger.debug({ node, peer, status }, 'Peer unreachable')
       else if (this.#throttle.allows(`unreachable ${peer}`))
         this.#logger[level]({ node, peer, status }, 'Peer unreachable')

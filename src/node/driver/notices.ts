@@ -7,20 +7,20 @@ import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../agreement/divergence.js'
 import { ElectionMeter, RoleSpans } from './elections.js'
-import type { Narrator } from './narrator.js'
+import type { NodeLogger } from './narrator.js'
 import type { RaftNodeEvents } from './node-events.js'
 import { type Standstill, StandstillWatch } from './standstill.js'
 import { memberOf } from './status.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 type Held = { readonly index: LogIndex; readonly configuration: Configuration }
 
 /** Calls the listeners. Never throws. */
 export type Emit = <Name extends keyof RaftNodeEvents>(event: Name, ...args: RaftNodeEvents[Name]) => void
 
-export class Notices {
-  readonly #wire: Wire
-  readonly #narrator: Narrator
+export class EventDispatcher {
+  readonly #runtime: NodeRuntime
+  readonly #nodeLogger: NodeLogger
   readonly #emit: Emit
   readonly #configurations: ConfigurationNews
   readonly #roleSpans: RoleSpans | null
@@ -28,13 +28,13 @@ export class Notices {
   readonly #standstill: StandstillWatch
   #waiting: (() => void)[] = []
 
-  constructor(wire: Wire, narrator: Narrator, emit: Emit) {
-    const { options, state } = wire
-    this.#wire = wire
-    this.#narrator = narrator
+  constructor(runtime: NodeRuntime, nodeLogger: NodeLogger, emit: Emit) {
+    const { options, state } = runtime
+    this.#runtime = runtime
+    this.#nodeLogger = nodeLogger
     this.#emit = emit
     this.#elections = new ElectionMeter(options)
-    this.#standstill = new StandstillWatch(options, (standstill) => narrator.onStandstill(standstill))
+    this.#standstill = new StandstillWatch(options, (standstill) => nodeLogger.onStandstill(standstill))
     this.#configurations = new ConfigurationNews(state.log.configurations.at(-1) ?? null)
     this.#roleSpans = options.spans === null ? null : new RoleSpans(options.spans)
   }
@@ -48,15 +48,15 @@ export class Notices {
   }
 
   /** At the end of a turn: emits all queued events. Events added in the meantime wait for the next turn. */
-  tell(): void {
+  flush(): void {
     // First, because a listener may ask for the status.
-    this.#standstill.update(this.#wire.state)
-    const notices = this.#waiting
-    if (notices.length > 0) {
+    this.#standstill.update(this.#runtime.state)
+    const events = this.#waiting
+    if (events.length > 0) {
       this.#waiting = []
-      for (const notice of notices) notice()
+      for (const notice of events) notice()
     }
-    this.#narrator.onTurn(this.#wire.state)
+    this.#nodeLogger.onTurn(this.#runtime.state)
   }
 
   clear(): void {
@@ -65,11 +65,11 @@ export class Notices {
   }
 
   onOutput(output: Output): void {
-    const { state, options } = this.#wire
-    this.#narrator.onOutput(output, state)
+    const { state, options } = this.#runtime
+    this.#nodeLogger.onOutput(output, state)
     if (output.repairs === undefined) return
     for (const repair of output.repairs) {
-      this.#narrator.onRepair(repair)
+      this.#nodeLogger.onRepair(repair)
       if (!repair.isRepaired) options.meter?.count('raft_peer_rollbacks_total', 1, { peer: repair.peer })
     }
   }
@@ -88,16 +88,16 @@ export class Notices {
   }
 
   onDiverged(divergence: Divergence): void {
-    this.#narrator.onDiverged(divergence)
+    this.#nodeLogger.onDiverged(divergence)
     this.#add(() => this.#emit('diverged', structuredClone(divergence)))
   }
 
   /** Queues an event for a configuration that was committed since the last call. */
   noteConfiguration(): void {
-    const { state } = this.#wire
+    const { state } = this.#runtime
     const held = this.#configurations.next(state.log, state.commitIndex)
     if (held === null) return
-    this.#narrator.onConfiguration(held.configuration, held.index)
+    this.#nodeLogger.onConfiguration(held.configuration, held.index)
     this.#add(() => this.#emit('configuration', structuredClone(held.configuration), held.index))
   }
 
@@ -108,15 +108,15 @@ export class Notices {
   }
 
   #onRole(change: RoleChange, connected: readonly NodeId[]): void {
-    this.#narrator.onRole(change, this.#wire.state, connected)
+    this.#nodeLogger.onRole(change, this.#runtime.state, connected)
     this.#roleSpans?.onRole(change)
     this.#add(() => this.#emit('role', { ...change }))
   }
 
   #onLeader({ id, term }: NonNullable<Output['leader']>): void {
-    const { state } = this.#wire
+    const { state } = this.#runtime
     const leader = id === null ? null : memberOf(state, id)
-    this.#narrator.onLeader(id, term)
+    this.#nodeLogger.onLeader(id, term)
     this.#elections.onLeader(id, state.now)
     this.#add(() => this.#emit('leader', leader, term))
   }

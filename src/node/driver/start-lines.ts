@@ -2,10 +2,10 @@
 import type { Configuration, Member } from '../../core/types.js'
 import { portOf } from '../options/member-spec.js'
 import type { FixedOptions } from '../options/options.js'
-import { marksOf } from '../rules/marks.js'
+import { tagsOf } from '../rules/marks.js'
 
 /** @param inForce - according to the node's stores; null for none */
-export function sayHowItStarts(options: FixedOptions, inForce: Configuration | null): void {
+export function logStartup(options: FixedOptions, inForce: Configuration | null): void {
   const { id, bootstrap, logger } = options
   const members = (inForce ?? bootstrap)?.members
   const own = members?.find((member) => member.id === id)
@@ -48,7 +48,7 @@ function warnOfOtherList({ id, bootstrap, logger }: FixedOptions, { members }: C
   if (bootstrap === null) return
   const [listed, held] = [idsOf(bootstrap.members), idsOf(members)]
   // Under `openCluster` members come and go automatically, and the list names only the initial ones.
-  if (listed === held || bootstrap.members.some((member) => marksOf(member) !== null)) return
+  if (listed === held || bootstrap.members.some((member) => tagsOf(member) !== null)) return
   logger.warn(
     { node: id },
     `The bootstrap list (${listed}) is ignored: the members of this cluster are ${held}; change them with addMember and removeMember`,

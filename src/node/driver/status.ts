@@ -14,7 +14,7 @@ import type { FixedOptions } from '../options/options.js'
 import { RULES } from '../../core/rules.js'
 import { successorOf } from '../../core/storage-stall.js'
 import { systemCodeOf } from '../rules/failures.js'
-import { lossesBorne, weakerHalf } from '../rules/losses.js'
+import { failureTolerance, weakerHalf } from '../rules/losses.js'
 import { oneLine } from '../../values.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-words.js'
 import { standstillText } from './old-disk-words.js'
@@ -232,7 +232,7 @@ function isQuorumOk(state: CoreView, facts: StatusFacts): boolean {
 function lossesOfLeader({ quorum, progress }: CoreView, facts: StatusFacts): number {
   const isHeard = (id: NodeId): boolean =>
     id === facts.options.id || isRecent(progress.get(id)?.contactAt ?? null, facts)
-  return Math.max(-1, lossesBorne(weakerHalf(quorum, isHeard), isHeard))
+  return Math.max(-1, failureTolerance(weakerHalf(quorum, isHeard), isHeard))
 }
 
 function isRecent(at: number | null, { settings, now }: StatusFacts): boolean {

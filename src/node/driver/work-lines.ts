@@ -17,7 +17,7 @@ interface Told {
   readonly hasCaughtUp: boolean
 }
 
-export class WorkLines {
+export class ProgressLogger {
   readonly #node: NodeId
   readonly #logger: Logger
   readonly #throttle: LogThrottle

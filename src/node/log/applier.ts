@@ -9,7 +9,7 @@ import { LEAVE_OFF, storeError } from '../rules/failures.js'
 import type { LogReader } from './log-reader.js'
 import type { ApplierWork } from '../rules/node-rules.js'
 import { isThenable } from '../platform/promises.js'
-import type { LogWire } from '../wire/wire.js'
+import type { LogRuntime } from '../wire/wire.js'
 import type { LogBudget } from './log-budget.js'
 
 /** How long one slice of work may block the event loop, ms. */
@@ -28,7 +28,7 @@ interface ApplierContext {
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }
 
 export class Applier {
-  readonly #wire: LogWire
+  readonly #runtime: LogRuntime
   readonly #context: ApplierContext
   #appliedIndex: LogIndex
   #appliedTimestamp: number
@@ -50,9 +50,9 @@ export class Applier {
   #isClosed = false
 
   /** @param appliedTimestamp - of the last entry that the state machine has already applied */
-  constructor(wire: LogWire, context: ApplierContext, appliedTimestamp: number) {
-    const { lastApplied } = wire.state
-    this.#wire = wire
+  constructor(runtime: LogRuntime, context: ApplierContext, appliedTimestamp: number) {
+    const { lastApplied } = runtime.state
+    this.#runtime = runtime
     this.#context = context
     this.#appliedIndex = lastApplied
     this.#appliedTimestamp = appliedTimestamp
@@ -90,7 +90,7 @@ export class Applier {
     if (this.#work.isApplying) return this.#runReads()
     // Most turns have nothing to apply, and needn't know the time.
     if (this.#appliedIndex < this.#target || this.#isReadDue()) {
-      this.#sliceEndsAt = this.#wire.clock.now() + SLICE_MS
+      this.#sliceEndsAt = this.#runtime.clock.now() + SLICE_MS
     }
     this.#runSlice()
   }
@@ -108,7 +108,7 @@ export class Applier {
   /** Continues with the same state: no snapshot has replaced it. */
   resume(): void {
     this.#isPaused = false
-    this.#wire.wake()
+    this.#runtime.wake()
   }
 
   /** The state machine now holds the snapshot of `index`. Continues with the entries after it. */
@@ -137,7 +137,7 @@ export class Applier {
       this.#checkpoint()
       // The clock is read for every entry, although that may cost as much as applying a small one: we can't know in advance that the next
       // entries are slow, and a few slow ones in a row would delay a leader's heartbeats for longer than its followers wait.
-      while (this.#mayApply() && this.#wire.clock.now() < this.#sliceEndsAt && this.#step());
+      while (this.#mayApply() && this.#runtime.clock.now() < this.#sliceEndsAt && this.#step());
     } catch (error) {
       this.#fail(error)
     }
@@ -148,9 +148,9 @@ export class Applier {
     if (this.#appliedIndex !== this.#reported) {
       this.#reported = this.#appliedIndex
       this.#context.budget.applied(this.#appliedIndex)
-      this.#wire.onAppliedBatch(this.#appliedIndex)
+      this.#runtime.onAppliedBatch(this.#appliedIndex)
     }
-    if (this.#mayApply() || (this.#mayQuery() && this.#isReadDue())) this.#wire.wake()
+    if (this.#mayApply() || (this.#mayQuery() && this.#isReadDue())) this.#runtime.wake()
   }
 
   /** An entry that waits for a snapshot from the leader, which replaces the state, isn't late. */
@@ -165,16 +165,16 @@ export class Applier {
 
   /** While queries run, new reads wait for the next apply, if there is one. Otherwise reads could starve it. */
   #mayQuery(): boolean {
-    return !this.#isPaused && this.#wire.rules.mayQuery(this.#work, this.#appliedIndex >= this.#target)
+    return !this.#isPaused && this.#runtime.rules.mayQuery(this.#work, this.#appliedIndex >= this.#target)
   }
 
   #mayApply(): boolean {
     const isStopped = this.#isClosed || this.#isPaused
-    return !isStopped && this.#appliedIndex < this.#target && this.#wire.rules.mayApply(this.#work)
+    return !isStopped && this.#appliedIndex < this.#target && this.#runtime.rules.mayApply(this.#work)
   }
 
   #isReadDue(): boolean {
-    return this.#wire.reads.isDue(this.#appliedIndex)
+    return this.#runtime.reads.isDue(this.#appliedIndex)
   }
 
   /** Applies the next entry, or asks the store for it. Returns whether another entry may follow in this turn. */
@@ -191,7 +191,7 @@ export class Applier {
     let result: unknown
     let pending: PromiseLike<unknown> | undefined
     try {
-      result = this.#wire.apply(entry)
+      result = this.#runtime.apply(entry)
       if (isThenable(result)) pending = result
     } catch (error) {
       throw stateMachineError(entry, error)
@@ -229,7 +229,7 @@ export class Applier {
     this.#appliedTerm = entry.term
     this.#appliedTimestamp = entry.timestamp
     this.#appliedBytes += entry.data.length
-    this.#wire.onApplied(entry.index, entry.term, result)
+    this.#runtime.onApplied(entry.index, entry.term, result)
     if (this.#isReadDue()) this.#runReads()
     this.#checkpoint()
   }
@@ -237,25 +237,25 @@ export class Applier {
   /** Lets a snapshot begin, at a moment when no entry is half applied. */
   #checkpoint(): void {
     if (this.#isClosed || this.#work.isHeld || this.#isPaused) return
-    const held = this.#wire.checkpoint()
+    const held = this.#runtime.checkpoint()
     if (held === null) return
     this.#work.isHeld = true
     void held.then(() => {
       this.#work.isHeld = false
       this.#tellPaused()
-      if (!this.#isClosed) this.#wire.wake()
+      if (!this.#isClosed) this.#runtime.wake()
     })
   }
 
   /** Between two applies: runs every read whose index is applied. */
   #runReads(): void {
     if (!this.#mayQuery() || !this.#isReadDue()) return
-    for (const query of this.#wire.reads.runDue(this.#appliedIndex)) {
+    for (const query of this.#runtime.reads.runDue(this.#appliedIndex)) {
       this.#work.queryCount += 1
       void query.then(() => {
         this.#work.queryCount -= 1
         this.#tellPaused()
-        if (this.#work.queryCount === 0) this.#wire.wake()
+        if (this.#work.queryCount === 0) this.#runtime.wake()
       })
     }
   }
@@ -286,7 +286,7 @@ export class Applier {
   #fail(error: unknown): void {
     if (this.#isClosed) return
     this.close()
-    this.#wire.fail(storeError(error))
+    this.#runtime.fail(storeError(error))
   }
 }
 

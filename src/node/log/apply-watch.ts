@@ -3,7 +3,7 @@
 import type { LogIndex } from '../../core/types.js'
 import { AwakeWait } from '../platform/awake-wait.js'
 import type { ApplierWork } from '../rules/node-rules.js'
-import type { LogWire } from '../wire/wire.js'
+import type { LogRuntime } from '../wire/wire.js'
 
 /** The entry that is next, and what the applier does meanwhile. */
 interface Wait {
@@ -14,11 +14,11 @@ interface Wait {
 }
 
 export class ApplyWatch {
-  readonly #wire: LogWire
+  readonly #runtime: LogRuntime
   #wait: Wait | null = null
 
-  constructor(wire: LogWire) {
-    this.#wire = wire
+  constructor(runtime: LogRuntime) {
+    this.#runtime = runtime
   }
 
   /** A description of what is taking too long; null if nothing is. */
@@ -31,14 +31,14 @@ export class ApplyWatch {
    * this text.
    */
   get delay(): string | null {
-    const { clock, settings } = this.#wire
+    const { clock, settings } = this.#runtime
     if (this.#wait === null || this.#wait.time.tookMs(clock.now()) < settings.electionTimeoutMs) return null
     return this.#describe(this.#wait)
   }
 
   /** Entry `index` waits from now on. The entry before it was applied, or it just became due. */
   waits(index: LogIndex, work: ApplierWork): void {
-    this.#replace({ index, work, time: new AwakeWait(this.#wire.clock.now()), isReported: false })
+    this.#replace({ index, work, time: new AwakeWait(this.#runtime.clock.now()), isReported: false })
   }
 
   /** No entry waits. */
@@ -50,18 +50,18 @@ export class ApplyWatch {
   reportIfStalled(): void {
     const wait = this.#wait
     if (wait === null || wait.isReported) return
-    const { clock, settings, narrator } = this.#wire
+    const { clock, settings, nodeLogger } = this.#runtime
     const tookMs = wait.time.measure(clock.now(), settings.electionTimeoutMs)
     const limitMs = settings.applyStallMs
     if (tookMs < limitMs) return
     wait.isReported = true
-    narrator.onApplyStall(this.#describe(wait))
-    this.#wire.push({ type: 'applyStalled', tookMs, limitMs })
-    this.#wire.onApplyStalled()
+    nodeLogger.onApplyStall(this.#describe(wait))
+    this.#runtime.push({ type: 'applyStalled', tookMs, limitMs })
+    this.#runtime.onApplyStalled()
   }
 
   #describe({ index, time, work }: Wait): string {
-    const tookMs = Math.round(time.tookMs(this.#wire.clock.now()))
+    const tookMs = Math.round(time.tookMs(this.#runtime.clock.now()))
     if (work.isApplying) return `the state machine has been applying entry ${index} for ${tookMs} ms`
     if (work.isHeld)
       return `the state machine has been preparing a snapshot for ${tookMs} ms, and entry ${index} waits for that`
@@ -74,6 +74,6 @@ export class ApplyWatch {
     const wasReported = this.#wait?.isReported === true
     this.#wait = wait
     // The core hears of what was applied only when no apply is in progress, and the next one may have begun already.
-    if (wasReported) this.#wire.push({ type: 'applied', index: this.#wire.appliedIndex })
+    if (wasReported) this.#runtime.push({ type: 'applied', index: this.#runtime.appliedIndex })
   }
 }

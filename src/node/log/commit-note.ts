@@ -4,15 +4,15 @@ import type { LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { storeError } from '../rules/failures.js'
-import type { LogWire } from '../wire/wire.js'
+import type { LogRuntime } from '../wire/wire.js'
 import type { Applier } from './applier.js'
 import type { LogReader } from './log-reader.js'
 
 /** Minimum time between two notes, ms. */
 export const COMMIT_NOTE_MS = 1_000
 
-export class CommitNote {
-  readonly #wire: LogWire
+export class CommitIndexWriter {
+  readonly #runtime: LogRuntime
   readonly #reader: Pick<LogReader, 'noteCommitted'>
   readonly #applier: Applier
   /** What the stores know to be committed. */
@@ -20,16 +20,16 @@ export class CommitNote {
   #notBefore = Number.NEGATIVE_INFINITY
   #isUnderWay = false
 
-  constructor(wire: LogWire, reader: Pick<LogReader, 'noteCommitted'>, applier: Applier) {
-    this.#wire = wire
+  constructor(runtime: LogRuntime, reader: Pick<LogReader, 'noteCommitted'>, applier: Applier) {
+    this.#runtime = runtime
     this.#reader = reader
     this.#applier = applier
-    this.#notedIndex = wire.state.commitIndex
+    this.#notedIndex = runtime.state.commitIndex
   }
 
   /** At the end of each turn. It needs no timer, because even an idle node has a turn for each heartbeat or election timeout. */
   renew(): void {
-    const { now } = this.#wire.state
+    const { now } = this.#runtime.state
     if (now < this.#notBefore || this.#isUnderWay || !this.#noteApplied()) return
     this.#notBefore = now + COMMIT_NOTE_MS
   }
@@ -58,7 +58,7 @@ export class CommitNote {
       () => {
         this.#isUnderWay = false
       },
-      (error: unknown) => this.#wire.fail(storeError(error)),
+      (error: unknown) => this.#runtime.fail(storeError(error)),
     )
   }
 }

@@ -7,7 +7,7 @@ import type { HardState, LogEntry } from '../../core/types.js'
 import type { LogWrite, StoreIdentity } from '../../interfaces/log-store.js'
 import { storeError } from '../rules/failures.js'
 import type { Internals, WriterPosition } from '../rules/internals.js'
-import type { LogWire } from '../wire/wire.js'
+import type { LogRuntime } from '../wire/wire.js'
 import type { StorageWatch } from './storage-watch.js'
 
 /** Maximum number of answers that may wait for one write. More are dropped, which Raft tolerates, so that a disk that hangs can't fill the memory. */
@@ -71,7 +71,7 @@ class Batch {
 }
 
 export class LogWriter {
-  readonly #wire: LogWire
+  readonly #runtime: LogRuntime
   readonly #watch: Watch
   readonly #answersWait: (position: WriterPosition) => boolean
   #running: Batch | null = null
@@ -84,8 +84,8 @@ export class LogWriter {
   #idleWaiters: (() => void)[] = []
   #isClosed = false
 
-  constructor(wire: LogWire, watch: Watch, answersWait?: Internals['answersWait']) {
-    this.#wire = wire
+  constructor(runtime: LogRuntime, watch: Watch, answersWait?: Internals['answersWait']) {
+    this.#runtime = runtime
     this.#watch = watch
     this.#answersWait = answersWait ?? (({ writes, hasEarlierWrites }) => writes || hasEarlierWrites)
   }
@@ -99,7 +99,7 @@ export class LogWriter {
     if (output.messagesAfterPersist.length > 0) {
       const behind = this.#waiting.at(-1) ?? this.#running
       if (behind === null || !this.#answersWait({ writes, hasEarlierWrites })) {
-        this.#wire.sendAll(output.messagesAfterPersist)
+        this.#runtime.sendAll(output.messagesAfterPersist)
       } else {
         const room = MAX_WAITING_ANSWERS - behind.envelopes.length
         for (const envelope of output.messagesAfterPersist.slice(0, room)) behind.envelopes.push(envelope)
@@ -160,9 +160,9 @@ export class LogWriter {
     }
     this.#running = batch
     try {
-      this.#beganAt = this.#wire.clock.now()
+      this.#beganAt = this.#runtime.clock.now()
       this.#watch.began(this.#beganAt)
-      Promise.resolve(this.#wire.options.logStore.write(batch.toLogWrite())).then(this.#onWritten, this.#onRejected)
+      Promise.resolve(this.#runtime.options.logStore.write(batch.toLogWrite())).then(this.#onWritten, this.#onRejected)
     } catch (error) {
       this.#onRejected(error)
     }
@@ -177,12 +177,12 @@ export class LogWriter {
     }
     this.#isReporting = true
     try {
-      this.#wire.sendAll(batch.envelopes)
+      this.#runtime.sendAll(batch.envelopes)
       const { hardState = null, epoch, identity, entries } = batch
       const index = entries[entries.length - 1]?.index ?? 0
-      const now = this.#wire.clock.now()
+      const now = this.#runtime.clock.now()
       this.#watch.ended(now, now - this.#beganAt)
-      this.#wire.push({ type: 'persisted', hardState, index, epoch, leasePromiseMs: identity?.leasePromiseMs })
+      this.#runtime.push({ type: 'persisted', hardState, index, epoch, leasePromiseMs: identity?.leasePromiseMs })
     } catch (error) {
       this.#fail(error)
       return
@@ -198,7 +198,7 @@ export class LogWriter {
 
   #fail(error: unknown): void {
     this.close()
-    this.#wire.fail(storeError(error))
+    this.#runtime.fail(storeError(error))
     this.#rest()
   }
 

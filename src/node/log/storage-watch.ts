@@ -1,36 +1,36 @@
 // Times log writes, and notices one that takes too long while it is still in progress (H87). All writes share one timer, and on a healthy
 // disk it never reports anything. The core decides what to do about a stall.
 import { TickTimer } from '../platform/tick-timer.js'
-import type { LogWire } from '../wire/wire.js'
+import type { LogRuntime } from '../wire/wire.js'
 import { WritePace } from './pace.js'
 
 export class StorageWatch {
-  readonly #wire: LogWire
+  readonly #runtime: LogRuntime
   readonly #pace = new WritePace()
   /** If the process was paused, the timer fires late and lets other events go first: the write may have ended meanwhile. */
   readonly #timer: TickTimer
   /** When the write in progress began. Null while nothing is being written, and after a stall was reported. */
   #beganAt: number | null = null
 
-  constructor(wire: LogWire) {
-    this.#wire = wire
-    this.#timer = new TickTimer({ clock: wire.clock, settings: wire.settings, onTick: () => this.#onLate() })
+  constructor(runtime: LogRuntime) {
+    this.#runtime = runtime
+    this.#timer = new TickTimer({ clock: runtime.clock, settings: runtime.settings, onTick: () => this.#onLate() })
   }
 
   /** A write began, at `atMs` of the clock. */
   began(atMs: number): void {
     this.#beganAt = atMs
     this.#pace.began(atMs)
-    this.#timer.arm(atMs + this.#wire.settings.storageStallMs)
+    this.#timer.arm(atMs + this.#runtime.settings.storageStallMs)
   }
 
   /** The write is durable. */
   ended(nowMs: number, measuredMs: number): void {
-    const tookMs = Math.min(measuredMs, this.#wire.narrator.awakeMs(nowMs))
+    const tookMs = Math.min(measuredMs, this.#runtime.nodeLogger.awakeMs(nowMs))
     this.#beganAt = null
     this.#pace.ended(nowMs, tookMs)
-    this.#wire.narrator.onWrite(tookMs)
-    this.#wire.options.meter?.observe('raft_log_write_seconds', tookMs / 1_000)
+    this.#runtime.nodeLogger.onWrite(tookMs)
+    this.#runtime.options.meter?.observe('raft_log_write_seconds', tookMs / 1_000)
   }
 
   /** How long the slowest write of the last minute took, ms. */
@@ -50,15 +50,15 @@ export class StorageWatch {
 
   #onLate(): void {
     if (this.#beganAt === null) return
-    const { clock, settings, narrator, state } = this.#wire
+    const { clock, settings, nodeLogger, state } = this.#runtime
     const nowMs = clock.now()
     const tookMs = nowMs - this.#beganAt
-    const awakeMs = narrator.awakeMs(nowMs)
+    const awakeMs = nodeLogger.awakeMs(nowMs)
     // The write was paused along with the process.
     if (awakeMs < tookMs && awakeMs < settings.storageStallMs) return this.began(nowMs - awakeMs)
     this.#beganAt = null
     const limitMs = settings.storageStallMs
-    narrator.onStall(tookMs, state)
-    this.#wire.push({ type: 'storageStalled', tookMs, limitMs })
+    nodeLogger.onStall(tookMs, state)
+    this.#runtime.push({ type: 'storageStalled', tookMs, limitMs })
   }
 }

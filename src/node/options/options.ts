@@ -15,7 +15,7 @@ import { type Healing, healingOf } from './healing.js'
 import { type InstrumentFor, resolveInstrumentation } from './instrumentation.js'
 import { type Meter, meterOf } from './meter.js'
 import { type Spans, spansOf } from './spans.js'
-import { LastResort } from '../platform/last-resort.js'
+import { FallbackLogger } from '../platform/last-resort.js'
 import { guardedLogger } from '../platform/logger.js'
 import { ownAddressIn, resolveAddresses, resolveJoin } from './addresses.js'
 import { checkDialable, type JoinAs, resolveJoinAs, resolveMember } from './member-spec.js'
@@ -221,7 +221,7 @@ export function resolveOptions<Command, Result, Node>(
   const bootstrap = resolveBootstrap(options.bootstrap, { id, transport, limits })
   const addresses = resolveAddresses(options.addresses, transport)
   checkStateVersion(stateMachine)
-  const logger = options.logger === undefined ? new LastResort(clock) : guardedLogger(options.logger)
+  const logger = options.logger === undefined ? new FallbackLogger(clock) : guardedLogger(options.logger)
   const instrumentation = resolveInstrumentation(options.instrumentation)
   return Object.freeze({
     id,

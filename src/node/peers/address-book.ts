@@ -5,7 +5,7 @@ import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { Destination } from '../../interfaces/transport.js'
 import { isUnspecified, portOf } from '../options/member-spec.js'
 import { isAnswer } from './identity.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 /** How long the first address is tried without an answer before the next one is listed first, ms. */
 const TURN_MS = 2_000
@@ -17,7 +17,7 @@ interface Entry {
 }
 
 export class AddressBook {
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   /** The number of this run of the node, as the core sends it and a leader echoes it. */
   readonly #boot: number
   readonly #entries = new Map<NodeId, Entry>()
@@ -27,14 +27,14 @@ export class AddressBook {
   /** Some member may have more than one address. */
   #hasChoice = false
 
-  constructor(wire: Wire, boot: number) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, boot: number) {
+    this.#runtime = runtime
     this.#boot = boot
   }
 
   /** Where a message for `id` goes. A non-member is answered on the connection that it used. */
   destination(id: NodeId): Destination {
-    const { configuration } = this.#wire
+    const { configuration } = this.#runtime
     if (configuration !== this.#configuration) this.#read(configuration)
     const entry = this.#entries.get(id)
     if (entry === undefined) return { id }
@@ -44,7 +44,7 @@ export class AddressBook {
 
   /** All possible addresses of that member, most likely first. */
   placesOf({ id, address: configured }: Pick<Member, 'id' | 'address'>): Destination {
-    const { addresses, bootstrap } = this.#wire.options
+    const { addresses, bootstrap } = this.#runtime.options
     const told = [addresses.get(id), bootstrap?.members.find((member) => member.id === id)?.address]
     const all = [...new Set([configured, ...told.filter((address) => address !== undefined)])]
     const named = all.filter((address) => !isUnspecified(address))
@@ -68,7 +68,7 @@ export class AddressBook {
 
   /** A follower mostly answers messages, and rarely gets answers itself. */
   get #isFollowing(): boolean {
-    const { role, leaderId } = this.#wire.state
+    const { role, leaderId } = this.#runtime.state
     return role === 'follower' && leaderId !== null
   }
 
@@ -77,7 +77,7 @@ export class AddressBook {
     const { id, address, otherAddresses = [] } = entry.to
     const [next, ...others] = otherAddresses
     if (address === undefined || next === undefined) return
-    const now = this.#wire.clock.now()
+    const now = this.#runtime.clock.now()
     entry.triedSince ??= now
     if (now - entry.triedSince < TURN_MS) return
     entry.triedSince = now
@@ -97,14 +97,14 @@ export class AddressBook {
   }
 
   get #ownPort(): string | null {
-    const { address } = this.#wire.options.transport
+    const { address } = this.#runtime.options.transport
     return typeof address === 'string' ? portOf(address) : null
   }
 
   #warnOfUnspecified({ id, address }: Member): void {
     if (!isUnspecified(address) || this.#reported.has(`${id} ${address}`)) return
     this.#reported.add(`${id} ${address}`)
-    const { id: node, logger } = this.#wire.options
+    const { id: node, logger } = this.#runtime.options
     logger.warn(
       { node },
       `The members have ${address} as the address of '${id}', which names no machine, so it counts as unknown: give the address at which they reach '${id}' with updateMember`,

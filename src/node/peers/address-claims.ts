@@ -6,20 +6,20 @@
 import { findMember } from '../../core/configuration.js'
 import type { MembershipRequest, Message } from '../../core/messages.js'
 import type { Member, NodeId } from '../../core/types.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 export class AddressClaims {
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   /** The request of each node that is being checked. */
   readonly #open = new Map<NodeId, string>()
 
-  constructor(wire: Wire) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime) {
+    this.#runtime = runtime
   }
 
   /** Whether the message is such a request. It is passed on once the answer is known. */
   intercepts(from: NodeId, message: Message): boolean {
-    const { options, state, configuration } = this.#wire
+    const { options, state, configuration } = this.#runtime
     if (message.type !== 'membershipRequest' || state.role !== 'leader' || options.transport.answersAt === undefined)
       return false
     const held = findMember(configuration, from)
@@ -29,18 +29,18 @@ export class AddressClaims {
     this.#begin(from, message, async () => {
       const change = { type: 'update', members: [asked] } as const
       const hasMoved = await this.#hasMoved(asked, held)
-      this.#wire.push({ type: 'receive', from, message: hasMoved ? { ...message, change } : message })
+      this.#runtime.push({ type: 'receive', from, message: hasMoved ? { ...message, change } : message })
     })
     return true
   }
 
   #interceptsNewcomer(from: NodeId, message: MembershipRequest): boolean {
-    const { state } = this.#wire
+    const { state } = this.#runtime
     const [asked, ...others] = message.change?.type === 'add' ? message.change.members : []
     // The core answers a request from another term by naming the leader.
     if (asked?.id !== from || others.length > 0 || message.term !== state.currentTerm) return false
     const isNew = this.#begin(from, message, async () => {
-      if (await this.#answersAt(from, asked.address)) this.#wire.push({ type: 'receive', from, message })
+      if (await this.#answersAt(from, asked.address)) this.#runtime.push({ type: 'receive', from, message })
       else this.#answer(from, message, 'unreachable')
     })
     // The member would mistake a long silence for a dead leader.
@@ -60,9 +60,9 @@ export class AddressClaims {
   }
 
   #answer(to: NodeId, { boot, number }: MembershipRequest, outcome: 'progress' | 'unreachable'): void {
-    const { currentTerm: term, log } = this.#wire.state
+    const { currentTerm: term, log } = this.#runtime.state
     const about = { problem: '', member: to, index: 0, lastIndex: log.lastIndex, configuration: null }
-    this.#wire.send(to, { type: 'membershipResponse', term, boot, number, outcome, ...about })
+    this.#runtime.send(to, { type: 'membershipResponse', term, boot, number, outcome, ...about })
   }
 
   async #hasMoved({ id, address }: Member, held: Member): Promise<boolean> {
@@ -76,7 +76,7 @@ export class AddressClaims {
   /** @param unknown - the result if the transport throws, which the contract forbids */
   async #answersAt(id: NodeId, address: string, unknown: boolean = false): Promise<boolean> {
     try {
-      return (await this.#wire.options.transport.answersAt?.(id, address)) ?? unknown
+      return (await this.#runtime.options.transport.answersAt?.(id, address)) ?? unknown
     } catch {
       return unknown
     }

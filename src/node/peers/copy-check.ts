@@ -12,7 +12,7 @@ import { identityError, runOf } from './store-identity.js'
 
 type Options = Pick<FixedOptions, 'id' | 'transport' | 'logger'>
 
-export class CopyCheck {
+export class CloneCheck {
   readonly #options: Options
   readonly #node: TransportLocal
   /** The names given to the transport for this run, and for another run on the same store. No id has a space. */

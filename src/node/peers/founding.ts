@@ -12,8 +12,8 @@ import type { AddressBook } from './address-book.js'
 import type { Identity } from './identity.js'
 import { founderOf } from './store-identity.js'
 import type { FixedOptions } from '../options/options.js'
-import { marksOf } from '../rules/marks.js'
-import type { PeersWire } from '../wire/wire.js'
+import { tagsOf } from '../rules/marks.js'
+import type { PeersRuntime } from '../wire/wire.js'
 
 type Places = Pick<AddressBook, 'placesOf'>
 
@@ -25,8 +25,8 @@ const LOOK_MS = 2_000
 const UNDER_WAY =
   'The cluster is being created: its first members are being added, and one of them then becomes the leader'
 
-export class Founding {
-  readonly #wire: PeersWire
+export class Bootstrap {
+  readonly #runtime: PeersRuntime
   readonly #identity: Identity
   readonly #addresses: Places
   readonly #connected = new Set<NodeId>()
@@ -41,12 +41,12 @@ export class Founding {
   #isFirstStart: boolean
   #lastSaid: string | null = null
 
-  constructor(wire: PeersWire, identity: Identity, addresses: Places) {
-    this.#wire = wire
+  constructor(runtime: PeersRuntime, identity: Identity, addresses: Places) {
+    this.#runtime = runtime
     this.#identity = identity
     this.#addresses = addresses
-    this.#isOver = wasOver(wire.options.id, wire.state)
-    this.#isFirstStart = wire.state.log.lastIndex === 0
+    this.#isOver = wasOver(runtime.options.id, runtime.state)
+    this.#isFirstStart = runtime.state.log.lastIndex === 0
   }
 
   begin(): void {
@@ -73,7 +73,7 @@ export class Founding {
       const offered = this.#isPresent(founder) ? this.#identity.heardOf(founder)?.offeredNonce : undefined
       if (founded.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return UNDER_WAY
       const belong = founded.length === 1 ? 'belongs' : 'belong'
-      return `Waiting to be added: the cluster was created without this node's store, and ${founded.join(', ')} ${belong} to it. ${addAgain(this.#wire.options)}`
+      return `Waiting to be added: the cluster was created without this node's store, and ${founded.join(', ')} ${belong} to it. ${addAgain(this.#runtime.options)}`
     }
     const missing = list.filter(({ id }) => !this.#isPresent(id)).map(({ id }) => id)
     if (missing.length === 0 && this.#identity.heardOf(founder)?.hasList === false) {
@@ -85,8 +85,8 @@ export class Founding {
 
   /** Slow disks and busy machines can take a while. A lost disk is mentioned only if a member has connected with an empty one. */
   #explainUnderWay(): string {
-    const listed = this.#wire.options.bootstrap?.members ?? []
-    const wiped = listed.find(({ id }) => this.#wire.refusalOf(id, Number.POSITIVE_INFINITY)?.isEmpty === true)
+    const listed = this.#runtime.options.bootstrap?.members ?? []
+    const wiped = listed.find(({ id }) => this.#runtime.refusalOf(id, Number.POSITIVE_INFINITY)?.isEmpty === true)
     if (wiped === undefined) return UNDER_WAY
     return `${UNDER_WAY}. Nothing is accepted yet: if '${wiped.id}' lost its disk meanwhile, wipe them all and start again`
   }
@@ -101,8 +101,8 @@ export class Founding {
    * might stop it.
    */
   get isUnderWay(): boolean {
-    const { state } = this.#wire
-    const { bootstrap } = this.#wire.options
+    const { state } = this.#runtime
+    const { bootstrap } = this.#runtime.options
     if (this.#isOver || bootstrap === null) return false
     const [first, ...later] = state.log.configurations
     if (first === undefined) return false
@@ -116,12 +116,12 @@ export class Founding {
 
   /** Whether the leader is hidden: the cluster is being created, or this node does not know its members yet. */
   get hidesLeader(): boolean {
-    return this.isUnderWay || this.#wire.state.log.configurations.length === 0
+    return this.isUnderWay || this.#runtime.state.log.configurations.length === 0
   }
 
   /** The events for listeners: nothing while the leader is hidden, and afterwards everything that they missed. */
   newsOf({ roles, leader }: Output): Pick<Output, 'roles' | 'leader'> {
-    const { state } = this.#wire
+    const { state } = this.#runtime
     const wasHidden = this.#wasHidden
     this.#wasHidden = this.hidesLeader
     if (this.#wasHidden) return { roles: [], leader: undefined }
@@ -139,20 +139,20 @@ export class Founding {
 
   /** The listed nodes that this one waits for; null when it does not wait. */
   get #waitsBy(): readonly Member[] | null {
-    const { bootstrap } = this.#wire.options
-    const isMember = this.#wire.state.log.configurations.length > 0 || this.#identity.isFounded
+    const { bootstrap } = this.#runtime.options
+    const isMember = this.#runtime.state.log.configurations.length > 0 || this.#identity.isFounded
     return bootstrap === null || isMember ? null : bootstrap.members
   }
 
   /** Connected, with a store that belongs to no cluster yet. */
   #isPresent(id: NodeId): boolean {
-    if (id === this.#wire.options.id) return true
+    if (id === this.#runtime.options.id) return true
     const heard = this.#identity.heardOf(id)
-    return this.#connected.has(id) && heard !== null && this.#wire.rules.isEmptyStore(heard.nonce)
+    return this.#connected.has(id) && heard !== null && this.#runtime.rules.isEmptyStore(heard.nonce)
   }
 
   #knock(): void {
-    const { id: own, clock, settings, transport } = this.#wire.options
+    const { id: own, clock, settings, transport } = this.#runtime.options
     const list = this.#waitsBy
     if (list === null || this.#isClosed) return
     for (const member of list) {
@@ -167,7 +167,7 @@ export class Founding {
    * a refusal there: this node is still a member, with the disk that it has lost.
    */
   async #lookAround(list: readonly Member[]): Promise<void> {
-    const { join, clock, transport } = this.#wire.options
+    const { join, clock, transport } = this.#runtime.options
     const isUnlisted = (address: string): boolean => list.every((member) => member.address !== address)
     let isRefused = false
     const greet = async (name: string): Promise<void> => {
@@ -188,7 +188,7 @@ export class Founding {
   }
 
   #foundOrWait(): void {
-    const { id: own, logger } = this.#wire.options
+    const { id: own, logger } = this.#runtime.options
     const identity = this.#identity
     const list = this.#waitsBy
     if (list === null || this.#hasFounded) return
@@ -198,7 +198,7 @@ export class Founding {
     if (isFounder && isFree && list.every(({ id }) => this.#isPresent(id))) {
       this.#hasFounded = true
       const storeOf = (id: NodeId): string => identity.heardOf(id)?.storeId ?? identity.storeId
-      this.#wire.push({ type: 'found', members: list.map((member) => ({ ...member, storeId: storeOf(member.id) })) })
+      this.#runtime.push({ type: 'found', members: list.map((member) => ({ ...member, storeId: storeOf(member.id) })) })
       return
     }
     const text = this.explanation
@@ -214,7 +214,7 @@ export function isRefusal(error: unknown): boolean {
 
 /** What to do about a node that has no data but may still be a member. */
 export function addAgain({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): string {
-  if (marksOf(joinAs) !== null)
+  if (tagsOf(joinAs) !== null)
     return `If '${id}' was a member with another disk, the leader makes room for it by itself`
   return `If '${id}' is a member already, its disk was lost: remove '${id}' from the cluster first, then add it again`
 }

@@ -10,10 +10,10 @@ import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { excessOf } from '../options/limits.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import type { FixedOptions } from '../options/options.js'
-import { type Run, Rivals } from './rivals.js'
+import { type Run, CloneGuard } from './rivals.js'
 import { LOST_DATA, madeAt, makeRun, founderOf, nonceOf, identityError, runOf } from './store-identity.js'
-import { marksOf } from '../rules/marks.js'
-import type { Wire } from '../wire/wire.js'
+import { tagsOf } from '../rules/marks.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 /** Versions of the wire format that this version of the library speaks. */
 const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 5 })
@@ -38,8 +38,8 @@ const MAX_REMEMBERED_PEERS = 1_024
 
 /** The hello of a node, and its checks on other nodes' hellos. */
 export class Identity {
-  readonly #wire: Wire
-  readonly #rivals: Rivals
+  readonly #runtime: NodeRuntime
+  readonly #rivals: CloneGuard
   readonly #run: Uint8Array
   /** The founding nonce that the hello carried when the node started. Connections from that time still use it. */
   readonly #offeredNonce: string
@@ -47,17 +47,17 @@ export class Identity {
   #hello: Uint8Array<ArrayBuffer>
   readonly #heard = new BoundedMap<NodeId, Heard>(MAX_REMEMBERED_PEERS)
 
-  constructor(wire: Wire, identity: StoreIdentity) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, identity: StoreIdentity) {
+    this.#runtime = runtime
     this.#identity = identity
     this.#offeredNonce = identity.nonce
-    this.#rivals = new Rivals(wire)
-    this.#run = makeRun(wire.clock)
-    this.#hello = helloOf(wire.options, identity, this.#run)
+    this.#rivals = new CloneGuard(runtime)
+    this.#run = makeRun(runtime.clock)
+    this.#hello = helloOf(runtime.options, identity, this.#run)
   }
 
   /** Must be told who is connected and who sends messages. */
-  get rivals(): Pick<Rivals, 'onPeerStatus' | 'heard'> {
+  get rivals(): Pick<CloneGuard, 'onPeerStatus' | 'heard'> {
     return this.#rivals
   }
 
@@ -68,13 +68,13 @@ export class Identity {
 
   /** The founding nonce of the cluster that this node belongs to or is creating: a founder keeps its list until that is in force. */
   get foundingId(): string {
-    return this.#wire.configuration === null ? nonceOf(this.#identity) : this.#identity.nonce
+    return this.#runtime.configuration === null ? nonceOf(this.#identity) : this.#identity.nonce
   }
 
   /** Peers that already belong to a cluster with this id, whether they are listed or not. */
   get foundedPeers(): readonly NodeId[] {
     const belongs = ({ clusterId, nonce }: Heard): boolean =>
-      clusterId === this.#identity.clusterId && !this.#wire.rules.isEmptyStore(nonce)
+      clusterId === this.#identity.clusterId && !this.#runtime.rules.isEmptyStore(nonce)
     return [...this.#heard].filter(([, each]) => belongs(each)).map(([id]) => id)
   }
 
@@ -113,7 +113,7 @@ export class Identity {
     for (const each of this.#heard.values()) if (each.nonce !== '' && each.clusterId === clusterId) made.add(each.nonce)
     const [known = ''] = made
     if (made.size > 0) return made.size === 1 ? known : ''
-    const { bootstrap } = this.#wire.options
+    const { bootstrap } = this.#runtime.options
     const founder = bootstrap === null ? undefined : this.#heard.get(founderOf(bootstrap))
     return offeredNonce || founder?.offeredNonce || ''
   }
@@ -130,7 +130,9 @@ export class Identity {
     if (differ(said.clusterId, clusterId) || differ(said.nonce, own)) return true
     // Only the member itself answers in the session in which it was added, and its answer tells us its store.
     return (
-      !counts && differ(said.offeredNonce, own) && findMember(this.#wire.configuration, peer)?.storeId !== said.storeId
+      !counts &&
+      differ(said.offeredNonce, own) &&
+      findMember(this.#runtime.configuration, peer)?.storeId !== said.storeId
     )
   }
 
@@ -140,7 +142,7 @@ export class Identity {
    */
   get isTakenForStranger(): boolean {
     if (!differ(this.#offeredNonce, this.foundingId)) return false
-    return findMember(this.#wire.configuration, this.#wire.options.id)?.storeId !== this.storeId
+    return findMember(this.#runtime.configuration, this.#runtime.options.id)?.storeId !== this.storeId
   }
 
   /**
@@ -149,8 +151,8 @@ export class Identity {
    * but its votes and acknowledgements don't count as the member's.
    */
   hasOtherStore(peer: NodeId): boolean {
-    const [expected, said] = [findMember(this.#wire.configuration, peer)?.storeId, this.#heard.get(peer)]
-    return expected !== undefined && said !== undefined && !this.#wire.rules.isMembersStore(expected, said.storeId)
+    const [expected, said] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#heard.get(peer)]
+    return expected !== undefined && said !== undefined && !this.#runtime.rules.isMembersStore(expected, said.storeId)
   }
 
   /**
@@ -158,7 +160,7 @@ export class Identity {
    * never refused, and none of its answers counts.
    */
   hasLaterStore(peer: NodeId): boolean {
-    const [storeId, said] = [findMember(this.#wire.configuration, peer)?.storeId, this.#heard.get(peer)]
+    const [storeId, said] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#heard.get(peer)]
     if (storeId === undefined || said === undefined || !this.hasOtherStore(peer)) return false
     return said.nonce === '' || madeAt(said) > madeAt({ storeId })
   }
@@ -179,7 +181,7 @@ export class Identity {
   /** Returns the id of a peer. @throws RaftError RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION when the peer can't be trusted */
   accept(bytes: Uint8Array): NodeId {
     const peer = decodeHello(bytes)
-    const { id } = this.#wire.options
+    const { id } = this.#runtime.options
     const own = this.#identity
     if (peer.minVersion > PROTOCOL_VERSIONS.max || peer.maxVersion < PROTOCOL_VERSIONS.min) {
       throw new RaftError(
@@ -188,7 +190,7 @@ export class Identity {
           `${PROTOCOL_VERSIONS.min} to ${PROTOCOL_VERSIONS.max}: upgrade the older of the two`,
       )
     }
-    const stateVersion = stateVersionOf(this.#wire.configuration)
+    const stateVersion = stateVersionOf(this.#runtime.configuration)
     if (stateVersion > 1 && peer.maxVersion < 2) {
       throw new RaftError(
         'RAFT_VERSION',
@@ -196,7 +198,7 @@ export class Identity {
           `${stateVersion}: upgrade '${peer.nodeId}'`,
       )
     }
-    const cluster = own.clusterId === '' ? (this.#wire.options.clusterId ?? '') : own.clusterId
+    const cluster = own.clusterId === '' ? (this.#runtime.options.clusterId ?? '') : own.clusterId
     if (differ(peer.clusterId, cluster)) {
       const [theirs, ours] = [nonceOf(peer), this.foundingId]
       const waiting = theirs === '' && ours !== '' ? peer.nodeId : ours === '' && theirs !== '' ? id : null
@@ -219,7 +221,7 @@ export class Identity {
 
   /** While neither node has a cluster their lists must be equal, and afterwards their founding nonces (H113, H120). */
   #checkFounding(peer: Hello): void {
-    const { id } = this.#wire.options
+    const { id } = this.#runtime.options
     const own = this.#identity
     const [theirs, ours] = [nonceOf(peer), this.foundingId]
     if (differ(theirs, ours)) {
@@ -245,11 +247,11 @@ export class Identity {
 
   /** A member connects with the store that it was added with, or one that replaced it, and never with an earlier one (H19). */
   #checkStore(peer: Hello): void {
-    const storeId = findMember(this.#wire.configuration, peer.nodeId)?.storeId
+    const storeId = findMember(this.#runtime.configuration, peer.nodeId)?.storeId
     const heard = this.#heard.get(peer.nodeId)
-    const isOther = storeId !== undefined && !this.#wire.rules.isMembersStore(storeId, peer.storeId)
+    const isOther = storeId !== undefined && !this.#runtime.rules.isMembersStore(storeId, peer.storeId)
     if (isOther && nonceOf(peer) === '') {
-      const isCaredFor = marksOf(findMember(this.#wire.configuration, peer.nodeId)) !== null
+      const isCaredFor = tagsOf(findMember(this.#runtime.configuration, peer.nodeId)) !== null
       const advice = isCaredFor
         ? 'the leader adds it again as a new one'
         : `remove '${peer.nodeId}' from the cluster and add it again`
@@ -273,7 +275,7 @@ export class Identity {
   }
 
   #checkCapacity({ nodeId, maxMessageBytes }: Pick<Hello, 'nodeId' | 'maxMessageBytes'>): void {
-    const { id, settings } = this.#wire.options
+    const { id, settings } = this.#runtime.options
     const excess = excessOf(settings.limits, maxMessageBytes)
     if (excess === null) return
     const { name, neededBytes } = excess
@@ -301,17 +303,17 @@ export class Identity {
 
   #become(changes: Partial<StoreIdentity>): StoreIdentity {
     this.#identity = { ...this.#identity, ...changes }
-    this.#hello = helloOf(this.#wire.options, this.#identity, this.#run)
+    this.#hello = helloOf(this.#runtime.options, this.#identity, this.#run)
     return this.#identity
   }
 
   #checkOther({ nodeId, storeId }: { readonly nodeId: NodeId; readonly storeId: string }): void {
-    if (nodeId === this.#wire.options.id) {
+    if (nodeId === this.#runtime.options.id) {
       throw identityError(`a peer calls itself '${nodeId}', as this node does: every node needs an id of its own`)
     }
     if (storeId === this.#identity.storeId) {
       throw identityError(
-        `peer '${nodeId}' has the store of '${this.#wire.options.id}' (${storeId}): one of the two directories is a copy: stop the node that uses the copy`,
+        `peer '${nodeId}' has the store of '${this.#runtime.options.id}' (${storeId}): one of the two directories is a copy: stop the node that uses the copy`,
       )
     }
   }

@@ -8,10 +8,10 @@ import { isRaftError, type RaftError } from '../../errors.js'
 import type { TransportLocal } from '../../interfaces/transport.js'
 import type { NodeLog } from '../log/node-log.js'
 import { BoundedMap } from '../platform/bounded-map.js'
-import type { PeersWire, RefusedHello } from '../wire/wire.js'
+import type { PeersRuntime, RefusedHello } from '../wire/wire.js'
 import type { AddressBook } from './address-book.js'
 import type { AddressClaims } from './address-claims.js'
-import type { Founding } from './founding.js'
+import type { Bootstrap } from './founding.js'
 import { type Identity, isAnswer } from './identity.js'
 import type { Joining } from './joining.js'
 import type { MessageSpans } from './message-spans.js'
@@ -30,7 +30,7 @@ const MAX_REMEMBERED_REFUSALS = 128
 interface InboundContext {
   readonly identity: Identity
   readonly addresses: Pick<AddressBook, 'heard'>
-  readonly founding: Pick<Founding, 'onPeerStatus'>
+  readonly founding: Pick<Bootstrap, 'onPeerStatus'>
   readonly joining: Pick<Joining, 'intercepts'>
   readonly claims: Pick<AddressClaims, 'intercepts'>
   readonly log: Pick<NodeLog, 'writeIdentity'>
@@ -39,15 +39,15 @@ interface InboundContext {
 }
 
 export class Inbound {
-  readonly #wire: PeersWire
+  readonly #runtime: PeersRuntime
   readonly #context: InboundContext
   #lastRefusal: string | null = null
   readonly #refusals = new BoundedMap<NodeId, RefusedHello>(MAX_REMEMBERED_REFUSALS)
   readonly #upSince = new Map<NodeId, number>()
   readonly #answerTimes = new AnswerTimes()
 
-  constructor(wire: PeersWire, context: InboundContext) {
-    this.#wire = wire
+  constructor(runtime: PeersRuntime, context: InboundContext) {
+    this.#runtime = runtime
     this.#context = context
   }
 
@@ -59,12 +59,12 @@ export class Inbound {
   /** The last refusal of a node that calls itself `peer`; null when it is older than `withinMs`, or a node with that id was accepted since. */
   refusalOf(peer: NodeId, withinMs: number): RefusedHello | null {
     const refusal = this.#refusals.get(peer)
-    return refusal === undefined || this.#wire.clock.now() - refusal.at > withinMs ? null : refusal
+    return refusal === undefined || this.#runtime.clock.now() - refusal.at > withinMs ? null : refusal
   }
 
   /** A peer's shortest recent heartbeat round trip, ms; null for none. */
   roundTripMs(peer: NodeId): number | null {
-    return this.#answerTimes.shortestMs(peer, this.#wire.clock.now())
+    return this.#answerTimes.shortestMs(peer, this.#runtime.clock.now())
   }
 
   /** Peers whose connection is up. */
@@ -78,14 +78,14 @@ export class Inbound {
 
   /** Peers whose connection has been up for at least `ms`. */
   connectedFor(ms: number): readonly NodeId[] {
-    const now = this.#wire.clock.now()
+    const now = this.#runtime.clock.now()
     return [...this.#upSince].filter(([, since]) => now - since >= ms).map(([peer]) => peer)
   }
 
   get local(): TransportLocal {
     const { identity } = this.#context
     return {
-      id: this.#wire.options.id,
+      id: this.#runtime.options.id,
       get clusterId() {
         return identity.clusterId
       },
@@ -100,7 +100,7 @@ export class Inbound {
   }
 
   #receive(from: NodeId, message: Message): void {
-    const { narrator, state, isClosed } = this.#wire
+    const { nodeLogger, state, isClosed } = this.#runtime
     const { identity, addresses, traced, log } = this.#context
     const counts = isAnswer(message)
     if (isClosed || identity.isStranger(from, counts || asksForPlace(from, message))) return
@@ -111,35 +111,36 @@ export class Inbound {
       const adopted = identity.adoptFrom(from)
       // The leader has not said which cluster it leads: nothing may be acknowledged to it.
       if (adopted === null) return
-      narrator.onAdopted(adopted.clusterId, from)
+      nodeLogger.onAdopted(adopted.clusterId, from)
       log.writeIdentity(adopted)
     }
     if (counts && identity.hasOtherStore(from)) return
-    if (message.type === 'heartbeatResponse') this.#answerTimes.answered(from, message.echoMs, this.#wire.clock.now())
-    if (message.term > mostPlausibleTerm(state)) narrator.onImplausibleTerm(from, message.term)
-    else if (!this.#isIntercepted(from, message)) this.#wire.push({ type: 'receive', from, message })
+    if (message.type === 'heartbeatResponse')
+      this.#answerTimes.answered(from, message.echoMs, this.#runtime.clock.now())
+    if (message.term > mostPlausibleTerm(state)) nodeLogger.onImplausibleTerm(from, message.term)
+    else if (!this.#isIntercepted(from, message)) this.#runtime.push({ type: 'receive', from, message })
   }
 
   /** Whether another part takes the message, either to consume it or to pass it on later. */
   #isIntercepted(from: NodeId, message: Message): boolean {
     const { joining, claims } = this.#context
-    return joining.intercepts(message) || this.#wire.intercepts(from, message) || claims.intercepts(from, message)
+    return joining.intercepts(message) || this.#runtime.intercepts(from, message) || claims.intercepts(from, message)
   }
 
   /** This node leads by itself, and has its own cluster to offer. */
   get #isFounding(): boolean {
-    return this.#wire.state.log.configurations.length > 0
+    return this.#runtime.state.log.configurations.length > 0
   }
 
   #onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
-    if (this.#wire.isClosed) return
+    if (this.#runtime.isClosed) return
     const { identity, founding } = this.#context
-    this.#wire.narrator.onPeerStatus(peer, status)
+    this.#runtime.nodeLogger.onPeerStatus(peer, status)
     identity.rivals.onPeerStatus(peer, status)
     if (status !== 'up') this.#upSince.delete(peer)
-    else if (!this.#upSince.has(peer)) this.#upSince.set(peer, this.#wire.clock.now())
+    else if (!this.#upSince.has(peer)) this.#upSince.set(peer, this.#runtime.clock.now())
     const storeId = status === 'up' ? identity.heardOf(peer)?.storeId : undefined
-    this.#wire.push({ type: 'peerStatus', peer, status, storeId })
+    this.#runtime.push({ type: 'peerStatus', peer, status, storeId })
     founding.onPeerStatus(peer, status)
   }
 
@@ -153,7 +154,7 @@ export class Inbound {
         this.#lastRefusal = error.message
         // Nobody knows who sent damaged bytes.
         if (error.code !== 'RAFT_CORRUPTION') this.#remember(hello, error)
-        this.#wire.narrator.onRefusal(error.code, error.message)
+        this.#runtime.nodeLogger.onRefusal(error.code, error.message)
       }
       throw error
     }
@@ -162,7 +163,7 @@ export class Inbound {
   #remember(hello: Uint8Array, error: RaftError): void {
     const said = decodeHello(hello)
     const { nodeId, storeId } = said
-    this.#refusals.set(nodeId, { error, storeId, isEmpty: nonceOf(said) === '', at: this.#wire.clock.now() })
+    this.#refusals.set(nodeId, { error, storeId, isEmpty: nonceOf(said) === '', at: this.#runtime.clock.now() })
   }
 }
 

@@ -10,7 +10,7 @@ import { textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { isUnspecified } from '../options/member-spec.js'
 import { addAgain, isRefusal } from './founding.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 import type { Identity } from './identity.js'
 
 const FIRST_PAUSE_MS = 250
@@ -30,7 +30,7 @@ interface OpenRequest {
 }
 
 /** Why an attempt failed. */
-interface Setback {
+interface JoinFailure {
   readonly address: string
   readonly reason: string
   /** `nobody`: there was no member. `busy`: the leader will have time in a moment. */
@@ -38,10 +38,10 @@ interface Setback {
 }
 
 /** Null when this node has been added. */
-type Outcome = Setback | null
+type Outcome = JoinFailure | null
 
 export class Joining {
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   readonly #identity: Identity
   /** The number of this run of the node. */
   readonly #boot: number
@@ -53,23 +53,23 @@ export class Joining {
   #isUnderWay = false
   #problem: string | null = null
 
-  constructor(wire: Wire, identity: Identity, boot: number) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, identity: Identity, boot: number) {
+    this.#runtime = runtime
     this.#identity = identity
     this.#boot = boot
   }
 
   /** A description of the answers that this node is getting; null if it isn't asking, or has become a member. */
   get explanation(): string | null {
-    const { state } = this.#wire
+    const { state } = this.#runtime
     if (!this.#isUnderWay || state.log.configurations.length > 0 || this.#isAmongFounders) return null
-    const places = this.#wire.options.join.join(', ')
+    const places = this.#runtime.options.join.join(', ')
     const problem = this.#problem === null ? '' : `: ${this.#problem}`
     return `This node asks to be added to the cluster of ${places}, again and again${problem}`
   }
 
   begin(): void {
-    const { options, state } = this.#wire
+    const { options, state } = this.#runtime
     if (options.join.length === 0 || (state.log.configurations.length > 0 && !this.#isHalfway)) return
     this.#isUnderWay = true
     void this.#founding().then(() => this.#run())
@@ -77,7 +77,7 @@ export class Joining {
 
   /** Asks although the store knows its cluster, until a leader has added this node or contacts it as a member. */
   rejoin(nextNumber: () => number): void {
-    if (this.#isUnderWay || this.#wire.isClosed || this.#wire.configuration === null) return
+    if (this.#isUnderWay || this.#runtime.isClosed || this.#runtime.configuration === null) return
     this.#numberAsMember = nextNumber
     this.#isUnderWay = true
     void this.#run()
@@ -102,7 +102,7 @@ export class Joining {
 
   /** Whether the log shows that this node came in as a learner, and never voted. One that was deliberately demoted is left as it is. */
   get #isHalfway(): boolean {
-    const { options, state } = this.#wire
+    const { options, state } = this.#runtime
     const parts = state.log.configurations.map(({ configuration }) => findMember(configuration, options.id)?.suffrage)
     return (
       options.joinAs.suffrage === 'voter' &&
@@ -114,22 +114,22 @@ export class Joining {
 
   /** It is a member by its own configuration. It asks only in case that is out of date, so there is nothing to report. */
   get #isInDoubt(): boolean {
-    return this.#numberAsMember !== null && findMember(this.#wire.configuration, this.#wire.options.id) !== null
+    return this.#numberAsMember !== null && findMember(this.#runtime.configuration, this.#runtime.options.id) !== null
   }
 
   /** It got a vote although it didn't ask for one, from a founder or after a lost answer. The leader will always refuse that request. */
   get #hasGotVote(): boolean {
-    const own = findMember(this.#wire.configuration, this.#wire.options.id)
+    const own = findMember(this.#runtime.configuration, this.#runtime.options.id)
     return this.#numberAsMember === null && own?.suffrage === 'voter' && own.storeId === this.#identity.storeId
   }
 
   get #goesOn(): boolean {
     // A node whose answer was lost may have got its vote, and been elected.
-    return this.#isUnderWay && this.#wire.state.role !== 'leader' && !(this.#isInDoubt && this.#leader !== null)
+    return this.#isUnderWay && this.#runtime.state.role !== 'leader' && !(this.#isInDoubt && this.#leader !== null)
   }
 
   async #run(): Promise<void> {
-    const { id: node, logger } = this.#wire.options
+    const { id: node, logger } = this.#runtime.options
     let pauseMs = FIRST_PAUSE_MS
     while (this.#goesOn) {
       const setback = await this.#askAround()
@@ -140,11 +140,11 @@ export class Joining {
       }
       const { address: member, reason, toldBy } = setback
       // When many nodes join at once, each waits for the others, which is normal.
-      const isPassing = toldBy === 'busy' && this.#wire.options.joinAs.suffrage === 'learner'
+      const isPassing = toldBy === 'busy' && this.#runtime.options.joinAs.suffrage === 'learner'
       const level = isPassing || this.#isInDoubt ? 'debug' : 'warn'
       if (reason !== this.#problem) logger[level]({ node, member, reason }, 'Not added to the cluster yet')
       this.#problem = reason
-      await this.#pause(isPassing ? this.#wire.settings.heartbeatIntervalMs : pauseMs)
+      await this.#pause(isPassing ? this.#runtime.settings.heartbeatIntervalMs : pauseMs)
       if (!isPassing) pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
     }
     this.#isUnderWay = false
@@ -152,7 +152,7 @@ export class Joining {
 
   /** It has a list of founders, and no peer has said that it belongs to a cluster. */
   get #isAmongFounders(): boolean {
-    return this.#wire.options.bootstrap !== null && this.#identity.foundedPeers.length === 0
+    return this.#runtime.options.bootstrap !== null && this.#identity.foundedPeers.length === 0
   }
 
   /** Whether the cluster may still be created with this node. */
@@ -164,18 +164,18 @@ export class Joining {
   async #founding(): Promise<void> {
     if (!this.#awaitsFounding()) return
     // The hellos of the other founders say that they have no cluster for as long as their connections last.
-    while (this.#isUnderWay && this.#awaitsFounding() && this.#wire.configuration === null)
+    while (this.#isUnderWay && this.#awaitsFounding() && this.#runtime.configuration === null)
       await this.#pause(FIRST_PAUSE_MS)
     if (this.#isUnderWay) await this.#pause(FOUNDING_MS)
-    if (this.#wire.state.log.configurations.length > 0) this.#isUnderWay = false
+    if (this.#runtime.state.log.configurations.length > 0) this.#isUnderWay = false
   }
 
   /** Dials all addresses at once, and asks those that answer, one after the other, until the leader has answered. */
   async #askAround(): Promise<Outcome> {
-    const { options, clock, settings } = this.#wire
+    const { options, clock, settings } = this.#runtime
     const { id, join } = options
     const own = this.#ownAddress
-    const nobody = (reason: string): Setback => ({ address: join[0] ?? '', reason, toldBy: 'nobody' })
+    const nobody = (reason: string): JoinFailure => ({ address: join[0] ?? '', reason, toldBy: 'nobody' })
     if (own === null) {
       return nobody(
         `this node listens on all interfaces, and the others have to know where: give it addresses: { '${id}': 'host:port' }`,
@@ -185,7 +185,7 @@ export class Joining {
     if (leader !== null) return this.#ask(leader, own)
     const addresses = await this.#addressesBesides(own)
     const knocks = new Map(addresses.map((address) => [address, this.#knock(address)]))
-    let setback: Setback | null = null
+    let setback: JoinFailure | null = null
     while (knocks.size > 0 && this.#goesOn) {
       const found = await Promise.race(knocks.values())
       knocks.delete(found.address)
@@ -204,16 +204,16 @@ export class Joining {
 
   /** The addresses in `join`, with each name resolved to all its current addresses, and those of the members that this node knows. */
   async #addressesBesides(own: string): Promise<readonly string[]> {
-    const { id, join, transport } = this.#wire.options
+    const { id, join, transport } = this.#runtime.options
     const given = await Promise.all(join.map(async (address) => (await transport.addressesOf?.(address)) ?? [address]))
-    const known = (this.#wire.configuration?.members ?? []).flatMap((member) =>
+    const known = (this.#runtime.configuration?.members ?? []).flatMap((member) =>
       member.id === id ? [] : member.address,
     )
     return [...new Set([...given.flat(), ...known])].filter((address) => address !== own)
   }
 
-  async #knock(address: string): Promise<Place | Setback> {
-    const { options, configuration } = this.#wire
+  async #knock(address: string): Promise<Place | JoinFailure> {
+    const { options, configuration } = this.#runtime
     try {
       const known = configuration?.members.find((member) => member.address === address)
       return { id: (await options.transport.whoIsAt?.(address)) ?? known?.id ?? '', address }
@@ -226,11 +226,15 @@ export class Joining {
 
   /** Follows the members to their leader. */
   async #ask(first: Place, own: string): Promise<Outcome> {
-    const setback = (toldBy: Setback['toldBy'], reason: string): Setback => ({ address: first.address, reason, toldBy })
+    const setback = (toldBy: JoinFailure['toldBy'], reason: string): JoinFailure => ({
+      address: first.address,
+      reason,
+      toldBy,
+    })
     let place = first
     let term: Term = 0
     // A member isn't redirected: it finds the leader itself.
-    let knowsWay = this.#wire.configuration !== null
+    let knowsWay = this.#runtime.configuration !== null
     for (let hop = 0; hop < MAX_HOPS && this.#goesOn; hop++) {
       const answer = await this.#request(place, term, own)
       if (answer === null) return setback('member', `'${place.id}' at ${place.address} does not answer`)
@@ -250,13 +254,13 @@ export class Joining {
 
   /** Sends the request until it is answered, and resolves with how it ended; null when nobody answers. */
   #request({ id, address }: Place, term: Term, own: string): Promise<MembershipResponse | null> {
-    const { options, settings, clock } = this.#wire
+    const { options, settings, clock } = this.#runtime
     const boot = this.#boot
     this.#lastNumber = this.#numberAsMember?.() ?? this.#lastNumber + 1
     const number = this.#lastNumber
     const { suffrage, metadata: given } = options.joinAs
     // The request replaces the metadata of a member, so it includes whatever has been set since.
-    const metadata = given && { ...findMember(this.#wire.configuration, options.id)?.metadata, ...given }
+    const metadata = given && { ...findMember(this.#runtime.configuration, options.id)?.metadata, ...given }
     const member: Member = { id: options.id, address: own, suffrage, ...(metadata && { metadata }) }
     const change: MembershipChange = { type: 'add', members: [member] }
     const request: MembershipRequest = { type: 'membershipRequest', term, boot, number, change, force: false }
@@ -284,7 +288,7 @@ export class Joining {
 
   #send(to: Place, message: Message): void {
     try {
-      this.#wire.options.transport.send(to, message)
+      this.#runtime.options.transport.send(to, message)
     } catch {
       // The contract forbids exceptions. The request is repeated.
     }
@@ -292,14 +296,14 @@ export class Joining {
 
   /** While the leader is sending to this node, that is how to find it. */
   get #leader(): Place | null {
-    const { state, clock, settings, configuration } = this.#wire
+    const { state, clock, settings, configuration } = this.#runtime
     const isHeard = state.role === 'leader' || clock.now() - state.leaderContactAt < settings.electionTimeoutMs
     return state.leaderId === null || !isHeard ? null : findMember(configuration, state.leaderId)
   }
 
   /** Where the others will reach this node; null when nobody can know. */
   get #ownAddress(): string | null {
-    const { id, ownAddress, transport } = this.#wire.options
+    const { id, ownAddress, transport } = this.#runtime.options
     if (ownAddress !== null) return ownAddress
     if (typeof transport.address === 'string') return isUnspecified(transport.address) ? null : transport.address
     // Such a transport finds nodes by their ids.
@@ -308,7 +312,7 @@ export class Joining {
 
   /** Ends early when the node stops. */
   #pause(ms: number): Promise<void> {
-    const { clock } = this.#wire
+    const { clock } = this.#runtime
     return new Promise((resolve) => {
       const held = { timer: clock.schedule(clock.now() + ms, () => over()), end: resolve }
       const over = (): void => {

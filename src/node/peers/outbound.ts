@@ -10,7 +10,7 @@ import { RoundTrip } from './round-trip.js'
 import type { EntryCache } from '../log/entry-cache.js'
 import type { LogReader } from '../log/log-reader.js'
 import { storeError } from '../rules/failures.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 import type { AddressBook } from './address-book.js'
 import type { Identity } from './identity.js'
 
@@ -46,18 +46,18 @@ interface Lane {
 }
 
 export class Outbound {
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   readonly #context: OutboundContext
   readonly #lanes = new Map<NodeId, Lane>()
   #isClosed = false
 
-  constructor(wire: Wire, context: OutboundContext) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, context: OutboundContext) {
+    this.#runtime = runtime
     this.#context = context
   }
 
   get #appendBytes(): number {
-    const { settings, transport } = this.#wire.options
+    const { settings, transport } = this.#runtime.options
     return Math.min(settings.limits.appendBytes, transport.maxMessageBytes - messageOverheadBytes)
   }
 
@@ -79,7 +79,7 @@ export class Outbound {
     for (const lane of this.#lanes.values()) {
       this.#noteAcknowledged(lane)
       if (lane.queue.length > 0) this.#pumpLane(lane)
-      else if (!this.#wire.state.progress.has(lane.peer)) this.#forget(lane)
+      else if (!this.#runtime.state.progress.has(lane.peer)) this.#forget(lane)
     }
   }
 
@@ -113,7 +113,7 @@ export class Outbound {
   #avoidsRepeat(lane: Lane, range: AppendRange): boolean {
     const sent = lane.inflight.at(-1)
     if (sent === undefined || range.first > sent.last) return false
-    if (!this.#wire.rules.asksFirst(lane.inflightBytes > CHEAP_BYTES)) return false
+    if (!this.#runtime.rules.asksFirst(lane.inflightBytes > CHEAP_BYTES)) return false
     if (!this.#isReplicating(lane) || range.last < range.first) {
       this.#askBefore(lane, range)
       return true
@@ -145,7 +145,7 @@ export class Outbound {
     while (!this.#isClosed && !lane.isReading) {
       const range = lane.queue[0]
       if (range === undefined) return
-      if (!this.#wire.rules.maySendRange(this.#isCurrent(lane))) {
+      if (!this.#runtime.rules.maySendRange(this.#isCurrent(lane))) {
         this.#forget(lane)
         return
       }
@@ -159,7 +159,7 @@ export class Outbound {
         if (!this.#mayRead(lane)) return
         const joined = this.#joinFirst(lane.queue, range)
         const { cache } = this.#context
-        void this.#fill(lane, joined, joined === range ? cache.firstIndex - 1 : this.#wire.state.persistedIndex)
+        void this.#fill(lane, joined, joined === range ? cache.firstIndex - 1 : this.#runtime.state.persistedIndex)
         return
       }
       const entries = this.#context.cache.slice(range, this.#appendBytes)
@@ -173,7 +173,7 @@ export class Outbound {
    */
   #joinFirst(queue: AppendRange[], range: AppendRange): AppendRange {
     const { cache } = this.#context
-    const end = range.first + this.#wire.settings.limits.appendEntries
+    const end = range.first + this.#runtime.settings.limits.appendEntries
     let { last } = range
     let count = 1
     for (const next of queue.slice(1)) {
@@ -197,14 +197,14 @@ export class Outbound {
       if (this.#isClosed || this.#lanes.get(lane.peer) !== lane) return
       // Meanwhile the node may lead another term or none (H98, H128). Or the core has started over with the same entries, because the
       // read took longer than the core waits for an answer: then these entries will do.
-      const maySend = this.#wire.rules.maySendRange(this.#isCurrent(lane))
+      const maySend = this.#runtime.rules.maySendRange(this.#isCurrent(lane))
       const wanted = lane.queue[0]
       const isOfUse = wanted?.first === range.first && wanted.last >= wanted.first && maySend
       if (isOfUse && !this.#take(lane, wanted, entries.slice(0, wanted.last - wanted.first + 1))) return
       this.#pumpLane(lane)
     } catch (error) {
       lane.isReading = false
-      this.#wire.fail(storeError(error))
+      this.#runtime.fail(storeError(error))
     }
   }
 
@@ -216,10 +216,10 @@ export class Outbound {
     if (tail === undefined) {
       // Gone from the log meanwhile: the core decides what the peer gets instead.
       lane.queue.length = 0
-      this.#wire.push({ type: 'outboundDropped', peer: lane.peer, index: range.first })
+      this.#runtime.push({ type: 'outboundDropped', peer: lane.peer, index: range.first })
       return false
     }
-    if (!this.#isReplicating(lane) && this.#wire.rules.asksFirst(payloadBytes(piece) > CHEAP_BYTES)) {
+    if (!this.#isReplicating(lane) && this.#runtime.rules.asksFirst(payloadBytes(piece) > CHEAP_BYTES)) {
       this.#askBefore(lane, range)
       return false
     }
@@ -231,7 +231,7 @@ export class Outbound {
   }
 
   #cut(entries: readonly LogEntry[]): readonly LogEntry[] {
-    const { settings, transport } = this.#wire.options
+    const { settings, transport } = this.#runtime.options
     const appendBytes = this.#appendBytes
     let frameBytes = messageOverheadBytes
     let bytes = 0
@@ -242,7 +242,7 @@ export class Outbound {
       const isFull =
         count >= settings.limits.appendEntries || bytes > appendBytes || frameBytes > transport.maxMessageBytes
       // A single entry is always sent: the options ensure that the largest command fits in a message.
-      if (this.#wire.rules.endsMessage(count, isFull)) return entries.slice(0, count)
+      if (this.#runtime.rules.endsMessage(count, isFull)) return entries.slice(0, count)
     }
     return entries
   }
@@ -256,12 +256,12 @@ export class Outbound {
       lane.inflight.push({ last: tail.index, lastTerm: tail.term, bytes })
       lane.inflightBytes += bytes
       // A range that serves as a probe is sent repeatedly: nobody knows which copy an answer is about.
-      const nowMs = this.#wire.clock.now()
+      const nowMs = this.#runtime.clock.now()
       if (this.#isReplicating(lane)) lane.roundTrip.sent(tail.index, { nowMs, isAlone })
       else lane.roundTrip.forget()
     }
     // The newest commitIndex of the same leadership: a range that was held doesn't have to carry a stale one.
-    const leaderCommit = Math.max(range.leaderCommit, this.#wire.state.commitIndex)
+    const leaderCommit = Math.max(range.leaderCommit, this.#runtime.state.commitIndex)
     const message: AppendEntries = {
       type: 'appendEntries',
       term,
@@ -277,7 +277,7 @@ export class Outbound {
   /** Whether the byte window has room. An empty one takes a message of any size. */
   #hasRoom(lane: Lane): boolean {
     this.#noteAcknowledged(lane)
-    return lane.inflight.length === 0 || lane.inflightBytes < this.#wire.settings.limits.inflightBytes
+    return lane.inflight.length === 0 || lane.inflightBytes < this.#runtime.settings.limits.inflightBytes
   }
 
   /**
@@ -285,15 +285,15 @@ export class Outbound {
    * and what is in flight ahead of it may be lost for good.
    */
   #mayRead(lane: Lane): boolean {
-    return !this.#isReplicating(lane) || lane.inflight.length < lane.roundTrip.window(this.#wire.clock.now())
+    return !this.#isReplicating(lane) || lane.inflight.length < lane.roundTrip.window(this.#runtime.clock.now())
   }
 
   #isReplicating({ peer }: Lane): boolean {
-    return this.#wire.state.progress.get(peer)?.state === 'replicate'
+    return this.#runtime.state.progress.get(peer)?.state === 'replicate'
   }
 
   #noteAcknowledged(lane: Lane): void {
-    const { state, clock } = this.#wire
+    const { state, clock } = this.#runtime
     const matchIndex = state.progress.get(lane.peer)?.matchIndex ?? 0
     let acknowledged = 0
     for (const { last, bytes } of lane.inflight) {
@@ -308,7 +308,7 @@ export class Outbound {
 
   /** Whether the node still leads the term of the lane, in the same replication session. */
   #isCurrent({ peer, term, addedAt }: Lane): boolean {
-    const { state } = this.#wire
+    const { state } = this.#runtime
     return state.role === 'leader' && state.currentTerm === term && state.progress.get(peer)?.session === addedAt
   }
 
@@ -324,7 +324,7 @@ export class Outbound {
     if (version > 1 && version > (identity.heardOf(to)?.maxVersion ?? 1)) return
     traced?.sent(to, message)
     try {
-      this.#wire.options.transport.send(addresses.destination(to), message)
+      this.#runtime.options.transport.send(addresses.destination(to), message)
     } catch {
       // The contract forbids exceptions. A message that the transport could not take is lost, which Raft tolerates.
     }

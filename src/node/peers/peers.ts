@@ -8,14 +8,14 @@ import type { TransportLocal } from '../../interfaces/transport.js'
 import type { NodeLog } from '../log/node-log.js'
 import { AddressClaims } from './address-claims.js'
 import { AddressBook } from './address-book.js'
-import { Founding } from './founding.js'
+import { Bootstrap } from './founding.js'
 import { Identity } from './identity.js'
 import { Joining } from './joining.js'
 import { Inbound } from './inbound.js'
 import { MessageSpans } from './message-spans.js'
 import { Outbound } from './outbound.js'
 import { bootNumber } from './store-identity.js'
-import type { PeersWire, RefusedHello, Room } from '../wire/wire.js'
+import type { PeersRuntime, RefusedHello, Component } from '../wire/wire.js'
 
 /** Election timeouts after which a voter that can be reached should have answered a candidate. */
 export const DEAF_TIMEOUTS: number = 5
@@ -50,12 +50,12 @@ export interface PeerFacts {
   readonly roundTripMs: (peer: NodeId) => number | null
 }
 
-export class Peers implements Room {
-  readonly #wire: PeersWire
+export class Peers implements Component {
+  readonly #runtime: PeersRuntime
   readonly #log: Log
   readonly #identity: Identity
   readonly #addresses: AddressBook
-  readonly #founding: Founding
+  readonly #founding: Bootstrap
   readonly #joining: Joining
   readonly #inbound: Inbound
   readonly #outbound: Outbound
@@ -63,24 +63,24 @@ export class Peers implements Room {
   readonly #traced: MessageSpans | null
 
   /** @param stored - the identity that the store of this node holds */
-  constructor(wire: PeersWire, stored: StoreIdentity, log: Log) {
-    const { messageSpans } = wire.options
+  constructor(runtime: PeersRuntime, stored: StoreIdentity, log: Log) {
+    const { messageSpans } = runtime.options
     const traced = messageSpans === null ? null : new MessageSpans(messageSpans)
     const boot = bootNumber(stored)
-    const identity = new Identity(wire, stored)
-    const addresses = new AddressBook(wire, boot)
-    const founding = new Founding(wire, identity, addresses)
-    const joining = new Joining(wire, identity, boot)
-    const claims = new AddressClaims(wire)
-    this.#wire = wire
+    const identity = new Identity(runtime, stored)
+    const addresses = new AddressBook(runtime, boot)
+    const founding = new Bootstrap(runtime, identity, addresses)
+    const joining = new Joining(runtime, identity, boot)
+    const claims = new AddressClaims(runtime)
+    this.#runtime = runtime
     this.#log = log
     this.#traced = traced
     this.#identity = identity
     this.#addresses = addresses
     this.#founding = founding
     this.#joining = joining
-    this.#inbound = new Inbound(wire, { identity, addresses, founding, joining, claims, log, traced })
-    this.#outbound = new Outbound(wire, { identity, addresses, cache: log.cache, reader: log.reader, traced })
+    this.#inbound = new Inbound(runtime, { identity, addresses, founding, joining, claims, log, traced })
+    this.#outbound = new Outbound(runtime, { identity, addresses, cache: log.cache, reader: log.reader, traced })
   }
 
   /** What the transport is given. */
@@ -113,7 +113,7 @@ export class Peers implements Room {
   }
 
   get facts(): PeerFacts {
-    const { settings } = this.#wire
+    const { settings } = this.#runtime
     return {
       clusterId: this.clusterId,
       foundingId: this.#identity.foundingId,
@@ -132,7 +132,7 @@ export class Peers implements Room {
 
   /** Lets the voters know that this member is back. A leader that found it gone would wait up to a second before it dials again. */
   announce(): void {
-    const { configuration, options, isClosed } = this.#wire
+    const { configuration, options, isClosed } = this.#runtime
     const members = isClosed ? [] : (configuration?.members ?? [])
     if (!members.some(({ id }) => id === options.id)) return
     for (const voter of members.filter(({ id, suffrage }) => suffrage === 'voter' && id !== options.id)) {

@@ -2,7 +2,7 @@
 // connected and answers (H19). A restart ends the connections of the earlier run, so it is delayed only if a machine went silent.
 import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 import { identityError } from './store-identity.js'
 
 /** One start of a node. */
@@ -25,14 +25,14 @@ interface Rival extends Run {
   isCopy: boolean
 }
 
-export class Rivals {
-  readonly #wire: Wire
+export class CloneGuard {
+  readonly #runtime: NodeRuntime
   /** Keyed by the id that they claim; only members that are connected. */
   readonly #rivals = new Map<NodeId, Rival>()
   readonly #connected = new Set<NodeId>()
 
-  constructor(wire: Wire) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime) {
+    this.#runtime = runtime
   }
 
   onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
@@ -52,7 +52,7 @@ export class Rivals {
 
   /** @throws RaftError RAFT_IDENTITY while the `earlier` run of that peer may still be alive */
   check(peer: NodeId, { earlier, comes }: { readonly earlier: Run; readonly comes: Run }): void {
-    const { configuration, options, clock, settings, rules } = this.#wire
+    const { configuration, options, clock, settings, rules } = this.#runtime
     if (isSame(earlier, comes)) return this.heard(peer)
     if (!rules.keepsToEarlierRun()) return
     const address = findMember(configuration, peer)?.address
@@ -73,7 +73,7 @@ export class Rivals {
   }
 
   #challenge(peer: NodeId, address: string, { storeId, bootCount, run }: Run): Rival {
-    const rival = { storeId, bootCount, run, since: this.#wire.clock.now(), isCopy: false }
+    const rival = { storeId, bootCount, run, since: this.#runtime.clock.now(), isCopy: false }
     this.#rivals.set(peer, rival)
     void this.#ask(peer, address)
     return rival
@@ -84,7 +84,7 @@ export class Rivals {
     // A transport is never called re-entrantly (H99).
     await Promise.resolve()
     try {
-      await this.#wire.options.transport.answersAt?.(peer, address)
+      await this.#runtime.options.transport.answersAt?.(peer, address)
     } catch {
       // The contract forbids exceptions. It counts as no answer.
     }

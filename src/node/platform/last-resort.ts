@@ -7,7 +7,7 @@ import type { Logger } from '../../interfaces/logger.js'
 import { writeLine } from './console-logger.js'
 import { LogThrottle } from './logger.js'
 
-export class LastResort implements Logger {
+export class FallbackLogger implements Logger {
   readonly #throttle: LogThrottle
 
   constructor(clock: Clock) {
@@ -43,12 +43,12 @@ export function stackOf(error: unknown): { readonly stack?: string } {
 
 /** Reports an error that no call rejects with: the node failed, or an application callback threw. */
 export function reportError(logger: Logger, fields: object, message: string, error: unknown): void {
-  if (logger instanceof LastResort) logger.reportError(fields, message, error)
+  if (logger instanceof FallbackLogger) logger.reportError(fields, message, error)
   else logger.error({ ...fields, reason: textOf(error), ...stackOf(error) }, message)
 }
 
 /** Warns about a call that had no effect because of its arguments. */
 export function reportMistake(logger: Logger, fields: object, message: string): void {
-  if (logger instanceof LastResort) logger.reportMistake(fields, message)
+  if (logger instanceof FallbackLogger) logger.reportMistake(fields, message)
   else logger.warn(fields, message)
 }

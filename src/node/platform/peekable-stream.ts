@@ -4,7 +4,7 @@ import { RaftError } from '../../errors.js'
 import { isBytes, kindOf } from '../../values.js'
 
 /** The bytes of a stream that have arrived but aren't consumed yet. */
-export class Pieces {
+export class ChunkBuffer {
   readonly #iterator: AsyncIterator<Uint8Array>
   readonly #what: string
   #held: Uint8Array[] = []

@@ -11,7 +11,7 @@ import type { AppendedCalls } from './appended-calls.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { ProposalCall } from './proposal-call.js'
 import { tooLargeError, refusalError } from './proposal-errors.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 interface Forward {
   readonly term: Term
@@ -20,7 +20,7 @@ interface Forward {
 }
 
 export class Forwards {
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   readonly #appended: AppendedCalls
   readonly #open = new Map<number, Forward>()
   readonly #results = new AppliedResults()
@@ -28,8 +28,8 @@ export class Forwards {
   /** Gives up on the forwards of earlier terms. */
   #timer: Timer | null = null
 
-  constructor(wire: Wire, appended: AppendedCalls) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, appended: AppendedCalls) {
+    this.#runtime = runtime
     this.#appended = appended
   }
 
@@ -98,7 +98,7 @@ export class Forwards {
     this.#currentTerm = currentTerm
     const isLate = [...this.#open.values()].some(({ term }) => term < currentTerm)
     if (this.#timer !== null || !isLate) return
-    const { clock, settings } = this.#wire
+    const { clock, settings } = this.#runtime
     this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {
       this.#timer = null
       this.#giveUpBefore(currentTerm)
@@ -122,7 +122,7 @@ export class Forwards {
             'RAFT_LEADERSHIP_LOST',
             `the leader of term ${forward.term} lost its leadership before it answered: the command may or may not be ` +
               'applied; check whether it took effect before you retry',
-            { outcome: this.#wire.rules.outcomeOfEnded('forwarded') },
+            { outcome: this.#runtime.rules.outcomeOfEnded('forwarded') },
           ),
         )
       }
@@ -140,7 +140,7 @@ export class Forwards {
   }
 
   onApplied(index: LogIndex, term: Term, result: unknown): void {
-    if (this.#wire.rules.keepsResults(this.#open.size)) this.#results.add(index, term, result)
+    if (this.#runtime.rules.keepsResults(this.#open.size)) this.#results.add(index, term, result)
   }
 
   #close(number: number): Forward | undefined {
@@ -151,7 +151,7 @@ export class Forwards {
 
   /** Waits for the call's entries, some or all of which may already be applied here. */
   #await(call: ProposalCall): void {
-    const { appliedIndex } = this.#wire
+    const { appliedIndex } = this.#runtime
     for (let index = call.firstIndex; index <= Math.min(call.lastIndex, appliedIndex); index++) {
       const applied = this.#results.at(index)
       if (applied.type === 'gone') {

@@ -3,7 +3,7 @@
 import type { Term } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { ProposalCall } from './proposal-call.js'
-import { PROPOSALS_WAIT, type Wire } from '../wire/wire.js'
+import { PROPOSALS_WAIT, type NodeRuntime } from '../wire/wire.js'
 
 /** How many heartbeat intervals held-back calls wait for the answer to another forward, which may be lost. */
 export const PATIENCE_INTERVALS = 5
@@ -14,16 +14,16 @@ interface Refused {
 }
 
 /** Bounded by the number of forwards that may be open: no other forward begins while these wait. */
-export class HeldBack {
-  readonly #wire: Wire
+export class RetryQueue {
+  readonly #runtime: NodeRuntime
   #refused: Refused[] = []
   #term: Term = 0
   /** Heartbeat intervals since the last refusal. */
   #intervals = 0
   #timer: Timer | undefined
 
-  constructor(wire: Wire) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime) {
+    this.#runtime = runtime
   }
 
   get isEmpty(): boolean {
@@ -60,11 +60,11 @@ export class HeldBack {
 
   /** The same leader is asked again only after a heartbeat interval. */
   #arm(): void {
-    const { clock, settings } = this.#wire
+    const { clock, settings } = this.#runtime
     this.#timer ??= clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {
       this.#timer = undefined
       this.#intervals += 1
-      this.#wire.push(PROPOSALS_WAIT)
+      this.#runtime.push(PROPOSALS_WAIT)
       if (!this.isEmpty) this.#arm()
     })
   }

@@ -6,23 +6,23 @@ import { MAX_COMMANDS_PER_MESSAGE } from '../../codec/field.js'
 import { RaftError } from '../../errors.js'
 import type { LogBudget } from '../log/log-budget.js'
 import { tooLarge } from './proposal-errors.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 /** Maximum number of pending calls, regardless of their size. */
 export const MAX_PENDING_PROPOSALS = 262_144
 
 export class Admission {
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   readonly #budget: LogBudget
 
-  constructor(wire: Wire, budget: LogBudget) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, budget: LogBudget) {
+    this.#runtime = runtime
     this.#budget = budget
   }
 
   /** Checks one call, and returns its payload in bytes. @throws RaftError RAFT_TOO_LARGE, RAFT_OVERLOADED */
   admit(commands: readonly Uint8Array[], pendingCount: number): number {
-    const { settings, state } = this.#wire
+    const { settings, state } = this.#runtime
     const { commandBytes } = settings.limits
     let sizeBytes = 0
     for (const { length } of commands) {
@@ -37,7 +37,7 @@ export class Admission {
 
   /** @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE */
   requireRoom(sizeBytes: number, pendingCount: number): void {
-    const { state, settings } = this.#wire
+    const { state, settings } = this.#runtime
     const { limits } = settings
     const budget = this.#budget
     const isLeader = state.role === 'leader'
@@ -45,7 +45,7 @@ export class Admission {
       throw tooLarge(`the commands have ${sizeBytes} bytes and limits.uncommittedBytes is ${limits.uncommittedBytes}`)
     }
     if (sizeBytes <= budget.proposableBytes(isLeader) && pendingCount < MAX_PENDING_PROPOSALS) return
-    const stall = this.#wire.applyDelay
+    const stall = this.#runtime.applyDelay
     throw new RaftError(
       'RAFT_OVERLOADED',
       `${stall === null ? '' : `${stall}; `}${pendingCount} proposals wait, ${budget.unappliedEntries} entries are not applied, and ` +
@@ -55,7 +55,7 @@ export class Admission {
   }
 
   #checkForward(count: number, sizeBytes: number): void {
-    const { maxMessageBytes } = this.#wire.options.transport
+    const { maxMessageBytes } = this.#runtime.options.transport
     const neededBytes = forwardBytes(count, sizeBytes)
     if (count <= MAX_COMMANDS_PER_MESSAGE && neededBytes <= maxMessageBytes) return
     throw tooLarge(

@@ -8,11 +8,11 @@ import type { ProposalTraces } from './proposal-traces.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
 import type { EndReason, ProposalStage } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 /** The interface between a call and its owner. */
 export interface ProposalOwner {
-  readonly wire: Wire
+  readonly runtime: NodeRuntime
   readonly calls: PendingCalls
   /** Null if metrics are off. */
   readonly meter: Pick<ProposalMeter, 'failed' | 'ended'> | null
@@ -110,7 +110,7 @@ export class ProposalCall extends PendingCall<unknown> {
   /** The entry at `index`, one of the call's, was applied here: the call's own, or one of another term that took its place. */
   onApplied(index: LogIndex, term: Term, result: unknown): void {
     if (this.isSettled) return
-    if (!this.#owner.wire.rules.isOwnEntry(this.term, term)) {
+    if (!this.#owner.runtime.rules.isOwnEntry(this.term, term)) {
       this.reject(this.#overwritten(index, term))
       return
     }
@@ -126,13 +126,13 @@ export class ProposalCall extends PendingCall<unknown> {
   /** An entry of `term` was committed at `index`. */
   onTerm(index: LogIndex, term: Term): void {
     if (this.isSettled || this.firstIndex <= index || this.term >= term) return
-    if (!this.#owner.wire.rules.isOwnEntry(this.term, term)) this.reject(this.#overwritten(index, term))
+    if (!this.#owner.runtime.rules.isOwnEntry(this.term, term)) this.reject(this.#overwritten(index, term))
   }
 
   override endError(reason: EndReason, cause: unknown): RaftError {
-    const isLeaderless = this.#stage === 'waiting' && this.#owner.wire.state.leaderId === null
+    const isLeaderless = this.#stage === 'waiting' && this.#owner.runtime.state.leaderId === null
     const { code, how } = earlyEnd(reason, isLeaderless)
-    const outcome = this.#owner.wire.rules.outcomeOfEnded(this.#stage)
+    const outcome = this.#owner.runtime.rules.outcomeOfEnded(this.#stage)
     const why = this.#owner.calls.whyUnanswered(isLeaderless)
     const text = `${how} ${this.#describeStage(reason)}${why}`
     return new RaftError(code, endText(text, reason, cause), { outcome, cause })
@@ -155,7 +155,7 @@ export class ProposalCall extends PendingCall<unknown> {
       case 'forwarded':
         return 'before the leader answered: the command may or may not be applied; check whether it took effect before you retry'
       case 'appended': {
-        const { state, applyDelay } = this.#owner.wire
+        const { state, applyDelay } = this.#owner.runtime
         const leads = state.role === 'leader' && state.currentTerm === this.term
         const lost = leads ? '' : '; this node does not lead that term'
         const stall = applyDelay === null ? '' : `; ${applyDelay}`
@@ -168,7 +168,7 @@ export class ProposalCall extends PendingCall<unknown> {
   }
 
   #describeLeader(): string {
-    const { leaderId } = this.#owner.wire.state
+    const { leaderId } = this.#owner.runtime.state
     return leaderId === null ? '' : ` (the leader is '${leaderId}')`
   }
 

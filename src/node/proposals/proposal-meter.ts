@@ -4,7 +4,7 @@ import type { LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { Meter } from '../options/meter.js'
 import type { ProposalStage } from '../rules/node-rules.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 /** Minimum interval between the starts of two timed calls, ms. */
 const TIMED_EVERY_MS = 10
@@ -23,24 +23,24 @@ interface TimedCall {
 }
 
 export class ProposalMeter {
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   readonly #meter: Meter
   #call: TimedCall | null = null
   #calledAt = Number.NEGATIVE_INFINITY
   /** When each stage was reached; a missing stage hasn't been reached yet. */
   #reachedAt: number[] = []
 
-  constructor(wire: Wire, meter: Meter) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, meter: Meter) {
+    this.#runtime = runtime
     this.#meter = meter
   }
 
   /** A call was accepted. */
   began(call: TimedCall): void {
     // The time of the last step is near enough, and costs nothing.
-    if (this.#call !== null || this.#wire.state.now < this.#calledAt + TIMED_EVERY_MS) return
+    if (this.#call !== null || this.#runtime.state.now < this.#calledAt + TIMED_EVERY_MS) return
     this.#call = call
-    this.#calledAt = this.#wire.clock.now()
+    this.#calledAt = this.#runtime.clock.now()
     this.#reachedAt = []
   }
 
@@ -49,7 +49,7 @@ export class ProposalMeter {
     if (call !== this.#call) return
     this.noteStages()
     const meter = this.#meter
-    const endedAt = this.#wire.clock.now()
+    const endedAt = this.#runtime.clock.now()
     // Applied in the turn in which it was appended: the stages in between took no measurable time.
     const [taken = endedAt, appended = endedAt, written = endedAt, committed = endedAt] = this.#reachedAt
     this.#call = null
@@ -69,7 +69,7 @@ export class ProposalMeter {
   /** The core has taken what came in this turn. */
   noteStages(): void {
     if (this.#call === null || this.#call.stage === 'waiting') return
-    const { persistedIndex, commitIndex, now } = this.#wire.state
+    const { persistedIndex, commitIndex, now } = this.#runtime.state
     const { lastIndex, stage } = this.#call
     const at = Math.max(now, this.#calledAt)
     this.#reachedAt[0] ??= at

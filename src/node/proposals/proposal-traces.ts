@@ -6,7 +6,7 @@ import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import type { Span, Spans } from '../options/spans.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { ProposalTrace } from './proposal-trace.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 /**
  * Maximum number of proposals in the log whose stages are tracked at once. Further ones only get their overall span and the stages up to
@@ -29,7 +29,7 @@ interface TracedCall {
 type Sent = Pick<TraceContext, 'position' | 'parent'>
 
 export class ProposalTraces {
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   readonly #spans: Spans
   /** In a log, and not over. */
   readonly #followed = new Set<ProposalTrace>()
@@ -45,8 +45,8 @@ export class ProposalTraces {
   /** Traces of forwards that haven't arrived or haven't been answered yet. */
   readonly #arrived = new BoundedMap<string, Sent[]>(MAX_ARRIVED)
 
-  constructor(wire: Wire, spans: Spans) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, spans: Spans) {
+    this.#runtime = runtime
     this.#spans = spans
   }
 
@@ -94,7 +94,7 @@ export class ProposalTraces {
   }
 
   advance(): void {
-    const { state, appliedIndex } = this.#wire
+    const { state, appliedIndex } = this.#runtime
     for (const trace of this.#followed) {
       trace.advance(state)
       const doneAt = this.#forOthers.get(trace)
@@ -114,7 +114,7 @@ export class ProposalTraces {
   }
 
   #awaitReplicas(trace: ProposalTrace): void {
-    const { currentTerm, progress } = this.#wire.state
+    const { currentTerm, progress } = this.#runtime.state
     this.#lateTerm = currentTerm
     this.#late.add(trace)
     // A peer that has advanced since the last check may complete earlier traces.
@@ -129,14 +129,14 @@ export class ProposalTraces {
   /** While a member is down a thousand traces may wait for it. Checking each of them on every turn would double the work for a proposal. */
   #hasNewsForLate(): boolean {
     if (this.#late.size === 0) return false
-    const { role, currentTerm, progress } = this.#wire.state
+    const { role, currentTerm, progress } = this.#runtime.state
     if (role !== 'leader' || currentTerm !== this.#lateTerm) return true
     for (const [peer, index] of this.#awaited) if ((progress.get(peer)?.matchIndex ?? 0) !== index) return true
     return false
   }
 
   #advanceLate(): void {
-    const { state } = this.#wire
+    const { state } = this.#runtime
     this.#awaited.clear()
     for (const trace of this.#late) {
       trace.advance(state)
@@ -158,7 +158,7 @@ export class ProposalTraces {
 
   #sendAhead(to: NodeId, { term, boot, number }: ProposeRequest): void {
     for (const sent of this.#toSend.get(number) ?? [])
-      this.#wire.send(to, { type: 'traceContext', term, boot, number, ...sent })
+      this.#runtime.send(to, { type: 'traceContext', term, boot, number, ...sent })
   }
 
   /** This node, as the leader, has answered a forward: from here on it works on its commands. */

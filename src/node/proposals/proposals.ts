@@ -8,12 +8,12 @@ import type { NotLeaderError } from '../../errors.js'
 import { AppendedCalls } from './appended-calls.js'
 import type { ResolvedProposeOptions } from '../options/call-options.js'
 import { Forwards, isCutOff } from './forwards.js'
-import { HeldBack } from './held-back.js'
+import { RetryQueue } from './held-back.js'
 import { Queue } from '../platform/queue.js'
 import type { Calls } from '../calls/calls.js'
 import type { LogBudget } from '../log/log-budget.js'
 import type { Peers } from '../peers/peers.js'
-import { PROPOSALS_WAIT, type Room, type Wire } from '../wire/wire.js'
+import { PROPOSALS_WAIT, type Component, type NodeRuntime } from '../wire/wire.js'
 import type { PendingCalls } from '../calls/pending-call.js'
 import { ProposalMeter } from './proposal-meter.js'
 import { ProposalTraces } from './proposal-traces.js'
@@ -40,15 +40,15 @@ interface ProposalsContext {
   readonly peers: Pick<Peers, 'isTakenForStranger'>
 }
 
-export class Proposals implements ProposalOwner, Room {
-  readonly wire: Wire
+export class Proposals implements ProposalOwner, Component {
+  readonly runtime: NodeRuntime
   readonly calls: PendingCalls
   readonly meter: ProposalMeter | null
   readonly traces: ProposalTraces | null
   readonly #context: ProposalsContext
   readonly #appended = new AppendedCalls()
   readonly #forwards: Forwards
-  readonly #heldBack: HeldBack
+  readonly #heldBack: RetryQueue
   readonly #admission: Admission
   /** In the order of the calls. Settled ones are skipped. */
   #waiting = new Queue<ProposalCall>()
@@ -63,16 +63,16 @@ export class Proposals implements ProposalOwner, Room {
   /** Highest number of a forward that a leader accepted, or that lost its place because this node appended something itself. */
   #highestAccepted = 0
 
-  constructor(wire: Wire, context: ProposalsContext) {
-    const { meter, spans } = wire.options
-    this.wire = wire
+  constructor(runtime: NodeRuntime, context: ProposalsContext) {
+    const { meter, spans } = runtime.options
+    this.runtime = runtime
     this.#context = context
     this.calls = context.calls.pending
-    this.meter = meter === null ? null : new ProposalMeter(wire, meter)
-    this.traces = spans === null ? null : new ProposalTraces(wire, spans)
-    this.#forwards = new Forwards(wire, this.#appended)
-    this.#heldBack = new HeldBack(wire)
-    this.#admission = new Admission(wire, context.budget)
+    this.meter = meter === null ? null : new ProposalMeter(runtime, meter)
+    this.traces = spans === null ? null : new ProposalTraces(runtime, spans)
+    this.#forwards = new Forwards(runtime, this.#appended)
+    this.#heldBack = new RetryQueue(runtime)
+    this.#admission = new Admission(runtime, context.budget)
   }
 
   /** Calls that have not settled. */
@@ -93,13 +93,13 @@ export class Proposals implements ProposalOwner, Room {
     budget.addWaiting(sizeBytes)
     this.#pendingCount += 1
     this.#waiting.push(call)
-    this.wire.push(PROPOSALS_WAIT)
+    this.runtime.push(PROPOSALS_WAIT)
     this.meter?.began(call)
     return call
   }
 
   #admit({ commands }: Proposal): number {
-    const { state, options } = this.wire
+    const { state, options } = this.runtime
     try {
       if (!options.forwardProposals && state.role !== 'leader') throw this.#notLeader()
       return this.#admission.admit(commands, this.#pendingCount)
@@ -128,7 +128,7 @@ export class Proposals implements ProposalOwner, Room {
 
   /** The next batch for the core, whose role decides how much fits; null when nothing may go now. */
   next(): ProposalBatch | null {
-    const { state, options } = this.wire
+    const { state, options } = this.runtime
     const isLeader = state.role === 'leader'
     if (!isLeader && !options.forwardProposals) {
       this.#rejectWaiting()
@@ -163,7 +163,7 @@ export class Proposals implements ProposalOwner, Room {
     switch (result.type) {
       case 'appended':
         // The forwards from before this node led came earlier in the order, and have lost their place.
-        this.#onAccepted(this.wire.state.forwardNumber)
+        this.#onAccepted(this.runtime.state.forwardNumber)
         return this.#onAppended(this.#takeHanded(result.id), result.firstIndex, result.term)
       case 'forwarded': {
         const calls = this.#takeHanded(result.id)
@@ -171,24 +171,24 @@ export class Proposals implements ProposalOwner, Room {
         return this.#forwards.sent(result.number, result.term, calls)
       }
       case 'noLeader':
-        return this.#bringBack(this.#takeHanded(result.id))
+        return this.#requeue(this.#takeHanded(result.id))
       case 'transferring':
         this.#isHeld = true
-        return this.#bringBack(this.#takeHanded(result.id))
+        return this.#requeue(this.#takeHanded(result.id))
       case 'accepted':
         this.#onAccepted(result.number)
         this.#forwards.accepted(result.number, result.firstIndex, result.term)
-        return this.wire.push(PROPOSALS_WAIT)
+        return this.runtime.push(PROPOSALS_WAIT)
       case 'refused':
         this.#onRefused(result.number, result.refusal)
-        return this.wire.push(PROPOSALS_WAIT)
+        return this.runtime.push(PROPOSALS_WAIT)
     }
   }
 
   /** What held the proposals up has ended: a leadership transfer, whatever its result, or the creation of the cluster. */
   release(): void {
     this.#isHeld = false
-    this.wire.push(PROPOSALS_WAIT)
+    this.runtime.push(PROPOSALS_WAIT)
   }
 
   close(): void {
@@ -201,14 +201,14 @@ export class Proposals implements ProposalOwner, Room {
   async idle(): Promise<void> {}
 
   #isUnheard(): boolean {
-    return isCutOff(this.wire.state) || this.#context.peers.isTakenForStranger
+    return isCutOff(this.runtime.state) || this.#context.peers.isTakenForStranger
   }
 
   /** At the end of a turn: calls that waited for the leader's connection may go when the leader is heard from again. */
   endTurn(): void {
     this.meter?.noteStages()
     this.traces?.advance()
-    if (this.#isLeaderLost && !this.#isUnheard()) this.wire.push(PROPOSALS_WAIT)
+    if (this.#isLeaderLost && !this.#isUnheard()) this.runtime.push(PROPOSALS_WAIT)
   }
 
   /** The node entered a term. */
@@ -244,8 +244,8 @@ export class Proposals implements ProposalOwner, Room {
 
   /** There is more room than before: for calls that wait, and for a client that waits in `writable`. */
   #onReleased(): void {
-    if (this.hasWaiting) this.wire.push(PROPOSALS_WAIT)
-    else if (this.#context.calls.awaitsCondition) this.wire.wake()
+    if (this.hasWaiting) this.runtime.push(PROPOSALS_WAIT)
+    else if (this.#context.calls.awaitsCondition) this.runtime.wake()
   }
 
   /**
@@ -260,7 +260,7 @@ export class Proposals implements ProposalOwner, Room {
       if (calls.length > 0 && call.entryType !== calls[0]?.entryType) others.push(call)
       else calls.push(call)
     }
-    this.#bringBack(others)
+    this.#requeue(others)
     return calls
   }
 
@@ -276,8 +276,8 @@ export class Proposals implements ProposalOwner, Room {
   #mayGo(call: ProposalCall): boolean {
     if (call.isSettled) return false
     const { ifTerm } = call.options
-    if (ifTerm === undefined || ifTerm === this.wire.state.currentTerm) return true
-    call.reject(fencedError(ifTerm, this.wire.state.currentTerm))
+    if (ifTerm === undefined || ifTerm === this.runtime.state.currentTerm) return true
+    call.reject(fencedError(ifTerm, this.runtime.state.currentTerm))
     return false
   }
 
@@ -287,7 +287,7 @@ export class Proposals implements ProposalOwner, Room {
     const unfit: ProposalCall[] = []
     const others: ProposalCall[] = []
     const waiting = this.#waiting
-    const { maxMessageBytes } = this.wire.options.transport
+    const { maxMessageBytes } = this.runtime.options.transport
     let [count, bytes] = [0, 0]
     // Calls that are rejected meanwhile must not change the queue being iterated.
     this.#waiting = new Queue()
@@ -310,7 +310,7 @@ export class Proposals implements ProposalOwner, Room {
       calls.push(call)
     }
     this.#waiting = waiting
-    this.#bringBack(others)
+    this.#requeue(others)
     // These were accepted while this node led, and are too large for one message to the leader.
     for (const call of unfit) {
       call.reject(
@@ -326,7 +326,7 @@ export class Proposals implements ProposalOwner, Room {
     return calls
   }
 
-  #bringBack(calls: readonly ProposalCall[]): void {
+  #requeue(calls: readonly ProposalCall[]): void {
     if (calls.length === 0) return
     this.#waiting = new Queue([...calls, ...this.#waiting.toArray()])
   }
@@ -354,7 +354,7 @@ export class Proposals implements ProposalOwner, Room {
       this.#rejectOvertaken(Number.POSITIVE_INFINITY)
       return true
     }
-    this.#bringBack(this.#heldBack.take(this.wire.state.currentTerm))
+    this.#requeue(this.#heldBack.take(this.runtime.state.currentTerm))
     return this.#heldBack.isEmpty
   }
 
@@ -387,6 +387,6 @@ export class Proposals implements ProposalOwner, Room {
   }
 
   #notLeader(): NotLeaderError {
-    return this.wire.notLeader('forwardProposals is off and this node does not lead: propose on the leader')
+    return this.runtime.notLeader('forwardProposals is off and this node does not lead: propose on the leader')
   }
 }

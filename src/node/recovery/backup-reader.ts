@@ -7,14 +7,14 @@ import {
   PREAMBLE_BYTES,
   RECORD_HEAD_BYTES,
 } from '../../codec/backup-format.js'
-import { Pieces } from '../platform/peekable-stream.js'
+import { ChunkBuffer } from '../platform/peekable-stream.js'
 
 export class BackupReader {
-  readonly #pieces: Pieces
+  readonly #pieces: ChunkBuffer
   readonly #decoder: BackupDecoder = new BackupDecoder()
 
   constructor(backup: AsyncIterable<Uint8Array>) {
-    this.#pieces = new Pieces(backup, 'backup')
+    this.#pieces = new ChunkBuffer(backup, 'backup')
   }
 
   /** Reads the header; called first. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION; what the stream throws */

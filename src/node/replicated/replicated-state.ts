@@ -5,7 +5,7 @@ import { RaftError, textOf } from '../../errors.js'
 import type { Codec } from '../../interfaces/codec.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import type { NodeRules } from '../rules/node-rules.js'
-import { Pieces } from '../platform/peekable-stream.js'
+import { ChunkBuffer } from '../platform/peekable-stream.js'
 import { isThenable } from '../platform/promises.js'
 import { decodeSessionEntry } from './session-entry.js'
 import type { LiveSession, SessionAnswer } from './session-record.js'
@@ -78,7 +78,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
   applyEntry(entry: LogEntry): unknown {
     if (entry.type === 'command') return this.#applyCommand(entry, entry.data)
     if (entry.type === 'session') return this.#applySession(entry)
-    if (entry.type === 'configuration') this.#changeVersion(this.#parts.rules.versionBehind(entry), entry.index)
+    if (entry.type === 'configuration') this.#changeVersion(this.#parts.rules.versionAfter(entry), entry.index)
     return undefined
   }
 
@@ -120,7 +120,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
   async restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
     const before = this.#version
     this.#changeVersion(this.#parts.rules.versionOfSnapshot(meta.configuration), meta.lastIncludedIndex)
-    const pieces = new Pieces(chunks, 'the snapshot')
+    const pieces = new ChunkBuffer(chunks, 'the snapshot')
     try {
       const records = await takeSessions(pieces)
       await this.#parts.stateMachine.restore(pieces.rest(), meta)

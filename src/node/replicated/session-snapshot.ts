@@ -3,7 +3,7 @@
 // like sessions, an empty table comes first.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { RaftError } from '../../errors.js'
-import { joined, Pieces } from '../platform/peekable-stream.js'
+import { joined, ChunkBuffer } from '../platform/peekable-stream.js'
 import { ignore } from '../platform/promises.js'
 import { encodeSessionId } from './session-entry.js'
 import { answersBytes, type SessionAnswer, type SessionRecord } from './session-record.js'
@@ -52,7 +52,7 @@ function beginsAsSessions(bytes: Uint8Array): boolean {
 }
 
 /** Reads the sessions at the beginning of a snapshot. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION; what the stream throws */
-export async function takeSessions(pieces: Pieces): Promise<readonly SessionRecord[]> {
+export async function takeSessions(pieces: ChunkBuffer): Promise<readonly SessionRecord[]> {
   if (!(await pieces.has(MAGIC.length)) || !beginsAsSessions(pieces.peek(MAGIC.length))) return []
   const head = new ByteReader(await take(pieces, HEAD_BYTES), 'The beginning of a snapshot')
   head.copy(MAGIC.length, 'magic')
@@ -134,7 +134,7 @@ class SessionsFirst implements AsyncIterator<Uint8Array> {
 
 /** The state without its sessions, for a new cluster, which has other clients. @throws as `takeSessions` */
 export async function* withoutSessions(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const pieces = new Pieces(chunks, 'the snapshot')
+  const pieces = new ChunkBuffer(chunks, 'the snapshot')
   try {
     await takeSessions(pieces)
     yield* behindSessions([], pieces.rest())
@@ -143,7 +143,7 @@ export async function* withoutSessions(chunks: AsyncIterable<Uint8Array>): Async
   }
 }
 
-async function take(pieces: Pieces, length: number): Promise<Uint8Array> {
+async function take(pieces: ChunkBuffer, length: number): Promise<Uint8Array> {
   if (!(await pieces.has(length))) {
     throw new RaftError(
       'RAFT_CORRUPTION',

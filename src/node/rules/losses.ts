@@ -4,7 +4,7 @@
  * How many more of these voters may fail before those that count are no longer a majority; negative if they already aren't.
  * @param voters - one half of a configuration
  */
-export function lossesBorne<Voter>(voters: readonly Voter[], counts: (voter: Voter) => boolean): number {
+export function failureTolerance<Voter>(voters: readonly Voter[], counts: (voter: Voter) => boolean): number {
   return voters.filter(counts).length - (Math.floor(voters.length / 2) + 1)
 }
 
@@ -13,5 +13,7 @@ export function weakerHalf<Voter>(
   { incoming, outgoing }: { readonly incoming: readonly Voter[]; readonly outgoing: readonly Voter[] },
   counts: (voter: Voter) => boolean,
 ): readonly Voter[] {
-  return outgoing.length > 0 && lossesBorne(outgoing, counts) < lossesBorne(incoming, counts) ? outgoing : incoming
+  return outgoing.length > 0 && failureTolerance(outgoing, counts) < failureTolerance(incoming, counts)
+    ? outgoing
+    : incoming
 }

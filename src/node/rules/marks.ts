@@ -2,7 +2,7 @@
 // without marks runs an older release or was added by hand: it is given no vote, and never forgotten.
 import type { Member } from '../../core/types.js'
 
-export interface Marks {
+export interface MemberTags {
   /** `diskless` never votes either, and never comes back. */
   readonly votes: 'may' | 'never' | 'diskless'
   /** Its failure domain. */
@@ -17,7 +17,7 @@ export interface Marks {
 const NAMES = ['votes', 'zone', 'leads', 'voters', 'states'] as const
 
 /** Null if it has none. Unknown values from a later release are treated as the least demanding ones. */
-export function marksOf(member: Pick<Member, 'metadata'> | null | undefined): Marks | null {
+export function tagsOf(member: Pick<Member, 'metadata'> | null | undefined): MemberTags | null {
   const [votes, zone, leads, voters, states] = NAMES.map((name) => member?.metadata?.[`helios.${name}`] || undefined)
   if (votes === undefined) return null
   return {
@@ -30,18 +30,18 @@ export function marksOf(member: Pick<Member, 'metadata'> | null | undefined): Ma
 }
 
 /** `metadata` with these marks in place of its own. An empty string removes a mark; an omitted one would be kept. */
-export function withMarks(marks: Marks, metadata: Member['metadata'] = {}): Readonly<Record<string, string>> {
-  const own = NAMES.map((name) => [`helios.${name}`, String(marks[name] ?? '')] as const)
+export function withTags(tags: MemberTags, metadata: Member['metadata'] = {}): Readonly<Record<string, string>> {
+  const own = NAMES.map((name) => [`helios.${name}`, String(tags[name] ?? '')] as const)
   return { ...metadata, ...Object.fromEntries(own.filter(([name, text]) => text !== '' || name in metadata)) }
 }
 
 /** What the application has put into the metadata. */
-export function withoutMarks(member: Member): Readonly<Record<string, string>> {
-  const marks = marksOf(member) === null ? [] : NAMES.map((name) => `helios.${name}`)
-  return Object.fromEntries(Object.entries(member.metadata ?? {}).filter(([name]) => !marks.includes(name)))
+export function withoutTags(member: Member): Readonly<Record<string, string>> {
+  const tags = tagsOf(member) === null ? [] : NAMES.map((name) => `helios.${name}`)
+  return Object.fromEntries(Object.entries(member.metadata ?? {}).filter(([name]) => !tags.includes(name)))
 }
 
-export function hasMarks(member: Member, marks: Marks): boolean {
-  const held = marksOf(member)
-  return NAMES.every((name) => held?.[name] === marks[name])
+export function hasTags(member: Member, tags: MemberTags): boolean {
+  const held = tagsOf(member)
+  return NAMES.every((name) => held?.[name] === tags[name])
 }

@@ -72,7 +72,7 @@ export interface NodeRules {
   /** Whether a snapshot holds the sessions too (H51). */
   keepsSessionsInSnapshots(): boolean
   /** Version of the state machine after a configuration entry: it changes there on every node, and never because of an uncommitted entry. */
-  versionBehind(entry: Pick<LogEntry, 'data'>): number
+  versionAfter(entry: Pick<LogEntry, 'data'>): number
   /** Version of the state machine after a snapshot, which replaces the entry that raised it. */
   versionOfSnapshot(configuration: Configuration): number
   /** The sequence that a session's command has in its `attempt`-th attempt: always the same (H114). */
@@ -108,7 +108,7 @@ export const NODE_RULES: NodeRules = Object.freeze({
   isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs,
   isSessionAnswerKept: () => true,
   keepsSessionsInSnapshots: () => true,
-  versionBehind: ({ data }: Pick<LogEntry, 'data'>) => stateVersionOf(decodeConfiguration(data)),
+  versionAfter: ({ data }: Pick<LogEntry, 'data'>) => stateVersionOf(decodeConfiguration(data)),
   versionOfSnapshot: stateVersionOf,
   sequenceOfAttempt: (sequence: number) => sequence,
   awaitsWrites: () => true,

@@ -8,7 +8,7 @@ import type { Spans } from '../options/spans.js'
 import type { PendingCalls } from '../calls/pending-call.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { Proposals } from '../proposals/proposals.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 import { microtask } from '../../timers.js'
 import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './session-step.js'
 
@@ -28,7 +28,7 @@ export interface QueueNeighbours {
 export class SessionQueue implements SessionStepOwner {
   readonly calls: PendingCalls
   readonly spans: Spans | null
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   readonly #proposals: Proposals
   #waiting: SessionStep[] = []
   /** The steps in the proposal that is in progress. */
@@ -42,15 +42,15 @@ export class SessionQueue implements SessionStepOwner {
   /** How long a forwarded proposal may go unanswered while the session closes, ms; null before that. */
   #hurriedMs: number | null = null
 
-  constructor(wire: Wire, { calls, proposals }: QueueNeighbours) {
+  constructor(runtime: NodeRuntime, { calls, proposals }: QueueNeighbours) {
     this.calls = calls
-    this.spans = wire.options.spans
-    this.#wire = wire
+    this.spans = runtime.options.spans
+    this.#runtime = runtime
     this.#proposals = proposals
   }
 
   get isLeaderless(): boolean {
-    return this.#wire.state.leaderId === null
+    return this.#runtime.state.leaderId === null
   }
 
   /** Called before a call gets its sequence. @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE, RAFT_STOPPED */
@@ -79,7 +79,7 @@ export class SessionQueue implements SessionStepOwner {
    * with each attempt, so that an answer still gets through a slow link.
    */
   hurry(): void {
-    this.#hurriedMs ??= this.#wire.settings.heartbeatIntervalMs
+    this.#hurriedMs ??= this.#runtime.settings.heartbeatIntervalMs
     if (this.#attempt !== null) this.#watch(this.#attempt)
   }
 
@@ -123,7 +123,7 @@ export class SessionQueue implements SessionStepOwner {
    * attempt. One that waits here is sent when there is a leader, and one in the log is answered from there.
    */
   #watch(attempt: ProposalCall): void {
-    const { clock, settings } = this.#wire
+    const { clock, settings } = this.#runtime
     this.#watchTimer?.cancel()
     const usualMs = ATTEMPT_TIMEOUTS * settings.electionTimeoutMs
     this.#watchTimer = clock.schedule(clock.now() + Math.min(usualMs, this.#hurriedMs ?? usualMs), () => {
@@ -224,12 +224,12 @@ export class SessionQueue implements SessionStepOwner {
   /** Whether another attempt would fail in the same way. */
   #isFinal(error: RaftError): boolean {
     if (isRaftError(error, 'RAFT_STOPPED')) return true
-    if (isRaftError(error, 'RAFT_NOT_LEADER')) return !this.#wire.options.forwardProposals
+    if (isRaftError(error, 'RAFT_NOT_LEADER')) return !this.#runtime.options.forwardProposals
     return error.outcome === 'rejected' && !error.retryable
   }
 
   #retryLater(): void {
-    const { clock, settings } = this.#wire
+    const { clock, settings } = this.#runtime
     this.#retryTimer = clock.schedule(clock.now() + settings.heartbeatIntervalMs / 2, () => {
       this.#retryTimer = null
       this.#pump()

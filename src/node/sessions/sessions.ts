@@ -6,17 +6,17 @@ import { ClientSession, type Session } from './session.js'
 import { encodeSessionEntry } from '../replicated/session-entry.js'
 import { type QueueNeighbours, SessionQueue } from './session-queue.js'
 import type { SessionReply } from '../replicated/session-table.js'
-import type { Wire } from '../wire/wire.js'
+import type { NodeRuntime } from '../wire/wire.js'
 
 export class Sessions {
-  readonly #wire: Wire
+  readonly #runtime: NodeRuntime
   readonly #neighbours: QueueNeighbours
   /** Uniquely identifies this run of this node. */
   readonly #runId: string
   #opened = 0
 
-  constructor(wire: Wire, neighbours: QueueNeighbours, { storeId, bootCount }: StoreIdentity) {
-    this.#wire = wire
+  constructor(runtime: NodeRuntime, neighbours: QueueNeighbours, { storeId, bootCount }: StoreIdentity) {
+    this.#runtime = runtime
     this.#neighbours = neighbours
     this.#runId = `${storeId}.${bootCount}`
   }
@@ -28,7 +28,7 @@ export class Sessions {
   ): Promise<Session<unknown, unknown>> {
     this.#opened += 1
     const id = wanted ?? `${this.#runId}.${this.#opened}`
-    const queue = new SessionQueue(this.#wire, this.#neighbours)
+    const queue = new SessionQueue(this.#runtime, this.#neighbours)
     // Encoded now, so that the call itself rejects an invalid id.
     const entry = encodeSessionEntry({ type: 'open', id, openedAt, ttlMs })
     queue.checkRoom(entry.length)
@@ -46,7 +46,7 @@ export class Sessions {
       },
       call,
     )
-    const { rules, options } = this.#wire
+    const { rules, options } = this.#runtime
     return new ClientSession({
       ...{ id, queue, encode, resultCodec: options.resultCodec, rules, forgetAbandonedCalls },
       opened: opened as Extract<SessionReply, { readonly type: 'opened' }>,

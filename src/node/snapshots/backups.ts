@@ -12,7 +12,7 @@ import type { EndReason } from '../rules/node-rules.js'
 import { ignore } from '../platform/promises.js'
 import type { Calls } from '../calls/calls.js'
 import type { Peers } from '../peers/peers.js'
-import type { SnapshotsWire } from '../wire/wire.js'
+import type { SnapshotsRuntime } from '../wire/wire.js'
 
 /** Maximum number of concurrent backups: each holds a snapshot of the store. */
 export const MAX_BACKUPS = 16
@@ -24,12 +24,12 @@ interface BackupsContext {
 }
 
 export class Backups {
-  readonly #wire: SnapshotsWire
+  readonly #runtime: SnapshotsRuntime
   readonly #context: BackupsContext
   readonly #running = new Set<Promise<void>>()
 
-  constructor(wire: SnapshotsWire, context: BackupsContext) {
-    this.#wire = wire
+  constructor(runtime: SnapshotsRuntime, context: BackupsContext) {
+    this.#runtime = runtime
     this.#context = context
   }
 
@@ -41,7 +41,7 @@ export class Backups {
         `${MAX_BACKUPS} backups of this node are under way: end one, or back up another node`,
       )
     }
-    const backup = new Backup(this.#wire, this.#context, options)
+    const backup = new Backup(this.#runtime, this.#context, options)
     const running = backup.idle.then(() => void this.#running.delete(running))
     this.#running.add(running)
     return backup
@@ -73,7 +73,7 @@ const DONE: IteratorResult<Uint8Array, undefined> = { done: true, value: undefin
 class Backup implements AsyncIterator<Uint8Array, undefined> {
   /** Resolves when the backup no longer reads the store. Never rejects. */
   readonly idle: Promise<void>
-  readonly #wire: SnapshotsWire
+  readonly #runtime: SnapshotsRuntime
   readonly #context: BackupsContext
   readonly #abort = new AbortController()
   readonly #call: BackupCall
@@ -88,8 +88,8 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
   #isEnded = false
   #release: () => void = ignore
 
-  constructor(wire: SnapshotsWire, context: BackupsContext, options: ResolvedCallOptions) {
-    this.#wire = wire
+  constructor(runtime: SnapshotsRuntime, context: BackupsContext, options: ResolvedCallOptions) {
+    this.#runtime = runtime
     this.#context = context
     this.idle = new Promise((resolve) => {
       this.#release = resolve
@@ -147,7 +147,7 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
     const failure = isRaftError(error) ? error : storeFailure(error)
     // The newest snapshot can't be read: only a new one helps.
     if (failure.code === 'RAFT_CORRUPTION') this.#context.snapshotter.replace()
-    this.#wire.narrator.onBackupFailed(failure)
+    this.#runtime.nodeLogger.onBackupFailed(failure)
     this.#call.reject(failure)
   }
 
@@ -195,7 +195,7 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
   /** Begins to read the newest snapshot, so that the store keeps it. */
   async #open(index: LogIndex): Promise<{ readonly reader: ChunkReader; readonly meta: SnapshotMeta }> {
     for (let attempt = 1; ; attempt++) {
-      const snapshot = await this.#wire.options.snapshotStore.latest()
+      const snapshot = await this.#runtime.options.snapshotStore.latest()
       const held = snapshot?.meta.lastIncludedIndex ?? 0
       if (snapshot === null || held < index) {
         const text = `the snapshot store holds index ${held} after a snapshot of index ${index} was taken`
@@ -213,7 +213,7 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
   }
 
   #endError(reason: EndReason, cause: unknown): RaftError {
-    const isLeaderless = this.#stage === 'read' && this.#wire.state.leaderId === null
+    const isLeaderless = this.#stage === 'read' && this.#runtime.state.leaderId === null
     const { code, how } = earlyEnd(reason, isLeaderless)
     const what = { read: 'a linearizable read', snapshot: 'a snapshot of this node', chunks: 'the last chunk' }[
       this.#stage

@@ -21,7 +21,7 @@ interface Applied {
   readonly appliedBytes: number
 }
 
-interface RetentionWire {
+interface RetentionRuntime {
   /** Read each time, because it can change. */
   readonly settings: { readonly snapshot: ResolvedSnapshotPolicy }
   readonly rules: Pick<NodeRules, 'compactableIndex'>
@@ -36,26 +36,26 @@ interface Beginning {
 }
 
 export class LogRetention {
-  readonly #wire: RetentionWire
+  readonly #runtime: RetentionRuntime
   readonly #trailing: LogTail
   readonly #forPeers: LogTail
 
-  constructor(wire: RetentionWire, beginning: Beginning) {
-    this.#wire = wire
+  constructor(runtime: RetentionRuntime, beginning: Beginning) {
+    this.#runtime = runtime
     this.#trailing = new LogTail(beginning)
     this.#forPeers = new LogTail(beginning)
   }
 
   /** Called after each entry. @param snapshotBytes - size of the latest snapshot */
   onApplied(applied: Applied, snapshotBytes: number): void {
-    this.#trailing.extend(applied, trailingBytesOf(this.#wire.settings.snapshot, snapshotBytes))
+    this.#trailing.extend(applied, trailingBytesOf(this.#runtime.settings.snapshot, snapshotBytes))
     this.#forPeers.extend(applied, Math.max(MAX_BYTES_KEPT_FOR_PEERS, 2 * snapshotBytes))
   }
 
   /** What the log may forget once a snapshot of what is applied now is durable. */
   forgettable(applied: Applied, snapshotBytes: number): Omit<SnapshotTakenEvent, 'type' | 'now'> {
     this.onApplied(applied, snapshotBytes)
-    const { settings, rules } = this.#wire
+    const { settings, rules } = this.#runtime
     const { appliedIndex: lastIncludedIndex } = applied
     const byEntries = Math.max(0, lastIncludedIndex - settings.snapshot.trailingEntries)
     const compactableIndex = rules.compactableIndex({ byEntries, byBytes: this.#trailing.baseIndex })
@@ -66,23 +66,23 @@ export class LogRetention {
 /** The newest applied entries that fit a limit of bytes. */
 class LogTail {
   /** Both numbers rise. Never empty. */
-  readonly #marks: Applied[]
+  readonly #tags: Applied[]
 
   /** Nobody has counted the entries before the snapshot. They may be all of the log, so they count as that. */
   constructor({ snapshotIndex, logBytes }: Beginning) {
-    this.#marks = [{ appliedIndex: snapshotIndex, appliedBytes: 0 }]
-    if (snapshotIndex > 0) this.#marks.unshift({ appliedIndex: 0, appliedBytes: -logBytes })
+    this.#tags = [{ appliedIndex: snapshotIndex, appliedBytes: 0 }]
+    if (snapshotIndex > 0) this.#tags.unshift({ appliedIndex: 0, appliedBytes: -logBytes })
   }
 
   /** The entries after this one fit. */
   get baseIndex(): LogIndex {
-    return (this.#marks[0] as Applied).appliedIndex
+    return (this.#tags[0] as Applied).appliedIndex
   }
 
   extend({ appliedIndex, appliedBytes }: Applied, limitBytes: number): void {
-    const marks = this.#marks
-    if (appliedBytes - (marks.at(-1) as Applied).appliedBytes > limitBytes / MARKS)
-      marks.push({ appliedIndex, appliedBytes })
-    while (appliedBytes - (marks[0] as Applied).appliedBytes > limitBytes) marks.shift()
+    const tags = this.#tags
+    if (appliedBytes - (tags.at(-1) as Applied).appliedBytes > limitBytes / MARKS)
+      tags.push({ appliedIndex, appliedBytes })
+    while (appliedBytes - (tags[0] as Applied).appliedBytes > limitBytes) tags.shift()
   }
 }

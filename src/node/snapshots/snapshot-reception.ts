@@ -9,7 +9,7 @@ import type { SnapshotMeta } from '../../core/types.js'
 import type { SnapshotSink } from '../../interfaces/snapshot-store.js'
 import { storeError } from '../rules/failures.js'
 import { ignore } from '../platform/promises.js'
-import type { SnapshotsWire } from '../wire/wire.js'
+import type { SnapshotsRuntime } from '../wire/wire.js'
 import type { InstallSnapshot as SnapshotInstallation } from './install-snapshot.js'
 
 /** Maximum number of chunks that may wait for the disk. A sender has fewer in flight, and sends a dropped one again. */
@@ -27,7 +27,7 @@ interface Transfer {
 }
 
 export class SnapshotReception {
-  readonly #wire: SnapshotsWire
+  readonly #runtime: SnapshotsRuntime
   readonly #installation: Installation
   #waiting: ReceivedChunk[] = []
   #transfer: Transfer | null = null
@@ -36,8 +36,8 @@ export class SnapshotReception {
   #working: Promise<void> | null = null
   #isClosed = false
 
-  constructor(wire: SnapshotsWire, installation: Installation) {
-    this.#wire = wire
+  constructor(runtime: SnapshotsRuntime, installation: Installation) {
+    this.#runtime = runtime
     this.#installation = installation
   }
 
@@ -100,16 +100,16 @@ export class SnapshotReception {
       if (this.#isClosed) return
       const { writtenBytes } = transfer.sink
       if (writtenBytes < message.sizeBytes) {
-        this.#wire.push({ type: 'snapshotWritten', source, outcome: 'continue', offset: writtenBytes })
+        this.#runtime.push({ type: 'snapshotWritten', source, outcome: 'continue', offset: writtenBytes })
       } else {
         this.#isDeciding = true
-        this.#wire.push({ type: 'snapshotReceived', source, meta: transfer.meta })
+        this.#runtime.push({ type: 'snapshotReceived', source, meta: transfer.meta })
       }
     } catch (error) {
       await this.#giveUp()
       if (this.#isClosed) return
-      this.#wire.narrator.onSnapshotRefused(from, storeError(error))
-      this.#wire.push({ type: 'snapshotWritten', source, outcome: 'refused', offset: 0 })
+      this.#runtime.nodeLogger.onSnapshotRefused(from, storeError(error))
+      this.#runtime.push({ type: 'snapshotWritten', source, outcome: 'refused', offset: 0 })
     }
   }
 
@@ -122,7 +122,7 @@ export class SnapshotReception {
     }
     await this.#giveUp()
     const { meta, digest, sizeBytes } = message
-    const sink = await this.#wire.options.snapshotStore.create(meta, { digest, sizeBytes })
+    const sink = await this.#runtime.options.snapshotStore.create(meta, { digest, sizeBytes })
     const transfer: Transfer = { source, meta, digest, sizeBytes, sink }
     this.#transfer = transfer
     return transfer
@@ -133,12 +133,12 @@ export class SnapshotReception {
     if (this.#isClosed || chunk.length === 0 || offset !== sink.writtenBytes) return
     const { source } = this.#transfer ?? {}
     if (portableCrc32(chunk) === chunkCrc) await sink.write(chunk)
-    else if (source !== undefined) this.#wire.narrator.onDamagedChunk(source.from, offset)
+    else if (source !== undefined) this.#runtime.nodeLogger.onDamagedChunk(source.from, offset)
   }
 
   async #install({ sink, source }: Transfer): Promise<void> {
     const outcome = await this.#installation.begin(sink, source)
-    if (outcome !== 'stopped' && !this.#isClosed) this.#wire.push({ type: 'snapshotInstalled', outcome })
+    if (outcome !== 'stopped' && !this.#isClosed) this.#runtime.push({ type: 'snapshotInstalled', outcome })
   }
 
   async #giveUp(): Promise<void> {

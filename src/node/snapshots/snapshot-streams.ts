@@ -14,11 +14,11 @@ import { ChunkPace } from './chunk-pace.js'
 import { ChunkReader } from './chunk-reader.js'
 import { storeError } from '../rules/failures.js'
 import type { Peers } from '../peers/peers.js'
-import type { SnapshotsWire } from '../wire/wire.js'
+import type { SnapshotsRuntime } from '../wire/wire.js'
 import type { Snapshotter } from './snapshotter.js'
 
 export class SnapshotStreams {
-  readonly #wire: SnapshotsWire
+  readonly #runtime: SnapshotsRuntime
   readonly #peers: Peers
   readonly #snapshotter: Snapshotter
   readonly #streams = new Map<NodeId, SnapshotStream>()
@@ -26,8 +26,8 @@ export class SnapshotStreams {
   readonly #running = new Set<Promise<void>>()
   #isClosed = false
 
-  constructor(wire: SnapshotsWire, peers: Peers, snapshotter: Snapshotter) {
-    this.#wire = wire
+  constructor(runtime: SnapshotsRuntime, peers: Peers, snapshotter: Snapshotter) {
+    this.#runtime = runtime
     this.#peers = peers
     this.#snapshotter = snapshotter
   }
@@ -35,11 +35,11 @@ export class SnapshotStreams {
   /** Begins what the core asks for, and passes on what peers say. */
   onOutput({ sendSnapshots, snapshotAnswers }: Output): void {
     for (const asked of sendSnapshots) this.#begin(asked)
-    const { state, narrator } = this.#wire
+    const { state, nodeLogger } = this.#runtime
     for (const answer of snapshotAnswers) {
       if (answer.outcome === 'refused') {
         const transferAt = state.progress.get(answer.from)?.transferAt ?? 0
-        narrator.onRefusedSnapshot(answer.from, Math.max(0, transferAt - state.now))
+        nodeLogger.onRefusedSnapshot(answer.from, Math.max(0, transferAt - state.now))
         this.#streams
           .get(answer.from)
           ?.span?.end(new RaftError('RAFT_STORAGE', `'${answer.from}' refused the snapshot`))
@@ -72,23 +72,23 @@ export class SnapshotStreams {
   #begin(asked: SendSnapshot): void {
     if (this.#isClosed) return
     const { to } = asked
-    const span = this.#wire.options.spans?.begin('raft.snapshot.send', { 'raft.peer': to }, NO_PARENT) ?? null
+    const span = this.#runtime.options.spans?.begin('raft.snapshot.send', { 'raft.peer': to }, NO_PARENT) ?? null
     this.#streams.get(to)?.end()
     const onFailed = (error: RaftError): void => {
       span?.end(error)
       this.#onUnsent(asked, error)
     }
-    const stream = new SnapshotStream(this.#wire, asked, { peers: this.#peers, span, onFailed })
+    const stream = new SnapshotStream(this.#runtime, asked, { peers: this.#peers, span, onFailed })
     this.#streams.set(to, stream)
     const running = stream.run().then(() => void this.#running.delete(running))
     this.#running.add(running)
   }
 
   #onUnsent({ to: peer, transfer }: SendSnapshot, error: RaftError): void {
-    if (this.#wire.isClosed) return
-    this.#wire.narrator.onSnapshotUnsent(peer, error)
+    if (this.#runtime.isClosed) return
+    this.#runtime.nodeLogger.onSnapshotUnsent(peer, error)
     if (error.code === 'RAFT_CORRUPTION') this.#snapshotter.replace()
-    this.#wire.push({ type: 'snapshotUnsent', peer, transfer })
+    this.#runtime.push({ type: 'snapshotUnsent', peer, transfer })
   }
 }
 
@@ -117,7 +117,7 @@ class SnapshotStream {
   readonly asked: SendSnapshot
   /** Null if tracing is off. */
   readonly span: Span | null
-  readonly #wire: SnapshotsWire
+  readonly #runtime: SnapshotsRuntime
   readonly #context: SnapshotStreamContext
   /** Everything in a message except its chunk. */
   #head: Omit<InstallSnapshot, 'offset' | 'chunk' | 'chunkCrc'> | null = null
@@ -142,17 +142,17 @@ class SnapshotStream {
   #wake: (() => void) | null = null
   #timer: Timer | null = null
 
-  constructor(wire: SnapshotsWire, asked: SendSnapshot, context: SnapshotStreamContext) {
+  constructor(runtime: SnapshotsRuntime, asked: SendSnapshot, context: SnapshotStreamContext) {
     this.asked = asked
     this.span = context.span
-    this.#wire = wire
+    this.#runtime = runtime
     this.#context = context
   }
 
   /** Whether the node still leads the term of the transfer, and the core still wants it. */
   get isCurrent(): boolean {
     const { to, term, addedAt, transfer } = this.asked
-    const { role, currentTerm, progress } = this.#wire.state
+    const { role, currentTerm, progress } = this.#runtime.state
     if (this.#isEnded || role !== 'leader' || currentTerm !== term) return false
     const held = progress.get(to)
     return held?.session === addedAt && held.transfer === transfer
@@ -162,7 +162,7 @@ class SnapshotStream {
   async run(): Promise<void> {
     let reader: ChunkReader | null = null
     try {
-      const snapshot = await this.#wire.options.snapshotStore.latest()
+      const snapshot = await this.#runtime.options.snapshotStore.latest()
       if (!this.isCurrent) return
       if (snapshot === null) throw new RaftError('RAFT_CORRUPTION', 'the snapshot store holds no snapshot')
       this.#open(snapshot)
@@ -186,7 +186,7 @@ class SnapshotStream {
       this.#asked = []
       return
     }
-    const nowMs = this.#wire.clock.now()
+    const nowMs = this.#runtime.clock.now()
     this.#roundTrip.answered(offset, nowMs)
     this.#pace.answered(offset, nowMs)
     if (this.#isWaiting || offset > this.#sent) this.#goBack(offset)
@@ -212,7 +212,7 @@ class SnapshotStream {
     this.#head = { type: 'installSnapshot', term, addedAt, transfer, meta, digest, sizeBytes }
     const headBytes = encodedSize({ ...this.#head, offset: 0, chunk: NOTHING, chunkCrc: 0 })
     this.#extraBytes = Math.max(0, headBytes - messageOverheadBytes)
-    this.#wire.narrator.onSendingSnapshot(this.asked.to, meta, sizeBytes)
+    this.#runtime.nodeLogger.onSendingSnapshot(this.asked.to, meta, sizeBytes)
   }
 
   /**
@@ -220,7 +220,7 @@ class SnapshotStream {
    * the transfer: chunks are told apart by where they begin.
    */
   get #chunkBytes(): number {
-    const mostBytes = Math.max(1, this.#wire.settings.limits.snapshotChunkBytes - this.#extraBytes)
+    const mostBytes = Math.max(1, this.#runtime.settings.limits.snapshotChunkBytes - this.#extraBytes)
     return Math.min(mostBytes, this.#pace.nextBytes)
   }
 
@@ -238,7 +238,7 @@ class SnapshotStream {
   #hasRoom(): boolean {
     if (this.#isWaiting) return false
     if (this.#goTo !== null) return true
-    const window = Math.min(WINDOW_CHUNKS, this.#roundTrip.window(this.#wire.clock.now()))
+    const window = Math.min(WINDOW_CHUNKS, this.#roundTrip.window(this.#runtime.clock.now()))
     return this.#sent < (this.#head?.sizeBytes ?? 0) && this.#pace.underWayCount < window
   }
 
@@ -250,7 +250,7 @@ class SnapshotStream {
     // Meanwhile the node may lead another term or none (H98), or the peer may want another offset.
     if (this.#goTo !== null || this.#isWaiting || !this.isCurrent) return
     if (chunk.length > 0) {
-      const nowMs = this.#wire.clock.now()
+      const nowMs = this.#runtime.clock.now()
       this.#roundTrip.sent(reader.offset, { nowMs, isAlone: this.#sent === this.#acknowledged })
       this.#pace.sent({ end: reader.offset, sizeBytes: chunk.length, sentAtMs: nowMs })
       this.#send(reader.offset - chunk.length, chunk)
@@ -293,7 +293,7 @@ class SnapshotStream {
 
   /** Asks the peer if it stays silent from now on, less and less often: the questions would otherwise pile up after a slow chunk. */
   #listen(): void {
-    const { clock, settings } = this.#wire
+    const { clock, settings } = this.#runtime
     this.#timer?.cancel()
     if (this.#isEnded) return
     const firstMs = 2 * settings.heartbeatIntervalMs

@@ -91,7 +91,7 @@ export class SnapshotWriting {
       sink = await this.#ofStore(() => this.#plan.store.create(this.#plan.meta))
       const open = sink
       let chunk = await this.#ofMachine(this.#first)
-      const breaks = new Breaks(this.#plan)
+      const breaks = new Throttle(this.#plan)
       while (chunk.done !== true) {
         const { value } = chunk
         if (!isBytes(value)) throw new Error(`it gave ${kindOf(value)} where a Uint8Array belongs`)
@@ -149,7 +149,7 @@ export class SnapshotWriting {
 }
 
 /** Periodically yields the event loop, the processor and the disk to other work. */
-class Breaks {
+class Throttle {
   readonly #clock: Clock
   readonly #nextTurn: (turn: () => void) => void
   readonly #pace: SnapshotPace

@@ -7,7 +7,7 @@ import type { NodeLog } from '../log/node-log.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
 import type { Peers } from '../peers/peers.js'
-import type { Room, SnapshotsWire } from '../wire/wire.js'
+import type { Component, SnapshotsRuntime } from '../wire/wire.js'
 import { Backups } from './backups.js'
 import { InstallSnapshot } from './install-snapshot.js'
 import { SnapshotReception } from './snapshot-reception.js'
@@ -21,20 +21,20 @@ interface SnapshotsContext {
   readonly latest: LatestSnapshot
 }
 
-export class Snapshots implements Room {
+export class Snapshots implements Component {
   readonly #snapshotter: Snapshotter
   readonly #streams: SnapshotStreams
   readonly #installation: InstallSnapshot
   readonly #reception: SnapshotReception
   readonly #backups: Backups
 
-  constructor(wire: SnapshotsWire, { log, calls, peers, latest }: SnapshotsContext) {
-    const snapshotter = new Snapshotter(wire, log, calls.pending, latest)
+  constructor(runtime: SnapshotsRuntime, { log, calls, peers, latest }: SnapshotsContext) {
+    const snapshotter = new Snapshotter(runtime, log, calls.pending, latest)
     this.#snapshotter = snapshotter
-    this.#streams = new SnapshotStreams(wire, peers, snapshotter)
-    this.#installation = new InstallSnapshot(wire, log, snapshotter)
-    this.#reception = new SnapshotReception(wire, this.#installation)
-    this.#backups = new Backups(wire, { calls, peers, snapshotter })
+    this.#streams = new SnapshotStreams(runtime, peers, snapshotter)
+    this.#installation = new InstallSnapshot(runtime, log, snapshotter)
+    this.#reception = new SnapshotReception(runtime, this.#installation)
+    this.#backups = new Backups(runtime, { calls, peers, snapshotter })
   }
 
   /** How large the newest one is; 0 for none. */

@@ -17,7 +17,7 @@ import { NO_PARENT } from '../options/spans.js'
 import { assert } from '../../core/assert.js'
 import { termAt } from '../../core/log-trail.js'
 import type { Timer } from '../../interfaces/clock.js'
-import type { SnapshotsWire } from '../wire/wire.js'
+import type { SnapshotsRuntime } from '../wire/wire.js'
 import { LogRetention } from './log-retention.js'
 
 /** Wait before the next attempt after a failed one, ms. It doubles with each further failure, up to the maximum. */
@@ -51,7 +51,7 @@ interface Taken {
 }
 
 export class Snapshotter {
-  readonly #wire: SnapshotsWire
+  readonly #runtime: SnapshotsRuntime
   readonly #log: Applied
   readonly #retention: LogRetention
   readonly #calls: SnapshotCalls
@@ -81,16 +81,16 @@ export class Snapshotter {
   #isReplacing = false
   #isClosed = false
 
-  constructor(wire: SnapshotsWire, log: Applied, calls: PendingCalls, latest: LatestSnapshot) {
-    this.#wire = wire
+  constructor(runtime: SnapshotsRuntime, log: Applied, calls: PendingCalls, latest: LatestSnapshot) {
+    this.#runtime = runtime
     this.#log = log
     this.#latest = latest.snapshot
     this.#latestBytes = latest.snapshotBytes
-    this.#random = { prng: jitterSeed(wire.options.id, wire.options.seed) }
+    this.#random = { prng: jitterSeed(runtime.options.id, runtime.options.seed) }
     this.#calls = new SnapshotCalls(calls)
-    this.#retention = new LogRetention(wire, {
+    this.#retention = new LogRetention(runtime, {
       snapshotIndex: this.snapshotIndex,
-      logBytes: wire.options.logStore.sizeBytes ?? 0,
+      logBytes: runtime.options.logStore.sizeBytes ?? 0,
     })
   }
 
@@ -119,7 +119,7 @@ export class Snapshotter {
     // A snapshot that is about to be replaced can't be read.
     const held = this.#isReplacing ? null : this.#latest
     if (held !== null && held.lastIncludedIndex >= wanted) call.resolve(structuredClone(held))
-    else this.#wire.wake()
+    else this.#runtime.wake()
     return call.promise
   }
 
@@ -135,8 +135,8 @@ export class Snapshotter {
   /** At the end of each turn: abandons the snapshot in progress if no chunk has arrived for too long. */
   giveUpIfHung(): void {
     if (this.#writing === null) return
-    const waitedMs = this.#writing.waitedMs(this.#wire.settings.electionTimeoutMs)
-    if (!this.#wire.rules.isSnapshotHung(waitedMs, this.#patienceMs)) return
+    const waitedMs = this.#writing.waitedMs(this.#runtime.settings.electionTimeoutMs)
+    if (!this.#runtime.rules.isSnapshotHung(waitedMs, this.#patienceMs)) return
     this.#patienceMs = Math.min(2 * this.#patienceMs, MAX_CHUNK_PATIENCE_MS)
     this.#writing.giveUp(hungError(waitedMs, this.#patienceMs))
   }
@@ -151,12 +151,12 @@ export class Snapshotter {
   /** Resumes: no snapshot was installed. */
   resume(): void {
     this.#isPaused = false
-    this.#wire.wake()
+    this.#runtime.wake()
   }
 
   /** The policy was changed from `before`. If the interval changed, the new one starts now. The next turn sees what is due. */
   onPolicy(before: ResolvedSnapshotPolicy): void {
-    if (before.everyMs !== this.#wire.settings.snapshot.everyMs) this.#armInterval()
+    if (before.everyMs !== this.#runtime.settings.snapshot.everyMs) this.#armInterval()
   }
 
   /** A snapshot of that size, which the leader sent, is in the store. */
@@ -176,7 +176,7 @@ export class Snapshotter {
   /** The newest snapshot can't be read: takes another one, even if nothing was applied since. */
   replace(): void {
     this.#isReplacing = true
-    this.#wire.wake()
+    this.#runtime.wake()
   }
 
   /** Abandons the snapshot in progress, and takes no other. */
@@ -194,12 +194,12 @@ export class Snapshotter {
 
   #isDue(): boolean {
     if (this.#isClosed || this.#isPaused || this.#writing !== null) return false
-    return this.#isAskedFor() && isConfigurationKnownAt(this.#wire.state, this.#log.appliedIndex)
+    return this.#isAskedFor() && isConfigurationKnownAt(this.#runtime.state, this.#log.appliedIndex)
   }
 
   /** Called after each entry, and when a turn begins. */
   #isAskedFor(): boolean {
-    const { settings, clock } = this.#wire
+    const { settings, clock } = this.#runtime
     const { appliedIndex: applied, appliedBytes } = this.#log
     if (this.#isReplacing) return applied >= this.snapshotIndex && clock.now() >= this.#notBefore
     if (applied <= this.snapshotIndex) return false
@@ -221,8 +221,8 @@ export class Snapshotter {
   }
 
   #begin(): Promise<void> | null {
-    const { stateMachine, snapshotStore: store, clock, spans } = this.#wire.options
-    const meta = snapshotMeta(this.#wire.state, this.#log)
+    const { stateMachine, snapshotStore: store, clock, spans } = this.#runtime.options
+    const meta = snapshotMeta(this.#runtime.state, this.#log)
     const bytes = this.#log.appliedBytes
     const forgettable = this.#retention.forgettable(this.#log, this.#latestBytes)
     const writing = new SnapshotWriting({ stateMachine, store, meta, clock, applied: this.#log })
@@ -255,33 +255,33 @@ export class Snapshotter {
     this.#armInterval()
     const { lastIncludedIndex } = meta
     const answered = this.#calls.take(lastIncludedIndex)
-    this.#wire.narrator.onSnapshot(meta, sizeBytes)
-    this.#wire.onSnapshotTaken(meta, () => {
+    this.#runtime.nodeLogger.onSnapshot(meta, sizeBytes)
+    this.#runtime.onSnapshotTaken(meta, () => {
       for (const call of answered) call.resolve(structuredClone(meta))
     })
-    this.#wire.push({ type: 'snapshotTaken', ...forgettable })
+    this.#runtime.push({ type: 'snapshotTaken', ...forgettable })
     // Other calls may want another snapshot.
-    this.#wire.wake()
+    this.#runtime.wake()
   }
 
   #onFailed(error: RaftError, { lastIncludedIndex }: SnapshotMeta): void {
     this.#writing = null
     // Abandoned for a snapshot from the leader, which will answer the calls that wait.
     if (this.#isClosed || this.#isPaused) return
-    const { clock } = this.#wire
+    const { clock } = this.#runtime
     const retryMs = Math.min(MAX_SNAPSHOT_RETRY_MS, SNAPSHOT_RETRY_MS * 2 ** Math.min(this.#failures, 16))
     this.#failures += 1
     this.#notBefore = clock.now() + retryMs
     this.#retry?.cancel()
-    this.#retry = clock.schedule(this.#notBefore, () => this.#wire.wake())
-    this.#wire.narrator.onSnapshotFailed(error, retryMs)
+    this.#retry = clock.schedule(this.#notBefore, () => this.#runtime.wake())
+    this.#runtime.nodeLogger.onSnapshotFailed(error, retryMs)
     for (const call of this.#calls.take(lastIncludedIndex)) call.reject(error)
-    this.#wire.wake()
+    this.#runtime.wake()
   }
 
   /** Begins a new interval, of random length each time, so that the nodes of a cluster don't take their snapshots at once. */
   #armInterval(): void {
-    const { settings, clock } = this.#wire
+    const { settings, clock } = this.#runtime
     const { everyMs } = settings.snapshot
     this.#isIntervalOver = false
     this.#interval?.cancel()
@@ -289,7 +289,7 @@ export class Snapshotter {
     const waitMs = everyMs * (0.75 + nextRandom(this.#random) / 2)
     this.#interval = clock.schedule(clock.now() + waitMs, () => {
       this.#isIntervalOver = true
-      this.#wire.wake()
+      this.#runtime.wake()
     })
   }
 }

@@ -1,5 +1,5 @@
 // Connects the rooms of a running node: everything that a room may ask of the node, or tell it, without knowing the rooms above it. Only
-// declared here. `Driver` in driver/driver.ts implements all of it, and the `Narrator` the log lines.
+// declared here. `Driver` in driver/driver.ts implements all of it, and the `NodeLogger` the log lines.
 import type { CoreEvent, ProposeEvent, ReadEvent, Timeless } from '../../core/event.js'
 import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
@@ -12,7 +12,7 @@ import type { ReplicatedState } from '../replicated/replicated-state.js'
 import type { NodeRules } from '../rules/node-rules.js'
 
 /** What every room, and every part of one, is given. A constructor may read only the first five members: rooms are still being created. */
-export interface Wire {
+export interface NodeRuntime {
   readonly options: RunningOptions
   readonly clock: Clock
   /** They may change, so read one when you need it. */
@@ -41,7 +41,7 @@ export interface Wire {
 }
 
 /** What `calls` needs in addition. */
-export interface CallsWire extends Wire {
+export interface CallsRuntime extends NodeRuntime {
   /** The cluster is being created: nobody is served yet. */
   readonly isFounding: boolean
   /** What this node waits for, as `status()` reports it. */
@@ -55,8 +55,8 @@ export interface CallsWire extends Wire {
 }
 
 /** What `log` needs in addition. */
-export interface LogWire extends Wire {
-  readonly narrator: LogNews
+export interface LogRuntime extends NodeRuntime {
+  readonly nodeLogger: StorageLogger
   readonly reads: DueQueries
   /** Sends the messages that waited for a write, in their order. */
   sendAll(envelopes: readonly Envelope[]): void
@@ -80,7 +80,7 @@ interface DueQueries {
 }
 
 /** For the log lines about slow writes and applies. */
-export interface LogNews {
+export interface StorageLogger {
   /** Time since the process was last paused for seconds, ms; Infinity if it never did. Delays from before that aren't the disk's fault. */
   awakeMs(nowMs: number): number
   onWrite(tookMs: number): void
@@ -91,8 +91,8 @@ export interface LogNews {
 }
 
 /** What `peers` needs in addition. */
-export interface PeersWire extends Wire {
-  readonly narrator: PeerNews
+export interface PeersRuntime extends NodeRuntime {
+  readonly nodeLogger: PeerLogger
   /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
   refusalOf(peer: NodeId, withinMs: number): RefusedHello | null
   /** Whether another room took the message, so that the core doesn't get it. */
@@ -100,7 +100,7 @@ export interface PeersWire extends Wire {
 }
 
 /** For the log lines about peers. */
-export interface PeerNews {
+export interface PeerLogger {
   onAdopted(clusterId: string, leader: NodeId): void
   onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void
   onRefusal(code: string, text: string): void
@@ -108,14 +108,14 @@ export interface PeerNews {
 }
 
 /** What `snapshots` needs in addition. */
-export interface SnapshotsWire extends Wire {
-  readonly narrator: SnapshotNews
+export interface SnapshotsRuntime extends NodeRuntime {
+  readonly nodeLogger: SnapshotLogger
   /** A snapshot of this node's own is durable. `settle` is called when the core and the listeners know. */
   onSnapshotTaken(meta: SnapshotMeta, settle: () => void): void
 }
 
 /** For the log lines about snapshots. */
-export interface SnapshotNews {
+export interface SnapshotLogger {
   onSnapshot(meta: SnapshotMeta, sizeBytes: number): void
   onSnapshotFailed(error: RaftError, retryMs: number): void
   onSendingSnapshot(to: NodeId, meta: SnapshotMeta, sizeBytes: number): void
@@ -137,7 +137,7 @@ export interface RefusedHello {
 }
 
 /** The life cycle that all rooms share, so that they can be ended in one loop. */
-export interface Room {
+export interface Component {
   /** Accepts and begins nothing more. Work in progress may still finish. `failure` is why the node ends, unless it was stopped. */
   close(failure?: unknown): void
   /** Resolves when the room no longer uses a store. Never rejects. */

@@ -1,7 +1,7 @@
 // The tables of members: their states, their logs and their metadata. On a phone each row is a card.
 import { isRunning } from '../../node/diagnosis/evidence.js'
 import { voteWords } from '../../node/diagnosis/votes.js'
-import { marksOf, withoutMarks } from '../../node/rules/marks.js'
+import { tagsOf, withoutTags } from '../../node/rules/marks.js'
 import type { MemberView, Overview } from '../overview.js'
 import { html, type Markup } from './markup.js'
 import { shape } from './shapes.js'
@@ -27,7 +27,7 @@ export function logsTable({ members, isAlone }: Overview): Markup {
 /** The application's metadata of the members; null if there is none. */
 export function metadataTable({ members }: Overview): Markup | null {
   const rows = members.flatMap((view) => {
-    const facts = Object.entries(withoutMarks(view.member)).sort(([a], [b]) => (a < b ? -1 : 1))
+    const facts = Object.entries(withoutTags(view.member)).sort(([a], [b]) => (a < b ? -1 : 1))
     if (facts.length === 0) return []
     const list = facts.map(([name, value]) => html`<li><small>${name}</small> ${value}</li>`)
     return row(view, [['Metadata', html`<ul class="facts">${list}</ul>`]], false)
@@ -54,7 +54,7 @@ function cellsOf(view: MemberView, { leaderId }: Overview): readonly Cell[] {
 }
 
 function voteOf({ member, standing }: MemberView): readonly Markup[] {
-  const marks = marksOf(member)
+  const marks = tagsOf(member)
   if (standing.kind === 'outside' || (standing.kind === 'learner' && marks === null)) return []
   // Only the leader's setting has an effect.
   const wanted = standing.kind === 'leader' ? marks?.voters : undefined

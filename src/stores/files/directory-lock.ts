@@ -101,7 +101,7 @@ export class DirectoryLock implements StorePlace {
 }
 
 /** All that a claim touches, so that a test can put a model of several machines in its place. */
-export interface Surroundings {
+export interface LockEnvironment {
   readonly files: Pick<OwnerFiles, keyof OwnerFiles>
   readonly socket: Pick<OwnerSocket, keyof OwnerSocket>
   readonly note: Pick<MachineNote, keyof MachineNote>
@@ -135,7 +135,7 @@ export class Claim {
   })
   readonly #directory: string
   readonly #id: string
-  readonly #around: Surroundings
+  readonly #around: LockEnvironment
   readonly #host = hostname()
   /** What the sign may hold: the last renewal, and one whose write failed or is under way. */
   #texts: readonly string[] = []
@@ -150,7 +150,7 @@ export class Claim {
   #stopBeat: (() => void) | null = null
 
   /** `id` begins with the id of the process, and is used once. */
-  constructor(directory: string, id: string, around: Surroundings) {
+  constructor(directory: string, id: string, around: LockEnvironment) {
     this.#directory = directory
     this.#id = id
     this.#around = around

@@ -4,7 +4,7 @@ import { close, closeSync, fdatasync, fstat, fsync, ftruncate, open, openSync, r
 import { open as openHandle, readdir } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
-import { whenFree } from './shortage.js'
+import { retryOnExhaustion } from './shortage.js'
 
 /** The part of a FileHandle that the stores need. */
 export interface OpenFile {
@@ -59,7 +59,7 @@ export function namesIn(directory: string): Promise<string[]> {
 }
 
 function orFromReserve<T>(usual: () => Promise<T>, atOnce: () => T): Promise<T> {
-  return whenFree(async () => {
+  return retryOnExhaustion(async () => {
     try {
       return await usual()
     } catch (error) {

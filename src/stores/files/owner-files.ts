@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { crc32 } from '../../codec/crc32.js'
 import { hasCode } from '../../values.js'
 import { lacksDescriptors } from './descriptor-reserve.js'
-import { isShortage, whenFree } from './shortage.js'
+import { isExhaustion, retryOnExhaustion } from './shortage.js'
 
 /** The name of a sign of life is this, and then the id of its claim. */
 export const SIGN = 'owner-'
@@ -66,7 +66,7 @@ export class OwnerFiles {
   }
 
   async create(name: string, text: string): Promise<void> {
-    const file = await whenFree(() => open(join(this.#directory, name), 'wx+', ALL_READ))
+    const file = await retryOnExhaustion(() => open(join(this.#directory, name), 'wx+', ALL_READ))
     await this.#tell(file, text).finally(() => file.close())
     this.#keepSpare()
   }
@@ -104,7 +104,7 @@ export class OwnerFiles {
       await file.write(text, 0)
       this.#untold = null
     } catch (error) {
-      if (!isShortage(error)) throw error
+      if (!isExhaustion(error)) throw error
       const state = text.includes(SERVES) ? SERVES : STARTS
       const seconds = TIMES[state] * 2 ** STATE_SHIFT + (crc32(Buffer.from(text)) & EVEN_BITS)
       await file.utimes(seconds, seconds)
@@ -128,7 +128,7 @@ export class OwnerFiles {
 
   /** `workAtOnce` runs in the same turn in which the spare descriptor is given up, before a client can get it. */
   #orWithSpare<T>(work: () => Promise<T>, workAtOnce: () => T): Promise<T> {
-    return whenFree(async () => {
+    return retryOnExhaustion(async () => {
       try {
         return await work()
       } catch (error) {

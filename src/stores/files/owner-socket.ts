@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { hasCode } from '../../values.js'
 import { lacksDescriptors } from './descriptor-reserve.js'
-import { isShortage, whenFree } from './shortage.js'
+import { isExhaustion, retryOnExhaustion } from './shortage.js'
 
 /** Maximum length of a socket path, bytes. Including the final zero, macOS and BSD allow 104, Linux 108. */
 const MAX_PATH_BYTES = 103
@@ -41,12 +41,12 @@ export class OwnerSocket {
     }
     try {
       this.#root = await this.#shortPath(name)
-      this.#server = await whenFree(() => listen(`${this.#root}/${name}`))
+      this.#server = await retryOnExhaustion(() => listen(`${this.#root}/${name}`))
       return true
     } catch (error) {
       // The directory takes other files, so it is sockets that it doesn't support. Each system has a different code for
       // that. Its address is no path any more when somebody looks for what is short.
-      if (isShortage(error)) throw Object.assign(error as Error, { path: join(this.#directory, name) })
+      if (isExhaustion(error)) throw Object.assign(error as Error, { path: join(this.#directory, name) })
       return false
     }
   }
@@ -55,7 +55,7 @@ export class OwnerSocket {
   async ask(name: string): Promise<Answer> {
     // The holder of the pipe knows that nobody else had it.
     if (process.platform === 'win32') return 'refused'
-    return await whenFree(() => answerOf(`${this.#root}/${name}`))
+    return await retryOnExhaustion(() => answerOf(`${this.#root}/${name}`))
   }
 
   /** Idempotent. */
@@ -72,7 +72,7 @@ export class OwnerSocket {
   /** A path to the directory that is short enough for a socket in it. */
   async #shortPath(name: string): Promise<string> {
     if (process.platform === 'linux') {
-      this.#handle = await whenFree(() => open(this.#directory, 'r'))
+      this.#handle = await retryOnExhaustion(() => open(this.#directory, 'r'))
       return `/proc/self/fd/${this.#handle.fd}`
     }
     if (Buffer.byteLength(join(this.#directory, name)) <= MAX_PATH_BYTES) return this.#directory

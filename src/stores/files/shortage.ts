@@ -21,7 +21,7 @@ const SOME_BYTES = 1024 * 1024
 export const RAISE_LIMIT = 'Raise the limit of open files (ulimit -n) or find out what holds them'
 
 /** Whether something failed because descriptors, memory or space ran out. */
-export function isShortage(error: unknown): boolean {
+export function isExhaustion(error: unknown): boolean {
   return lacksDescriptors(error) || hasCode(error, 'ENOMEM', 'ERR_MEMORY_ALLOCATION_FAILED', 'ENOSPC', 'EDQUOT')
 }
 
@@ -52,7 +52,7 @@ export function inodeAdvice(directory: string): string | null {
 }
 
 /** Opens something, as soon as there is a descriptor for it. Rejects as `open` does when there is none for ten seconds. */
-export async function whenFree<T>(
+export async function retryOnExhaustion<T>(
   work: () => Promise<T>,
   isLacking: (error: unknown) => boolean = lacksDescriptors,
 ): Promise<T> {

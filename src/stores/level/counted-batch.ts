@@ -2,7 +2,7 @@
 // without waiting for the disk. So a power cut may leave a hole of such removals, with durable writes after it and in
 // the next journal. Only a missing number means that an acknowledged write was lost (H123).
 import { BYTES, type LevelBatch } from './database.js'
-import type { LivingLevel } from './living-level.js'
+import type { ReopeningLevel } from './living-level.js'
 
 /** Below every key of a log. */
 const COUNT_KEY: Uint8Array<ArrayBuffer> = Uint8Array.of(0)
@@ -13,11 +13,11 @@ const TAIL_BYTES = COUNT_HEADER.length + COUNT_BYTES
 
 /** A batch that ends with its number. */
 export class CountedBatch implements LevelBatch {
-  readonly #level: LivingLevel
+  readonly #level: ReopeningLevel
   /** Null removes the key. */
   readonly #operations: (readonly [key: Uint8Array, value: Uint8Array | null])[] = []
 
-  constructor(level: LivingLevel) {
+  constructor(level: ReopeningLevel) {
     this.#level = level
   }
 

@@ -12,7 +12,7 @@ import { journalName, journalsAmong, tableNames } from './file-names.js'
 import { TABLE } from './keys.js'
 import { scanJournal } from './journal.js'
 import { type Manifest, readManifest } from './manifest.js'
-import { REACHED, type Reached, readReached } from './reached.js'
+import { REACHED, type HighWaterMark, readHighWaterMark } from './reached.js'
 import { readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
 import { isRangeError } from '../../values.js'
 
@@ -57,7 +57,7 @@ export async function hasDatabase(folder: string): Promise<boolean> {
 export async function refuseDamage(folder: string, verifiedBytes: number = VERIFIED_BYTES): Promise<void> {
   const names = new Set(await readdir(folder))
   const manifest = await checkedManifest(folder, names)
-  const reached = await readReached(folder)
+  const reached = await readHighWaterMark(folder)
   // Otherwise LevelDB has made tables of that journal since, whichever release opened it.
   const isNeeded = reached !== null && reached.journal >= manifest.logNumber
   await checkJournals(folder, journalsOf(names, manifest), isNeeded ? reached : null)
@@ -93,7 +93,11 @@ function journalsOf(names: ReadonlySet<string>, { logNumber }: Manifest): readon
  * power cut can tear a removal that nobody waited for and spare the write under way after it. A second one proves that
  * the disk once had everything. So does a write up to the one that the log is known to have reached.
  */
-async function checkJournals(folder: string, journals: readonly string[], reached: Reached | null): Promise<void> {
+async function checkJournals(
+  folder: string,
+  journals: readonly string[],
+  reached: HighWaterMark | null,
+): Promise<void> {
   const known = reached?.write ?? 0
   let count: number | null = null
   let damage: RaftError | null = null

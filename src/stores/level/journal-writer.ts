@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import { hasCode } from '../../values.js'
 import type { DirectoryLock } from '../files/directory-lock.js'
 import { syncDirectory } from '../files/directory.js'
-import { whenFree } from '../files/shortage.js'
+import { retryOnExhaustion } from '../files/shortage.js'
 import { Serial } from '../serial.js'
 import { journalName, journalsAmong } from './file-names.js'
-import { type Reached, ReachedFile } from './reached.js'
+import { type HighWaterMark, HighWaterMarkFile } from './reached.js'
 
 /** Minimum time between two notes, ms. After a crash only a write of that time can go missing unnoticed. */
 const NOTE_MS = 1_000
@@ -30,7 +30,7 @@ export class JournalWriter {
   readonly #syncsItself: boolean
   readonly #syncFile: (path: string) => Promise<void>
   readonly #serial = new Serial()
-  readonly #reached: ReachedFile
+  readonly #reached: HighWaterMarkFile
   /** Number of the last durable write. */
   #write = 0
   /** A journal that was the newest one before that write, or has it. */
@@ -54,7 +54,7 @@ export class JournalWriter {
     this.#lock = lock
     this.#folder = folder
     this.#journal = journal
-    this.#reached = new ReachedFile(folder)
+    this.#reached = new HighWaterMarkFile(folder)
     // LevelDB calls `fsync` there, which leaves the bytes in the cache of the drive. Node's sync has that emptied, but
     // perhaps not for a file that `fsync` has written already.
     this.#syncsItself = platform === 'darwin'
@@ -120,7 +120,7 @@ export class JournalWriter {
     }
   }
 
-  async #reachedNow(): Promise<Reached> {
+  async #reachedNow(): Promise<HighWaterMark> {
     // Without waiting for a descriptor, because writes would wait, too.
     const newest = newestOf(await readdir(this.#folder))
     const journal = this.#isLast ? newest : this.#journal
@@ -129,7 +129,7 @@ export class JournalWriter {
   }
 
   async #syncJournals(isInNewest: boolean): Promise<void> {
-    const names = await whenFree(() => readdir(this.#folder))
+    const names = await retryOnExhaustion(() => readdir(this.#folder))
     const newest = newestOf(names)
     for (const journal of isInNewest ? [newest] : journalsAmong(names)) {
       await this.#syncFile(join(this.#folder, journalName(journal))).catch((error: unknown) => {
@@ -144,7 +144,7 @@ export class JournalWriter {
 
 /** Of an open database. */
 export async function newestJournal(folder: string): Promise<number> {
-  return newestOf(await whenFree(() => readdir(folder)))
+  return newestOf(await retryOnExhaustion(() => readdir(folder)))
 }
 
 function newestOf(names: readonly string[]): number {
@@ -155,7 +155,7 @@ function newestOf(names: readonly string[]): number {
 
 /** On macOS Node also has the drive empty its cache. */
 async function syncWhole(path: string): Promise<void> {
-  const file = await whenFree(() => open(path, 'r+'))
+  const file = await retryOnExhaustion(() => open(path, 'r+'))
   try {
     await file.sync()
   } finally {

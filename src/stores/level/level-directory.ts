@@ -10,7 +10,7 @@ import { CountedBatch } from './counted-batch.js'
 import type { BytesOptions, LevelBatch, LevelDatabase, LevelIterator, LevelRange } from './database.js'
 import { hasDatabase, refuseDamage } from './directory-guard.js'
 import { JournalWriter, type JournalWriterOptions, newestJournal } from './journal-writer.js'
-import { LivingLevel, type OpenedLevel } from './living-level.js'
+import { ReopeningLevel, type OpenedLevel } from './living-level.js'
 import { hasCode } from '../../values.js'
 
 /** A LevelDatabase stored in `<location>/log`. */
@@ -19,7 +19,7 @@ export class LevelDirectory implements LevelDatabase {
   readonly supports: { readonly implicitSnapshots: boolean } = { implicitSnapshots: true }
   readonly #lock: DirectoryLock
   readonly #options: JournalWriterOptions
-  #level: LivingLevel | null = null
+  #level: ReopeningLevel | null = null
 
   constructor(location: string, options: JournalWriterOptions = {}) {
     this.location = location
@@ -37,7 +37,7 @@ export class LevelDirectory implements LevelDatabase {
     await ensureDirectory(folder)
     await this.#lock.take()
     try {
-      this.#level = await LivingLevel.open(folder, () => this.#openDatabase(folder))
+      this.#level = await ReopeningLevel.open(folder, () => this.#openDatabase(folder))
     } catch (error) {
       await this.#lock.release()
       throw error
@@ -108,7 +108,7 @@ export class LevelDirectory implements LevelDatabase {
     await this.batch().write({ sync: true })
   }
 
-  #required(): LivingLevel {
+  #required(): ReopeningLevel {
     if (this.#level === null) throw new RaftError('RAFT_STOPPED', `The database in '${this.location}' is not open.`)
     return this.#level
   }

@@ -6,7 +6,7 @@ import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog, StorePlace } from '../../interfaces/log-store.js'
 import { damaged, refused } from '../files/failures.js'
-import { whenFree } from '../files/shortage.js'
+import { retryOnExhaustion } from '../files/shortage.js'
 import { EMPTY_SHAPE, isConfiguration, type LogShape, shapeAfter, shapeCompacted, termAt } from '../log-shape.js'
 import { BYTES, type LevelBatch, type LevelDatabase } from './database.js'
 import { databaseFailure, lacksFiles } from './failures.js'
@@ -127,7 +127,7 @@ export class LevelLogStore implements LogStore {
       this.#replacedFrom = batch.resetTo === undefined ? (batch.entries?.[0]?.index ?? Number.POSITIVE_INFINITY) : 0
       try {
         if (batch.resetTo !== undefined)
-          await whenFree(() => this.#deleteBehind(operations, shape.baseIndex), lacksFiles)
+          await retryOnExhaustion(() => this.#deleteBehind(operations, shape.baseIndex), lacksFiles)
         this.#fill(operations, batch, shape)
         filled = true
         await operations.write({ sync: true })
@@ -148,13 +148,13 @@ export class LevelLogStore implements LogStore {
   async read(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {
     this.#requireUsable('read')
     const isReplaced = Math.min(last, this.#shape.lastIndex) >= this.#replacedFrom
-    const found = isReplaced ? null : await whenFree(() => this.#scan(first, last, maxBytes), lacksFiles)
+    const found = isReplaced ? null : await retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
     if (found !== null) return found
     // The shape and the database disagree, or may, because a write or a compaction is under way. After it they must
     // agree.
     return await this.#serial.run(async () => {
       this.#requireUsable('read')
-      const entries = await whenFree(() => this.#scan(first, last, maxBytes), lacksFiles)
+      const entries = await retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
       if (entries === null) {
         const record = `An entry of ${first}..${Math.min(last, this.#shape.lastIndex)}`
         throw damaged(this.#place, record, 'it is missing, or an overwritten entry is in its place')
@@ -321,7 +321,7 @@ export class LevelLogStore implements LogStore {
     if (!this.#opened || this.#failure !== null || this.#trimmedIndex >= baseIndex) return false
     try {
       const range = { behind: this.#trimmedIndex, upTo: baseIndex }
-      const first = await whenFree(() => this.#firstEntry(range), lacksFiles)
+      const first = await retryOnExhaustion(() => this.#firstEntry(range), lacksFiles)
       const last = first === null ? baseIndex : Math.min(first + TRIM_ENTRIES - 1, baseIndex)
       if (first !== null)
         await this.#database.clear({ ...BYTES, gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, last + 1) })

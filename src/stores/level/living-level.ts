@@ -2,7 +2,7 @@
 // Once it fails to get a descriptor for one, it refuses every write until it is reopened. Nothing of a write that it
 // refuses for that reason has reached the disk, so the write is repeated then (H78). Reads wait meanwhile.
 import type { Level } from 'level'
-import { needDescriptors, whenFree } from '../files/shortage.js'
+import { needDescriptors, retryOnExhaustion } from '../files/shortage.js'
 import type { BytesOptions, LevelDatabase, LevelIterator, LevelRange } from './database.js'
 import { lacksFiles } from './failures.js'
 import type { JournalWriter } from './journal-writer.js'
@@ -21,7 +21,7 @@ interface Gate {
   readonly open: () => void
 }
 
-export class LivingLevel {
+export class ReopeningLevel {
   readonly #folder: string
   readonly #open: () => Promise<OpenedLevel>
   #opened: OpenedLevel
@@ -39,14 +39,14 @@ export class LivingLevel {
   }
 
   /** `open` is called again where LevelDB must be reopened. */
-  static async open(folder: string, open: () => Promise<OpenedLevel>): Promise<LivingLevel> {
-    return new LivingLevel(folder, open, await open())
+  static async open(folder: string, open: () => Promise<OpenedLevel>): Promise<ReopeningLevel> {
+    return new ReopeningLevel(folder, open, await open())
   }
 
   /** One call at a time. `write` may be called several times, and must do the same each time. */
   async write(write: (opened: OpenedLevel) => Promise<void>): Promise<void> {
     try {
-      await whenFree(async () => {
+      await retryOnExhaustion(async () => {
         if (this.#isRefusing) await this.#openAnew()
         await write(this.#opened).catch((error: unknown) => {
           this.#isRefusing = lacksFiles(error)

@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import { hasCode, isRangeError } from '../../values.js'
 import { syncDirectory } from '../files/directory.js'
 import { RecordReader, RecordWriter } from '../files/record.js'
-import { whenFree } from '../files/shortage.js'
+import { retryOnExhaustion } from '../files/shortage.js'
 import { writeExactly } from '../files/write-behind.js'
 
 /** A durable write. */
-export interface Reached {
+export interface HighWaterMark {
   /** The journal that it went to, or an earlier one. When LevelDB doesn't need that journal any more, the rest says nothing. */
   readonly journal: number
   /** Its number since the database was opened. */
@@ -24,9 +24,9 @@ const KEY: Uint8Array = new TextEncoder().encode(REACHED)
 const OWNER_ONLY = 0o600
 
 /** What the file in `folder` says; null if there is none, or a crash tore it. Rejects when it can't be read. */
-export async function readReached(folder: string): Promise<Reached | null> {
+export async function readHighWaterMark(folder: string): Promise<HighWaterMark | null> {
   try {
-    return decode(await whenFree(() => readFile(join(folder, REACHED))))
+    return decode(await retryOnExhaustion(() => readFile(join(folder, REACHED))))
   } catch (error) {
     if (hasCode(error, 'ENOENT')) return null
     throw error
@@ -34,7 +34,7 @@ export async function readReached(folder: string): Promise<Reached | null> {
 }
 
 /** The file of a log that is open. Rejects with the system's error. */
-export class ReachedFile {
+export class HighWaterMarkFile {
   readonly #folder: string
   #file: FileHandle | null = null
 
@@ -43,10 +43,10 @@ export class ReachedFile {
   }
 
   /** Durable when it resolves. One call at a time. */
-  async note({ journal, write }: Reached): Promise<void> {
+  async note({ journal, write }: HighWaterMark): Promise<void> {
     const isFirst = this.#file === null
     // Never cut first: a crash must leave what the file said before, or what it says now.
-    this.#file ??= await whenFree(() =>
+    this.#file ??= await retryOnExhaustion(() =>
       open(join(this.#folder, REACHED), constants.O_RDWR | constants.O_CREAT, OWNER_ONLY),
     )
     await writeExactly(this.#file, new RecordWriter().count(journal).count(write).seal(KEY), 0)
@@ -60,7 +60,7 @@ export class ReachedFile {
   }
 }
 
-function decode(bytes: Uint8Array): Reached | null {
+function decode(bytes: Uint8Array): HighWaterMark | null {
   const damage = (reason: string): Error => new RangeError(reason)
   try {
     return new RecordReader(KEY, bytes, damage).finish((reader) => ({ journal: reader.count(), write: reader.count() }))

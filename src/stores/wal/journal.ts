@@ -3,12 +3,12 @@
 // the last one fills. Knows nothing of what a log means.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
-import { isShortage } from '../files/shortage.js'
+import { isExhaustion } from '../files/shortage.js'
 import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, placeBatch } from './batch.js'
 import type { LogFile, LogFiles } from './log-files.js'
 import type { Piece } from './log-state.js'
 import { encodeNote } from './note.js'
-import { ReachedFile } from './reached.js'
+import { HighWaterMarkFile } from './reached.js'
 import { Found, Segment } from './segment.js'
 import { makeSegmentHeader, SEGMENT_HEADER_BYTES } from './segment-header.js'
 
@@ -76,7 +76,7 @@ interface Place {
 export class Journal {
   readonly #options: JournalOptions
   readonly #encoder = new BatchEncoder()
-  readonly #reached: ReachedFile
+  readonly #reached: HighWaterMarkFile
   /**
    * The last batch of each segment but the newest: it says that the log continues in the next one. Every segment keeps
    * room for it.
@@ -89,7 +89,7 @@ export class Journal {
 
   constructor(options: JournalOptions) {
     this.#options = options
-    this.#reached = new ReachedFile(options.files)
+    this.#reached = new HighWaterMarkFile(options.files)
     this.#end = options.end
     this.#spares = options.spares
   }
@@ -206,7 +206,7 @@ export class Journal {
         await files.remove(spare.name)
       } catch (error) {
         // Some file systems need space to remove a file. The next compaction tries again.
-        if (!isShortage(error)) throw error
+        if (!isExhaustion(error)) throw error
         this.#spares = [...this.#spares, spare]
       }
     }
@@ -262,6 +262,6 @@ export class Journal {
  * needed. No other failure is retried (H78, H86).
  */
 function unlessShort(error: unknown): null {
-  if (isShortage(error)) return null
+  if (isExhaustion(error)) return null
   throw error
 }

@@ -17,7 +17,7 @@ import { shapeProblem } from '../log-shape.js'
 import type { Change, LogState } from './log-state.js'
 
 /** The change that a batch makes, without its entries. */
-export interface Note extends Omit<Change, 'entries'> {
+export interface BatchMetadata extends Omit<Change, 'entries'> {
   /** The state before this batch. Only in the first batch of each segment. */
   readonly checkpoint?: LogState
   /** The log continues in the next segment. If that is missing, it was lost. */
@@ -31,7 +31,7 @@ const LEAST_ENTRY_BYTES: number = 4 + entryOverheadBytes
 const NOTHING = new Uint8Array()
 
 /** No bytes for an empty note, which nearly all notes are. */
-export function encodeNote(note: Note): Uint8Array {
+export function encodeNote(note: BatchMetadata): Uint8Array {
   const { checkpoint, hardState, identity, resetTo, compactTo, isSealed = false } = note
   const says = [checkpoint, hardState, identity, resetTo, compactTo].some((part) => part !== undefined)
   if (!says && !isSealed) return NOTHING
@@ -44,7 +44,7 @@ export function encodeNote(note: Note): Uint8Array {
   return writer.seal(NOTHING)
 }
 
-export function decodeNote(bytes: Uint8Array, damage: RecordDamage): Note {
+export function decodeNote(bytes: Uint8Array, damage: RecordDamage): BatchMetadata {
   if (bytes.byteLength === 0) return {}
   return new RecordReader(NOTHING, bytes, damage).finish((reader) => {
     const isSealed = reader.flag()

@@ -5,11 +5,11 @@
 // well.
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { RecordReader, RecordWriter } from '../files/record.js'
-import { isShortage } from '../files/shortage.js'
+import { isExhaustion } from '../files/shortage.js'
 import type { LogFile, LogFiles } from './log-files.js'
 
 /** A batch that was durable. */
-export interface Reached {
+export interface HighWaterMark {
   /** Of the log, as in the headers of its segments. */
   readonly seed: number
   readonly segment: number
@@ -31,7 +31,7 @@ const RECORD_BYTES = 29
  * What the file says. Null if it doesn't exist, as in a log of an older release, or can't be understood: then it can't
  * tell whether something is missing, and nothing is lost with it.
  */
-export async function readReached(files: LogFiles, names: readonly string[]): Promise<Reached | null> {
+export async function readHighWaterMark(files: LogFiles, names: readonly string[]): Promise<HighWaterMark | null> {
   if (!names.includes(NAME)) return null
   const file = await files.open(NAME)
   const bytes = await file.read(0, 2 * RECORD_BYTES).finally(() => file.close())
@@ -54,10 +54,10 @@ function numbersIn(key: Uint8Array, record: Uint8Array): readonly [number, numbe
 }
 
 /** Writes the file of one log, as long as that is open. */
-export class ReachedFile {
+export class HighWaterMarkFile {
   readonly #files: LogFiles
   #file: LogFile | null = null
-  #noted: Reached | null = null
+  #noted: HighWaterMark | null = null
   /** There was no room for it. The log does without, until it is opened again. */
   #isMissing = false
 
@@ -66,7 +66,7 @@ export class ReachedFile {
   }
 
   /** Durable when it resolves. The batch must be durable already. */
-  async note(reached: Reached): Promise<void> {
+  async note(reached: HighWaterMark): Promise<void> {
     const isNoted = reached.batchNumber === this.#noted?.batchNumber && reached.committed === this.#noted.committed
     if (this.#isMissing || isNoted) return
     try {
@@ -74,7 +74,7 @@ export class ReachedFile {
       await this.#file.write(0, encode(reached))
       this.#noted = reached
     } catch (error) {
-      if (!isShortage(error)) throw error
+      if (!isExhaustion(error)) throw error
       this.#isMissing = true
     }
   }
@@ -94,7 +94,7 @@ export class ReachedFile {
   }
 }
 
-function encode({ seed, segment, batchNumber, committed }: Reached): Uint8Array {
+function encode({ seed, segment, batchNumber, committed }: HighWaterMark): Uint8Array {
   const first = new RecordWriter().count(seed).count(segment).count(batchNumber).seal(KEY)
   if (committed === undefined) return first
   const second = new RecordWriter().count(seed).count(committed.index).count(committed.term).seal(COMMITTED_KEY)

@@ -8,7 +8,7 @@ import type { Batch } from './batch.js'
 import { Journal, type JournalEnd, segmentName, segmentNumber, type Spare, UNFINISHED } from './journal.js'
 import type { LogFile, LogFiles } from './log-files.js'
 import { checkedShape, type LogState, NEW_STATE, stateAfter } from './log-state.js'
-import { type Reached, readReached } from './reached.js'
+import { type HighWaterMark, readHighWaterMark } from './reached.js'
 import { Segment } from './segment.js'
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES, type SegmentHeader, WAL_VERSION } from './segment-header.js'
 import { eachBatch, laterBatch } from './segment-scan.js'
@@ -48,7 +48,7 @@ export async function recover(files: LogFiles, segmentBytes: number): Promise<Re
   const numbers = names.map(segmentNumber).filter((number) => number !== null)
   const finding = await find(files, numbers)
   const { segments, spares, found } = finding
-  const reached = await readReached(files, names)
+  const reached = await readHighWaterMark(files, names)
   const problem = problemOf(finding, numbers, files.place) ?? lostEnd(finding, reached, files.place)
   if (problem !== null) throw problem
   const seed = found?.end.segment.header.seed ?? files.newSeed()
@@ -95,7 +95,7 @@ function problemOf(
 }
 
 /** The error for a log that ends before a batch that was durable; null when it doesn't. */
-function lostEnd({ found, damage }: Finding, reached: Reached | null, place: string): RaftError | null {
+function lostEnd({ found, damage }: Finding, reached: HighWaterMark | null, place: string): RaftError | null {
   if (reached === null) return null
   if (found === null) return missing(place, segmentName(reached.segment))
   const { segment, offset, batchNumber } = found.end

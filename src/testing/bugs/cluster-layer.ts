@@ -7,7 +7,7 @@ import type { BugTable } from './seeded-bug.js'
 export function broken(breakParts: (parts: ClusterState['parts']) => void): (state: ClusterState) => void {
   return (state) => {
     breakParts(state.parts)
-    state.news.on('restored', () => breakParts(state.parts))
+    state.events.on('restored', () => breakParts(state.parts))
   }
 }
 
@@ -28,7 +28,7 @@ export const CLUSTER_LAYER_BUGS: BugTable = {
   'held-until-timer': {
     ...ofLock,
     description: 'a signal aborts by a timer alone, so that a task that stalled is told that it still holds',
-    layer: { breakEngine: ({ life }) => void (life.lease.controller = () => new AbortController()) },
+    layer: { breakEngine: ({ liveness }) => void (liveness.lease.controller = () => new AbortController()) },
   },
   'silence-too-short': {
     ...ofLock,
@@ -101,13 +101,13 @@ export const CLUSTER_LAYER_BUGS: BugTable = {
     layer: {
       breakState: (state) => {
         const table = (name: string) => state.parts.maps.table(name)
-        state.news.on('changed', (name) => {
+        state.events.on('changed', (name) => {
           const history = table(name)?.history
           if (history === undefined || Object.hasOwn(history, 'base')) return
           const { base } = history
-          const behind = history.behind.bind(history)
+          const behind = history.after.bind(history)
           Object.defineProperty(history, 'base', { value: 0 })
-          history.behind = (version) => behind(Math.max(version, base))
+          history.after = (version) => behind(Math.max(version, base))
         })
       },
     },

@@ -1,13 +1,13 @@
 // Seeded bugs of the members of `helios-raft/cluster`: votes that are dropped or given to the wrong process, and
 // processes that don't take care of their own membership or their damaged disk.
-import type { Seen } from '../../cluster/members/seen.js'
+import type { MemberHealth } from '../../cluster/members/seen.js'
 import { type ClusterRules, clusterRules } from '../../cluster/rules.js'
 import { HEALING, type Healing, healingOf } from '../../node/options/healing.js'
 import type { LayerBug } from '../layer/layer-bug.js'
 import type { BugTable } from './seeded-bug.js'
 
 /** Where the correct rule changes nothing, such a voter loses its vote. */
-function dropping(isDropped: (voter: Seen) => boolean): LayerBug {
+function dropping(isDropped: (voter: MemberHealth) => boolean): LayerBug {
   const wantedVoters: ClusterRules['wantedVoters'] = (seen, wanted) => {
     const voters = seen.filter(({ votes }) => votes)
     const left = voters.filter((voter) => !isDropped(voter)).map(({ id }) => id)
@@ -17,8 +17,9 @@ function dropping(isDropped: (voter: Seen) => boolean): LayerBug {
 }
 
 /** The correct rule, with a wrong view of the members. */
-function seeing(mistake: (member: Seen) => Partial<Seen>): LayerBug {
-  const mistaken = (seen: readonly Seen[]): readonly Seen[] => seen.map((one) => ({ ...one, ...mistake(one) }))
+function seeing(mistake: (member: MemberHealth) => Partial<MemberHealth>): LayerBug {
+  const mistaken = (seen: readonly MemberHealth[]): readonly MemberHealth[] =>
+    seen.map((one) => ({ ...one, ...mistake(one) }))
   return { rules: { wantedVoters: (seen, wanted) => clusterRules.wantedVoters(mistaken(seen), wanted) } }
 }
 
@@ -56,13 +57,13 @@ export const VOTE_BUGS: BugTable = {
     ...ofVotes,
     hazard: 'H46',
     description: 'a spare is chosen for a vote although it does not answer or has not caught up',
-    layer: seeing(({ votes }) => (votes ? {} : { answers: true, isFit: true })),
+    layer: seeing(({ votes }) => (votes ? {} : { isResponsive: true, isHealthy: true })),
   },
   'diskless-gets-vote': {
     ...ofVotes,
     hazard: 'H19',
     description: 'a process without a disk counts as a spare',
-    layer: seeing(({ marks }) => (marks?.votes === 'diskless' ? { marks: { ...marks, votes: 'may' } } : {})),
+    layer: seeing(({ tags }) => (tags?.votes === 'diskless' ? { tags: { ...tags, votes: 'may' } } : {})),
   },
   'close-does-not-wait-for-spare': {
     ...ofVotes,
@@ -109,7 +110,7 @@ export const VOTE_BUGS: BugTable = {
     layer: {
       rules: {
         wantedVoters: (seen, wanted) => {
-          const all = seen.filter(({ votes, isFit, marks }) => votes || (isFit && marks?.votes === 'may'))
+          const all = seen.filter(({ votes, isHealthy, tags }) => votes || (isHealthy && tags?.votes === 'may'))
           if (seen.some(({ isGone }) => isGone)) return clusterRules.wantedVoters(seen, wanted)
           return all.some(({ votes }) => !votes) ? all.map(({ id }) => id) : null
         },

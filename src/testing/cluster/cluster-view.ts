@@ -1,14 +1,14 @@
 // A read-only view of a simulated cluster: which nodes there are, what each holds, which one leads.
 import type { NodeId } from '../../core/types.js'
-import type { ConfigurationJudge } from '../judge/configuration-judge.js'
+import type { ConfigurationChecker } from '../judge/configuration-judge.js'
 import type { DiskPast } from '../disk/disk-past.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
-import type { Witness } from '../judge/witness.js'
+import type { NodeObserver } from '../judge/witness.js'
 
 export interface ProcessView {
   readonly id: NodeId
   /** Null when the process is down. */
-  readonly current: { readonly witness: Pick<Witness, 'configuration'> } | null
+  readonly current: { readonly witness: Pick<NodeObserver, 'configuration'> } | null
   readonly disk: Pick<VirtualDisk, 'entries' | 'identity' | 'wasWiped'> & { readonly past: Pick<DiskPast, 'forgotten'> }
 }
 
@@ -16,7 +16,7 @@ export interface ClusterView {
   /** The leader of the latest term, if it still runs and still considers itself the leader. */
   readonly leader: ProcessView | null
   readonly processes: readonly ProcessView[]
-  readonly invariants: { readonly configurations: Pick<ConfigurationJudge, 'newest' | 'version'> }
+  readonly invariants: { readonly configurations: Pick<ConfigurationChecker, 'newest' | 'version'> }
   process(id: NodeId): ProcessView | null
   /** Whether the node is in the bootstrap list. */
   isListed(id: NodeId): boolean

@@ -3,7 +3,7 @@ import type { RaftNode } from '../../node/raft-node.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { VirtualClock } from '../world/virtual-clock.js'
 import type { VirtualTransport } from '../world/virtual-network.js'
-import type { Witness } from '../judge/witness.js'
+import type { NodeObserver } from '../judge/witness.js'
 
 /** One life of a node, from its start to its crash. */
 export interface Incarnation<Command, Result, SM> {
@@ -15,7 +15,7 @@ export interface Incarnation<Command, Result, SM> {
   readonly gate: ProcessGate
   readonly transport: VirtualTransport
   readonly clock: VirtualClock
-  readonly witness: Witness
+  readonly witness: NodeObserver
   /** Pauses so far. A call may be late if there was one meanwhile. */
   pauseCount: number
   /** When its clock stopped, in simulated ms; null while it runs. */

@@ -10,14 +10,14 @@ import type { VirtualDisk } from '../disk/virtual-disk.js'
 import { type CommittedLog, configurationIn } from '../judge/committed-log.js'
 import { describe } from '../judge/configuration-judge.js'
 import type { Coverage } from '../judge/coverage.js'
-import type { Witness } from '../judge/witness.js'
+import type { NodeObserver } from '../judge/witness.js'
 import type { ClusterView } from './cluster-view.js'
 import { canGoOn } from './quorum-view.js'
 
 interface Machine {
   readonly id: NodeId
   readonly disk: VirtualDisk
-  readonly current: { readonly witness: Pick<Witness, 'configuration' | 'told'> } | null
+  readonly current: { readonly witness: Pick<NodeObserver, 'configuration' | 'told'> } | null
 }
 
 interface Machines extends ClusterView {

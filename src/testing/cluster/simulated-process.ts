@@ -20,7 +20,7 @@ import { snapshotWatch } from './snapshot-watch.js'
 import { StallWatch } from '../judge/stall-watch.js'
 import type { TraceFields } from '../trace/format.js'
 import { VirtualDisk } from '../disk/virtual-disk.js'
-import { Witness } from '../judge/witness.js'
+import { NodeObserver } from '../judge/witness.js'
 
 /** `failed`: the node stopped itself because its disk failed. */
 type ProcessState = 'down' | 'starting' | 'up' | 'stopping' | 'failed'
@@ -30,7 +30,7 @@ export const STOP_BOUND_MS = 10_000
 
 /** What watches one life of a node. */
 interface Observed {
-  readonly witness: Witness
+  readonly witness: NodeObserver
   readonly gate: ProcessGate
   readonly electionTimeoutMs: number
 }
@@ -243,7 +243,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     const transport = network.transport(this.id, gate, wrappers.tcpPlatform)
     const timings = timingsOf(rest, random.fork('timings'))
     const { electionTimeoutMs } = timings
-    const witness = new Witness(this.id, invariants, this.disk, electionTimeoutMs)
+    const witness = new NodeObserver(this.id, invariants, this.disk, electionTimeoutMs)
     const stateMachine = rest.stateMachine(new MachineHost(timeline, gate, random.fork('machine'), number))
     const judged = new JudgedMachine<Command, Result>({
       id: this.id,

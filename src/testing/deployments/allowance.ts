@@ -5,7 +5,7 @@ import { isQuorumOf } from '../judge/configuration-judge.js'
 import type { Fleet } from './fleet.js'
 import { isReady, mayVote, type Pod } from './pod.js'
 
-export class Allowance {
+export class FaultBudget {
   readonly #fleet: Fleet
   readonly #random: SimulationRandom
 

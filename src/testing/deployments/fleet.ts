@@ -1,5 +1,5 @@
 // The processes of a run: started with the options that `openCluster` gives its node, closed, killed and cut off. It decides nothing.
-import { DamagedDisk } from '../../cluster/damaged-disk.js'
+import { Quarantine } from '../../cluster/damaged-disk.js'
 import { Engine } from '../../cluster/engine.js'
 import { LocalCluster } from '../../cluster/local-cluster.js'
 import { Members } from '../../cluster/members/members.js'
@@ -37,7 +37,7 @@ interface Start {
   readonly resolved: ResolvedClusterOptions
   readonly place: Place
   /** Null without a disk. */
-  readonly disk: DamagedDisk | null
+  readonly disk: Quarantine | null
   readonly folders: VirtualFolders
 }
 
@@ -130,10 +130,10 @@ export class Fleet {
   }
 
   /** Starts a process under a new name. The first ones are the founders. */
-  async add(votes: Pod['marks']['votes'] = this.#random.pick(this.settings.kinds)): Promise<Pod> {
+  async add(votes: Pod['tags']['votes'] = this.#random.pick(this.settings.kinds)): Promise<Pod> {
     const { zones, leads } = this.settings
-    const marks = { votes, zone: this.#random.pick(zones), leads: this.#random.pick(leads) }
-    const pod = newPod(`n${this.pods.size + 1}`, marks)
+    const tags = { votes, zone: this.#random.pick(zones), leads: this.#random.pick(leads) }
+    const pod = newPod(`n${this.pods.size + 1}`, tags)
     this.pods.set(pod.id, pod)
     await this.start(pod)
     return pod
@@ -143,14 +143,14 @@ export class Fleet {
   async start(pod: Pod): Promise<void> {
     const { cluster } = this
     const process = cluster.process(pod.id)
-    if (pod.marks.votes === 'diskless') process?.wipe()
+    if (pod.tags.votes === 'diskless') process?.wipe()
     // A leader takes a new store for the newer one by the time when it was made (H66), and wall clocks differ by up to a second.
     if (process?.disk.wasWiped === true) process.clocks.setWall(1_000 * process.disk.past.stores.length)
     const resolved = await resolveClusterOptions(this.#optionsOf(pod), () => {})
     const { bootstrap, join, joinAs, addresses } = await placeOf(resolved)
     const usual = { bootstrap, join, joinAs, addresses }
     const folders = this.#starts.get(pod.id)?.folders ?? new VirtualFolders(pod.id, cluster)
-    const disk = pod.marks.votes === 'diskless' ? null : await DamagedDisk.of(folders.own, folders)
+    const disk = pod.tags.votes === 'diskless' ? null : await Quarantine.of(folders.own, folders)
     if (disk !== null) this.#bug?.breakDisk?.(disk, folders)
     this.#starts.set(pod.id, { resolved, place: disk?.placeFor(usual) ?? usual, disk, folders })
     // A sign of life of its last life may still be on its way.
@@ -243,7 +243,7 @@ export class Fleet {
   }
 
   /** Store and transport only stand for those that the simulated process makes. */
-  #optionsOf({ id, marks: { votes, zone, leads } }: Pod): ClusterOptions {
+  #optionsOf({ id, tags: { votes, zone, leads } }: Pod): ClusterOptions {
     const { cluster } = this
     const { aliveMs, voters } = this.settings
     const transport = { address: VirtualNetwork.addressOf(id), whoIsAt: async () => id } as unknown as Transport
@@ -261,7 +261,7 @@ export class Fleet {
     const { state } = life.stateMachine
     const [pod, start] = [this.pods.get(node.id), this.#starts.get(node.id)]
     if (pod === undefined || start === undefined) throw new RangeError(`${node.id} was not started by the fleet`)
-    const { aliveMs, marks, founders } = start.resolved
+    const { aliveMs, tags, founders } = start.resolved
     this.#bug?.breakState?.(state)
     const engine = new Engine({
       ...{ clock, state, aliveMs, node: node as unknown as AnyRaftNode, logger: this.#loggerOf(node.id) },
@@ -269,7 +269,7 @@ export class Fleet {
       wrap: (command) => command,
     })
     this.#bug?.breakEngine?.(engine)
-    const members = new Members(engine, marks, founders)
+    const members = new Members(engine, tags, founders)
     this.#bug?.breakProcess?.(engine, members)
     const startNode = node.start.bind(node)
     node.start = () =>

@@ -1,7 +1,7 @@
 // What happens to the processes of a deployment. Most of it ends by itself later, while the run continues with
 // something else.
 import type { SimulationRandom } from '../base/prng.js'
-import type { Allowance } from './allowance.js'
+import type { FaultBudget } from './allowance.js'
 import { Copy } from './copy.js'
 import type { Fleet } from './fleet.js'
 import type { Pod } from './pod.js'
@@ -12,13 +12,13 @@ const REPAIRED = 30
 /** Long enough for a copy to campaign, and to come back after a member has given up waiting for the original. */
 const COPY_RUNS = 2.5
 
-export class Mishaps {
+export class DeploymentFaults {
   readonly #fleet: Fleet
-  readonly #allowance: Allowance
+  readonly #allowance: FaultBudget
   readonly #random: SimulationRandom
   #open = 0
 
-  constructor(fleet: Fleet, allowance: Allowance, random: SimulationRandom) {
+  constructor(fleet: Fleet, allowance: FaultBudget, random: SimulationRandom) {
     this.#fleet = fleet
     this.#allowance = allowance
     this.#random = random
@@ -53,7 +53,7 @@ export class Mishaps {
 
   async damageDisk(): Promise<void> {
     const pod = await this.#victim()
-    if (pod === null || pod.marks.votes === 'diskless') return
+    if (pod === null || pod.tags.votes === 'diskless') return
     this.#fleet.kill(pod)
     this.#fleet.damage(pod)
     this.#later(() => this.#fleet.start(pod))
@@ -63,8 +63,8 @@ export class Mishaps {
   async startCopy(): Promise<void> {
     const [fleet, random] = [this.#fleet, this.#random]
     if (!(await fleet.poll(TURN, () => this.areOver && this.#allowance.isCalm))) return
-    const { id, marks } = random.pick(fleet.running)
-    const disk = marks.votes === 'diskless' ? undefined : fleet.cluster.process(id)?.disk
+    const { id, tags } = random.pick(fleet.running)
+    const disk = tags.votes === 'diskless' ? undefined : fleet.cluster.process(id)?.disk
     if (disk?.past.copy === null || random.chance(0.7)) disk?.takeCopy()
     const content = disk?.past.copy ?? null
     if (content === null) return
@@ -92,7 +92,7 @@ export class Mishaps {
     const fleet = this.#fleet
     const { cluster } = fleet
     const pod = await this.#victim(() => this.areOver && this.#allowance.isCalm)
-    const disk = pod === null || pod.marks.votes === 'diskless' ? undefined : cluster.process(pod.id)?.disk
+    const disk = pod === null || pod.tags.votes === 'diskless' ? undefined : cluster.process(pod.id)?.disk
     if (pod === null || disk === undefined) return
     if (disk.past.copy === null) disk.takeCopy()
     await fleet.run(0.5)

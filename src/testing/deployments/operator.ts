@@ -1,11 +1,11 @@
 // What is done to a cluster on purpose: deployments, restarts, scaling, and switching everything off. What isn't
 // allowed soon is skipped.
 import type { SimulationRandom } from '../base/prng.js'
-import type { Allowance } from './allowance.js'
+import type { FaultBudget } from './allowance.js'
 import type { Fleet } from './fleet.js'
 import { isReady, mayVote, type Pod } from './pod.js'
 import { GONE, MAX_PROCESSES } from './settings.js'
-import type { VotesJudge } from './votes-judge.js'
+import type { VotesChecker } from './votes-judge.js'
 
 /** In `aliveMs`: how long a step waits for its turn, for a process to be ready, and for one to close. */
 const TURN = 1
@@ -14,11 +14,11 @@ const CLOSED = 20
 
 export class Operator {
   readonly #fleet: Fleet
-  readonly #allowance: Allowance
-  readonly #judge: VotesJudge
+  readonly #allowance: FaultBudget
+  readonly #judge: VotesChecker
   readonly #random: SimulationRandom
 
-  constructor(fleet: Fleet, parts: { allowance: Allowance; judge: VotesJudge; random: SimulationRandom }) {
+  constructor(fleet: Fleet, parts: { allowance: FaultBudget; judge: VotesChecker; random: SimulationRandom }) {
     this.#fleet = fleet
     this.#allowance = parts.allowance
     this.#judge = parts.judge
@@ -134,7 +134,7 @@ export class Operator {
     const fleet = this.#fleet
     if (fleet.running.length + old.length > MAX_PROCESSES) return false
     const added: Pod[] = []
-    for (const { marks } of old) added.push(await fleet.add(marks.votes))
+    for (const { tags } of old) added.push(await fleet.add(tags.votes))
     return this.#ready(added)
   }
 

@@ -1,12 +1,12 @@
 // One name in a deployment: the options that its process is started with, and what has really become of it. The judge
 // relies on this, never on what the cluster believes.
-import type { Marks } from '../../node/rules/marks.js'
+import type { MemberTags } from '../../node/rules/marks.js'
 import type { Cluster } from '../../cluster/types.js'
 import type { NodeId } from '../../core/types.js'
 
 export interface Pod {
   readonly id: NodeId
-  readonly marks: Omit<Marks, 'voters'>
+  readonly tags: Omit<MemberTags, 'voters'>
   state: 'running' | 'closing' | 'down'
   /** For its current life, once its node has started. */
   cluster: Cluster | null
@@ -24,13 +24,13 @@ export interface Pod {
   isDamaged: boolean
 }
 
-export function newPod(id: NodeId, marks: Pod['marks']): Pod {
+export function newPod(id: NodeId, tags: Pod['tags']): Pod {
   const life = { cluster: null, hindrance: null, changedAtMs: 0, heardAtMs: null, byeIndex: null, leaves: false }
-  return { id, marks, state: 'down', isDamaged: false, ...life }
+  return { id, tags, state: 'down', isDamaged: false, ...life }
 }
 
-export function mayVote({ marks }: Pod): boolean {
-  return marks.votes === 'may'
+export function mayVote({ tags }: Pod): boolean {
+  return tags.votes === 'may'
 }
 
 export function isReady({ cluster }: Pod): boolean {

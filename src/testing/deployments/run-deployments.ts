@@ -5,15 +5,15 @@ import { Application } from '../layer/application.js'
 import type { LayerCluster } from '../layer/recovery.js'
 import type { LayerRunOptions } from '../layer/run-layer.js'
 import { expectAgreement, stopAll } from '../liveness/conclusion.js'
-import { Allowance } from './allowance.js'
+import { FaultBudget } from './allowance.js'
 import { Fleet } from './fleet.js'
-import { Mishaps } from './mishaps.js'
+import { DeploymentFaults } from './mishaps.js'
 import { Operator } from './operator.js'
 import { isReady } from './pod.js'
 import { drawChurn, drawDeployments, GONE, LONG_GONE, type Operation } from './settings.js'
 import { unsettled } from './settled.js'
 import { loseAllFounders } from './total-loss.js'
-import { VotesJudge } from './votes-judge.js'
+import { VotesChecker } from './votes-judge.js'
 import { Writer } from './writer.js'
 
 /** In `aliveMs`, in addition to the silences: for elections, and for the pauses of a process that asks to be added. */
@@ -46,7 +46,7 @@ export async function runChurn(seed: bigint, options: LayerRunOptions): Promise<
 
 async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster> {
   await found(fleet)
-  const judge = new VotesJudge(fleet)
+  const judge = new VotesChecker(fleet)
   fleet.onEvent = () => judge.look()
   const writer = new Writer(fleet, random.fork('writer'))
   writer.begin()
@@ -69,10 +69,10 @@ async function found(fleet: Fleet): Promise<void> {
   fleet.cluster.invariants.fail('liveness', `no liveness: the founders are not ready: ${unsettled(fleet)}`)
 }
 
-async function operate(fleet: Fleet, judge: VotesJudge, random: SimulationRandom): Promise<void> {
-  const allowance = new Allowance(fleet, random.fork('allowance'))
+async function operate(fleet: Fleet, judge: VotesChecker, random: SimulationRandom): Promise<void> {
+  const allowance = new FaultBudget(fleet, random.fork('allowance'))
   const operator = new Operator(fleet, { allowance, judge, random })
-  const mishaps = new Mishaps(fleet, allowance, random)
+  const mishaps = new DeploymentFaults(fleet, allowance, random)
   const acts: Readonly<Record<Operation, () => Promise<void>>> = {
     oneMore: () => operator.roll('oneMore'),
     oneLess: () => operator.roll('oneLess'),
@@ -121,7 +121,7 @@ async function settle(fleet: Fleet): Promise<void> {
 }
 
 /** Another leader, which has seen the same, must want the same. */
-async function expectRest(fleet: Fleet, judge: VotesJudge, random: SimulationRandom): Promise<void> {
+async function expectRest(fleet: Fleet, judge: VotesChecker, random: SimulationRandom): Promise<void> {
   judge.isQuiet = true
   fleet.note('world', 'rest')
   const others = fleet.running.filter((pod) => fleet.votes(pod) && pod.id !== fleet.cluster.leader?.id)
@@ -129,7 +129,7 @@ async function expectRest(fleet: Fleet, judge: VotesJudge, random: SimulationRan
   await fleet.run(random.chance(LONG_REST_RATIO) ? random.pick([1.2, 1.2, GONE + 0.2]) : 0.2)
 }
 
-async function expectApplication({ application, running }: Fleet, judge: VotesJudge): Promise<void> {
+async function expectApplication({ application, running }: Fleet, judge: VotesChecker): Promise<void> {
   if (application === null) return
   // This can take long enough for the leader to give up on a silent voter.
   judge.isQuiet = false

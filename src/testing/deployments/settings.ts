@@ -1,6 +1,6 @@
 // What a run of the profile `deployments` is like, drawn from its seed. Each sign of life is an entry that every process gets, so a run
 // costs its length in `aliveMs` times the square of its processes: most runs are small and short.
-import type { Marks } from '../../node/rules/marks.js'
+import type { MemberTags } from '../../node/rules/marks.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'
 import type { DiskSpeed } from '../disk/virtual-disk.js'
@@ -56,9 +56,9 @@ export interface DeploymentSettings {
   /** The option of all processes. */
   readonly voters: number | undefined
   /** What the options of a new process are picked from. */
-  readonly kinds: readonly Marks['votes'][]
+  readonly kinds: readonly MemberTags['votes'][]
   readonly zones: readonly (string | undefined)[]
-  readonly leads: readonly Marks['leads'][]
+  readonly leads: readonly MemberTags['leads'][]
   /** Processes that join before anything else happens. */
   readonly joiners: number
   readonly operations: readonly Operation[]

@@ -40,7 +40,7 @@ function problemOf(fleet: Fleet, voters: readonly Pod[]): string | null {
  * Whether the run waits until nobody counts on it. Snapshots don't record goodbyes, so a leader may mistake one for
  * silence.
  */
-function isGivenUp({ settings }: Fleet, { marks, byeIndex }: Pod): boolean {
+function isGivenUp({ settings }: Fleet, { tags, byeIndex }: Pod): boolean {
   const isKnownAsClosed = byeIndex !== null && settings.shape.options.snapshot === undefined
-  return settings.patience >= (marks.votes === 'diskless' || isKnownAsClosed ? GONE : LONG_GONE)
+  return settings.patience >= (tags.votes === 'diskless' || isKnownAsClosed ? GONE : LONG_GONE)
 }

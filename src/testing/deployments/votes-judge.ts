@@ -8,7 +8,7 @@ import { mayVote, type Pod } from './pod.js'
 /** In `aliveMs`: so long the leader may take a failed process for alive, and one that is back for missing. */
 const UNNOTICED = 1
 
-export class VotesJudge {
+export class VotesChecker {
   /** More is switched off than the cluster bears. */
   isExcused = false
   /** Nothing happens, so no process that runs may gain or lose its vote or its place. */
@@ -62,7 +62,7 @@ export class VotesJudge {
     }
     const unfit = next.find((pod) => !mayVote(pod))
     if (unfit !== undefined)
-      invariants.fail('voter-may-vote', `${unfit.id} has a vote at ${index}, and is ${unfit.marks.votes}`)
+      invariants.fail('voter-may-vote', `${unfit.id} has a vote at ${index}, and is ${unfit.tags.votes}`)
     const disturbed = this.isQuiet ? [...moved, ...removed].find(({ state }) => state === 'running') : undefined
     if (disturbed !== undefined) {
       invariants.fail(

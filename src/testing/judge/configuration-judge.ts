@@ -6,7 +6,7 @@ import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { HeldConfiguration, JudgeContext } from './committed-log.js'
 
 /** Judges one simulation. */
-export class ConfigurationJudge {
+export class ConfigurationChecker {
   /** The node that created the cluster; null before that. */
   #founder: NodeId | null = null
   readonly #context: JudgeContext

@@ -7,9 +7,9 @@ import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { ApplyContext } from '../../interfaces/state-machine.js'
 import type { Check, Violation } from './checks.js'
 import { CommittedLog, type JudgedEntry } from './committed-log.js'
-import { ConfigurationJudge, describe, isQuorumOf } from './configuration-judge.js'
+import { ConfigurationChecker, describe, isQuorumOf } from './configuration-judge.js'
 import type { HeldStore } from '../disk/held-store.js'
-import { SnapshotJudge } from './snapshot-judge.js'
+import { SnapshotChecker } from './snapshot-judge.js'
 import type { Timeline } from '../world/timeline.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 
@@ -31,8 +31,8 @@ interface Counted {
 /** The judge of one simulation. */
 export class Invariants {
   readonly committed: CommittedLog = new CommittedLog()
-  readonly snapshots: SnapshotJudge = new SnapshotJudge(this)
-  readonly configurations: ConfigurationJudge = new ConfigurationJudge(this)
+  readonly snapshots: SnapshotChecker = new SnapshotChecker(this)
+  readonly configurations: ConfigurationChecker = new ConfigurationChecker(this)
   /** Incremented with each event of the timeline. */
   eventNumber = 0
   /** Called with the first violation, when it is found. */

@@ -4,7 +4,7 @@ import type { CoreView, LogIndex, NodeId, Output } from '../../core/index.js'
 
 const LATEST_MS = 1
 
-export class NewsWatch {
+export class CommitBroadcastChecker {
   /** What the messages of this leadership let each peer commit. */
   readonly #told = new Map<NodeId, LogIndex>()
 

@@ -15,7 +15,7 @@ interface SessionAnswerHeard {
   readonly result: unknown
 }
 
-export class SessionJudge {
+export class SessionChecker {
   readonly #invariants: Invariants
   /** Where each command was applied, by its number. */
   readonly #applied = new Map<number, LogIndex>()

@@ -14,7 +14,7 @@ import type { JudgeContext } from './committed-log.js'
 type Contents = Map<LogIndex, { readonly digest: string; readonly by: NodeId }>
 
 /** Judges one simulation. */
-export class SnapshotJudge {
+export class SnapshotChecker {
   readonly #context: JudgeContext
   /** Digests of the first whole snapshot of each index, and of the part that the state machine gave. */
   readonly #contents: Contents = new Map()

@@ -3,7 +3,7 @@
 import type { CoreEvent, CoreView, LogIndex, NodeId, Term } from '../../core/index.js'
 import type { LogEnd } from '../disk/durable-log.js'
 
-export class ToldWatch {
+export class LeaderClaims {
   #commitIndex: LogIndex = 0
   #commitTerm: Term = 0
   #leaderTerm: Term = 0

@@ -21,19 +21,19 @@ import { CompactionWatch } from './compaction-watch.js'
 import { ForwardWatch } from './forward-watch.js'
 import { JudgedLog } from './judged-log.js'
 import { LogTimeWatch } from './log-time-watch.js'
-import { NewsWatch } from './news-watch.js'
+import { CommitBroadcastChecker } from './news-watch.js'
 import { ChangeWatch } from './change-watch.js'
 import { SessionWatch } from './session-watch.js'
-import { ToldWatch } from './told-watch.js'
+import { LeaderClaims } from './told-watch.js'
 import { TransferWatch } from './transfer-watch.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import { withArticle } from '../../values.js'
 
 /** One incarnation of one node, under observation. */
-export class Witness {
+export class NodeObserver {
   readonly id: NodeId
   /** What leaders have told it. */
-  readonly told: ToldWatch = new ToldWatch()
+  readonly told: LeaderClaims = new LeaderClaims()
   readonly #invariants: Invariants
   readonly #disk: VirtualDisk
   /** The node's log with payloads, as its Outputs describe it. */
@@ -44,7 +44,7 @@ export class Witness {
   readonly #changes = new ChangeWatch()
   readonly #forwards = new ForwardWatch()
   readonly #logTime = new LogTimeWatch()
-  readonly #news = new NewsWatch()
+  readonly #news = new CommitBroadcastChecker()
   /** As of the last step. */
   #configuration: HeldConfiguration | null = null
   #isChanging = false

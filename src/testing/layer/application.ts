@@ -2,12 +2,12 @@
 import type { LocalCluster } from '../../cluster/local-cluster.js'
 import type { NodeId } from '../../core/types.js'
 import type { SimulationRandom } from '../base/prng.js'
-import { HeldJudge } from './held-judge.js'
+import { ExclusionChecker } from './held-judge.js'
 import type { AppliedEntry } from './layer-machine.js'
-import { Follower, MapJudge } from './map-judge.js'
+import { Follower, MapChecker } from './map-judge.js'
 import { type Life, Member, type MemberWorld } from './member.js'
-import { OrderJudge } from './order-judge.js'
-import { QueueJudge } from './queue-judge.js'
+import { FairnessChecker } from './order-judge.js'
+import { QueueChecker } from './queue-judge.js'
 import { expectService, type LayerCluster } from './recovery.js'
 
 interface ApplicationOptions extends Pick<MemberWorld, 'aliveMs' | 'replace'> {
@@ -20,7 +20,7 @@ export class Application {
   readonly world: MemberWorld
   readonly #cluster: LayerCluster
   readonly #options: ApplicationOptions
-  readonly #order: OrderJudge
+  readonly #order: FairnessChecker
   readonly #members = new Map<NodeId, Member>()
   readonly #followers = new Map<NodeId, Follower>()
   #lastIndex = 0
@@ -31,12 +31,12 @@ export class Application {
     const { aliveMs, replace, hasQueue } = options
     this.#cluster = cluster
     this.#options = options
-    this.#order = new OrderJudge(invariants)
+    this.#order = new FairnessChecker(invariants)
     this.world = {
       ...{ timeline, trace, coverage, invariants, aliveMs, replace },
-      held: new HeldJudge(timeline, invariants, coverage),
-      map: new MapJudge('settings', invariants),
-      queue: hasQueue ? new QueueJudge(invariants, coverage) : null,
+      held: new ExclusionChecker(timeline, invariants, coverage),
+      map: new MapChecker('settings', invariants),
+      queue: hasQueue ? new QueueChecker(invariants, coverage) : null,
       isOver: () => this.#isOver,
     }
   }

@@ -1,7 +1,7 @@
 // What tasks hold, by the true time of the simulation: at no moment do two processes have an unaborted signal of one lock or role, tokens
 // only grow, and no job begins again before its time is over.
 import type { NodeId } from '../../core/types.js'
-import type { ProcessKey } from '../../cluster/state/part.js'
+import type { Incarnation } from '../../cluster/state/part.js'
 import type { Coverage } from '../judge/coverage.js'
 import type { Invariants } from '../judge/invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
@@ -39,7 +39,7 @@ const MOMENT_MS = 0.001
 /** Between two looks at a process that stands still, ms. */
 const PAUSED_LOOK_MS = 20
 
-export class HeldJudge {
+export class ExclusionChecker {
   readonly #timeline: Timeline
   readonly #invariants: Invariants
   readonly #coverage: Coverage
@@ -47,7 +47,7 @@ export class HeldJudge {
   readonly #lastToken = new Map<string, number>()
   readonly #jobs = new Map<string, { readonly askedAt: number; readonly by: NodeId }>()
   /** The entries at which each life of a process was heard first and last. */
-  readonly #lives = new Map<ProcessKey, { readonly first: number; readonly last: number }>()
+  readonly #lives = new Map<Incarnation, { readonly first: number; readonly last: number }>()
 
   constructor(timeline: Timeline, invariants: Invariants, coverage: Coverage) {
     this.#timeline = timeline

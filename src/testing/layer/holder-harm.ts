@@ -4,17 +4,17 @@
 // survivor, and may lead: that must not release any jobs.
 import type { NodeId } from '../../core/types.js'
 import type { SimulationRandom } from '../base/prng.js'
-import type { HeldJudge } from './held-judge.js'
+import type { ExclusionChecker } from './held-judge.js'
 import type { LayerCluster } from './recovery.js'
 
 interface HolderHarmOptions {
   readonly cluster: LayerCluster
-  readonly held: HeldJudge
+  readonly held: ExclusionChecker
   readonly random: SimulationRandom
   readonly aliveMs: number
 }
 
-export class HolderHarm {
+export class HolderFaults {
   readonly #options: HolderHarmOptions
   readonly #pauses: boolean
   readonly #startsAhead: boolean

@@ -1,5 +1,5 @@
 // What a seeded bug of the cluster layer may replace. Production code never sees it.
-import type { DamagedDisk } from '../../cluster/damaged-disk.js'
+import type { Quarantine } from '../../cluster/damaged-disk.js'
 import type { Engine } from '../../cluster/engine.js'
 import type { Folders } from '../../cluster/folders.js'
 import type { Members } from '../../cluster/members/members.js'
@@ -15,5 +15,5 @@ export interface LayerBug {
   /** The same for what sees to its place among the members; in the profiles `deployments` and `churn`. */
   readonly breakProcess?: ((engine: Engine, members: Members) => void) | undefined
   /** The same for what sets its folder aside if that is damaged. */
-  readonly breakDisk?: ((disk: DamagedDisk, folders: Folders) => void) | undefined
+  readonly breakDisk?: ((disk: Quarantine, folders: Folders) => void) | undefined
 }

@@ -7,7 +7,7 @@ import type { NodeId } from '../../core/types.js'
 import type { Invariants } from '../judge/invariants.js'
 import type { AppliedEntry } from './layer-machine.js'
 
-export class MapJudge {
+export class MapChecker {
   readonly name: string
   readonly #invariants: Invariants
   /** After each entry that changed it. One entry may make several changes. */
@@ -46,11 +46,11 @@ export class MapJudge {
 
 export class Follower {
   readonly id: NodeId
-  readonly #judge: MapJudge
+  readonly #judge: MapChecker
   readonly #copy = new Map<string, unknown>()
   #version = 0
 
-  constructor(id: NodeId, judge: MapJudge) {
+  constructor(id: NodeId, judge: MapChecker) {
     this.id = id
     this.#judge = judge
   }

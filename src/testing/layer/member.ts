@@ -12,10 +12,10 @@ import type { Coverage } from '../judge/coverage.js'
 import type { Invariants } from '../judge/invariants.js'
 import type { Trace } from '../trace/trace.js'
 import type { Timeline } from '../world/timeline.js'
-import type { HeldJudge } from './held-judge.js'
+import type { ExclusionChecker } from './held-judge.js'
 import type { LayerMachine } from './layer-machine.js'
-import type { Follower, MapJudge } from './map-judge.js'
-import type { QueueJudge } from './queue-judge.js'
+import type { Follower, MapChecker } from './map-judge.js'
+import type { QueueChecker } from './queue-judge.js'
 import { QueueUser } from './queue-user.js'
 
 export type Life = Incarnation<ClusterCommand, ClusterAnswer, LayerMachine>
@@ -26,10 +26,10 @@ export interface MemberWorld {
   readonly trace: Trace
   readonly coverage: Coverage
   readonly invariants: Invariants
-  readonly held: HeldJudge
-  readonly map: MapJudge
+  readonly held: ExclusionChecker
+  readonly map: MapChecker
   /** Null in runs without a queue. */
-  readonly queue: QueueJudge | null
+  readonly queue: QueueChecker | null
   /** Kills a process, and starts it again soon. Null if something else decides when processes end. */
   readonly replace: ((id: string) => void) | null
   readonly aliveMs: number
@@ -70,7 +70,7 @@ export class Member {
     this.#engine = LocalCluster.engineOf(cluster, 'the simulator')
     // A node that has started already may have restored a snapshot.
     this.#restoredAt = state.logTime > 0 ? world.timeline.nowMs : Number.NEGATIVE_INFINITY
-    state.news.on('restored', () => (this.#restoredAt = world.timeline.nowMs))
+    state.events.on('restored', () => (this.#restoredAt = world.timeline.nowMs))
     this.#queueUser = world.queue === null || version < QUEUES_VERSION ? null : this.#userOf(world.queue)
   }
 
@@ -178,7 +178,7 @@ export class Member {
     }
   }
 
-  #userOf(judge: QueueJudge): QueueUser {
+  #userOf(judge: QueueChecker): QueueUser {
     const { held, isOver, replace } = this.#world
     return new QueueUser({
       ...{ engine: this.#engine, queue: this.cluster.queue(judge.name), judge, isOver },

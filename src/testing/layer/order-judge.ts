@@ -1,14 +1,14 @@
 // Who has each lock, entry by entry: always the first requester that is alive and still wants it. Uses only the log.
 import type { Invariants } from '../judge/invariants.js'
-import type { ProcessKey } from '../../cluster/state/part.js'
+import type { Incarnation } from '../../cluster/state/part.js'
 import type { AppliedEntry } from './layer-machine.js'
 
 interface Asked {
-  readonly process: ProcessKey
+  readonly process: Incarnation
   readonly ticket: number
 }
 
-export class OrderJudge {
+export class FairnessChecker {
   readonly #invariants: Invariants
   /** In the order in which they asked. */
   readonly #queues = new Map<string, readonly Asked[]>()
@@ -46,7 +46,7 @@ export class OrderJudge {
     if (!isKnown) this.#queues.set(lock, [...queue, asked])
   }
 
-  #leave(process: ProcessKey, ticket: number): void {
+  #leave(process: Incarnation, ticket: number): void {
     for (const [lock, queue] of this.#queues) {
       this.#queues.set(
         lock,

@@ -1,6 +1,6 @@
 // What became of each job of a queue, entry by entry: it compares the jobs before and after, and accepts only changes
 // that the entry explains. It uses only the commands, and searches where the state has an index.
-import type { ProcessKey } from '../../cluster/state/part.js'
+import type { Incarnation } from '../../cluster/state/part.js'
 import type { AddCommand, QueueAnswer, QueueCommand, RoomCommand } from '../../cluster/state/queues/commands.js'
 import type { Job } from '../../cluster/state/queues/job.js'
 import type { Coverage } from '../judge/coverage.js'
@@ -10,14 +10,14 @@ import type { AppliedEntry } from './layer-machine.js'
 /** As documented. */
 const MOST_STALLS = 3
 
-export class QueueJudge {
+export class QueueChecker {
   readonly name: string = 'mails'
   readonly #invariants: Invariants
   readonly #coverage: Coverage
   #jobs: ReadonlyMap<string, Job> = new Map()
   /** What was asked for each job, by its number. */
   readonly #asked = new Map<number, { attempts: number; readonly dueAt: number }>()
-  readonly #workers = new Map<string, { readonly process: ProcessKey; readonly room: number }>()
+  readonly #workers = new Map<string, { readonly process: Incarnation; readonly room: number }>()
   /** Tokens of the runs whose function has returned in time. */
   readonly #returned = new Set<number>()
   /** Tokens of the runs that their process has reported. */
@@ -60,7 +60,7 @@ export class QueueJudge {
       this.#fail('job-handed-out', ready, `waits beside the free worker ${free[0]}`)
   }
 
-  #note(asked: QueueCommand, entry: AppliedEntry & { process: ProcessKey; before: ReadonlyMap<string, Job> }): void {
+  #note(asked: QueueCommand, entry: AppliedEntry & { process: Incarnation; before: ReadonlyMap<string, Job> }): void {
     const { process, before } = entry
     const answer = entry.answer as QueueAnswer
     if (asked.type === 'pause') this.#isPaused = asked.isPaused
@@ -162,6 +162,6 @@ export class QueueJudge {
   }
 }
 
-function keyOf(run: { readonly process: ProcessKey; readonly worker: number } | null): string {
+function keyOf(run: { readonly process: Incarnation; readonly worker: number } | null): string {
   return `${run?.process}/${run?.worker}`
 }

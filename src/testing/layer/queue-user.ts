@@ -5,7 +5,7 @@ import { JobError } from '../../cluster/queues/job-error.js'
 import type { Queue, RunningJob, Working } from '../../cluster/queues/types.js'
 import { QUEUES_VERSION } from '../../cluster/state/queues/limits.js'
 import type { SimulationRandom } from '../base/prng.js'
-import type { QueueJudge } from './queue-judge.js'
+import type { QueueChecker } from './queue-judge.js'
 
 type Kind = 'plain' | 'flaky' | 'hopeless' | 'poison'
 
@@ -15,7 +15,7 @@ const IDS = ['j1', 'j2', 'j3', 'j4']
 export interface QueueUserOptions {
   readonly engine: Engine
   readonly queue: Queue<Kind, void>
-  readonly judge: QueueJudge
+  readonly judge: QueueChecker
   readonly random: SimulationRandom
   readonly isOver: () => boolean
   /** Tells the judge that a run begins. What it returns says that it has ended. */

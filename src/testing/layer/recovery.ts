@@ -3,7 +3,7 @@ import type { ClusterAnswer, ClusterCommand } from '../../cluster/state/cluster-
 import type { NodeId } from '../../core/types.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { LayerMachine } from './layer-machine.js'
-import type { Follower, MapJudge } from './map-judge.js'
+import type { Follower, MapChecker } from './map-judge.js'
 import type { Member } from './member.js'
 
 export type LayerCluster = Cluster<ClusterCommand, ClusterAnswer, LayerMachine>
@@ -13,7 +13,7 @@ interface RecoveryOptions {
   /** Of the present life of each process. */
   readonly memberOf: (id: NodeId) => Member | undefined
   readonly followerOf: (id: NodeId) => Follower
-  readonly map: MapJudge
+  readonly map: MapChecker
   readonly aliveMs: number
   readonly electionTimeoutMs: number
 }

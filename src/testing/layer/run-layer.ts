@@ -12,10 +12,10 @@ import type { ProcessWrappers } from '../cluster/process-wrappers.js'
 import { expectAgreement, stopAll } from '../liveness/conclusion.js'
 import { healAll } from '../liveness/liveness.js'
 import { Nemesis } from '../swarm/nemesis.js'
-import { OldDiskHarm } from '../swarm/old-disk-harm.js'
+import { RollbackFaults } from '../swarm/old-disk-harm.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
 import { Application } from './application.js'
-import { HolderHarm } from './holder-harm.js'
+import { HolderFaults } from './holder-harm.js'
 import type { LayerBug } from './layer-bug.js'
 import { LayerMachine } from './layer-machine.js'
 import { drawLayer, type LayerSettings } from './layer-settings.js'
@@ -85,8 +85,8 @@ class LayerRun {
     const harm = new Nemesis(cluster, nemesis, this.#random.fork('nemesis'))
     const { held } = this.#application.world
     const { aliveMs } = this.#settings
-    const toHolders = new HolderHarm({ cluster, held, aliveMs, random: this.#random.fork('holders') })
-    const oldDisks = new OldDiskHarm(cluster, shape.options.electionTimeoutMs, this.#random.fork('old disks'))
+    const toHolders = new HolderFaults({ cluster, held, aliveMs, random: this.#random.fork('holders') })
+    const oldDisks = new RollbackFaults(cluster, shape.options.electionTimeoutMs, this.#random.fork('old disks'))
     harm.begin()
     oldDisks.begin()
     if (this.#settings.hitsHolders) toHolders.begin()

@@ -21,13 +21,13 @@ import type { LayerCluster } from '../layer/recovery.js'
 import { runLayer } from '../layer/run-layer.js'
 import type { Internals } from '../../node/rules/internals.js'
 import { Nemesis } from '../swarm/nemesis.js'
-import { OldDiskHarm } from '../swarm/old-disk-harm.js'
+import { RollbackFaults } from '../swarm/old-disk-harm.js'
 import { type SimulationPlan, swarmSettingsOf } from '../plan/plan.js'
 import type { PlanRecorder } from '../plan/plan-recorder.js'
 import { PlannedFaults, PlannedWorkload } from '../plan/planned-run.js'
 import { SimulationRandom } from '../base/prng.js'
 import { SessionClients } from '../swarm/session-clients.js'
-import { SessionJudge } from '../judge/session-judge.js'
+import { SessionChecker } from '../judge/session-judge.js'
 import { healRandomQuorum } from '../liveness/random-quorum.js'
 import { expectCatchUpOverSlowLine, LONG_COMMAND_BYTES } from '../liveness/slow-line.js'
 import { expectSteadyLeader } from '../liveness/steady-leader.js'
@@ -169,7 +169,7 @@ function drawHarm(
 ): readonly Actor[] {
   return [
     new Nemesis(cluster, nemesis, random.fork('nemesis')),
-    new OldDiskHarm(cluster, shape.options.electionTimeoutMs, random.fork('old disks')),
+    new RollbackFaults(cluster, shape.options.electionTimeoutMs, random.fork('old disks')),
   ]
 }
 
@@ -206,14 +206,14 @@ function createCluster(
   random: SimulationRandom,
   { bug, internals }: SeedOptions,
   traceWriter: TraceWriter | null,
-): { readonly cluster: ChainCluster; readonly judge: SessionJudge } {
+): { readonly cluster: ChainCluster; readonly judge: SessionChecker } {
   const seeded = bug === undefined ? undefined : BUGS[bug]
   const usesWireFormat = random.fork('wire').chance(0.25)
   const storedAs = drawStore(random, settings)
   const pace = drawPace(random.fork('pace'), settings.shape.options.electionTimeoutMs)
   const { mixesVersions = false } = settings
   const tellsDigest = random.fork('digests').chance(0.25)
-  let judge: SessionJudge | null = null
+  let judge: SessionChecker | null = null
   const onApply = (command: Uint8Array, { index }: ApplyContext): void => judge?.applies(command, index)
   const cluster: ChainCluster = new Cluster({
     shape: settings.shape,
@@ -232,7 +232,7 @@ function createCluster(
     carry: usesWireFormat ? (message) => decodeMessage(encodeMessage(message)) : undefined,
     traceWriter,
   })
-  judge = new SessionJudge(cluster.invariants)
+  judge = new SessionChecker(cluster.invariants)
   if (storedAs !== 'entries') cluster.coverage.count(`point.${storedAs}Store`)
   if (usesWireFormat) cluster.coverage.count('point.wireFormat')
   if (mixesVersions) cluster.coverage.count('point.mixedVersions')

@@ -1,6 +1,6 @@
 // What all running nodes of a simulated cluster hold at one moment, as data.
 import type { LogEntry, LogIndex, NodeId, Role, Term } from '../../core/types.js'
-import type { Witness } from '../judge/witness.js'
+import type { NodeObserver } from '../judge/witness.js'
 
 /** What a running node holds at one moment. */
 export interface NodeMoment {
@@ -26,7 +26,7 @@ export type ClusterMoment = readonly NodeMoment[]
 interface Observed {
   readonly processes: readonly {
     readonly id: NodeId
-    readonly current: { readonly witness: Pick<Witness, 'coreState' | 'entries'> } | null
+    readonly current: { readonly witness: Pick<NodeObserver, 'coreState' | 'entries'> } | null
   }[]
 }
 

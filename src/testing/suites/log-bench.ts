@@ -5,7 +5,7 @@ import type { LogStore, RestoredLog } from '../../interfaces/log-store.js'
 import { expectEqual, type StoreFactory } from './conformance.js'
 
 /** One store under test. */
-export class LogBench {
+export class LogFixture {
   readonly #factory: StoreFactory<LogStore>
   #store: LogStore | null = null
 

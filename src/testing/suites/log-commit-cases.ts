@@ -2,12 +2,12 @@
 // interfaces/log-store.ts, hazard H102.
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
-import { commands, type LogBench } from './log-bench.js'
+import { commands, type LogFixture } from './log-bench.js'
 
 type Note = (position: LogPosition) => Promise<void>
 
 /** A case that begins with the entries 1..5 of term 2. */
-function noting(name: string, body: (bench: LogBench, note: Note) => Promise<void>): ConformanceCase<LogBench> {
+function noting(name: string, body: (bench: LogFixture, note: Note) => Promise<void>): ConformanceCase<LogFixture> {
   return {
     name: `noteCommitted, if there is one: ${name}`,
     body: async (bench) => {
@@ -19,7 +19,7 @@ function noting(name: string, body: (bench: LogBench, note: Note) => Promise<voi
   }
 }
 
-export const LOG_COMMIT_CASES: readonly ConformanceCase<LogBench>[] = [
+export const LOG_COMMIT_CASES: readonly ConformanceCase<LogFixture>[] = [
   noting('the last note is there after a close, and nothing else has changed', async (bench, note) => {
     const before = await bench.restart()
     expectEqual(before.committed, undefined, 'committed before any note')

@@ -3,7 +3,7 @@
 import type { LogEntry } from '../../core/types.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual, expectRejection, expectThat } from './conformance.js'
-import { ALL, command, commands, type LogBench } from './log-bench.js'
+import { ALL, command, commands, type LogFixture } from './log-bench.js'
 import { LOG_POSITION_CASES } from './log-position-cases.js'
 
 const IDENTITY: StoreIdentity = {
@@ -26,7 +26,7 @@ const EMPTY = {
   identity: null,
 }
 
-type Case = ConformanceCase<LogBench>
+type Case = ConformanceCase<LogFixture>
 
 const opening: readonly Case[] = [
   {

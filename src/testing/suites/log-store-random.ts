@@ -4,7 +4,7 @@ import type { LogEntry } from '../../core/types.js'
 import { textOf } from '../../errors.js'
 import type { LogWrite } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual } from './conformance.js'
-import { ALL, command, configurationEntry, type LogBench } from './log-bench.js'
+import { ALL, command, configurationEntry, type LogFixture } from './log-bench.js'
 import { LogModel } from './log-model.js'
 import { SimulationRandom } from '../base/prng.js'
 
@@ -12,7 +12,7 @@ const STEPS = 150
 const MAX_SEED = 2 ** 32 - 1
 
 /** One sequence. @param seed - @defaultValue random */
-export function randomLogCase(seed: number = Math.floor(Math.random() * (MAX_SEED + 1))): ConformanceCase<LogBench> {
+export function randomLogCase(seed: number = Math.floor(Math.random() * (MAX_SEED + 1))): ConformanceCase<LogFixture> {
   return {
     name: 'a random sequence of writes, truncations, resets, compactions, restarts and crashes equals the model',
     body: async (bench) => {
@@ -31,7 +31,7 @@ export function randomLogCase(seed: number = Math.floor(Math.random() * (MAX_SEE
   }
 }
 
-async function act(bench: LogBench, model: LogModel, random: SimulationRandom): Promise<void> {
+async function act(bench: LogFixture, model: LogModel, random: SimulationRandom): Promise<void> {
   const { store } = bench
   const dice = random.integer(1, 100)
   if (dice <= 60) {

@@ -2,7 +2,7 @@
 // log-store-cases.ts and log-store-random.ts. Needs no test library, and uses only the interface.
 import type { LogStore } from '../../interfaces/log-store.js'
 import { type Run, runCases, checkSuite, type StoreFactory } from './conformance.js'
-import { LogBench } from './log-bench.js'
+import { LogFixture } from './log-bench.js'
 import { LOG_COMMIT_CASES } from './log-commit-cases.js'
 import { LOG_STORE_CASES } from './log-store-cases.js'
 import { randomLogCase } from './log-store-random.js'
@@ -33,7 +33,7 @@ export async function testLogStore(
     title: 'LogStore',
     cases: [...LOG_STORE_CASES, ...LOG_COMMIT_CASES, randomLogCase(options.seed)],
     prepare: () => {
-      const bench = new LogBench(factory())
+      const bench = new LogFixture(factory())
       return { subject: bench, finish: () => bench.finish() }
     },
     run,

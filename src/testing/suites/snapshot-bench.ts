@@ -7,7 +7,7 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { expectEqual, expectThat, type StoreFactory } from './conformance.js'
 
 /** One store under test. */
-export class SnapshotBench {
+export class SnapshotFixture {
   readonly #factory: StoreFactory<SnapshotStore>
   #store: SnapshotStore | null = null
 

@@ -8,11 +8,11 @@ import {
   expectSame,
   expectSnapshot,
   metaAt,
-  type SnapshotBench,
+  type SnapshotFixture,
   writeAll,
 } from './snapshot-bench.js'
 
-type Case = ConformanceCase<SnapshotBench>
+type Case = ConformanceCase<SnapshotFixture>
 
 const MIB = 1024 * 1024
 

@@ -2,7 +2,7 @@
 // snapshot-store-cases.ts. Needs no test library, and uses only the interface.
 import type { SnapshotStore } from '../../interfaces/snapshot-store.js'
 import { type Run, runCases, checkSuite, type StoreFactory } from './conformance.js'
-import { SnapshotBench } from './snapshot-bench.js'
+import { SnapshotFixture } from './snapshot-bench.js'
 import { SNAPSHOT_STORE_CASES } from './snapshot-store-cases.js'
 
 /**
@@ -25,7 +25,7 @@ export async function testSnapshotStore(factory: () => StoreFactory<SnapshotStor
     title: 'SnapshotStore',
     cases: SNAPSHOT_STORE_CASES,
     prepare: () => {
-      const bench = new SnapshotBench(factory())
+      const bench = new SnapshotFixture(factory())
       return { subject: bench, finish: () => bench.finish() }
     },
     run,

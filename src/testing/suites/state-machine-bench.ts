@@ -34,7 +34,7 @@ export interface BenchOptions<Command, SM extends StateMachine<Command, unknown>
 }
 
 /** Makes replicas and checks properties of them. Each case has its own. */
-export class StateMachineBench<Command, SM extends StateMachine<Command, unknown> = StateMachine<Command, unknown>> {
+export class StateMachineFixture<Command, SM extends StateMachine<Command, unknown> = StateMachine<Command, unknown>> {
   readonly fc: FastCheck
   readonly #options: BenchOptions<Command, SM>
 
@@ -130,11 +130,11 @@ export class Replica<Command, SM extends StateMachine<Command, unknown>> {
   readonly stateMachine: SM
   /** Clocks and sources of randomness that `apply` has read. */
   readonly impurities: Set<string> = new Set()
-  readonly #bench: StateMachineBench<Command, SM>
+  readonly #bench: StateMachineFixture<Command, SM>
   readonly #options: BenchOptions<Command, SM>
   #lastApplied: LogIndex = 0
 
-  constructor(bench: StateMachineBench<Command, SM>, options: BenchOptions<Command, SM>) {
+  constructor(bench: StateMachineFixture<Command, SM>, options: BenchOptions<Command, SM>) {
     this.#bench = bench
     this.#options = options
     this.stateMachine = options.create()

@@ -102,7 +102,7 @@ class BenchNode implements TransportLocal {
 }
 
 /** The nodes of one case. */
-export class TransportBench {
+export class TransportFixture {
   readonly #factory: Promise<TransportFactory>
   readonly #nodes: BenchNode[] = []
   readonly #waiting = new Set<() => void>()

@@ -3,7 +3,7 @@
 import { encodedSize } from '../../codec/message-codec.js'
 import type { Message, ProposeRequest } from '../../core/messages.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
-import { bulk, control, type TransportBench } from './transport-bench.js'
+import { bulk, control, type TransportFixture } from './transport-bench.js'
 import { withArticle } from '../../values.js'
 
 const MiB = 1024 * 1024
@@ -73,7 +73,7 @@ const OF_CHANNELS: readonly Message[] = [
   { type: 'channelReceipt', ...link, last: 6 },
 ]
 
-export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportBench>[] = [
+export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>[] = [
   {
     name: 'delivers every type of message as it was sent',
     async body(bench) {
@@ -212,8 +212,8 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportBench>[]
 ]
 
 async function expectArrival(
-  bench: TransportBench,
-  [a, b]: Awaited<ReturnType<TransportBench['pair']>>,
+  bench: TransportFixture,
+  [a, b]: Awaited<ReturnType<TransportFixture['pair']>>,
   message: Message,
 ): Promise<void> {
   const before = b.received.length

@@ -2,9 +2,9 @@
 // interface.
 import { isError } from '../../values.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
-import { bulk, control, type TransportBench } from './transport-bench.js'
+import { bulk, control, type TransportFixture } from './transport-bench.js'
 
-export const TRANSPORT_LIFE_CASES: readonly ConformanceCase<TransportBench>[] = [
+export const TRANSPORT_LIFE_CASES: readonly ConformanceCase<TransportFixture>[] = [
   {
     name: 'says that a peer is up, on both ends, when the first message has passed',
     async body(bench) {

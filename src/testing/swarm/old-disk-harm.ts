@@ -18,7 +18,7 @@ interface Harmed {
   inject(fault: FaultKind): void
 }
 
-export class OldDiskHarm {
+export class RollbackFaults {
   readonly #cluster: Harmed
   readonly #random: SimulationRandom
   /** The election timeout, in ms. */

@@ -8,7 +8,7 @@ import type { Session } from '../../node/sessions/session.js'
 import type { ChainMachine, ChainState } from './chain-machine.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { SimulationRandom } from '../base/prng.js'
-import { SESSION_COMMANDS, type SessionJudge } from '../judge/session-judge.js'
+import { SESSION_COMMANDS, type SessionChecker } from '../judge/session-judge.js'
 import type { Incarnation } from '../cluster/incarnation.js'
 
 export interface SessionSettings {
@@ -50,14 +50,14 @@ interface Client {
 
 export class SessionClients {
   readonly #cluster: ChainCluster
-  readonly #judge: SessionJudge
+  readonly #judge: SessionChecker
   readonly #settings: SessionSettings
   readonly #random: SimulationRandom
   #commands = 0
   #calls = 0
   #isEnded = false
 
-  constructor(cluster: ChainCluster, judge: SessionJudge, settings: SessionSettings, random: SimulationRandom) {
+  constructor(cluster: ChainCluster, judge: SessionChecker, settings: SessionSettings, random: SimulationRandom) {
     this.#cluster = cluster
     this.#judge = judge
     this.#settings = settings

@@ -11,7 +11,7 @@ import { type FrameKind, FrameParser, makeFrame } from './frame.js'
 import { HELLO_SWEEPS, MAX_QUEUED_BEFORE_PONG_BYTES, PING_SWEEPS, SILENT_SWEEPS, STOP_GRACE_MS } from './limits.js'
 import { formatRemote } from './options.js'
 import type { TcpPlatform, TcpSocket } from './platform.js'
-import type { Proof, Way } from './security/credentials.js'
+import type { Proof, SecurityMode } from './security/credentials.js'
 import { Refusal } from './security/refusal.js'
 
 export type LaneName = 'control' | 'bulk'
@@ -124,7 +124,7 @@ export class Connection {
   }
 
   /** The security mode being tried or in use; null while nothing is known of the other end. */
-  get way(): Way | null {
+  get way(): SecurityMode | null {
     return this.#socket.way ?? null
   }
 

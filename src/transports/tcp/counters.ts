@@ -40,7 +40,7 @@ type Counter = keyof TcpCounters
 const WARNING_INTERVAL_MS = 10_000
 
 /** Counts, and warns of what somebody should look into. */
-export class Ledger {
+export class CounterSet {
   readonly #onWarning: ((warning: string) => void) | null
   readonly #counts: Record<Counter, number> = {
     rejectedFrames: 0,

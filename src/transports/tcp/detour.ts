@@ -4,7 +4,7 @@
 import type { Connection } from './connection.js'
 import { MAX_SHARED_BULK_BYTES, MOVE_PATIENCE_MS } from './limits.js'
 
-export class Detour {
+export class BulkFallback {
   readonly #now: () => number
   readonly #onRoom: () => void
   #way: Connection | null = null

@@ -3,12 +3,12 @@
 import type { Connection } from './connection.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { NEXT_PLACE_MS } from './limits.js'
-import type { Places } from './places.js'
+import type { PeerAddresses } from './places.js'
 import type { TcpPlatform } from './platform.js'
 
 export interface DiallerContext {
   readonly platform: Pick<TcpPlatform, 'now' | 'after'>
-  readonly places: Places
+  readonly places: PeerAddresses
   /** Begins to dial; null when `address` can't be dialled. */
   readonly dial: (address: string) => Connection | null
   /** Whether a connection is still wanted when a pause is over. */

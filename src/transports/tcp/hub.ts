@@ -10,7 +10,7 @@ import type { Timer } from '../../interfaces/clock.js'
 import type { Destination, TransportLocal } from '../../interfaces/transport.js'
 import { microtask } from '../../timers.js'
 import { Connection, type ConnectionOwner, type Dialled, type Ending, ITSELF, OwnHello } from './connection.js'
-import type { Ledger } from './counters.js'
+import type { CounterSet } from './counters.js'
 import { FRAME_HEADER_BYTES, sealFrame } from './frame.js'
 import { HalfOpen } from './half-open.js'
 import { MAX_ACCEPTED, SWEEP_MS } from './limits.js'
@@ -19,22 +19,22 @@ import { Peer } from './peer.js'
 import type { TcpPlatform, TcpSocket } from './platform.js'
 import { probe, type ProbeAnswer } from './probe.js'
 import type { Gate } from './security/gate.js'
-import { NextWays } from './security/next-ways.js'
+import { ModeFallback } from './security/next-ways.js'
 
 interface HubContext {
   readonly platform: TcpPlatform
   readonly local: TransportLocal
   readonly maxPayloadBytes: number
   readonly maxQueuedBytes: number
-  readonly ledger: Ledger
+  readonly ledger: CounterSet
   readonly gate: Gate
 }
 
-export class Hub implements ConnectionOwner {
+export class ConnectionManager implements ConnectionOwner {
   readonly platform: TcpPlatform
   readonly maxPayloadBytes: number
   readonly #context: HubContext
-  readonly #ledger: Ledger
+  readonly #ledger: CounterSet
   readonly #peers = new Map<NodeId, Peer>()
   /** Which start of which store speaks on a connection. */
   readonly #runs = new WeakMap<Connection, string>()
@@ -42,7 +42,7 @@ export class Hub implements ConnectionOwner {
   /** What still comes on these is heard, and nothing is sent. */
   readonly #leaving = new Set<Connection>()
   readonly #halfOpen = new HalfOpen()
-  readonly #nextWays = new NextWays()
+  readonly #nextWays = new ModeFallback()
   /** Connections that hold a slot in `#halfOpen`, each with the address that it counts for. */
   readonly #places = new Map<Connection, string>()
   readonly #timer: Timer

@@ -3,16 +3,16 @@
 // to a limit. Beyond it the newest are dropped, because Raft sends again what matters (H93). A connection in use stays in
 // use until it ends, so that nothing overtakes on a lane.
 import type { Connection, LaneName } from './connection.js'
-import { Detour } from './detour.js'
+import { BulkFallback } from './detour.js'
 import { Dialler } from './dialler.js'
 import { FORGET_AFTER_MS, MAX_SHARED_BULK_BYTES, NEXT_PLACE_MS, ONE_PACKET_BYTES, TWIN_MS } from './limits.js'
-import type { Places } from './places.js'
+import type { PeerAddresses } from './places.js'
 import type { TcpPlatform } from './platform.js'
 
 export interface LaneContext {
   readonly name: LaneName
   readonly platform: Pick<TcpPlatform, 'now' | 'after' | 'rules'>
-  readonly places: Places
+  readonly places: PeerAddresses
   /** Maximum bytes of waiting frames. */
   readonly maxQueuedBytes: number
   readonly other: () => Lane
@@ -24,7 +24,7 @@ export interface LaneContext {
 export class Lane {
   readonly #context: LaneContext
   readonly #dialler: Dialler
-  readonly #detour: Detour
+  readonly #detour: BulkFallback
   #dialled: Connection | null = null
   #accepted: Connection | null = null
   #active: Connection | null = null
@@ -48,7 +48,7 @@ export class Lane {
     this.#context = context
     const { platform, places, dial } = context
     this.#dialler = new Dialler({ platform, places, dial, isWanted: () => this.#isWaiting })
-    this.#detour = new Detour(
+    this.#detour = new BulkFallback(
       () => platform.now(),
       () => this.pump(),
     )

@@ -19,7 +19,7 @@ interface Lookup {
 /** What `net.connect` asks by default, so that both share one lookup. */
 const AS_FOR_A_DIAL: LookupOptions = { all: true, hints: process.platform === 'win32' ? 0 : dns.ADDRCONFIG }
 
-export class Names {
+export class DnsCache {
   readonly #known = new Map<string, Answer>()
   readonly #lookups = new Map<string, Lookup>()
 

@@ -4,7 +4,7 @@ import dgram from 'node:dgram'
 import { isIP } from 'node:net'
 import os from 'node:os'
 import { refuse } from '../../option-checks.js'
-import { Names } from './names.js'
+import { DnsCache } from './names.js'
 import { formatHostPort, type HostPort, isLoopbackHost, parseHostPort } from './options.js'
 
 /** How long a name or a route may be missing, as while a machine starts, and the pause between two checks, ms. */
@@ -26,7 +26,7 @@ export async function ownAddressTowards(
   const places = members.flatMap((member) => (typeof member === 'string' ? (parseHostPort(member) ?? []) : []))
   const remote = places.filter(({ host }) => !isLoopbackHost(host))
   if (remote.length === 0) return null
-  const names = new Names()
+  const names = new DnsCache()
   const until = performance.now() + PATIENCE_MS
   for (let isFirst = true; ; isFirst = false) {
     const routed = (await Promise.all(remote.map((place) => sourcesTowards(place, names)))).flat()
@@ -46,7 +46,7 @@ export async function ownAddressTowards(
 }
 
 /** One address of each family is enough to ask for. */
-async function sourcesTowards({ host, port }: HostPort, names: Names): Promise<readonly string[]> {
+async function sourcesTowards({ host, port }: HostPort, names: DnsCache): Promise<readonly string[]> {
   const hosts = isIP(host) === 0 ? await names.all(host) : [host]
   const samples = [4, 6].flatMap((family) => hosts.find((each) => isIP(each) === family) ?? [])
   const sources = await Promise.all(samples.map((each) => sourceTowards({ host: each, port: Math.max(1, port) })))

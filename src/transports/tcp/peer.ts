@@ -5,7 +5,7 @@ import type { Destination } from '../../interfaces/transport.js'
 import type { Connection, LaneName } from './connection.js'
 import { Lane, type LaneContext } from './lane.js'
 import { MAX_CONTROL_QUEUED_BYTES } from './limits.js'
-import { Places } from './places.js'
+import { PeerAddresses } from './places.js'
 import type { TcpPlatform } from './platform.js'
 
 interface PeerContext {
@@ -19,11 +19,11 @@ const NONE: readonly string[] = []
 
 export class Peer {
   readonly #lanes: Readonly<Record<LaneName, Lane>>
-  readonly #places: Places
+  readonly #places: PeerAddresses
   #isUp = false
 
   constructor({ platform, maxQueuedBytes, dial, onDropped }: PeerContext) {
-    const places = new Places(platform)
+    const places = new PeerAddresses(platform)
     const lane = (name: LaneName, limit: number): Lane =>
       new Lane({
         ...{ name, platform, places, maxQueuedBytes: limit, onDropped },

@@ -4,7 +4,7 @@ import { Backoff } from './backoff.js'
 import { FORGET_AFTER_MS, MAX_FOUND_PLACES, MAX_PLACES } from './limits.js'
 import type { TcpPlatform } from './platform.js'
 
-export class Places {
+export class PeerAddresses {
   readonly #platform: Pick<TcpPlatform, 'now' | 'random'>
   #address: string | null = null
   #others: readonly string[] = []

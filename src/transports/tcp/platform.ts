@@ -5,9 +5,9 @@ import { type AddressInfo, connect, createServer, type NetConnectOpts } from 'no
 import type { Timer } from '../../interfaces/clock.js'
 import { after, monotonicNow } from '../../timers.js'
 import { KEEP_ALIVE_MS } from './limits.js'
-import { Names } from './names.js'
+import { DnsCache } from './names.js'
 import type { HostPort } from './options.js'
-import type { Proof, Way } from './security/credentials.js'
+import type { Proof, SecurityMode } from './security/credentials.js'
 import { TCP_RULES, type TcpRules } from './rules.js'
 
 /** Key of a `TcpPlatform` in the options of a TcpTransport. */
@@ -20,7 +20,7 @@ export interface TcpSocket {
   /** What the other end has proven; nothing on a plain socket. */
   readonly proof?: Proof | null
   /** The security mode being tried or in use; nothing on a plain socket. */
-  readonly way?: Way | null
+  readonly way?: SecurityMode | null
   readonly closed: boolean
   /** Bytes that were written and that the kernel has not taken yet. */
   readonly writableLength: number
@@ -73,7 +73,7 @@ export function platformOf(options: object): TcpPlatform {
 }
 
 function systemPlatform(): TcpPlatform {
-  const names = new Names()
+  const names = new DnsCache()
   const lookup: NonNullable<Extract<NetConnectOpts, { port: number }>['lookup']> = (host, options, done) =>
     names.lookup(host, options, done)
   return {

@@ -7,9 +7,9 @@ import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import { checkKeys } from '../../option-checks.js'
 import type { Destination, Transport, TransportLocal } from '../../interfaces/transport.js'
-import { Ledger, type TcpCounters } from './counters.js'
+import { CounterSet, type TcpCounters } from './counters.js'
 import { FRAME_HEADER_BYTES } from './frame.js'
-import { Hub } from './hub.js'
+import { ConnectionManager } from './hub.js'
 import { MAX_ADDRESSES_OF_NAME } from './limits.js'
 import { Listener } from './listener.js'
 import {
@@ -33,7 +33,7 @@ export class TcpTransport implements Transport {
   readonly maxMessageBytes: number
   readonly #options: ResolvedTcpOptions
   readonly #platform: TcpPlatform
-  readonly #ledger: Ledger
+  readonly #ledger: CounterSet
   readonly #keyring: Keyring
   #credentials: TcpCredentials
   #gate: Gate | null = null
@@ -41,7 +41,7 @@ export class TcpTransport implements Transport {
   #opening: Promise<Listener> | null = null
   #listener: Listener | null = null
   #isStarted = false
-  #hub: Hub | null = null
+  #hub: ConnectionManager | null = null
   #stopping: Promise<void> | null = null
 
   /** Checks the options, touches nothing. @throws RaftError RAFT_INVALID_OPTION */
@@ -49,7 +49,7 @@ export class TcpTransport implements Transport {
     this.#options = resolveOptions(options)
     this.maxMessageBytes = this.#options.maxFrameBytes - FRAME_HEADER_BYTES
     this.#platform = platformOf(options)
-    this.#ledger = new Ledger(this.#options.onWarning, () => this.#platform.now())
+    this.#ledger = new CounterSet(this.#options.onWarning, () => this.#platform.now())
     this.#credentials = this.#options.credentials
     this.#keyring = new Keyring(this.#credentials, {
       platform: this.#platform,
@@ -115,7 +115,7 @@ export class TcpTransport implements Transport {
     if (this.#isStopping() || gate === null) throw stopped()
     checkOwn(gate.credentials, local)
     this.#local = local
-    this.#hub = new Hub({
+    this.#hub = new ConnectionManager({
       platform: this.#platform,
       local,
       maxPayloadBytes: this.maxMessageBytes,

@@ -109,7 +109,7 @@ describe('a job', () => {
       await stage.settled(node.takeSnapshot())
     }
     const restored = vi.fn()
-    slow.state.news.on('restored', restored)
+    slow.state.events.on('restored', restored)
     stage.heal(slow)
     await stage.run(3_000)
     await add('after')

@@ -107,7 +107,7 @@ class Lives {
 
   /** Wants the lock, now and then for a limited time, until the process ends. */
   async #want(process: Process, lock: string): Promise<void> {
-    while (!this.#isOver && !process.engine.life.isOver) {
+    while (!this.#isOver && !process.engine.liveness.isClosed) {
       const waitMs = this.#draw(0, 3) === 0 ? this.#draw(1, 1_000) : Number.POSITIVE_INFINITY
       const holdMs = this.#draw(1, 600)
       const task = (held: Held): Promise<void> => {
@@ -123,7 +123,7 @@ class Lives {
   }
 
   async #work(process: Process): Promise<void> {
-    while (!this.#isOver && !process.engine.life.isOver) {
+    while (!this.#isOver && !process.engine.liveness.isClosed) {
       const key = `job ${this.#draw(1, 3)}`
       const task = (): void => {
         const takenAt = process.cluster.runOf(key)?.takenAt ?? 0
@@ -133,7 +133,7 @@ class Lives {
         this.#jobs += 1
       }
       await process.cluster.once(key, { forMs: JOB_MS }, task).catch(() => {})
-      await process.engine.life.waits.pause(this.#draw(100, 900))
+      await process.engine.liveness.waiters.pause(this.#draw(100, 900))
     }
   }
 

@@ -16,10 +16,10 @@ describe('a process', () => {
   it('goes on with another session when its own has expired, and keeps what it holds', async () => {
     const { engine, cluster } = all[0]!
     const held = await stage.settled(cluster.lock('door').tryAcquire())
-    const { session, process } = await engine.life.linked({})
+    const { session, process } = await engine.liveness.registered({})
     await stage.settled(session.close())
     expect(await stage.settled(cluster.lock('gate').tryAcquire())).not.toBeNull()
-    const link = await engine.life.linked({})
+    const link = await engine.liveness.registered({})
     expect(link).toMatchObject({ process })
     expect(link.session.openedAt).toBeGreaterThan(session.openedAt)
     expect(held?.signal.aborted).toBe(false)

@@ -228,7 +228,7 @@ describe('watch', () => {
     const { process, map } = await one()
     const waiting = next(map.watch(), 1)
     const error = new RaftError('RAFT_STOPPED', 'the node failed', { cause: new Error('the disk is gone') })
-    process.engine.life.end(error)
+    process.engine.liveness.end(error)
     await expect(waiting).rejects.toBe(error)
   })
 })

@@ -141,7 +141,7 @@ function changesOf(maps: Maps, map: string, from: number): readonly string[] {
   const table = maps.table(map)
   const all: string[] = []
   for (let version = from; ; version++) {
-    const change = table?.history.behind(version)
+    const change = table?.history.after(version)
     if (change === undefined) return all
     all.push(`${map} ${version + 1} ${change.type} ${change.key}`)
   }

@@ -13,7 +13,9 @@ const everySecond = { next: (after: Date) => new Date(after.getTime() + 1_000) }
 
 /** As the session of a process does while too many calls wait. */
 function refuseNext({ engine }: Process): void {
-  vi.spyOn(engine.life.session!, 'propose').mockRejectedValueOnce(new RaftError('RAFT_OVERLOADED', 'too many calls'))
+  vi.spyOn(engine.liveness.session!, 'propose').mockRejectedValueOnce(
+    new RaftError('RAFT_OVERLOADED', 'too many calls'),
+  )
 }
 
 beforeEach(async () => {
@@ -99,7 +101,7 @@ describe('the rule of a schedule', () => {
     await stage.settled(queueOf(a).schedule('replaced', { everyMs: 1_000 }, 1))
     await stage.run(500)
     // Each new life of a process names all rules that it has.
-    const tell = vi.spyOn(b.engine, 'tell')
+    const tell = vi.spyOn(b.engine, 'proposeUntilApplied')
     stage.cutOff(b)
     await stage.runUntil(() => a.state.processes.of('b') === undefined)
     stage.heal(b)

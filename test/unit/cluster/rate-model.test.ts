@@ -77,10 +77,10 @@ class Flood {
       if (taken?.allowed) this.#judge(process, key, LIMIT - taken.remaining)
     }
     const ask = async (): Promise<void> => {
-      while (!this.#isOver && !process.engine.life.isOver) {
+      while (!this.#isOver && !process.engine.liveness.isClosed) {
         // The long window gets fewer, so that faults come before it is used up.
         for (let left = this.#draw(1, 6); left > 0; left--) void take(this.#draw(0, 9) === 0 ? 'long' : 'short')
-        await process.engine.life.waits.pause(this.#draw(5, 200))
+        await process.engine.liveness.waiters.pause(this.#draw(5, 200))
       }
     }
     void ask()

@@ -63,6 +63,6 @@ describe('lead', () => {
     await stage.settled(first!.node.stop({ transferMs: 0 }))
     await expect(stage.settled(first!.cluster.lock('a').tryAcquire())).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
     // Else a standing would ask again at once, for ever.
-    expect(first!.engine.life.isOver).toBe(true)
+    expect(first!.engine.liveness.isClosed).toBe(true)
   })
 })

@@ -1,7 +1,7 @@
 // What a process of openCluster says while it waits, and that looking at its node costs a write nothing.
 import { RaftNode } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { WaitReport } from '../../../src/cluster/wait-report.js'
+import { StartupLogger } from '../../../src/cluster/wait-report.js'
 import { Fleet } from './fleet.js'
 
 let fleet: Fleet
@@ -38,7 +38,7 @@ describe('a process of a cluster', () => {
     await fleet.stop()
     const { node } = await fleet.open('a')
     const said: string[] = []
-    const report = new WaitReport({ debug() {}, info() {}, warn: (_, text) => void said.push(text), error() {} })
+    const report = new StartupLogger({ debug() {}, info() {}, warn: (_, text) => void said.push(text), error() {} })
     report.follow(node, fleet.clock, new AbortController().signal)
     await fleet.run(1_000)
     report.warned('ECONNREFUSED')

@@ -178,7 +178,7 @@ describe('a rate limit', () => {
   it('holds without the cluster, and leaves no listeners, if a store is made for each request', async () => {
     const [lost] = stage.followers
     await storesOf([lost!])
-    const listeners = lost!.state.news.listenerCount('raised')
+    const listeners = lost!.state.events.listenerCount('raised')
     stage.cutOff(lost!)
     let count = 0
     for (let at = 0; at < 6; at++) count += await passed([rateLimitStore(lost!.cluster, 'api')], 1, 6)
@@ -186,7 +186,7 @@ describe('a rate limit', () => {
     await expect(passed([rateLimitStore(lost!.cluster, 'api', { alone: false })], 1, 6)).rejects.toThrow('failed')
     expect(() => rateLimitStore(lost!.cluster, 'api', { waitMs: '3000' as never })).toThrow('waitMs is')
     rateLimitStore(lost!.cluster, 'another')
-    expect(lost!.state.news.listenerCount('raised')).toBe(listeners)
+    expect(lost!.state.events.listenerCount('raised')).toBe(listeners)
   })
 
   it('warns once a minute, not for each request, while the cluster refuses at once', async () => {

@@ -17,7 +17,7 @@ import { NODE_RULES } from '../../../src/node/rules/node-rules.js'
 import { MAX_PENDING_PROPOSALS } from '../../../src/node/proposals/proposal-admission.js'
 import { proposeRequest, SoloCore } from '../../support/solo-core.js'
 import { ManualClock, settle, TestLogStore } from './harness.js'
-import { FakeWire, NO_TRANSPORT } from '../../support/fake-wire.js'
+import { FakeRuntime, NO_TRANSPORT } from '../../support/fake-wire.js'
 
 const TIMEOUT = new RaftError('RAFT_TIMEOUT', 'the deadline passed')
 
@@ -48,14 +48,14 @@ describe('answers that wait for a disk that hangs', () => {
     const store = new TestLogStore()
     await store.open()
     store.isHeld = true
-    const wire = new FakeWire({ logStore: store })
-    const writer = new LogWriter(wire, new StorageWatch(wire))
+    const runtime = new FakeRuntime({ logStore: store })
+    const writer = new LogWriter(runtime, new StorageWatch(runtime))
     const nothing = { append: undefined, hardState: undefined }
     writer.write({ ...nothing, hardState: { currentTerm: 1, votedFor: null }, messagesAfterPersist: [] })
     for (let sent = 0; sent < count; sent++) writer.write({ ...nothing, messagesAfterPersist: [answer] })
     store.release()
     await settle()
-    return wire.sent.length
+    return runtime.sent.length
   }
 
   test.each([-1, 0, 1])('are kept up to the bound and lost beyond it, at the bound %d (H87)', async (beside) => {
@@ -104,7 +104,7 @@ describe('entries that a leader has not applied', () => {
   test('keep no call whose part of them is applied, however leaderships come and go', async () => {
     const calls = new PendingCalls(new ManualClock(), NODE_RULES)
     const owner: ProposalOwner = {
-      wire: new FakeWire(),
+      runtime: new FakeRuntime(),
       calls,
       placed: () => undefined,
       meter: null,
@@ -188,9 +188,11 @@ async function outboundOf20() {
   const cache = new EntryCache()
   cache.append(store.entries.slice(19))
   const sent: Record<string, unknown>[] = []
-  const wire = new FakeWire({ transport: { ...NO_TRANSPORT, send: (_, message) => void sent.push({ ...message }) } })
-  wire.state = state
-  const outbound = new Outbound(wire, {
+  const runtime = new FakeRuntime({
+    transport: { ...NO_TRANSPORT, send: (_, message) => void sent.push({ ...message }) },
+  })
+  runtime.state = state
+  const outbound = new Outbound(runtime, {
     ...{ cache, reader: new LogReader(store), traced: null },
     ...{ identity: { heardOf: () => null }, addresses: { destination: (id) => ({ id }) } },
   })

@@ -1,6 +1,6 @@
 // What the page remembers: enough for its curves and its list of events, however long a node runs.
 import { expect, test } from 'vitest'
-import { Inquiry } from '../../../src/status-page/inquiry.js'
+import { StatusPoller } from '../../../src/status-page/inquiry.js'
 import { Series, SECONDS } from '../../../src/status-page/series.js'
 import { Timeline } from '../../../src/status-page/timeline.js'
 
@@ -41,7 +41,7 @@ test('nobody is asked again while hundreds of questions have no end', async () =
     calls += 1
     return Array.from({ length: 100 }, () => new Promise(() => undefined))
   }
-  const inquiry = new Inquiry(others, 1)
+  const inquiry = new StatusPoller(others, 1)
   const problems: unknown[] = []
   for (let i = 0; i < 5; i += 1) problems.push((await inquiry.ask([])).problem)
   expect(calls).toBe(3)

@@ -5,7 +5,7 @@ import type { RaftStatus } from 'helios-raft'
 import { statusPage } from 'helios-raft/status-page'
 import { afterEach, describe, expect, test } from 'vitest'
 import { PageHandler } from '../../../src/status-page/handler.js'
-import { Inquiry } from '../../../src/status-page/inquiry.js'
+import { StatusPoller } from '../../../src/status-page/inquiry.js'
 import { Recorder } from '../../../src/status-page/recorder.js'
 import { moment } from '../../../src/status-page/view/words.js'
 import { begin, endAll } from '../node/diagnosis/stage.js'
@@ -22,7 +22,7 @@ const running = (cluster: TestCluster): readonly RaftStatus[] =>
 /** The page of a node, on the clock of the cluster. */
 function pageOf(cluster: TestCluster, id: string): () => Promise<Answer> {
   const [node, clock] = [cluster.node(id), cluster.clock]
-  const inquiry = new Inquiry(() => running(cluster), 1)
+  const inquiry = new StatusPoller(() => running(cluster), 1)
   const handler = new PageHandler({ node, recorder: new Recorder(node, clock), inquiry, clock, queues: () => [] })
   return () => ask((request, response) => handler.answer(request, response))
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { JournalWriter, type JournalWriterOptions } from '../../../src/stores/level/journal-writer.js'
-import { readReached } from '../../../src/stores/level/reached.js'
+import { readHighWaterMark } from '../../../src/stores/level/reached.js'
 
 test('a write that could not be noted at first is never noted for a journal that was begun later', async () => {
   const root = await mkdtemp(join(tmpdir(), 'helios-journal-'))
@@ -20,7 +20,7 @@ test('a write that could not be noted at first is never noted for a journal that
     // LevelDB was opened anew: the write is in a table now.
     await writeFile(join(folder, '000009.log'), '')
     await journal.close()
-    expect(await readReached(folder)).toBeNull()
+    expect(await readHighWaterMark(folder)).toBeNull()
   } finally {
     await rm(root, { recursive: true })
   }
@@ -38,7 +38,7 @@ async function writeDuringCompaction(options: JournalWriterOptions = {}): Promis
 }
 
 test('a write is not noted for the empty journal that a compaction has begun after it', async () => {
-  expect(await readReached(await writeDuringCompaction())).toEqual({ journal: 5, write: 1 })
+  expect(await readHighWaterMark(await writeDuringCompaction())).toEqual({ journal: 5, write: 1 })
 })
 
 test('on macOS the journal that has a write is synced, although a compaction has begun another one', async () => {

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { BYTES } from '../../../src/stores/level/database.js'
 import { LevelDirectory } from '../../../src/stores/level/level-directory.js'
 import { levelStorage, LevelLogStore } from '../../../src/stores/level/index.js'
-import { ReachedFile } from '../../../src/stores/level/reached.js'
+import { HighWaterMarkFile } from '../../../src/stores/level/reached.js'
 import { command } from '../../../src/testing/suites/log-bench.js'
 
 const ENTRIES = 20
@@ -178,7 +178,7 @@ test('a torn removal at the end of a journal is no damage to the writes in the n
     await writeFile(join(folder, '000009.log'), bytes.subarray(cut))
     // The power was cut after LevelDB had gone on there, and half of a removal reached the disk here.
     await writeFile(journal, bytes.subarray(0, cut + 20))
-    const file = new ReachedFile(folder)
+    const file = new HighWaterMarkFile(folder)
     await file.note({ journal: 9, write: 22 })
     await file.close()
   })

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { BYTES, type LevelIterator } from '../../../src/stores/level/database.js'
-import { LivingLevel, type OpenedLevel } from '../../../src/stores/level/living-level.js'
+import { ReopeningLevel, type OpenedLevel } from '../../../src/stores/level/living-level.js'
 
 const KEY = Uint8Array.of(1)
 const ioError = (reason: string) =>
@@ -14,7 +14,7 @@ const ioError = (reason: string) =>
 let folder = ''
 let events: string[] = []
 let openings = 0
-let level: LivingLevel
+let level: ReopeningLevel
 
 /** Its opening is the value of each key. */
 async function openLevel(): Promise<OpenedLevel> {
@@ -36,7 +36,7 @@ beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'helios-living-'))
   events = []
   openings = 0
-  level = await LivingLevel.open(folder, openLevel)
+  level = await ReopeningLevel.open(folder, openLevel)
 })
 afterEach(() => rm(folder, { recursive: true, force: true }))
 

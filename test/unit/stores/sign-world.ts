@@ -2,7 +2,7 @@
 // may be killed or stand still between any two of them. Time is virtual.
 import { isRaftError } from '../../../src/errors.js'
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
-import { Claim, type Surroundings } from '../../../src/stores/files/directory-lock.js'
+import { Claim, type LockEnvironment } from '../../../src/stores/files/directory-lock.js'
 
 /** Longest time that a step takes on a healthy directory, ms. */
 const STEP_MS = 30
@@ -192,7 +192,7 @@ export class Owner {
     }
   }
 
-  #files(): Surroundings['files'] {
+  #files(): LockEnvironment['files'] {
     const world = this.#world
     const { files } = world
     const step = <T>(effect: () => T): Promise<T> => world.step(this, effect)

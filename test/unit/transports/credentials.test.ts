@@ -3,7 +3,7 @@ import type { X509Certificate } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { resolveOptions } from '../../../src/transports/tcp/options.js'
 import { Expiry } from '../../../src/transports/tcp/security/expiry.js'
-import { NextWays } from '../../../src/transports/tcp/security/next-ways.js'
+import { ModeFallback } from '../../../src/transports/tcp/security/next-ways.js'
 import { sharedKeysOf } from '../../../src/transports/tcp/security/shared-secrets.js'
 import { TcpTransport } from '../../../src/transports/tcp/transport.js'
 
@@ -64,7 +64,7 @@ describe('a certificate of this node', () => {
 
 describe('the way in which an address is dialled', () => {
   it('is the best, then the next one, and the best again after it led to a connection', () => {
-    const [ways, all] = [new NextWays(), ['certificate', 'secret', 'plain'] as const]
+    const [ways, all] = [new ModeFallback(), ['certificate', 'secret', 'plain'] as const]
     expect(ways.next('a', all)).toBe('certificate')
     expect(ways.failed('a', 'certificate', all)).toBe(true)
     expect([ways.next('a', all), ways.next('b', all)]).toEqual(['secret', 'certificate'])

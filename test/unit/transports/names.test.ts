@@ -1,7 +1,7 @@
 // What a name means on a day when nobody answers. The lookups are ours: each test decides when one ends.
 import dns from 'node:dns'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { Names } from '../../../src/transports/tcp/names.js'
+import { DnsCache } from '../../../src/transports/tcp/names.js'
 
 type Answer = (error: Error | null, address: string, family: number) => void
 
@@ -21,13 +21,13 @@ afterEach(() => {
 })
 
 /** What `net.connect` is told, in order. */
-function ask(names: Names, told: unknown[]): void {
+function ask(names: DnsCache, told: unknown[]): void {
   names.lookup('db-1', {}, (error, address) => void told.push(error === null ? address : error.code))
 }
 
 describe('Names', () => {
   it('looks a name up once at a time, and tells all who asked', () => {
-    const [names, told] = [new Names(), [] as unknown[]]
+    const [names, told] = [new DnsCache(), [] as unknown[]]
     for (let count = 0; count < 100; count += 1) ask(names, told)
     expect(open).toHaveLength(1)
     open[0]?.(null, '10.0.0.1', 4)
@@ -35,7 +35,7 @@ describe('Names', () => {
   })
 
   it('takes a name to mean what it meant when no answer comes, and when the answer is an error', () => {
-    const [names, told] = [new Names(), [] as unknown[]]
+    const [names, told] = [new DnsCache(), [] as unknown[]]
     ask(names, told)
     open.pop()?.(null, '10.0.0.1', 4)
     ask(names, told)
@@ -50,7 +50,7 @@ describe('Names', () => {
   })
 
   it('learns a new meaning from an answer that came too late', () => {
-    const [names, told] = [new Names(), [] as unknown[]]
+    const [names, told] = [new DnsCache(), [] as unknown[]]
     ask(names, told)
     vi.advanceTimersByTime(5000)
     expect(told).toEqual(['ETIMEOUT'])
@@ -62,7 +62,7 @@ describe('Names', () => {
   })
 
   it('looks up anew when a lookup has been lost', () => {
-    const [names, told] = [new Names(), [] as unknown[]]
+    const [names, told] = [new DnsCache(), [] as unknown[]]
     ask(names, told)
     vi.advanceTimersByTime(29_999)
     ask(names, told)

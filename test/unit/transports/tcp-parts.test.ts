@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { Backoff } from '../../../src/transports/tcp/backoff.js'
-import { Ledger } from '../../../src/transports/tcp/counters.js'
-import { Detour } from '../../../src/transports/tcp/detour.js'
+import { CounterSet } from '../../../src/transports/tcp/counters.js'
+import { BulkFallback } from '../../../src/transports/tcp/detour.js'
 import { HalfOpen } from '../../../src/transports/tcp/half-open.js'
 import { MAX_HALF_OPEN, MAX_HALF_OPEN_PER_ADDRESS, REFUSED_REST_MS } from '../../../src/transports/tcp/limits.js'
 import { formatHostPort, formatRemote, parseHostPort, resolveOptions } from '../../../src/transports/tcp/options.js'
@@ -174,7 +174,7 @@ describe('Detour', () => {
   it('is over when the peer has all of it, and when the connection ended first', () => {
     const questions: (() => void)[] = []
     const connection = { isEstablished: true, whenReceived: (onReceived: () => void) => questions.push(onReceived) }
-    const detour = new Detour(
+    const detour = new BulkFallback(
       () => 0,
       () => undefined,
     )
@@ -194,7 +194,7 @@ describe('Ledger', () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     try {
       const warnings: string[] = []
-      const ledger = new Ledger((warning) => void warnings.push(warning))
+      const ledger = new CounterSet((warning) => void warnings.push(warning))
       ledger.note('rejectedFrames', 'first')
       ledger.note('rejectedFrames', 'second')
       ledger.note('rejectedHellos', 'of another kind')
@@ -211,7 +211,7 @@ describe('Ledger', () => {
 
   it('warns in one line, whatever a stranger calls itself', () => {
     const warnings: string[] = []
-    new Ledger((warning) => void warnings.push(warning)).note('rejectedHellos', "'n1\nforged\u001b[2J' was refused")
+    new CounterSet((warning) => void warnings.push(warning)).note('rejectedHellos', "'n1\nforged\u001b[2J' was refused")
     expect(warnings).toEqual(["'n1\\x0aforged\\x1b[2J' was refused"])
   })
 })

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { Copies } from '../../../src/try-out/copies.js'
+import { ChildProcesses } from '../../../src/try-out/copies.js'
 
 it('starts no copy of a program that is not there, and says where it looked', async () => {
-  const copies = new Copies({ ids: ['a', 'b', 'c'], program: 'nothing.mjs', rest: [] })
+  const copies = new ChildProcesses({ ids: ['a', 'b', 'c'], program: 'nothing.mjs', rest: [] })
   await expect(copies.run()).rejects.toThrow(`there is no program 'nothing.mjs' in ${process.cwd()}`)
 })

@@ -1,6 +1,6 @@
 // The jobs of all queues, and each order in which they are looked up. Every change of a job goes through `put` or `remove`, which keep
 // those orders, the counts and the digest in step.
-import type { StateNews } from '../events.js'
+import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
 import { type Job, sizeOf } from './job.js'
 import { ENDED_JOB_BYTES, QUEUE_LIMITS, REMEMBERED_MS } from './limits.js'
@@ -11,7 +11,7 @@ import type { Workers } from './workers.js'
 const byTime = (one: Job, other: Job): number => one.at - other.at || one.place - other.place
 
 export class Jobs {
-  readonly #tell: StateNews['tell']
+  readonly #tell: StateEmitter['tell']
   readonly #workers: Workers
   readonly #delayed = new SortedBlocks(byTime)
   readonly #done = { jobs: new SortedBlocks(byTime), bytes: 0 }
@@ -20,7 +20,7 @@ export class Jobs {
   /** Of the jobs that wait, run or are delayed. */
   readonly open: { jobs: number; bytes: number } = { jobs: 0, bytes: 0 }
 
-  constructor(tell: StateNews['tell'], workers: Workers) {
+  constructor(tell: StateEmitter['tell'], workers: Workers) {
     this.#tell = tell
     this.#workers = workers
   }

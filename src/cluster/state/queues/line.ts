@@ -11,7 +11,7 @@ interface Group {
 
 const inOrder = (one: Job, other: Job): number => one.priority - other.priority || one.place - other.place
 
-export class Line {
+export class ReadyQueue {
   readonly #usual = new SortedBlocks(inOrder)
   /**
    * Jobs that the next stall would fail. They run one at a time: a job that kills its process takes all others there with it, and they

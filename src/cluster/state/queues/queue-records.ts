@@ -1,6 +1,6 @@
 // Queues in a snapshot: each begins with its queue-wide settings and its workers, and its schedules and jobs follow.
 import { copyOfKept, keptBytes } from '../map-value.js'
-import type { ProcessKey } from '../part.js'
+import type { Incarnation } from '../part.js'
 import type { Job, JobStage, Run } from './job.js'
 import type { QueueTable, Schedule } from './queue-table.js'
 
@@ -12,7 +12,7 @@ interface TableRecord {
 }
 
 interface WorkerRecord {
-  readonly process: ProcessKey
+  readonly process: Incarnation
   readonly worker: number
   readonly room: number
   readonly turn: number

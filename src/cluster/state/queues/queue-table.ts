@@ -1,14 +1,14 @@
 // One replicated queue: its jobs, workers and schedules, and its queue-wide settings.
-import type { ProcessKey } from '../part.js'
+import type { Incarnation } from '../part.js'
 import type { JobTemplate } from './commands.js'
 import type { Job, JobStage } from './job.js'
-import { Line } from './line.js'
+import { ReadyQueue } from './line.js'
 import { SortedBlocks } from './sorted-blocks.js'
 
 /** One call of `work` in a process. */
 export interface Worker {
   readonly table: QueueTable
-  readonly process: ProcessKey
+  readonly process: Incarnation
   readonly worker: number
   /** Jobs at a time; 0 once it has stopped. */
   room: number
@@ -32,7 +32,7 @@ export interface Schedule {
   /** Log time of the next run; 0 while a process is asked for it. */
   readonly dueAt: number
   /** The processes that know its rule. The first one gave it last, and is asked. */
-  readonly knownTo: readonly ProcessKey[]
+  readonly knownTo: readonly Incarnation[]
   /** The id of its last job; empty for none. */
   readonly lastJob: string
 }
@@ -41,7 +41,7 @@ export class QueueTable {
   readonly name: string
   readonly jobs: Map<string, Job> = new Map()
   readonly counts: Record<JobStage, number> = { waiting: 0, delayed: 0, running: 0, done: 0, failed: 0 }
-  readonly line: Line = new Line()
+  readonly line: ReadyQueue = new ReadyQueue()
   readonly workers: Set<Worker> = new Set()
   /** Those with room for a job. The one that has waited longest is first. */
   readonly free: SortedBlocks<Worker> = new SortedBlocks((one, other) => one.turn - other.turn)

@@ -1,9 +1,9 @@
 // The replicated queues. Applying an entry hands out the jobs, as it does locks: a job goes to a worker at the entry that adds it, or at
 // the one that makes room. So a job costs two entries, nobody polls, and no wake-up can be lost. A job belongs to the life of its
 // process, and is never taken away by log time, which may jump.
-import type { StateNews } from '../events.js'
+import type { StateEmitter } from '../events.js'
 import { keptBytes } from '../map-value.js'
-import type { PartContext, ProcessKey, StatePart } from '../part.js'
+import type { PartContext, Incarnation, StatePart } from '../part.js'
 import type { AddCommand, Added, FullQueues, QueueAnswer, QueueCommand, RoomCommand, RunEnd } from './commands.js'
 import { afterRun, idOf, type Job, type Moment, newJob, sizeOf } from './job.js'
 import { Jobs } from './jobs.js'
@@ -21,7 +21,7 @@ const NO = { type: 'no' } as const
 const ID_LENGTH = 11
 
 export class Queues implements StatePart<QueueCommand, QueueAnswer> {
-  readonly #tell: StateNews['tell']
+  readonly #tell: StateEmitter['tell']
   readonly #tables = new Map<string, QueueTable>()
   readonly #workers = new Workers()
   readonly #jobs: Jobs
@@ -35,7 +35,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   /** The queue that `load` fills. */
   #loading = new QueueTable('')
 
-  constructor(tell: StateNews['tell']) {
+  constructor(tell: StateEmitter['tell']) {
     this.#tell = tell
     this.#jobs = new Jobs(tell, this.#workers)
     this.#schedules = new Schedules(tell)
@@ -51,7 +51,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   }
 
   /** The jobs that this life of a process runs, in the order in which it received them. */
-  jobsOf(process: ProcessKey): readonly Job[] {
+  jobsOf(process: Incarnation): readonly Job[] {
     const all = this.#workers
       .of(process)
       .flatMap(({ table, jobs }) => [...jobs].flatMap((id) => table.jobs.get(id) ?? []))
@@ -59,7 +59,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   }
 
   /** Whether a worker of this process could get more room in that queue. */
-  hasRoomFor(process: ProcessKey, queue: string): boolean {
+  hasRoomFor(process: Incarnation, queue: string): boolean {
     return (this.#tables.has(queue) || this.#tables.size < QUEUE_LIMITS.queues) && this.#workers.roomLeft(process) > 0
   }
 
@@ -70,7 +70,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     )
   }
 
-  apply(command: QueueCommand, process: ProcessKey, { timestamp }: PartContext): QueueAnswer {
+  apply(command: QueueCommand, process: Incarnation, { timestamp }: PartContext): QueueAnswer {
     this.#now = Math.floor(timestamp)
     const limit = this.#limitOfOne(command)
     if (limit !== null) return { type: 'full', limit }
@@ -88,7 +88,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return this.#limitOfMore({ jobs: fresh.length, bytes: sizes.reduce((sum, size) => sum + size, 0) })
   }
 
-  processEnded(process: ProcessKey, { timestamp }: PartContext, isClosed: boolean): void {
+  processEnded(process: Incarnation, { timestamp }: PartContext, isClosed: boolean): void {
     this.#now = Math.floor(timestamp)
     const workers = this.#workers.of(process)
     for (const worker of workers) this.#workers.setRoom(this.#touch(worker.table.name), { ...worker, room: 0 })
@@ -171,7 +171,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return bytes > 0 && open.bytes + this.#schedules.total.bytes + bytes > QUEUE_LIMITS.openBytes ? 'openBytes' : null
   }
 
-  #answer(table: QueueTable, command: QueueCommand, process: ProcessKey): QueueAnswer {
+  #answer(table: QueueTable, command: QueueCommand, process: Incarnation): QueueAnswer {
     switch (command.type) {
       case 'add':
         return this.#add(table, command)
@@ -212,7 +212,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return { type: 'added', id, number: job.number, isNew: true }
   }
 
-  #setRoom(table: QueueTable, command: RoomCommand, process: ProcessKey): QueueAnswer {
+  #setRoom(table: QueueTable, command: RoomCommand, process: Incarnation): QueueAnswer {
     const { worker, atOnceInAll = 0, atOncePerGroup = 0 } = command
     if ((this.#workers.get(process, worker)?.table ?? table) !== table) return NO
     const room = this.#workers.setRoom(table, { process, worker, room: command.room, turn: this.#moment().number })
@@ -260,7 +260,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return YES
   }
 
-  #ofSchedule(table: QueueTable, command: Of<'unschedule' | 'knows' | 'date'>, process: ProcessKey): QueueAnswer {
+  #ofSchedule(table: QueueTable, command: Of<'unschedule' | 'knows' | 'date'>, process: Incarnation): QueueAnswer {
     const schedule = table.schedules.get(command.name)
     if (schedule === undefined) return NO
     if (command.type === 'date') {

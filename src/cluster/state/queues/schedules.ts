@@ -1,20 +1,20 @@
 // The schedules of all queues, and when each is due. A rule that is more than an interval stays in the processes that gave it, and one of
 // them is asked for each date: time zones differ between versions of Node.js, so nothing replicated may know them.
-import type { StateNews } from '../events.js'
+import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
-import type { ProcessKey } from '../part.js'
+import type { Incarnation } from '../part.js'
 import type { ScheduleCommand } from './commands.js'
 import type { Moment } from './job.js'
 import type { QueueTable, Schedule } from './queue-table.js'
 import { SortedBlocks } from './sorted-blocks.js'
 
 export class Schedules {
-  readonly #tell: StateNews['tell']
+  readonly #tell: StateEmitter['tell']
   readonly #due = new SortedBlocks<Schedule>((one, other) => one.dueAt - other.dueAt || one.question - other.question)
   readonly #fingerprint = new Fingerprint()
   readonly total: { count: number; bytes: number } = { count: 0, bytes: 0 }
 
-  constructor(tell: StateNews['tell']) {
+  constructor(tell: StateEmitter['tell']) {
     this.#tell = tell
   }
 
@@ -29,7 +29,7 @@ export class Schedules {
   /**
    * Each start of a program declares its schedules again: that neither postpones a run nor loses one that is overdue.
    */
-  declare(table: QueueTable, command: ScheduleCommand, process: ProcessKey, { now, number }: Moment): void {
+  declare(table: QueueTable, command: ScheduleCommand, process: Incarnation, { now, number }: Moment): void {
     const { queue, name, everyMs = 0, data, attempts, retryMs, timeoutMs, priority, group } = command
     const before = table.schedules.get(name)
     const isOverdue = before !== undefined && before.dueAt <= now
@@ -51,7 +51,7 @@ export class Schedules {
     this.put(table, { ...schedule, question: number, after, dueAt: everyMs > 0 ? after + everyMs : 0, lastJob })
   }
 
-  processEnded(table: QueueTable, process: ProcessKey): void {
+  processEnded(table: QueueTable, process: Incarnation): void {
     for (const schedule of [...table.schedules.values()]) {
       const knownTo = schedule.knownTo.filter((each) => each !== process)
       if (knownTo.length < schedule.knownTo.length) this.put(table, { ...schedule, knownTo })

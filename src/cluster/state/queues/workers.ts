@@ -1,29 +1,29 @@
 // The workers of all queues: how much room each has, and which jobs it runs.
 import { Fingerprint } from '../fingerprint.js'
-import type { ProcessKey } from '../part.js'
+import type { Incarnation } from '../part.js'
 import type { Job } from './job.js'
 import { QUEUE_LIMITS } from './limits.js'
 import type { QueueTable, Worker } from './queue-table.js'
 
 export class Workers {
-  readonly #all = new Map<ProcessKey, Map<number, Worker>>()
+  readonly #all = new Map<Incarnation, Map<number, Worker>>()
   readonly #fingerprint = new Fingerprint()
 
   get digest(): string {
     return this.#fingerprint.text
   }
 
-  get(process: ProcessKey, worker: number): Worker | undefined {
+  get(process: Incarnation, worker: number): Worker | undefined {
     return this.#all.get(process)?.get(worker)
   }
 
   /** By number: a node that began with a snapshot has them in another order. */
-  of(process: ProcessKey): readonly Worker[] {
+  of(process: Incarnation): readonly Worker[] {
     return [...(this.#all.get(process)?.values() ?? [])].sort((one, other) => one.worker - other.worker)
   }
 
   /** What the workers of a process haven't taken. */
-  roomLeft(process: ProcessKey): number {
+  roomLeft(process: Incarnation): number {
     let left: number = QUEUE_LIMITS.jobsOfProcess
     for (const { room, jobs } of this.#all.get(process)?.values() ?? []) left -= Math.max(room, jobs.size)
     return left
@@ -51,7 +51,7 @@ export class Workers {
   }
 
   /** Forgets a worker that has stopped, once its last job has ended. */
-  forgetIfOver(process: ProcessKey, worker: number): void {
+  forgetIfOver(process: Incarnation, worker: number): void {
     const own = this.get(process, worker)
     if (own === undefined || own.room > 0 || own.jobs.size > 0) return
     this.#leave(own)

@@ -16,7 +16,7 @@ import { type SharedKey, sharedKeysOf } from './shared-secrets.js'
 import type { CredentialTexts } from './text-sources.js'
 
 /** How the two ends of a connection trust each other. */
-export type Way = 'certificate' | 'secret' | 'plain'
+export type SecurityMode = 'certificate' | 'secret' | 'plain'
 
 /** What the other end has proven before its hello. */
 export type Proof =
@@ -26,7 +26,7 @@ export type Proof =
 
 export class Credentials {
   /** Those that are accepted, and in which this node dials, the best first. */
-  readonly ways: readonly Way[]
+  readonly ways: readonly SecurityMode[]
   readonly #certificates: Certificates | null
   readonly #keys: readonly SharedKey[]
   readonly #secretContext: SecureContext | null
@@ -35,7 +35,7 @@ export class Credentials {
     this.#certificates = certificates
     this.#keys = keys
     this.#secretContext = keys.length === 0 ? null : createSecureContext(SECRET_PROTOCOL)
-    const ways: Way[] = []
+    const ways: SecurityMode[] = []
     if (certificates !== null) ways.push('certificate')
     if (keys.length > 0) ways.push('secret')
     if (mayBePlain || ways.length === 0) ways.push('plain')

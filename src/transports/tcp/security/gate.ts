@@ -4,10 +4,10 @@
 import { Duplex } from 'node:stream'
 import { connect } from 'node:tls'
 import { decodeHello } from '../../../codec/hello.js'
-import type { Ledger } from '../counters.js'
+import type { CounterSet } from '../counters.js'
 import type { TcpSocket } from '../platform.js'
 import type { Claim } from './certificate-ids.js'
-import type { Credentials, Proof, Way } from './credentials.js'
+import type { Credentials, Proof, SecurityMode } from './credentials.js'
 import { GuardedSocket } from './guarded-socket.js'
 import { refusalOfServer } from './reasons.js'
 import { Refusal } from './refusal.js'
@@ -17,11 +17,11 @@ const TLS_HANDSHAKE = 0x16
 const COUNTERS = { certificate: 'rejectedCertificates', secret: 'rejectedSecrets', plain: 'rejectedPlain' } as const
 
 export class Gate {
-  readonly #ledger: Ledger
+  readonly #ledger: CounterSet
   #credentials: Credentials
   #acceptor: TlsAcceptor | null
 
-  constructor(credentials: Credentials, ledger: Ledger) {
+  constructor(credentials: Credentials, ledger: CounterSet) {
     this.#ledger = ledger
     this.#credentials = credentials
     this.#acceptor = this.#acceptorOf(credentials)
@@ -33,7 +33,7 @@ export class Gate {
   }
 
   /** Those that are accepted and dialled, the best first. */
-  get ways(): readonly Way[] {
+  get ways(): readonly SecurityMode[] {
     return this.#credentials.ways
   }
 
@@ -67,7 +67,7 @@ export class Gate {
   }
 
   /** Guards a socket that is being connected. */
-  dial(raw: TcpSocket, way: Way): TcpSocket {
+  dial(raw: TcpSocket, way: SecurityMode): TcpSocket {
     if (this.#acceptor === null) return raw
     const guarded = new GuardedSocket(raw)
     // If others take their place meanwhile, `check` judges by those.

@@ -2,7 +2,7 @@
 // means that something may be said to it. From then on it is like any other socket.
 import { EventEmitter } from 'node:events'
 import type { TcpSocket } from '../platform.js'
-import type { Proof, Way } from './credentials.js'
+import type { Proof, SecurityMode } from './credentials.js'
 import type { Refusal } from './refusal.js'
 
 export class GuardedSocket extends EventEmitter implements TcpSocket {
@@ -10,7 +10,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
   readonly remotePort: number | undefined
   #socket: TcpSocket
   #proof: Proof | null = null
-  #way: Way | null = null
+  #way: SecurityMode | null = null
   /** While the owner is being notified of a refusal: it would cut off the farewell. */
   #isLeaving = false
 
@@ -28,7 +28,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
   }
 
   /** The security mode being tried or in use; null while nothing is known of the other end. */
-  get way(): Way | null {
+  get way(): SecurityMode | null {
     return this.#way
   }
 
@@ -61,7 +61,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
   }
 
   /** The other end is there, and may prove itself in that way. */
-  try(way: Way): void {
+  try(way: SecurityMode): void {
     this.#way = way
   }
 

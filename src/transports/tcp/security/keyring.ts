@@ -2,7 +2,7 @@
 // credentials that fit together take the place of those in force, so a file that is half written does no harm.
 import type { Timer } from '../../../interfaces/clock.js'
 import { RaftError, textOf } from '../../../errors.js'
-import type { Ledger } from '../counters.js'
+import type { CounterSet } from '../counters.js'
 import { LOOK_AT_FILES_MS } from '../limits.js'
 import type { TcpPlatform } from '../platform.js'
 import type { TcpCredentials } from './credential-options.js'
@@ -12,7 +12,7 @@ import { type CredentialTexts, hasFiles, readCredentials } from './text-sources.
 
 interface KeyringContext {
   readonly platform: Pick<TcpPlatform, 'every'>
-  readonly ledger: Ledger
+  readonly ledger: CounterSet
   readonly onWarning: (warning: string) => void
   /** Called for each change after `open`. Throws when this node can't use them. */
   readonly onChange: (credentials: Credentials) => void

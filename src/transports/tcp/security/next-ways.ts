@@ -1,15 +1,15 @@
 // Which security mode ("way") to dial an address with: the best one, then the next after one has failed there. So a
 // node reaches both those that have changed to better credentials and those that have not yet.
-import type { Way } from './credentials.js'
+import type { SecurityMode } from './credentials.js'
 
 /** Addresses that are remembered, those that failed last. */
 const MAX_ADDRESSES = 256
 
-export class NextWays {
-  readonly #failed = new Map<string, Way>()
+export class ModeFallback {
+  readonly #failed = new Map<string, SecurityMode>()
 
   /** `ways`: those that are allowed now, the best first. */
-  next(address: string, ways: readonly Way[]): Way {
+  next(address: string, ways: readonly SecurityMode[]): SecurityMode {
     const failed = this.#failed.get(address)
     const place = failed === undefined ? 0 : ways.indexOf(failed) + 1
     return ways[place] ?? ways[0] ?? 'plain'
@@ -19,7 +19,7 @@ export class NextWays {
    * Somebody was there, and no connection came of it. Returns whether a way is left that was not tried since it last
    * started over.
    */
-  failed(address: string, way: Way, ways: readonly Way[]): boolean {
+  failed(address: string, way: SecurityMode, ways: readonly SecurityMode[]): boolean {
     this.#failed.delete(address)
     this.#failed.set(address, way)
     const [oldest] = this.#failed.keys()

@@ -1,5 +1,5 @@
 // What the errors of a TLS handshake mean to a person, and which counter each belongs to.
-import type { Way } from './credentials.js'
+import type { SecurityMode } from './credentials.js'
 import { Refusal } from './refusal.js'
 
 const UNKNOWN_AUTHORITY = 'the authority of its certificate is not in tls.ca'
@@ -24,7 +24,7 @@ export function refusalOfCertificate(code: string): Refusal {
 }
 
 /** A client whose handshake failed. `ways`: what this node accepts. */
-export function refusalOfClient(code: string, ways: readonly Way[]): Refusal {
+export function refusalOfClient(code: string, ways: readonly SecurityMode[]): Refusal {
   // An alert comes from the other end.
   if (code.includes('_ALERT_')) return new Refusal('refusedByPeers', `it ended the TLS handshake with ${code}`)
   const isSecret = code.includes('PSK') || code.includes('BAD_RECORD_MAC') || !ways.includes('certificate')
@@ -33,7 +33,7 @@ export function refusalOfClient(code: string, ways: readonly Way[]): Refusal {
 }
 
 /** Null when the error is not one of TLS. */
-export function refusalOfServer(code: string, way: Way): Refusal | null {
+export function refusalOfServer(code: string, way: SecurityMode): Refusal | null {
   if (code.includes('_ALERT_')) return new Refusal('refusedByPeers', `it refused our ${way} (${code})`)
   if (CERTIFICATE_PROBLEMS.has(code)) return refusalOfCertificate(code)
   return code.startsWith('ERR_SSL_')

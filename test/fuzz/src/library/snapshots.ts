@@ -4,7 +4,7 @@ import { BackupEncoder, PREAMBLE_BYTES, RECORD_HEAD_BYTES } from '../../../../di
 import { crc32 } from '../../../../dist/codec/crc32.js'
 import { configurationProblem } from '../../../../dist/core/index.js'
 import { RaftError } from '../../../../dist/errors.js'
-import { Pieces } from '../../../../dist/node/platform/peekable-stream.js'
+import { ChunkBuffer } from '../../../../dist/node/platform/peekable-stream.js'
 import { BackupReader } from '../../../../dist/node/recovery/backup-reader.js'
 import type { SessionRecord } from '../../../../dist/node/replicated/session-record.js'
 import { behindSessions, takeSessions } from '../../../../dist/node/replicated/session-snapshot.js'
@@ -44,7 +44,7 @@ const sessionSnapshots: FuzzTarget = {
 }
 
 async function sessionsIn(input: Uint8Array, chunkBytes: number): Promise<unknown> {
-  const pieces = new Pieces(inPieces(input, chunkBytes), 'the snapshot')
+  const pieces = new ChunkBuffer(inPieces(input, chunkBytes), 'the snapshot')
   const sessions = await takeSessions(pieces)
   return [sessions, Buffer.from(await bytesIn(pieces.rest())).toString('hex')]
 }

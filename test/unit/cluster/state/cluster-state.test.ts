@@ -20,7 +20,7 @@ async function* inPieces(whole: Uint8Array, size: number): AsyncGenerator<Uint8A
 it('wants a newer version only after a process has asked for it, and reports each rise once', () => {
   const state = new ClusterState()
   let rises = 0
-  state.news.on('raised', () => void rises++)
+  state.events.on('raised', () => void rises++)
   const after = (command: any, version?: number) => {
     state.apply(command, { index: 1, term: 1, timestamp: 1, version })
     return [state.wantedVersion, state.versionInForce, rises]
@@ -37,7 +37,7 @@ it('wants a newer version only after a process has asked for it, and reports eac
 
 it('reports a gap of more than a second before it applies the entry', () => {
   const seen: number[][] = []
-  subject.state.news.on('gap', (timestamp) => void seen.push([subject.state.logTime, timestamp]))
+  subject.state.events.on('gap', (timestamp) => void seen.push([subject.state.logTime, timestamp]))
   subject.pass(1_000)
   subject.pass(1_001)
   expect(seen).toEqual([[STARTED + 1_000, STARTED + 2_001]])
@@ -70,8 +70,8 @@ it('reports what happens to processes', () => {
 
 it('passes the error of a listener on, and applies the entry', () => {
   const [errors, error] = [[] as unknown[], new Error('of a listener')]
-  subject.state.news.report = (thrown) => void errors.push(thrown)
-  subject.state.news.on('heard', () => {
+  subject.state.events.report = (thrown) => void errors.push(thrown)
+  subject.state.events.on('heard', () => {
     throw error
   })
   expect([subject.hello('c'), errors]).toEqual([{ type: 'alive', process: 3 }, [error]])
@@ -86,7 +86,7 @@ it('refuses process 4,097, but not the next life of one that is there', () => {
 it('takes log time and version from the snapshot, and reports that it was restored', async () => {
   const state = new ClusterState()
   const seen: number[][] = []
-  state.news.on('restored', () => void seen.push([state.logTime, state.versionInForce]))
+  state.events.on('restored', () => void seen.push([state.logTime, state.versionInForce]))
   await state.restore(subject.state.snapshot(), {
     lastIncludedTimestamp: 7,
     configuration: { stateVersion: 2 },

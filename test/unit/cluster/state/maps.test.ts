@@ -96,7 +96,7 @@ it('keeps each change with the entry before it', () => {
   subject.pass(5)
   set('a')
   remove('a')
-  const changes = [0, 1, 2, 3, 4].map((version) => table().history.behind(version)!)
+  const changes = [0, 1, 2, 3, 4].map((version) => table().history.after(version)!)
   expect(changes.map(({ type, entry, previous }) => [type, entry?.version, previous?.version])).toEqual([
     ['set', 1, undefined],
     ['set', 2, 1],
@@ -109,7 +109,7 @@ it('keeps each change with the entry before it', () => {
 it('begins the history again after a snapshot, and in a new cluster', async () => {
   set('a')
   await subject.restart()
-  expect([table().history.base, table().history.behind(1)]).toEqual([1, undefined])
+  expect([table().history.base, table().history.after(1)]).toEqual([1, undefined])
   const changed = subject.listen('changed')
   subject.hello('c', { foundingId: 'new' })
   subject.hello('d', { foundingId: 'newer' })
@@ -134,7 +134,7 @@ it('a history forgets its oldest changes beyond its size', () => {
   const changeAt = (at: number): MapChange => ({ type: 'set', key: `${1_000 + at}`, entry, previous: entry })
   const size = 300 + 4 + 2 * entry.size
   for (let at = 0; at < 1_100; at++) history.add(changeAt(at), 3 * size)
-  expect([history.base, history.behind(1_097), history.behind(1_100)]).toEqual([1_097, changeAt(1_097), undefined])
+  expect([history.base, history.after(1_097), history.after(1_100)]).toEqual([1_097, changeAt(1_097), undefined])
   history.trim(3 * size - 1)
   expect(history.base).toBe(1_098)
 })

@@ -1,6 +1,6 @@
 // The jobs of `once`: who may take a key, what becomes of it, and when it is forgotten.
 import { beforeEach, expect, it } from 'vitest'
-import { Orders } from '../../../../src/cluster/state/orders.js'
+import { OnceJobs } from '../../../../src/cluster/state/orders.js'
 import { STARTED, Subject } from './subject.js'
 
 let subject: Subject
@@ -62,7 +62,7 @@ it('forgets two keys that are over with each claim', () => {
 })
 
 it('refuses key 100,001, and looks further for keys that are over before it does', () => {
-  const orders = new Orders(() => {})
+  const orders = new OnceJobs(() => {})
   const order = { process: 1, ticket: 1, by: 'a', token: 1, claimedAt: 0, outcome: 'done' }
   for (let at = 0; at < 100_000; at++) orders.load({ ...order, key: `${at}`, until: at === 50 ? 1 : 9 })
   const context = { index: 1, term: 1, timestamp: 5, nextToken: () => 2 }

@@ -33,7 +33,7 @@ export class Subject extends Replica {
   /** The arguments of each such event from now on. */
   listen(name: keyof StateEvents): any[][] {
     const heard: any[][] = []
-    this.state.news.on(name, (...values: any[]) => void heard.push(values))
+    this.state.events.on(name, (...values: any[]) => void heard.push(values))
     return heard
   }
 }

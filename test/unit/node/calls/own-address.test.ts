@@ -4,16 +4,20 @@ import { RaftError, type RaftErrorCode } from '../../../../src/errors.js'
 import { OwnAddress } from '../../../../src/node/calls/own-address.js'
 import type { Membership } from '../../../../src/node/calls/membership.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
-import { FakeWire, NO_TRANSPORT } from '../../../support/fake-wire.js'
+import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-wire.js'
 import { ManualClock } from '../harness.js'
 
 /** A follower that was told `told`, of a leader that knows it at `known`. */
 function follower(told: string, known: string, now: () => number, change: Membership['change']): OwnAddress {
   const transport = { ...NO_TRANSPORT, answersAt: async () => true }
-  const wire = new FakeWire({ transport, addresses: { a: told }, clock: Object.assign(new ManualClock(), { now }) })
-  wire.configuration = bootstrapConfiguration([{ id: 'a', address: known }])
-  wire.state.leaderId = 'b'
-  return new OwnAddress(wire, { isIdle: true, change }, new PendingCalls(wire.clock, wire.rules))
+  const runtime = new FakeRuntime({
+    transport,
+    addresses: { a: told },
+    clock: Object.assign(new ManualClock(), { now }),
+  })
+  runtime.configuration = bootstrapConfiguration([{ id: 'a', address: known }])
+  runtime.state.leaderId = 'b'
+  return new OwnAddress(runtime, { isIdle: true, change }, new PendingCalls(runtime.clock, runtime.rules))
 }
 
 /** Whether it asks for a change. */

@@ -9,7 +9,7 @@ import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
 import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { Reads } from '../../../../src/node/calls/reads.js'
 import { ManualClock, settle, TestLogStore } from '../harness.js'
-import { FakeWire } from '../../../support/fake-wire.js'
+import { FakeRuntime } from '../../../support/fake-wire.js'
 
 const entry = (index: number, type: LogEntry['type'] = 'command'): LogEntry => {
   return { index, term: 1, type, timestamp: index * 10, data: Uint8Array.of(index) }
@@ -23,19 +23,19 @@ async function makeApplier(apply: (value: number) => unknown, cachedFrom = 1, ap
   const cache = new EntryCache()
   cache.append(store.entries.slice(cachedFrom - 1))
   const log: string[] = []
-  const wire = new FakeWire({ clock })
-  const reads = new Reads(wire, new PendingCalls(clock, NODE_RULES))
-  wire.state.lastApplied = appliedIndex
-  wire.reads = reads
-  wire.apply = ({ index, timestamp, data }) => {
+  const runtime = new FakeRuntime({ clock })
+  const reads = new Reads(runtime, new PendingCalls(clock, NODE_RULES))
+  runtime.state.lastApplied = appliedIndex
+  runtime.reads = reads
+  runtime.apply = ({ index, timestamp, data }) => {
     log.push(`apply ${index}@${timestamp}`)
     return apply(data[0] as number)
   }
-  wire.onApplied = (index, term, result) => log.push(`entry ${index}/${term} ${String(result)}`)
-  wire.onAppliedBatch = (index) => log.push(`batch ${index}`)
-  wire.wake = () => log.push('yield')
-  const [budget, watch] = [new LogBudget(wire.settings), new ApplyWatch(wire)]
-  const applier = new Applier(wire, { cache, reader: new LogReader(store), budget, watch }, 0)
+  runtime.onApplied = (index, term, result) => log.push(`entry ${index}/${term} ${String(result)}`)
+  runtime.onAppliedBatch = (index) => log.push(`batch ${index}`)
+  runtime.wake = () => log.push('yield')
+  const [budget, watch] = [new LogBudget(runtime.settings), new ApplyWatch(runtime)]
+  const applier = new Applier(runtime, { cache, reader: new LogReader(store), budget, watch }, 0)
   const read = (name: string, query: () => unknown = () => undefined, minIndex = 0) => {
     const common = {
       consistency: 'local',
@@ -53,7 +53,7 @@ async function makeApplier(apply: (value: number) => unknown, cachedFrom = 1, ap
     call.promise.catch(() => undefined)
     return call
   }
-  return { applier, clock, store, log, failures: wire.failures, read }
+  return { applier, clock, store, log, failures: runtime.failures, read }
 }
 
 describe('Applier', () => {

@@ -7,7 +7,7 @@ import { LogWriter } from '../../../../src/node/log/log-writer.js'
 import { settle, TestLogStore } from '../harness.js'
 import { StorageWatch } from '../../../../src/node/log/storage-watch.js'
 import type { InboxItem } from '../../../../src/node/wire/wire.js'
-import { FakeWire } from '../../../support/fake-wire.js'
+import { FakeRuntime } from '../../../support/fake-wire.js'
 
 type Persisted = Extract<InboxItem, { type: 'persisted' }>
 
@@ -28,14 +28,14 @@ async function makeWriter(answersWait?: ConstructorParameters<typeof LogWriter>[
   store.isHeld = true
   const released: string[] = []
   const durable: Omit<Persisted, 'type'>[] = []
-  const wire = new FakeWire({ logStore: store })
-  wire.sendAll = (envelopes) => released.push(...envelopes.map(({ to }) => to))
-  wire.push = (item) => {
+  const runtime = new FakeRuntime({ logStore: store })
+  runtime.sendAll = (envelopes) => released.push(...envelopes.map(({ to }) => to))
+  runtime.push = (item) => {
     const { type, ...write } = item as Persisted
     if (type === 'persisted') durable.push(write)
   }
-  const writer = new LogWriter(wire, new StorageWatch(wire), answersWait)
-  return { store, wire, writer, released, durable, failures: wire.failures }
+  const writer = new LogWriter(runtime, new StorageWatch(runtime), answersWait)
+  return { store, runtime, writer, released, durable, failures: runtime.failures }
 }
 
 describe('LogWriter', () => {
@@ -191,8 +191,8 @@ describe('LogWriter', () => {
   })
 
   test('begins the next write once the one before was reported, with all that came of the reports', async () => {
-    const { store, wire, writer } = await makeWriter()
-    wire.push = (item) => {
+    const { store, runtime, writer } = await makeWriter()
+    runtime.push = (item) => {
       if (item.type !== 'persisted' || item.index !== 1) return
       writer.write(output({ append: { entries: run(2, 2), epoch: 0 } }))
       writer.write(output({ append: { entries: run(3, 3), epoch: 0 } }))

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { NodeLog } from '../../../../src/node/log/node-log.js'
 import { settle, TestLogStore } from '../harness.js'
-import { FakeWire } from '../../../support/fake-wire.js'
+import { FakeRuntime } from '../../../support/fake-wire.js'
 
 test.each([
   ['write', (log: NodeLog) => void log.reset({ index: 1, term: 1 })],
@@ -13,8 +13,8 @@ test.each([
   store.isHeld = true
   let end = () => {}
   store.compact = () => new Promise((resolve) => (end = resolve))
-  const wire = new FakeWire({ logStore: store })
-  const log = new NodeLog(wire, 0, undefined)
+  const runtime = new FakeRuntime({ logStore: store })
+  const log = new NodeLog(runtime, 0, undefined)
   use(log)
   let isIdle = false
   void log.idle().then(() => (isIdle = true))
@@ -23,5 +23,5 @@ test.each([
   store.release()
   end()
   await settle()
-  expect([isIdle, wire.failures]).toEqual([true, []])
+  expect([isIdle, runtime.failures]).toEqual([true, []])
 })

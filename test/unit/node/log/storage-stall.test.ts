@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import { StorageWatch } from '../../../../src/node/log/storage-watch.js'
 import { bytes, errorOf, ManualClock, TestCluster, type TestClusterOptions, type TestNode } from '../harness.js'
-import { FakeWire } from '../../../support/fake-wire.js'
+import { FakeRuntime } from '../../../support/fake-wire.js'
 
 interface Line {
   readonly fields: Readonly<Record<string, unknown>>
@@ -123,8 +123,8 @@ describe('storageStallMs', () => {
 describe('the watch over writes', () => {
   function watched() {
     const clock = new ManualClock()
-    const wire = new FakeWire({ clock, storageStallMs: 100, heartbeatIntervalMs: 50 })
-    return { clock, watch: new StorageWatch(wire), stalled: wire.pushed }
+    const runtime = new FakeRuntime({ clock, storageStallMs: 100, heartbeatIntervalMs: 50 })
+    return { clock, watch: new StorageWatch(runtime), stalled: runtime.pushed }
   }
 
   test('tells of each write that takes too long once, and keeps one timer for all of them', async () => {

@@ -7,7 +7,7 @@ import { AddressBook } from '../../../../src/node/peers/address-book.js'
 import { NodeLog } from '../../../../src/node/log/node-log.js'
 import { Peers } from '../../../../src/node/peers/peers.js'
 import { bootNumber, makeStoreId } from '../../../../src/node/peers/store-identity.js'
-import { FakeWire, NO_TRANSPORT, SILENT } from '../../../support/fake-wire.js'
+import { FakeRuntime, NO_TRANSPORT, SILENT } from '../../../support/fake-wire.js'
 import { ManualClock } from '../harness.js'
 import { founded } from './store-identities.js'
 
@@ -27,15 +27,15 @@ function open(
 ) {
   const clock = { now: 0 }
   const warnings: string[] = []
-  const wire = new FakeWire({
+  const runtime = new FakeRuntime({
     addresses: told,
     transport: { ...NO_TRANSPORT, address: '0.0.0.0:7000' },
     clock: Object.assign(new ManualClock(), { now: () => clock.now }),
     logger: { ...SILENT, warn: (_, text) => void warnings.push(text) },
   })
-  wire.options = { ...wire.options, bootstrap: listed === undefined ? null : listOf(listed) }
-  wire.configuration = listOf(configured)
-  return { book: new AddressBook(wire, 7), clock, warnings, wire }
+  runtime.options = { ...runtime.options, bootstrap: listed === undefined ? null : listOf(listed) }
+  runtime.configuration = listOf(configured)
+  return { book: new AddressBook(runtime, 7), clock, warnings, runtime }
 }
 
 describe('AddressBook', () => {
@@ -46,22 +46,22 @@ describe('AddressBook', () => {
   })
 
   test('answers who is no member on the connection by which it spoke, wherever it is said to be', () => {
-    const { book, wire } = open({ b: 'b:1' }, { told: { z: 'z:1' }, listed: { z: 'z:1' } })
+    const { book, runtime } = open({ b: 'b:1' }, { told: { z: 'z:1' }, listed: { z: 'z:1' } })
     expect(book.destination('z')).toEqual({ id: 'z' })
-    wire.configuration = null
+    runtime.configuration = null
     expect(book.destination('b')).toEqual({ id: 'b' })
   })
 
   test('follows the configuration, and knows where outgoing voters are', () => {
-    const { book, wire } = open({ b: 'b:1' })
+    const { book, runtime } = open({ b: 'b:1' })
     expect(book.destination('b')).toEqual({ id: 'b', address: 'b:1' })
-    wire.configuration = { ...listOf({ b: 'b:2' }), votersOutgoing: listOf({ b: 'b:1', c: 'c:1' }).members }
+    runtime.configuration = { ...listOf({ b: 'b:2' }), votersOutgoing: listOf({ b: 'b:1', c: 'c:1' }).members }
     expect(book.destination('b')).toEqual({ id: 'b', address: 'b:2' })
     expect(book.destination('c')).toEqual({ id: 'c', address: 'c:1' })
   })
 
   test('names another place first when nobody answers, for transports that know only one', () => {
-    const { book, clock, wire } = open({ b: 'old:1' }, { told: { b: 'new:1' } })
+    const { book, clock, runtime } = open({ b: 'old:1' }, { told: { b: 'new:1' } })
     const addressAt = (ms: number) => {
       clock.now = ms
       return book.destination('b').address
@@ -80,7 +80,7 @@ describe('AddressBook', () => {
     expect(addressAt(22_000)).toBe('new:1')
     book.heard('b', heartbeat({ echoMs: 22_000, echoBoot: 7 }))
     expect([30_000, 31_999].map(addressAt)).toEqual(['new:1', 'new:1'])
-    wire.state.leaderId = 'b'
+    runtime.state.leaderId = 'b'
     expect([32_000, 40_000].map(addressAt)).toEqual(['new:1', 'new:1'])
   })
 
@@ -88,10 +88,10 @@ describe('AddressBook', () => {
     const clock = new ManualClock()
     const dialled: (string | undefined)[] = []
     const transport = { ...NO_TRANSPORT, send: (to: Destination) => void dialled.push(to.address) }
-    const wire = new FakeWire({ clock, transport, addresses: { b: 'other:1' } })
-    wire.configuration = listOf({ a: 'a:1', b: 'right:1' })
+    const runtime = new FakeRuntime({ clock, transport, addresses: { b: 'other:1' } })
+    runtime.configuration = listOf({ a: 'a:1', b: 'right:1' })
     const stored = { ...founded, storeId: makeStoreId(clock.wallTime(), 'f'.repeat(32)) }
-    const peers = new Peers(wire, stored, new NodeLog(wire, 0, undefined))
+    const peers = new Peers(runtime, stored, new NodeLog(runtime, 0, undefined))
     const askForVote = () =>
       peers.send([{ to: 'b', message: { type: 'preVote', term: 1, round: 1, lastLogIndex: 0, lastLogTerm: 0 } }])
     askForVote()
@@ -103,12 +103,12 @@ describe('AddressBook', () => {
 
   test('takes an address without a machine for unknown, and says so once', () => {
     const configured = { a: '0.0.0.0:7000', b: '0.0.0.0:7000', c: '[::]:7000', d: '0.0.0.0:7001' }
-    const { book, warnings, wire } = open(configured, { told: { b: 'b:1' } })
+    const { book, warnings, runtime } = open(configured, { told: { b: 'b:1' } })
     expect(book.destination('b')).toEqual({ id: 'b', address: 'b:1' })
     expect(book.destination('c')).toEqual({ id: 'c' })
     // Another port of this machine may be that of another node.
     expect(book.destination('d')).toEqual({ id: 'd', address: '0.0.0.0:7001' })
-    wire.configuration = listOf(configured)
+    runtime.configuration = listOf(configured)
     book.destination('b')
     expect(warnings).toHaveLength(4)
     expect(warnings[2]).toMatch(/\[::\]:7000 as the address of 'c'.* unknown: .* updateMember/)

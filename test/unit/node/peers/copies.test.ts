@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { decodeHello, encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import type { Message } from '../../../../src/core/messages.js'
-import { CopyCheck } from '../../../../src/node/peers/copy-check.js'
+import { CloneCheck } from '../../../../src/node/peers/copy-check.js'
 import { Identity } from '../../../../src/node/peers/identity.js'
 import { Inbound } from '../../../../src/node/peers/inbound.js'
 import { NO_TRANSPORT } from '../../../support/fake-wire.js'
@@ -18,24 +18,24 @@ function stage(transport: object = {}) {
   const clock = new ManualClock()
   const answersAt = async (id: string, address: string) => asked.push(`${id} ${address}`) < 0
   const whoIsAt = () => new Promise<string>(() => {})
-  const wire = wireOf({
+  const runtime = wireOf({
     ...{ clock, electionTimeoutMs: TIMEOUT_MS },
     transport: { ...NO_TRANSPORT, answersAt, whoIsAt, ...transport },
   })
-  wire.configuration = voters('a', 'b')
+  runtime.configuration = voters('a', 'b')
   const nobody = { heard: () => {}, onPeerStatus: () => {}, intercepts: () => false }
-  const { local: node } = new Inbound(wire, {
+  const { local: node } = new Inbound(runtime, {
     ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
-    ...{ identity: new Identity(wire, founded), log: { writeIdentity: () => {} } },
+    ...{ identity: new Identity(runtime, founded), log: { writeIdentity: () => {} } },
   })
-  const check = new CopyCheck(wire.options, node)
+  const check = new CloneCheck(runtime.options, node)
   const { local } = check
   const greet = (changes: Partial<Hello>) => local.accept(encodeHello({ ...decodeHello(local.hello), ...changes }))
   const b = (bootCount: number, run = 1) =>
     greet({ nodeId: 'b', storeId: 'store-b', bootCount, auth: Uint8Array.of(run) })
   b(7)
   local.peerStatus('b', 'up')
-  return { wire, clock, local, check, greet, b, asked }
+  return { runtime, clock, local, check, greet, b, asked }
 }
 
 const REFUSED = /'b' at b:1 is still connected/
@@ -99,19 +99,19 @@ describe('a hello with the store of this node', () => {
   const auth = Uint8Array.of(1)
 
   test('names a run that differs from start to start, also with one boot count', async () => {
-    const { wire, clock } = stage()
-    const first = new Identity(wire, founded).hello
+    const { runtime, clock } = stage()
+    const first = new Identity(runtime, founded).hello
     await clock.run(1)
-    expect(new Identity(wire, founded).hello).not.toEqual(first)
+    expect(new Identity(runtime, founded).hello).not.toEqual(first)
   })
 
   test('of another run is answered, and nothing else of that run reaches the node', () => {
-    const { wire, local, greet } = stage()
-    wire.pushed.length = 0
+    const { runtime, local, greet } = stage()
+    runtime.pushed.length = 0
     const name = greet({ auth })
     local.peerStatus(name, 'up')
     local.receive(name, heartbeat)
-    expect([name, wire.pushed]).toEqual(['a (another process)', []])
+    expect([name, runtime.pushed]).toEqual(['a (another process)', []])
   })
 
   test('is refused if it has another founding, another store or another id', () => {
@@ -122,9 +122,9 @@ describe('a hello with the store of this node', () => {
   })
 
   test('of this very run is answered only while the start waits', () => {
-    const { wire, check, greet } = stage()
+    const { runtime, check, greet } = stage()
     expect(() => greet({})).toThrow(/calls itself/)
-    void check.ask(wire.configuration)
+    void check.ask(runtime.configuration)
     expect(greet({})).toBe('a (this node)')
     check.stopWaiting()
     expect(() => greet({})).toThrow(expect.objectContaining({ code: 'RAFT_TIMEOUT' }))

@@ -3,10 +3,10 @@ import { type CoreState, type Message, Output } from 'helios-raft/core'
 import { describe, expect, test } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import { AddressBook } from '../../../../src/node/peers/address-book.js'
-import { Founding } from '../../../../src/node/peers/founding.js'
+import { Bootstrap } from '../../../../src/node/peers/founding.js'
 import type { Heard, Identity } from '../../../../src/node/peers/identity.js'
 import { ManualClock } from '../harness.js'
-import { FakeWire, NO_TRANSPORT, SILENT } from '../../../support/fake-wire.js'
+import { FakeRuntime, NO_TRANSPORT, SILENT } from '../../../support/fake-wire.js'
 
 const LIST = bootstrapConfiguration(['a', 'b', 'c'].map((id) => ({ id, address: `${id}:1` })))
 
@@ -16,13 +16,13 @@ function stage(id: string, bootstrap: typeof LIST | null = LIST) {
   const heard = new Map<string, Pick<Heard, 'nonce' | 'storeId' | 'hasList' | 'offeredNonce'>>()
   const [said, founded]: [string[], (readonly { id: string; storeId?: string | undefined }[])[]] = [[], []]
   const sent: { to: string; address: string | undefined; message: Message }[] = []
-  const wire = new FakeWire({
+  const runtime = new FakeRuntime({
     ...{ id, clock, heartbeatIntervalMs: 50 },
     logger: { ...SILENT, info: (_fields, message) => void said.push(message) },
     transport: { ...NO_TRANSPORT, send: (to, message) => void sent.push({ to: to.id, address: to.address, message }) },
   })
-  wire.options = { ...wire.options, bootstrap }
-  wire.push = (item) => void (item.type === 'found' && founded.push(item.members))
+  runtime.options = { ...runtime.options, bootstrap }
+  runtime.push = (item) => void (item.type === 'found' && founded.push(item.members))
   const identity = {
     isFounded: false,
     storeId: `store-${id}`,
@@ -31,12 +31,12 @@ function stage(id: string, bootstrap: typeof LIST | null = LIST) {
       return [...heard].filter(([, { nonce }]) => nonce !== '').map(([peer]) => peer)
     },
   }
-  const founding = new Founding(wire, identity as unknown as Identity, new AddressBook(wire, 1))
+  const founding = new Bootstrap(runtime, identity as unknown as Identity, new AddressBook(runtime, 1))
   const up = (peer: string, nonce = '', hasList = nonce === '') => {
     heard.set(peer, { nonce, storeId: `store-${peer}`, hasList, offeredNonce: `offer-${peer}` })
     founding.onPeerStatus(peer, 'up')
   }
-  return { clock, founding, founded, identity, said, sent, state: wire.state, up, wire }
+  return { clock, founding, founded, identity, said, sent, state: runtime.state, up, runtime }
 }
 
 describe('explanation', () => {
@@ -183,10 +183,10 @@ describe('newsOf', () => {
   }
 
   test('names a lost disk only when a member has come with an empty one', () => {
-    const { founding, state, wire } = stage('a')
+    const { founding, state, runtime } = stage('a')
     state.log.configurations.push({ index: 1, configuration: alone })
     expect(founding.explanation).not.toMatch(/disk/)
-    Object.assign(wire, { refusalOf: (id: string) => (id === 'c' ? { isEmpty: true } : null) })
+    Object.assign(runtime, { refusalOf: (id: string) => (id === 'c' ? { isEmpty: true } : null) })
     expect(founding.explanation).toMatch(/if 'c' lost its disk meanwhile, wipe them all/)
   })
 

@@ -28,9 +28,9 @@ function identityOf(
     ...changes
   }: { inForce?: Configuration | null; bootstrap?: readonly MemberSpec[] | undefined } = {},
 ) {
-  const wire = wireOf(changes)
-  wire.configuration = inForce
-  return new Identity(wire, identity)
+  const runtime = wireOf(changes)
+  runtime.configuration = inForce
+  return new Identity(runtime, identity)
 }
 const hears = (own: Identity, said: Hello) => own.accept(encodeHello(said))
 const refusal = (own: Identity, said: Hello) => {
@@ -235,12 +235,12 @@ describe('isStranger, of who offers a founding of its own (H49)', () => {
 describe('isTakenForStranger', () => {
   /** A node with an empty log that `b` adds to its cluster, whose members then know these stores. */
   const joins = (identity: StoreIdentity, ...known: string[]) => {
-    const wire = wireOf()
-    const own = new Identity(wire, identity)
+    const runtime = wireOf()
+    const own = new Identity(runtime, identity)
     hears(own, member)
     const before = own.isTakenForStranger
     own.adoptFrom('b')
-    wire.configuration = voters(...known)
+    runtime.configuration = voters(...known)
     return [before, own.isTakenForStranger]
   }
 

@@ -3,17 +3,17 @@ import type { Message } from 'helios-raft/core'
 import { describe, expect, test } from 'vitest'
 import type { Identity } from '../../../../src/node/peers/identity.js'
 import { Inbound } from '../../../../src/node/peers/inbound.js'
-import { FakeWire } from '../../../support/fake-wire.js'
+import { FakeRuntime } from '../../../support/fake-wire.js'
 
 const heartbeat = { type: 'heartbeat', term: 1 } as Message
 
 function stage(identity: Partial<Identity>) {
   const [pushed, adopted]: [string[], unknown[]] = [[], []]
   const told = { isFounded: true, isStranger: () => false, hasOtherStore: () => false, adoptFrom: () => null }
-  const wire = new FakeWire()
-  wire.push = (item) => void pushed.push(item.type === 'receive' ? item.message.type : item.type)
+  const runtime = new FakeRuntime()
+  runtime.push = (item) => void pushed.push(item.type === 'receive' ? item.message.type : item.type)
   const nobody = { heard: () => undefined, onPeerStatus: () => undefined, intercepts: () => false }
-  const { local } = new Inbound(wire, {
+  const { local } = new Inbound(runtime, {
     ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
     identity: { ...told, rivals: nobody, ...identity } as Identity,
     log: { writeIdentity: (each) => void adopted.push(each) },

@@ -11,7 +11,7 @@ import { DEFAULTS } from '../../../../src/node/options/options.js'
 import { Outbound } from '../../../../src/node/peers/outbound.js'
 import { CORE_OPTIONS, ManualClock, TestLogStore } from '../harness.js'
 import type { ResolvedLimits } from '../../../../src/node/options/limits.js'
-import { FakeWire, NO_TRANSPORT } from '../../../support/fake-wire.js'
+import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-wire.js'
 
 export const entry = (index: number, term: number, sizeBytes: number): LogEntry => {
   return { index, term, type: 'command', timestamp: 0, data: new Uint8Array(sizeBytes) }
@@ -56,15 +56,15 @@ export async function leader(limits: Partial<ResolvedLimits> = {}, cachedFrom = 
   const sent: { to: object; message: Message }[] = []
   const dropped: [string, number][] = []
   const clock = { nowMs: 0 }
-  const wire = new FakeWire({ clock: Object.assign(new ManualClock(), { now: () => clock.nowMs }) })
-  wire.state = state
-  wire.push = (item) => void (item.type === 'outboundDropped' && dropped.push([item.peer, item.index]))
+  const runtime = new FakeRuntime({ clock: Object.assign(new ManualClock(), { now: () => clock.nowMs }) })
+  runtime.state = state
+  runtime.push = (item) => void (item.type === 'outboundDropped' && dropped.push([item.peer, item.index]))
   // Smaller than the options would allow.
-  wire.settings.replace({ ...wire.settings.values, limits: { ...DEFAULTS.limits, ...limits } })
+  runtime.settings.replace({ ...runtime.settings.values, limits: { ...DEFAULTS.limits, ...limits } })
   const send = (to: object, message: Message) => void sent.push({ to, message })
-  wire.options = { ...wire.options, transport: { ...NO_TRANSPORT, maxMessageBytes, send } }
-  const { failures } = wire
-  const outbound = new Outbound(wire, {
+  runtime.options = { ...runtime.options, transport: { ...NO_TRANSPORT, maxMessageBytes, send } }
+  const { failures } = runtime
+  const outbound = new Outbound(runtime, {
     ...{ cache, reader: new LogReader(store), traced: null },
     identity: { heardOf: () => null },
     addresses: { destination: (id) => (id === 'b' ? { id, address: 'b:1' } : { id }) },

@@ -3,11 +3,11 @@ import type { MemberSpec, StoreIdentity } from 'helios-raft'
 import type { Configuration } from 'helios-raft/core'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import { bootstrapDigest } from '../../../../src/node/peers/store-identity.js'
-import { FakeWire } from '../../../support/fake-wire.js'
+import { FakeRuntime } from '../../../support/fake-wire.js'
 
 export const list = (...ids: string[]): MemberSpec[] => ids.map((id) => ({ id, address: `${id}:1` }))
 export const digestOf = (...ids: string[]) => bootstrapDigest(bootstrapConfiguration(list(...ids)))
-export const wireOf = (changes: object = {}) => new FakeWire({ bootstrap: list('a', 'b'), ...changes })
+export const wireOf = (changes: object = {}) => new FakeRuntime({ bootstrap: list('a', 'b'), ...changes })
 export const options = (changes: object = {}) => wireOf(changes).options
 
 /** Voters with the stores that they were added with: `store-a` of `a`. */

@@ -8,22 +8,22 @@ import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
 import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { Proposals } from '../../../../src/node/proposals/proposals.js'
 import { bytes, errorOf, ManualClock } from '../harness.js'
-import { FakeWire, NO_TRANSPORT } from '../../../support/fake-wire.js'
+import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-wire.js'
 
 /** A follower of 'b' in term 1, whose core is the test. */
 function follower(maxMessageBytes = 1_000_000) {
   const clock = new ManualClock()
-  const wire = new FakeWire({ clock, heartbeatIntervalMs: 50 })
+  const runtime = new FakeRuntime({ clock, heartbeatIntervalMs: 50 })
   // Smaller than the options would allow.
-  wire.options = { ...wire.options, transport: { ...NO_TRANSPORT, maxMessageBytes } }
-  const { state, pushed } = wire
+  runtime.options = { ...runtime.options, transport: { ...NO_TRANSPORT, maxMessageBytes } }
+  const { state, pushed } = runtime
   state.currentTerm = 1
   state.leaderId = 'b'
   state.leaderContactAt = 0
   const peers = { isTakenForStranger: false }
   const budget = new LogBudget(DEFAULTS)
   const calls = { pending: new PendingCalls(clock, NODE_RULES), awaitsCondition: false }
-  const proposals = new Proposals(wire, { calls, budget, peers })
+  const proposals = new Proposals(runtime, { calls, budget, peers })
   let number = 0
   /** What the core does with each batch: a forward with the next number. Returns how many there were. */
   const forwardAll = (term = 1) => {
@@ -42,7 +42,7 @@ function follower(maxMessageBytes = 1_000_000) {
     return promise
   }
   const apply = (index: number, result: unknown, term = 1) => {
-    wire.appliedIndex = index
+    runtime.appliedIndex = index
     proposals.onApplied(index, term, result)
   }
   return { clock, state, peers, pushed, budget, proposals, propose, forwardAll, apply }

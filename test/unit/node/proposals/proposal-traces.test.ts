@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { CoreState } from '../../../../src/core/state.js'
 import type { ProposalTrace } from '../../../../src/node/proposals/proposal-trace.js'
 import { ProposalTraces } from '../../../../src/node/proposals/proposal-traces.js'
-import { FakeWire } from '../../../support/fake-wire.js'
+import { FakeRuntime } from '../../../support/fake-wire.js'
 
 /** Leads with b, which has everything at once, and c, which has what `slowIndex` says. */
 function stage() {
@@ -21,8 +21,8 @@ function stage() {
       return [peer, held]
     }),
   )
-  const wire = new FakeWire()
-  wire.state = {
+  const runtime = new FakeRuntime()
+  runtime.state = {
     ...{ role: 'leader', currentTerm: 1, leaderId: 'a', progress },
     get persistedIndex() {
       return now.index
@@ -36,13 +36,13 @@ function stage() {
     open.push(text)
     return { carrier: 'x', end: () => void open.splice(open.indexOf(text) >>> 0, 1) }
   }
-  const traces = new ProposalTraces(wire, { begin })
+  const traces = new ProposalTraces(runtime, { begin })
   const propose = (): void => {
     const trace = traces.begin(1, undefined) as ProposalTrace
     trace.appendedAt(now.index + 1, 1)
     traces.advance()
     now.index += 1
-    wire.appliedIndex = now.index
+    runtime.appliedIndex = now.index
     trace.end()
     traces.advance()
   }

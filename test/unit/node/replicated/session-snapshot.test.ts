@@ -1,7 +1,7 @@
 // Sessions in a snapshot: there whole beside the state, or not at all (H51).
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { Pieces } from '../../../../src/node/platform/peekable-stream.js'
+import { ChunkBuffer } from '../../../../src/node/platform/peekable-stream.js'
 import { answersBytes, type SessionAnswer, type SessionRecord } from '../../../../src/node/replicated/session-record.js'
 import { behindSessions, takeSessions, withoutSessions } from '../../../../src/node/replicated/session-snapshot.js'
 
@@ -18,7 +18,7 @@ async function collect(chunks: AsyncIterable<Uint8Array>): Promise<number[]> {
 }
 
 async function readBack(bytes: readonly number[], pieceBytes: number) {
-  const pieces = new Pieces(
+  const pieces = new ChunkBuffer(
     (async function* () {
       for (let at = 0; at < bytes.length; at += pieceBytes) yield Uint8Array.from(bytes.slice(at, at + pieceBytes))
     })(),

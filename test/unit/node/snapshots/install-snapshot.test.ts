@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { InstallSnapshot } from '../../../../src/node/snapshots/install-snapshot.js'
 import { configurationOf } from '../../../support/core-cluster.js'
 import { settle } from '../harness.js'
-import { FakeWire } from '../../../support/fake-wire.js'
+import { FakeRuntime } from '../../../support/fake-wire.js'
 
 const meta = { lastIncludedIndex: 5, lastIncludedTerm: 2, lastIncludedTimestamp: 0, configurationIndex: 0 }
 const SNAPSHOT: StoredSnapshot = {
@@ -49,14 +49,16 @@ class Steps {
       if (this.restoreError !== null) throw this.restoreError
     }
     const snapshotStore = Object.assign(new MemorySnapshotStore(), { latest: async () => SNAPSHOT })
-    const wire = new FakeWire()
-    wire.options = { ...wire.options, snapshotStore, stateMachine: { restore } as never }
-    Object.defineProperty(wire, 'isClosed', { get: () => this.closesAt !== '' && this.begun.includes(this.closesAt) })
-    wire.narrator.onSnapshotRefused = (from) => this.failed.push(`from ${from}`)
-    wire.fail = ({ code }) => this.failed.push(code)
+    const runtime = new FakeRuntime()
+    runtime.options = { ...runtime.options, snapshotStore, stateMachine: { restore } as never }
+    Object.defineProperty(runtime, 'isClosed', {
+      get: () => this.closesAt !== '' && this.begun.includes(this.closesAt),
+    })
+    runtime.nodeLogger.onSnapshotRefused = (from) => this.failed.push(`from ${from}`)
+    runtime.fail = ({ code }) => this.failed.push(code)
     const reset = ({ index, term }: { index: number; term: number }) => this.step(`reset ${index}/${term}`)
-    const log = { ...part('log'), reset, beginBehind: say('begin behind') }
-    return new InstallSnapshot(wire, log, { ...part('snapshotter'), installed: say('installed') })
+    const log = { ...part('log'), reset, resumeAfter: say('begin behind') }
+    return new InstallSnapshot(runtime, log, { ...part('snapshotter'), installed: say('installed') })
   }
 
   run(): Promise<string> {

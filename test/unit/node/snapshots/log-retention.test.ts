@@ -16,8 +16,8 @@ interface Life {
 /** How many entries stay after a snapshot at the end of that life: in any case, and at most for peers. */
 function kept(life: Life): { trailing: number; forPeers: number } {
   const { policy = {}, entryCount, entryBytes, snapshotBytes = 0, beginning = { snapshotIndex: 0, logBytes: 0 } } = life
-  const wire = { settings: { snapshot: resolveSnapshotPolicy(policy) }, rules: NODE_RULES }
-  const retention = new LogRetention(wire, beginning)
+  const runtime = { settings: { snapshot: resolveSnapshotPolicy(policy) }, rules: NODE_RULES }
+  const retention = new LogRetention(runtime, beginning)
   const after = (count: number) => ({ appliedIndex: beginning.snapshotIndex + count, appliedBytes: count * entryBytes })
   for (let count = 1; count <= entryCount; count++) retention.onApplied(after(count), snapshotBytes)
   const { lastIncludedIndex, compactableIndex, expendableIndex } = retention.forgettable(

@@ -7,7 +7,7 @@ import { sha256 } from '../../../../src/codec/sha256.js'
 import { MAX_WAITING_CHUNKS, SnapshotReception } from '../../../../src/node/snapshots/snapshot-reception.js'
 import { configurationOf } from '../../../support/core-cluster.js'
 import { settle } from '../harness.js'
-import { FakeWire } from '../../../support/fake-wire.js'
+import { FakeRuntime } from '../../../support/fake-wire.js'
 
 const CONTENTS = { 5: Uint8Array.of(1, 2, 3, 4), 9: Uint8Array.of(6, 7, 8) } as const
 
@@ -33,14 +33,14 @@ function chunk(index: 5 | 9, transfer: number, offset: number): ReceivedChunk {
 
 class Stage {
   readonly store = new MemorySnapshotStore()
-  readonly #wire = new FakeWire({ snapshotStore: this.store })
-  readonly pushed = this.#wire.pushed
+  readonly #runtime = new FakeRuntime({ snapshotStore: this.store })
+  readonly pushed = this.#runtime.pushed
   readonly reception: SnapshotReception
   constructor() {
-    this.#wire.narrator.onSnapshotRefused = (_, error) => {
+    this.#runtime.nodeLogger.onSnapshotRefused = (_, error) => {
       throw error
     }
-    this.reception = new SnapshotReception(this.#wire, {
+    this.reception = new SnapshotReception(this.#runtime, {
       begin: (sink: SnapshotSink) =>
         sink.commit().then(
           () => 'installed' as const,

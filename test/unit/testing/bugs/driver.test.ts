@@ -73,7 +73,7 @@ describe('a seeded bug of the driver', () => {
       isEmptyStore: (rules) => rules.isEmptyStore('of a founding'),
       looksForOriginal: (rules) => rules.looksForOriginal(),
       keepsToEarlierRun: (rules) => rules.keepsToEarlierRun(),
-      versionBehind: (rules) => rules.versionBehind({ data: encodeConfiguration(raised) }),
+      versionAfter: (rules) => rules.versionAfter({ data: encodeConfiguration(raised) }),
       versionOfSnapshot: (rules) => rules.versionOfSnapshot(raised),
       awaitsWrites: (rules) => rules.awaitsWrites(),
     }

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import type { CoreView, Output } from '../../../../src/core/index.js'
-import { NewsWatch } from '../../../../src/testing/judge/news-watch.js'
+import { CommitBroadcastChecker } from '../../../../src/testing/judge/news-watch.js'
 
 /** Of a leader at 100 ms whose five entries are committed. */
 function verdictOn(matchIndex: number, deadline: number, ...sent: readonly object[]): string | null {
   const progress = new Map([['b', { matchIndex }]])
   const state = { role: 'leader', now: 100, commitIndex: 5, log: { lastIndex: 5 }, progress } as unknown as CoreView
   const messages = sent.map((message) => ({ to: 'b', message }))
-  return new NewsWatch().observe(state, { deadline, messages } as unknown as Output)
+  return new CommitBroadcastChecker().observe(state, { deadline, messages } as unknown as Output)
 }
 
 describe('NewsWatch', () => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { CoreView, Message, ProposeResponse } from 'helios-raft/core'
 import { ForwardWatch } from '../../../../src/testing/judge/forward-watch.js'
 import { SessionWatch } from '../../../../src/testing/judge/session-watch.js'
-import { ToldWatch } from '../../../../src/testing/judge/told-watch.js'
+import { LeaderClaims } from '../../../../src/testing/judge/told-watch.js'
 import { appendResponse, heartbeat, requestVote } from '../../../support/solo-core.js'
 
 const from = (id: string, message: Message) =>
@@ -52,14 +52,14 @@ describe('ToldWatch', () => {
   const follower = (currentTerm: number, votedFor: string | null) => ({ currentTerm, votedFor }) as CoreView
 
   it('complains of a vote in a term whose leader was heard, and of none in the next', () => {
-    const watch = new ToldWatch()
+    const watch = new LeaderClaims()
     watch.observe(follower(2, null), from('b', heartbeat({ term: 2 })))
     expect(watch.observe(follower(2, 'c'), from('c', requestVote({ term: 2 })))).toMatch(/voted for c in term 2/)
     expect(watch.observe(follower(3, 'd'), from('d', requestVote({ term: 3 })))).toBeNull()
   })
 
   it('knows which logs lack what the leader of the present term called committed', () => {
-    const watch = new ToldWatch()
+    const watch = new LeaderClaims()
     watch.observe(follower(2, 'b'), from('b', heartbeat({ term: 2, leaderCommit: 5, echoMs: 0 })))
     watch.observe(follower(2, 'b'), from('c', heartbeat({ term: 1, leaderCommit: 9 })))
     const lacks = (lastLogIndex: number, lastLogTerm: number): boolean => watch.isAheadOf({ lastLogIndex, lastLogTerm })

@@ -4,14 +4,14 @@ import type { LogEntry } from '../../../../src/core/types.js'
 import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
 import { runTurns } from '../../../../src/testing/world/timeline.js'
 import type { VirtualDisk } from '../../../../src/testing/disk/virtual-disk.js'
-import { Witness } from '../../../../src/testing/judge/witness.js'
+import { NodeObserver } from '../../../../src/testing/judge/witness.js'
 import { coreState, entry, Lab } from '../lab.js'
 
 describe('Witness', () => {
-  const sent = async (message: Parameters<Witness['onSend']>[1], to = 'b'): Promise<string | null> => {
+  const sent = async (message: Parameters<NodeObserver['onSend']>[1], to = 'b'): Promise<string | null> => {
     const lab = new Lab('a', 'b', 'c')
     await lab.write('a', entry(1, 1))
-    new Witness('a', lab.invariants, lab.disks.get('a') as VirtualDisk).onSend(to, message)
+    new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk).onSend(to, message)
     return lab.invariants.violation
   }
   const answer = { type: 'appendEntriesResponse', addedAt: 0, outcome: 'success', hintIndex: 0, hintTerm: 0 } as const
@@ -42,7 +42,7 @@ describe('Witness', () => {
     const hardState = { currentTerm: 2, votedFor: null }
     void disk.attach(new ProcessGate(lab.timeline)).write({ hardState })
     await runTurns(() => lab.timeline.step(Number.POSITIVE_INFINITY))
-    const witness = new Witness('a', lab.invariants, disk)
+    const witness = new NodeObserver('a', lab.invariants, disk)
     witness.observe(coreState({ lastIndex: 3, terms: [1] }), null, null)
     witness.onSend('b', { ...answer, term: 2, index: 3 })
     const output = { append: { entries: [entry(2, 2)] } } as unknown as Output
@@ -57,7 +57,7 @@ describe('Witness', () => {
     const replaced = async (role: string, currentTerm = 2): Promise<string | null> => {
       const lab = new Lab('a')
       await lab.vote('a', { currentTerm: 2, votedFor: 'a' }, [entry(1, 1), entry(2, 2)])
-      const witness = new Witness('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
+      const witness = new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
       const state = { ...coreState({ lastIndex: 2, terms: [1, 2] }), role, votedFor: 'a' } as CoreState
       witness.observe(state, null, null)
       const output = { append: { entries: [entry(2, 2, 7)] }, messages: [] } as unknown as Output
@@ -73,7 +73,7 @@ describe('Witness', () => {
     const taken = async (persistedIndex: number, byCore: LogEntry): Promise<string | null> => {
       const lab = new Lab('a')
       await lab.write('a', entry(1, 1))
-      const witness = new Witness('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
+      const witness = new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
       const voted = { currentTerm: 1, votedFor: 'a' }
       witness.observe({ ...coreState({ lastIndex: 1, terms: [1] }), ...voted }, null, null)
       const output = { append: { entries: [byCore] } } as unknown as Output
@@ -109,7 +109,7 @@ describe('Witness', () => {
   it('lets nobody hold committed what is not in its log', async () => {
     const lab = new Lab('a')
     await lab.write('a', entry(1, 1))
-    const witness = new Witness('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
+    const witness = new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
     const started = { ...coreState({ lastIndex: 1, terms: [1] }), currentTerm: 1, votedFor: 'a' }
     witness.observe(started, null, null)
     witness.observe({ ...started, commitIndex: 2 }, {} as CoreEvent, null)
@@ -130,7 +130,7 @@ describe('Witness', () => {
         lastLogTerm: 1,
         leadershipTransfer: false,
       } as const
-      new Witness('a', lab.invariants, disk).onSend('b', message)
+      new NodeObserver('a', lab.invariants, disk).onSend('b', message)
       return lab.invariants.violation
     }
     expect(await asked(1)).toMatch(/asked for votes with entry 2, but only 1 is durable/)
@@ -149,7 +149,7 @@ describe('Witness', () => {
 
   it('lets nothing leave after the event in which the disk failed', () => {
     const lab = new Lab('a')
-    const witness = new Witness('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
+    const witness = new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
     lab.invariants.eventNumber = 7
     witness.diskFailed(7)
     const message = { type: 'preVote', term: 1, round: 1, lastLogIndex: 0, lastLogTerm: 0 } as const

@@ -1,6 +1,6 @@
 // The queues of `helios-raft/bullmq`: passes each command on to its rule, and then hands out the jobs that it has made ready.
-import type { StateNews } from '../../events.js'
-import type { PartContext, ProcessKey, StatePart } from '../../part.js'
+import type { StateEmitter } from '../../events.js'
+import type { PartContext, Incarnation, StatePart } from '../../part.js'
 import { add } from './adding.js'
 import { changeJob, limit, pause, reviveAll, setMeta } from './changes.js'
 import type { Asked, BullAnswer, BullCommand, Outcome } from './commands.js'
@@ -20,10 +20,10 @@ const MAKERS: readonly BullCommand['type'][] = ['open', 'schedule', 'meta', 'pau
 export class BullQueues implements StatePart<BullCommand, BullAnswer> {
   /** Read-only. */
   readonly store: Store = new Store()
-  readonly #tell: StateNews['tell']
+  readonly #tell: StateEmitter['tell']
   #loading = new BullTable('')
 
-  constructor(tell: StateNews['tell']) {
+  constructor(tell: StateEmitter['tell']) {
     this.#tell = tell
   }
 
@@ -32,7 +32,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     return lastNumber === 0 && tables.size === 0 ? '' : this.store.digest
   }
 
-  apply(command: BullCommand, process: ProcessKey, { timestamp }: PartContext): BullAnswer {
+  apply(command: BullCommand, process: Incarnation, { timestamp }: PartContext): BullAnswer {
     const { store } = this
     store.logTime = Math.floor(timestamp)
     store.now = command.now
@@ -43,7 +43,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     return { type: 'bullmq', outcome }
   }
 
-  processEnded(process: ProcessKey, { timestamp }: PartContext, isClosed: boolean): void {
+  processEnded(process: Incarnation, { timestamp }: PartContext, isClosed: boolean): void {
     this.store.now = this.store.logTime = Math.floor(timestamp)
     processEnded(this.store, process, isClosed)
     this.#settle()
@@ -80,7 +80,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     this.#loading = loadRecord(this.store, this.#loading, record as BullRecord)
   }
 
-  #outcomeOf(command: Exclude<BullCommand, { readonly type: 'add' }>, process: ProcessKey): Outcome {
+  #outcomeOf(command: Exclude<BullCommand, { readonly type: 'add' }>, process: Incarnation): Outcome {
     const { store } = this
     const table = store.touch(command.queue)
     switch (command.type) {
@@ -155,7 +155,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     }
   }
 
-  #settle(author: ProcessKey | null = null): void {
+  #settle(author: Incarnation | null = null): void {
     const { store } = this
     if (store.touched.size === 0) return
     for (const table of store.touched) {

@@ -1,13 +1,13 @@
 // The workers and readers of events of all of BullMQ's queues: how much room each has, and which jobs it has.
 import { Fingerprint } from '../../fingerprint.js'
-import type { ProcessKey } from '../../part.js'
+import type { Incarnation } from '../../part.js'
 import type { BullJob } from './job.js'
 import type { BullTable, Client } from './table.js'
 
 export type ClientRecord = Omit<Client, 'table' | 'runs'>
 
 export class Clients {
-  readonly #all = new Map<ProcessKey, Map<number, Client>>()
+  readonly #all = new Map<Incarnation, Map<number, Client>>()
   readonly #fingerprint = new Fingerprint()
   size = 0
 
@@ -15,12 +15,12 @@ export class Clients {
     return this.#fingerprint.text
   }
 
-  get(process: ProcessKey, client: number): Client | undefined {
+  get(process: Incarnation, client: number): Client | undefined {
     return this.#all.get(process)?.get(client)
   }
 
   /** By number: a node that began with a snapshot has them in another order. */
-  of(process: ProcessKey): readonly Client[] {
+  of(process: Incarnation): readonly Client[] {
     return [...(this.#all.get(process)?.values() ?? [])].sort((one, other) => one.client - other.client)
   }
 
@@ -51,7 +51,7 @@ export class Clients {
   }
 
   /** Forgets one that is closed, once its last run has ended. */
-  forgetIfOver(process: ProcessKey, client: number): void {
+  forgetIfOver(process: Incarnation, client: number): void {
     const own = this.get(process, client)
     if (own === undefined || !own.isClosed || own.runs.size > 0) return
     this.#leave(own)

@@ -1,7 +1,7 @@
 // Who gets which job. A client takes one, or says how many it has room for: then the entry that makes a job ready gives it out, as with
 // `cluster.queue`. A job stays with its client until the process says otherwise or ends, and is never taken away by log time.
 import { MAX_SPAN_MS } from '../../command-form.js'
-import type { ProcessKey } from '../../part.js'
+import type { Incarnation } from '../../part.js'
 import type { Asked, Outcome } from './commands.js'
 import type { BullJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
@@ -12,7 +12,7 @@ import type { BullTable, Client } from './table.js'
 /** BullMQ's exact wording: programs compare them. */
 const STALLED_TOO_OFTEN = 'job stalled more than allowable limit'
 
-export function open(store: Store, command: Asked<'open'>, process: ProcessKey): Outcome {
+export function open(store: Store, command: Asked<'open'>, process: Incarnation): Outcome {
   if (store.clients.get(process, command.client) !== undefined) return 0
   if (store.clients.size >= BULL_LIMITS.clients) return { refused: 'clients' }
   store.clients.add(store.touch(command.queue), { ...command, process, room: 0, turn: store.number(), isClosed: false })
@@ -20,7 +20,7 @@ export function open(store: Store, command: Asked<'open'>, process: ProcessKey):
 }
 
 /** Undefined unless it is open, and belongs to that queue. */
-export function clientOf(store: Store, table: BullTable, process: ProcessKey, number: number): Client | undefined {
+export function clientOf(store: Store, table: BullTable, process: Incarnation, number: number): Client | undefined {
   const client = store.clients.get(process, number)
   return client?.table === table && !client.isClosed ? client : undefined
 }
@@ -39,7 +39,7 @@ export function take(store: Store, client: Client, room?: number): number {
   return limitedMs
 }
 
-export function rest(store: Store, { client: number, runs, closes }: Asked<'rest'>, process: ProcessKey): number {
+export function rest(store: Store, { client: number, runs, closes }: Asked<'rest'>, process: Incarnation): number {
   const client = store.clients.get(process, number)
   if (client === undefined) return 0
   store.touch(client.table.name)
@@ -66,7 +66,7 @@ export function recover(store: Store, table: BullTable, maxStalls: number): read
 }
 
 /** Its jobs wait again at once. After a close that is not a stall, so deployments don't fail jobs. */
-export function processEnded(store: Store, process: ProcessKey, isClosed: boolean): void {
+export function processEnded(store: Store, process: Incarnation, isClosed: boolean): void {
   for (const client of store.clients.of(process)) {
     store.touch(client.table.name)
     store.clients.change(client, { room: 0, isClosed: true })
@@ -82,7 +82,7 @@ export function processEnded(store: Store, process: ProcessKey, isClosed: boolea
  * Hands out jobs until either the clients with room or the runnable jobs run out.
  * @param author - the process whose entry this is. Any other one may be dead by now
  */
-export function settle(store: Store, table: BullTable, author: ProcessKey | null): void {
+export function settle(store: Store, table: BullTable, author: Incarnation | null): void {
   for (let client = table.free.first; client !== undefined; client = table.free.first) {
     const job = table.next
     if (job === undefined) return

@@ -1,10 +1,10 @@
 // A job of BullMQ. A record is replaced and never changed, so that a snapshot may keep it.
-import type { ProcessKey } from '../../part.js'
+import type { Incarnation } from '../../part.js'
 import type { JobName, NewJob, Parent, Stage } from './commands.js'
 
 export interface BullRun {
   readonly number: number
-  readonly process: ProcessKey
+  readonly process: Incarnation
   readonly client: number
   /** False once its process has said that nobody renewed the lock. */
   readonly isLocked: boolean

@@ -1,6 +1,6 @@
 // How a run ends: the job finishes, is retried, or waits for something. The same entry may give its worker the next
 // job.
-import type { ProcessKey } from '../../part.js'
+import type { Incarnation } from '../../part.js'
 import type { Asked, Finish, OfRun, Outcome, Refusal } from './commands.js'
 import { passKeyOn } from './deduplication.js'
 import { childCompleted, childFailed, countOf, familyOf, fits, kindOf } from './flows.js'
@@ -16,7 +16,7 @@ type RunEnd = Asked<'finish' | 'delay' | 'retry' | 'return' | 'await'>
 
 const MINUTE_MS = 60_000
 
-export function endRun(store: Store, command: RunEnd, process: ProcessKey): Outcome {
+export function endRun(store: Store, command: RunEnd, process: Incarnation): Outcome {
   const table = store.touch(command.queue)
   const job = table.jobs.get(command.id)
   if (job === undefined) return { refused: 'noJob' }

@@ -1,13 +1,13 @@
 // One queue of BullMQ: its jobs in the order of each stage, its clients, schedulers and keys, and its queue-wide
 // settings.
-import type { ProcessKey } from '../../part.js'
+import type { Incarnation } from '../../part.js'
 import { SortedBlocks } from '../sorted-blocks.js'
 import { type ClientPlan, type EndStage, type JobName, type Stage, STAGES } from './commands.js'
 import type { BullJob } from './job.js'
 
 export interface Client extends ClientPlan {
   readonly table: BullTable
-  readonly process: ProcessKey
+  readonly process: Incarnation
   /** It is given jobs while it has fewer. */
   room: number
   /** When it came, or was last given a job. */
