@@ -37,7 +37,7 @@ export type {
   StopOptions,
 } from './node/options/call-options.js'
 export { consoleLogger } from './node/platform/console-logger.js'
-export type { Leadership, LeadershipTask } from './node/manual/running.js'
+export type { Leadership, LeadershipTask } from './node/api/running.js'
 export type { JoinAs, MemberUpdate } from './node/options/member-spec.js'
 export { diagnose } from './node/diagnosis/diagnose.js'
 export type { Finding } from './node/diagnosis/finding.js'

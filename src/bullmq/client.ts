@@ -2,10 +2,10 @@
 // request would be an entry. So a worker that waits says once how much room it has, the entry that adds a job assigns
 // it, and the job is held here until BullMQ asks. What BullMQ doesn't ask for is given back.
 import type { Incarnation } from '../cluster/state/part.js'
-import type { ClientPlan } from '../cluster/state/queues/bullmq/commands.js'
-import type { BullJob } from '../cluster/state/queues/bullmq/job.js'
-import { BULL_LIMITS } from '../cluster/state/queues/bullmq/limits.js'
-import type { Client } from '../cluster/state/queues/bullmq/table.js'
+import type { ClientPlan } from '../cluster/state/bullmq/commands.js'
+import type { BullJob } from '../cluster/state/bullmq/job.js'
+import { BULL_LIMITS } from '../cluster/state/bullmq/limits.js'
+import type { Client } from '../cluster/state/bullmq/table.js'
 import type { Timer } from '../interfaces/clock.js'
 import { accepted } from './errors.js'
 import { dateNow, type Link, type Listener } from './link.js'

@@ -1,7 +1,7 @@
 // Errors in the form that BullMQ programs expect. BullMQ's classes aren't imported: it goes by names, codes and
 // messages, and so do its users.
-import { isRefused, type Refusal, type Refused } from '../cluster/state/queues/bullmq/commands.js'
-import { BULL_LIMITS } from '../cluster/state/queues/bullmq/limits.js'
+import { isRefused, type Refusal, type Refused } from '../cluster/state/bullmq/commands.js'
+import { BULL_LIMITS } from '../cluster/state/bullmq/limits.js'
 import { RaftError } from '../errors.js'
 
 export interface Call {

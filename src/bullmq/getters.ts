@@ -1,9 +1,9 @@
 // All that a backend reads. It comes from the state of this process's own node, so a dashboard costs the cluster nothing.
 import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq'
-import { type EndStage, type Stage, STAGES } from '../cluster/state/queues/bullmq/commands.js'
-import { keyIn } from '../cluster/state/queues/bullmq/deduplication.js'
+import { type EndStage, type Stage, STAGES } from '../cluster/state/bullmq/commands.js'
+import { keyIn } from '../cluster/state/bullmq/deduplication.js'
 import type { SortedBlocks } from '../cluster/state/queues/sorted-blocks.js'
-import { type BullTable, type Child, type Kind, KINDS, type Scheduler } from '../cluster/state/queues/bullmq/table.js'
+import { type BullTable, type Child, type Kind, KINDS, type Scheduler } from '../cluster/state/bullmq/table.js'
 import { ignore } from '../node/platform/promises.js'
 import { Connection } from './connection.js'
 import { jsonOf } from './job-json.js'

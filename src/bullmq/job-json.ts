@@ -1,10 +1,10 @@
 // Jobs as BullMQ gives and takes them, and as the state keeps them. BullMQ checks few of its options, so numbers are brought into range
 // here, much as Redis would read them.
 import type { JobJson, JobsOptions, ParentKeyOpts } from 'bullmq'
-import { checkName } from '../cluster/names.js'
-import { MAX_SPAN_MS } from '../cluster/state/command-form.js'
-import type { Deduplication, NewJob, Parent, Template } from '../cluster/state/queues/bullmq/commands.js'
-import { type BullJob, hasEnded, keyOf } from '../cluster/state/queues/bullmq/job.js'
+import { checkName } from '../cluster/engine/check-name.js'
+import { MAX_SPAN_MS } from '../cluster/state/command-schema.js'
+import type { Deduplication, NewJob, Parent, Template } from '../cluster/state/bullmq/commands.js'
+import { type BullJob, hasEnded, keyOf } from '../cluster/state/bullmq/job.js'
 import { refuse, show } from '../option-checks.js'
 
 /** Maximum length of a failure reason, and of all stack traces of a job together, in characters. */

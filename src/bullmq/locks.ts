@@ -1,10 +1,10 @@
 // BullMQ's locks on the jobs that this process has. They are counted here, by this process's clock, so renewing one costs no entry. Only
 // when nobody has renewed a lock in time does the cluster hear of it.
-import type { Engine } from '../cluster/engine.js'
+import type { Engine } from '../cluster/engine/engine.js'
 import type { Incarnation } from '../cluster/state/part.js'
-import type { BullRequest, JobName } from '../cluster/state/queues/bullmq/commands.js'
-import { type BullRun, keyOf } from '../cluster/state/queues/bullmq/job.js'
-import type { Store } from '../cluster/state/queues/bullmq/store.js'
+import type { BullRequest, JobName } from '../cluster/state/bullmq/commands.js'
+import { type BullRun, keyOf } from '../cluster/state/bullmq/job.js'
+import type { Store } from '../cluster/state/bullmq/store.js'
 import type { Timer } from '../interfaces/clock.js'
 
 /**

@@ -1,6 +1,6 @@
 // The part of a backend that workers call: to get a job, to keep its lock, and to say how its run ended.
 import type { JobJson, KeepJobs, MinimalJob, MoveToDelayedOpts, MoveToWaitingChildrenOpts, RetryJobOpts } from 'bullmq'
-import type { BullRequest, EndStage, Finish, OfRun } from '../cluster/state/queues/bullmq/commands.js'
+import type { BullRequest, EndStage, Finish, OfRun } from '../cluster/state/bullmq/commands.js'
 import { isRaftError } from '../errors.js'
 import { accepted } from './errors.js'
 import { Getters } from './getters.js'

@@ -1,6 +1,6 @@
 // The decisions that the safety of this layer depends on, as pure functions. Tests and the simulator substitute wrong
 // ones, and must notice.
-import type { MemberHealth } from './members/seen.js'
+import type { MemberHealth } from './members/member-health.js'
 import { wantedVoters } from './members/wanted-voters.js'
 
 export interface ClusterRules {

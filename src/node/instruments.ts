@@ -3,7 +3,7 @@
 import { type CoreObserver, INTERNALS } from './rules/internals.js'
 import type { InstrumentFor } from './options/instrumentation.js'
 import type { Lifecycle } from './lifecycle.js'
-import { reportError } from './platform/last-resort.js'
+import { reportError } from './platform/fallback-logger.js'
 import type { ResolvedOptions } from './options/options.js'
 
 /** The extra arguments that this library's own instruments get. */

@@ -5,8 +5,8 @@ import type { NodeId, Term } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import type { Logger } from '../interfaces/logger.js'
 import { microtask } from '../timers.js'
-import type { LeadershipTask } from './manual/running.js'
-import { reportError } from './platform/last-resort.js'
+import type { LeadershipTask } from './api/running.js'
+import { reportError } from './platform/fallback-logger.js'
 
 /** Maximum number of tasks per node. */
 const MAX_LEADERSHIP_TASKS = 1_024

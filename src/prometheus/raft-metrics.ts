@@ -5,8 +5,8 @@ import type { AnyRaftNode } from '../node/raft-node.js'
 import type { RaftStatus } from '../node/driver/status.js'
 import { Growth } from './growth.js'
 import type { AnyRegistry, Labels, Shape } from './shape.js'
-import { EventMetrics } from './told-metrics.js'
-import { NODE_READINGS, PEER_READINGS } from './readings.js'
+import { EventMetrics } from './event-metrics.js'
+import { NODE_READINGS, PEER_READINGS } from './gauges.js'
 
 const ORIGINS = ['local', 'leader'] as const
 

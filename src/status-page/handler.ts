@@ -2,7 +2,7 @@
 // cost little more than one.
 import type { Clock } from '../interfaces/clock.js'
 import { isError } from '../values.js'
-import type { StatusPoller } from './inquiry.js'
+import type { StatusPoller } from './status-poller.js'
 import { overviewOf } from './overview.js'
 import type { PageNode, Recorder } from './recorder.js'
 import { documentOf, POLICY } from './view/document.js'

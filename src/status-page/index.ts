@@ -4,7 +4,7 @@ import { systemClock } from '../node/platform/system-clock.js'
 import { checkFunction, checkGivenKeys, checkMethods, checkMs, checkObject, isOptions } from '../option-checks.js'
 import { inBackground } from '../timers.js'
 import { PageHandler, type PageRequest, type PageResponse } from './handler.js'
-import { type MembersToAsk, StatusPoller, type Others } from './inquiry.js'
+import { type MembersToAsk, StatusPoller, type Others } from './status-poller.js'
 import { type PageNode, Recorder } from './recorder.js'
 import type { PageQueue } from './view/queues.js'
 

@@ -6,9 +6,9 @@ import { duration, type Finding, named } from '../node/diagnosis/finding.js'
 import { mayStayAway } from '../node/diagnosis/votes.js'
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
-import { tagsOf } from '../node/rules/marks.js'
-import type { Answers } from './inquiry.js'
-import { type MemberState, standingOf } from './standing.js'
+import { tagsOf } from '../node/rules/member-tags.js'
+import type { Answers } from './status-poller.js'
+import { type MemberState, standingOf } from './member-state.js'
 
 /** One member, as it reports itself and as the leader sees it. */
 export interface MemberView {

@@ -4,7 +4,7 @@
 import { createInterface } from 'node:readline'
 import { textOf } from '../errors.js'
 import { argumentsOf, HELP, type TryArguments } from './arguments.js'
-import { ChildProcesses } from './copies.js'
+import { ChildProcesses } from './child-processes.js'
 import { VOTE_HELP, type VoteArguments, voteArgumentsOf } from './vote-arguments.js'
 
 const PARENT_POLL_MS = 250
@@ -45,7 +45,7 @@ async function tryOut(options: TryArguments): Promise<number> {
 
 async function vote({ options }: VoteArguments): Promise<void> {
   // Only this command needs the library.
-  const { runTiebreaker } = await import('../cluster/third-vote.js')
+  const { runTiebreaker } = await import('../cluster/tiebreaker.js')
   onShellGone(() => process.kill(process.pid, 'SIGTERM'))
   await runTiebreaker(options, (line) => console.log(line))
 }

@@ -59,12 +59,12 @@ const REFUSED: readonly (readonly [folder: string, text: string, says: string])[
   [
     'src/testing/disk',
     "import type { Check } from '../judge/checks.js'",
-    'testing/disk must not import testing/judge/checks.ts',
+    'testing/disk must not import testing/checkers/checks.ts',
   ],
   [
     'src/testing/trace',
     "import type { Coverage } from '../judge/coverage.js'",
-    'testing/trace must not import testing/judge/coverage.ts',
+    'testing/trace must not import testing/checkers/coverage.ts',
   ],
   [
     'src/testing/judge',

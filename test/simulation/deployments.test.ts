@@ -4,7 +4,7 @@ import { SimulationRandom } from '../../src/testing/base/prng.js'
 import { Fleet } from '../../src/testing/deployments/fleet.js'
 import { isReady } from '../../src/testing/deployments/pod.js'
 import { drawDeployments } from '../../src/testing/deployments/settings.js'
-import { VotesChecker } from '../../src/testing/deployments/votes-judge.js'
+import { VotesChecker } from '../../src/testing/deployments/votes-checker.js'
 import { runSeed } from '../../src/testing/sim/run-seed.js'
 
 describe('the profile of deployments', () => {

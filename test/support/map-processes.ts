@@ -1,7 +1,7 @@
 // Processes that hold replicated maps in common: whole nodes over the memory network.
 import { onTestFinished } from 'vitest'
-import { Engine } from '../../src/cluster/engine.js'
-import { ClusterMaps } from '../../src/cluster/map.js'
+import { Engine } from '../../src/cluster/engine/engine.js'
+import { ClusterMaps } from '../../src/cluster/maps/map.js'
 import { ClusterState } from '../../src/cluster/state/cluster-state.js'
 import { MemoryNetwork, memoryStorage, RaftNode, type RaftStorage } from '../../src/index.js'
 import { systemClock } from '../../src/node/platform/system-clock.js'

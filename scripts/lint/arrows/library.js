@@ -95,8 +95,8 @@ export const library = [
     // What an application could build, too: it uses the public API of the node.
     zone: 'cluster',
     values: [
-      ...[...GROUND, 'option-checks.ts', 'index.ts', 'codec', 'node/platform', 'node/rules/marks.ts'],
-      ...['node/rules/losses.ts', 'node/options/healing.ts', 'state-machines', 'stores', 'transports'],
+      ...[...GROUND, 'option-checks.ts', 'index.ts', 'codec', 'node/platform', 'node/rules/member-tags.ts'],
+      ...['node/rules/failure-tolerance.ts', 'node/options/healing.ts', 'state-machines', 'stores', 'transports'],
       ...['node/channels/of-node.ts', 'node/channels/limits.ts'],
     ],
     types: ['core', 'interfaces', 'node'],
@@ -114,14 +114,14 @@ export const library = [
   {
     // The command line. It runs programs of users, and knows nothing of what they import.
     zone: 'try-out',
-    values: [...GROUND, 'cluster/third-vote.ts'],
+    values: [...GROUND, 'cluster/tiebreaker.ts'],
     types: ['cluster'],
     packages: [],
     builtins: NODE_ONLY,
   },
   {
     zone: 'status-page',
-    values: [...GROUND, 'option-checks.ts', 'node/platform', 'node/rules/marks.ts', 'node/diagnosis'],
+    values: [...GROUND, 'option-checks.ts', 'node/platform', 'node/rules/member-tags.ts', 'node/diagnosis'],
     types: ['core', 'interfaces', 'node'],
     packages: [],
     builtins: NODE_ONLY,

@@ -12,35 +12,35 @@ export const node = [
   room('rules', { values: ['core'] }),
   room('options', { values: ['core', 'codec', 'option-checks.ts', 'node/platform'], types: ['interfaces'] }),
   room('replicated', { values: ['codec', 'node/platform', 'node/rules'], types: ['core', 'interfaces'] }),
-  room('wire', { types: ['core', 'interfaces', 'node/rules', 'node/options', 'node/replicated'] }),
-  room('log', { values: ['node/platform', 'node/rules'], types: ['core', 'interfaces', 'node/options', 'node/wire'] }),
-  room('agreement', { values: ['node/rules'], types: ['core', 'node/options', 'node/wire'] }),
+  room('runtime', { types: ['core', 'interfaces', 'node/rules', 'node/options', 'node/replicated'] }),
+  room('log', { values: ['node/platform', 'node/rules'], types: ['core', 'interfaces', 'node/options', 'node/runtime'] }),
+  room('agreement', { values: ['node/rules'], types: ['core', 'node/options', 'node/runtime'] }),
   room('calls', {
     values: ['core', 'node/platform', 'node/rules', 'node/agreement'],
-    types: ['interfaces', 'node/options', 'node/wire'],
+    types: ['interfaces', 'node/options', 'node/runtime'],
   }),
   room('proposals', {
-    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/wire', 'node/calls'],
+    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/runtime', 'node/calls'],
     types: ['interfaces', 'node/options', 'node/log', 'node/peers'],
   }),
   room('peers', {
     values: ['core', 'codec', 'node/platform', 'node/rules', 'node/options'],
-    types: ['interfaces', 'node/wire', 'node/log'],
+    types: ['interfaces', 'node/runtime', 'node/log'],
   }),
   room('channels', {
     values: ['codec', 'node/platform', 'node/options'],
-    types: ['core', 'interfaces', 'node/wire', 'node/peers'],
+    types: ['core', 'interfaces', 'node/runtime', 'node/peers'],
   }),
   room('sessions', {
     values: [
       ...['option-checks.ts', 'node/platform', 'node/rules', 'node/options'],
       ...['node/replicated', 'node/calls'],
     ],
-    types: ['core', 'interfaces', 'node/wire', 'node/proposals'],
+    types: ['core', 'interfaces', 'node/runtime', 'node/proposals'],
   }),
   room('snapshots', {
     values: ['core', 'codec', 'node/platform', 'node/rules', 'node/options', 'node/log', 'node/calls', 'node/peers'],
-    types: ['interfaces', 'node/wire'],
+    types: ['interfaces', 'node/runtime'],
   }),
   room('recovery', {
     values: [
@@ -51,13 +51,13 @@ export const node = [
   }),
   room('driver', {
     values: [
-      ...['core', 'option-checks.ts', 'node/platform', 'node/rules', 'node/options', 'node/wire', 'node/log'],
+      ...['core', 'option-checks.ts', 'node/platform', 'node/rules', 'node/options', 'node/runtime', 'node/log'],
       ...['node/calls', 'node/proposals', 'node/peers', 'node/sessions', 'node/snapshots', 'node/channels'],
     ],
     types: ['interfaces', 'node/recovery', 'node/agreement'],
   }),
-  room('diagnosis', { values: ['node/rules', 'node/driver/old-disk-words.ts'], types: ['core', 'node/driver'] }),
-  room('manual', {
+  room('diagnosis', { values: ['node/rules', 'node/driver/rollback-text.ts'], types: ['core', 'node/driver'] }),
+  room('api', {
     types: ['core', 'interfaces', 'node/options', 'node/sessions', 'node/driver'],
   }),
   room('*.ts', { values: ['core', 'option-checks.ts', 'node'], types: ['interfaces'] }),

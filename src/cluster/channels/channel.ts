@@ -5,7 +5,7 @@ import type { Channels } from '../../node/channels/channels.js'
 import { channelsOfNode } from '../../node/channels/of-node.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 import { checkGivenKeys, checkMethods, refuse, show } from '../../option-checks.js'
-import { checkName } from '../names.js'
+import { checkName } from '../engine/check-name.js'
 import { ChannelListener } from './listener.js'
 import type { Channel, Delivery, ListenOptions, SendOptions } from './types.js'
 

@@ -1,8 +1,8 @@
 // How many more failures the cluster can tolerate, in numbers and in words.
 import type { Health } from '../types.js'
-import { failureTolerance, weakerHalf } from '../../node/rules/losses.js'
-import type { MembersView } from './outlook.js'
-import { type MemberHealth, votersIn } from './seen.js'
+import { failureTolerance, weakerHalf } from '../../node/rules/failure-tolerance.js'
+import type { MembersView } from './monitor.js'
+import { type MemberHealth, votersIn } from './member-health.js'
 
 /** @param isInside - false while this process has not caught up, and so doesn't know who is there */
 export function healthOf({ status, seen, outgoing }: MembersView, isInside: boolean): Omit<Health, 'ready' | 'wanted'> {

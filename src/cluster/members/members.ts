@@ -1,14 +1,14 @@
 // The entry point of this folder: the members of a cluster manage their own membership. `RaftNode` alone changes
 // nobody's vote, because there an operator may know more.
 import { RaftError } from '../../errors.js'
-import type { Engine } from '../engine.js'
+import type { Engine } from '../engine/engine.js'
 import type { Health } from '../types.js'
-import { Autopilot } from './care.js'
+import { Autopilot } from './autopilot.js'
 import { healthOf, named } from './health.js'
-import type { MemberTags } from '../../node/rules/marks.js'
-import { MemberMonitor } from './outlook.js'
-import { SelfRegistration } from './own-place.js'
-import { failureTolerance } from '../../node/rules/losses.js'
+import type { MemberTags } from '../../node/rules/member-tags.js'
+import { MemberMonitor } from './monitor.js'
+import { SelfRegistration } from './self-registration.js'
+import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 
 /** Create it before the node starts, so that it sees every entry. */
 export class Members {

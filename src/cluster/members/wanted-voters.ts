@@ -1,8 +1,8 @@
 // Who should vote, as a pure function. It tries every set that differs from the present one by at most two voters out and two in, or by
 // all that are gone, and takes the best by one order.
 // Nothing changes unless a set is better, so votes can't move in a circle.
-import { failureTolerance } from '../../node/rules/losses.js'
-import type { MemberHealth } from './seen.js'
+import { failureTolerance } from '../../node/rules/failure-tolerance.js'
+import type { MemberHealth } from './member-health.js'
 
 type Some = readonly MemberHealth[]
 

@@ -12,8 +12,8 @@ import {
   refuse,
   show,
 } from '../../option-checks.js'
-import { checkName } from '../names.js'
-import { MAX_SPAN_MS } from '../state/command-form.js'
+import { checkName } from '../engine/check-name.js'
+import { MAX_SPAN_MS } from '../state/command-schema.js'
 import type { AddCommand, FullQueues, JobTemplate } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import type { AddOptions, JobOptions, ScheduleRule, WorkOptions } from './types.js'

@@ -2,13 +2,13 @@
 // abort decides the end, whatever the function does after it: one that returns early because it was told to has not done the job.
 import { RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
-import type { Engine } from '../engine.js'
+import type { Engine } from '../engine/engine.js'
 import type { RunEnd } from '../state/queues/commands.js'
 import type { Job, Run } from '../state/queues/job.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import { bytesOf } from './checks.js'
 import { failureOf } from './job-error.js'
-import { valueOf } from './job-news.js'
+import { valueOf } from './job-events.js'
 import type { RunJob, RunningJob } from './types.js'
 
 /** A function that ignores its signal for this long isn't waited for any more, and a thread is ended, ms. */

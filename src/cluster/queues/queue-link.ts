@@ -1,11 +1,11 @@
 // How the queues of a process reach the cluster: not before every member can apply their commands, and again in each new life of the
 // process.
 import { isRaftError } from '../../errors.js'
-import type { Engine } from '../engine.js'
+import type { Engine } from '../engine/engine.js'
 import { type AnswerOf, type CommandOf, QUEUES_WANTED } from '../state/cluster-state.js'
 import type { Incarnation } from '../state/part.js'
 import { QUEUES_VERSION } from '../state/queues/limits.js'
-import { VersionGate } from '../version-gate.js'
+import { VersionGate } from '../engine/version-gate.js'
 
 /** The pause after a failure, ms. */
 const RETRY_MS = 250

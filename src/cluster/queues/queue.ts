@@ -1,7 +1,7 @@
 // `cluster.queue(name)`: reads the state of its own node at once, and writes through the cluster.
 import { checkCount, checkGivenKeys, checkMethods, oneOf, refuse, show } from '../../option-checks.js'
-import { withCallContext } from '../failed-call.js'
-import { checkName } from '../names.js'
+import { withCallContext } from '../engine/call-errors.js'
+import { checkName } from '../engine/check-name.js'
 import type { Added, QueueAnswer, QueueCommand } from '../state/queues/commands.js'
 import type { Job } from '../state/queues/job.js'
 import { QueueTable } from '../state/queues/queue-table.js'

@@ -1,8 +1,8 @@
 // The rules with `next` that this process has given to schedules. The cluster asks one process for each date, and this answers.
-import { reportError } from '../../node/platform/last-resort.js'
+import { reportError } from '../../node/platform/fallback-logger.js'
 import { refuse, show } from '../../option-checks.js'
 import { isDate } from '../../values.js'
-import { MAX_SPAN_MS } from '../state/command-form.js'
+import { MAX_SPAN_MS } from '../state/command-schema.js'
 import type { Schedule } from '../state/queues/queue-table.js'
 import type { QueueLink } from './queue-link.js'
 

@@ -1,9 +1,9 @@
 // One call of `work`: tells the cluster in each life of this process how many jobs it takes, runs those that it is
 // given, and reports how each ended. It learns of a job when its own node applies the entry that assigns it.
 import { isRaftError, RaftError } from '../../errors.js'
-import { reportError } from '../../node/platform/last-resort.js'
+import { reportError } from '../../node/platform/fallback-logger.js'
 import { LogThrottle } from '../../node/platform/logger.js'
-import { CALL_TIMEOUT_MS, type Engine } from '../engine.js'
+import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import type { Incarnation } from '../state/part.js'
 import type { QueueAnswer, RoomCommand, RunEnd } from '../state/queues/commands.js'
 import type { Job, Run } from '../state/queues/job.js'

@@ -2,7 +2,7 @@
 // fully applied, so that a listener may read the state. Entries replayed after a restart emit them again.
 import { GuardedEmitter } from '../../node/platform/guarded-emitter.js'
 import type { Incarnation } from './part.js'
-import type { BullJob } from './queues/bullmq/job.js'
+import type { BullJob } from './bullmq/job.js'
 import type { Job } from './queues/job.js'
 import type { Schedule } from './queues/queue-table.js'
 

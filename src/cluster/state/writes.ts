@@ -1,6 +1,6 @@
 // Changes of maps and new jobs in one entry: all of them, or none. It has no state of its own. Both parts first check
 // whether they would refuse anything, and only then is anything applied.
-import type { FullLimit, MapCommand, Maps } from './maps.js'
+import type { FullLimit, MapCommand, Maps } from './maps/maps.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
 import type { AddCommand, Added, FullQueues } from './queues/commands.js'
 import type { Queues } from './queues/queues.js'

@@ -11,11 +11,11 @@ import { RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { ResolvedMembershipOptions } from '../options/call-options.js'
 import type { Span } from '../options/spans.js'
-import { reportError, reportMistake } from '../platform/last-resort.js'
+import { reportError, reportMistake } from '../platform/fallback-logger.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
 import type { ChangeEndReason, ChangeRefusal } from '../../core/messages.js'
-import type { CallsRuntime, RefusedHello } from '../wire/wire.js'
+import type { CallsRuntime, RefusedHello } from '../runtime/runtime.js'
 
 /** Maximum number of pending calls. The core makes one change at a time, and refuses the others. */
 const MAX_PENDING_CHANGES = 1_024

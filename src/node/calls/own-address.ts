@@ -4,7 +4,7 @@ import { findMember } from '../../core/configuration.js'
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { Configuration, Member } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Membership } from './membership.js'
 import type { PendingCalls } from './pending-call.js'
 

@@ -7,7 +7,7 @@ import type { Span } from '../options/spans.js'
 import type { EndReason, NodeRules } from '../rules/node-rules.js'
 import { unwatchAbort, watchAbort } from '../platform/abort-watch.js'
 import { ignore } from '../platform/promises.js'
-import type { ReentrantCalls } from './inner-calls.js'
+import type { ReentrantCalls } from './reentrant-calls.js'
 
 /** How late a deadline may be noticed, ms. Calls that end at about the same time share a timer. */
 const RESOLUTION_MS = 10

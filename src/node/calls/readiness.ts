@@ -4,7 +4,7 @@ import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId, Term } from '../../core/types.js'
 import type { ReadCall } from './read-call.js'
 import type { Reads } from './reads.js'
-import type { CallsRuntime } from '../wire/wire.js'
+import type { CallsRuntime } from '../runtime/runtime.js'
 
 /** One leader of one term. */
 interface Leadership {

@@ -11,7 +11,7 @@ import type { ReadConsistency, ResolvedReadOptions } from '../options/call-optio
 import type { Meter } from '../options/meter.js'
 import type { PendingCalls } from './pending-call.js'
 import { ReadCall, type ReadOwner } from './read-call.js'
-import type { CallsRuntime } from '../wire/wire.js'
+import type { CallsRuntime } from '../runtime/runtime.js'
 
 /** Maximum number of pending reads. */
 const MAX_PENDING_READS = 65_536

@@ -6,7 +6,7 @@ import { RaftError } from '../../errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
-import type { CallsRuntime } from '../wire/wire.js'
+import type { CallsRuntime } from '../runtime/runtime.js'
 
 /** Maximum number of pending calls. The core runs one transfer at a time, and refuses the others. */
 const MAX_PENDING_TRANSFERS = 1_024

@@ -1,10 +1,10 @@
 // Works out what is wrong with a cluster from the statuses of several nodes, and what to do about each cause. All functions are pure.
 import type { RaftStatus } from '../driver/status.js'
-import { distantVoters, evenVoters, largeMessagesAmong, leaderless, troublesOfPeers } from './company.js'
+import { distantVoters, evenVoters, largeMessagesAmong, leaderless, troublesOfPeers } from './cluster-findings.js'
 import { evidenceOf } from './evidence.js'
 import type { Finding } from './finding.js'
-import { lostEntriesAmong } from './old-disks.js'
-import { clocksAmong, failedAmong, slowDisksAmong, strangersAmong, waitingAmong } from './own-troubles.js'
+import { lostEntriesAmong } from './rollback-findings.js'
+import { clocksAmong, failedAmong, slowDisksAmong, strangersAmong, waitingAmong } from './node-findings.js'
 
 const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice']
 

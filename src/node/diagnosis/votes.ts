@@ -1,7 +1,7 @@
 // Who votes and why, and what the cluster does about that automatically. Under `openCluster` the leader moves votes to spares and forgets
 // those that stay away, so nobody should be told to do that by hand. The marks of the members show whether it is such a cluster.
 import type { Member, NodeId } from '../../core/types.js'
-import { tagsOf } from '../rules/marks.js'
+import { tagsOf } from '../rules/member-tags.js'
 import type { Evidence } from './evidence.js'
 import { named } from './finding.js'
 

@@ -12,7 +12,7 @@ import type { Proposals } from '../proposals/proposals.js'
 import type { Reads } from '../calls/reads.js'
 import { turnScheduler } from '../platform/system-clock.js'
 import { TickTimer } from '../platform/tick-timer.js'
-import type { InboxItem, Component, NodeRuntime } from '../wire/wire.js'
+import type { InboxItem, Component, NodeRuntime } from '../runtime/runtime.js'
 
 /** Maximum number of messages that may wait for the next turn. Further ones are dropped, which Raft tolerates. */
 const MAX_INBOX_MESSAGES = 65_536

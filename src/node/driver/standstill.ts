@@ -1,6 +1,6 @@
 // Detects a voter that has no leader and is missing entries that it knows to be committed. It neither leads nor votes for a log without
 // them (H131), so the cluster may stall even though a majority is running. This file only detects the condition.
-import { mayLead } from '../../core/old-disk.js'
+import { mayLead } from '../../core/disk-rollback.js'
 import { isVoter } from '../../core/quorum.js'
 import { RULES } from '../../core/rules.js'
 import type { CoreView } from '../../core/state.js'

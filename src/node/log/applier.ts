@@ -9,7 +9,7 @@ import { LEAVE_OFF, storeError } from '../rules/failures.js'
 import type { LogReader } from './log-reader.js'
 import type { ApplierWork } from '../rules/node-rules.js'
 import { isThenable } from '../platform/promises.js'
-import type { LogRuntime } from '../wire/wire.js'
+import type { LogRuntime } from '../runtime/runtime.js'
 import type { LogBudget } from './log-budget.js'
 
 /** How long one slice of work may block the event loop, ms. */

@@ -3,7 +3,7 @@
 import type { LogIndex } from '../../core/types.js'
 import { AwakeWait } from '../platform/awake-wait.js'
 import type { ApplierWork } from '../rules/node-rules.js'
-import type { LogRuntime } from '../wire/wire.js'
+import type { LogRuntime } from '../runtime/runtime.js'
 
 /** The entry that is next, and what the applier does meanwhile. */
 interface Wait {

@@ -7,7 +7,7 @@ import type { HardState, LogEntry } from '../../core/types.js'
 import type { LogWrite, StoreIdentity } from '../../interfaces/log-store.js'
 import { storeError } from '../rules/failures.js'
 import type { Internals, WriterPosition } from '../rules/internals.js'
-import type { LogRuntime } from '../wire/wire.js'
+import type { LogRuntime } from '../runtime/runtime.js'
 import type { StorageWatch } from './storage-watch.js'
 
 /** Maximum number of answers that may wait for one write. More are dropped, which Raft tolerates, so that a disk that hangs can't fill the memory. */

@@ -1,8 +1,8 @@
 // Times log writes, and notices one that takes too long while it is still in progress (H87). All writes share one timer, and on a healthy
 // disk it never reports anything. The core decides what to do about a stall.
 import { TickTimer } from '../platform/tick-timer.js'
-import type { LogRuntime } from '../wire/wire.js'
-import { WritePace } from './pace.js'
+import type { LogRuntime } from '../runtime/runtime.js'
+import { WritePace } from './latency.js'
 
 export class StorageWatch {
   readonly #runtime: LogRuntime

@@ -2,7 +2,7 @@
 // must never change what the node does.
 import type { NodeId } from '../../core/types.js'
 import type { Logger } from '../../interfaces/logger.js'
-import { reportError } from '../platform/last-resort.js'
+import { reportError } from '../platform/fallback-logger.js'
 import type { InstrumentFor } from './instrumentation.js'
 
 export interface Meter {

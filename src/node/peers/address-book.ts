@@ -5,7 +5,7 @@ import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { Destination } from '../../interfaces/transport.js'
 import { isUnspecified, portOf } from '../options/member-spec.js'
 import { isAnswer } from './identity.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** How long the first address is tried without an answer before the next one is listed first, ms. */
 const TURN_MS = 2_000

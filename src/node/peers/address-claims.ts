@@ -6,7 +6,7 @@
 import { findMember } from '../../core/configuration.js'
 import type { MembershipRequest, Message } from '../../core/messages.js'
 import type { Member, NodeId } from '../../core/types.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 
 export class AddressClaims {
   readonly #runtime: NodeRuntime

@@ -10,10 +10,10 @@ import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { excessOf } from '../options/limits.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import type { FixedOptions } from '../options/options.js'
-import { type Run, CloneGuard } from './rivals.js'
+import { type Run, CloneGuard } from './clone-guard.js'
 import { LOST_DATA, madeAt, makeRun, founderOf, nonceOf, identityError, runOf } from './store-identity.js'
-import { tagsOf } from '../rules/marks.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import { tagsOf } from '../rules/member-tags.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** Versions of the wire format that this version of the library speaks. */
 const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 5 })

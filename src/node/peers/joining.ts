@@ -9,8 +9,8 @@ import { findMember } from '../../core/configuration.js'
 import { textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { isUnspecified } from '../options/member-spec.js'
-import { addAgain, isRefusal } from './founding.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import { addAgain, isRefusal } from './bootstrap.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity } from './identity.js'
 
 const FIRST_PAUSE_MS = 250

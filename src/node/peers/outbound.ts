@@ -10,7 +10,7 @@ import { RoundTrip } from './round-trip.js'
 import type { EntryCache } from '../log/entry-cache.js'
 import type { LogReader } from '../log/log-reader.js'
 import { storeError } from '../rules/failures.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 import type { AddressBook } from './address-book.js'
 import type { Identity } from './identity.js'
 

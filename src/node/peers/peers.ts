@@ -8,14 +8,14 @@ import type { TransportLocal } from '../../interfaces/transport.js'
 import type { NodeLog } from '../log/node-log.js'
 import { AddressClaims } from './address-claims.js'
 import { AddressBook } from './address-book.js'
-import { Bootstrap } from './founding.js'
+import { Bootstrap } from './bootstrap.js'
 import { Identity } from './identity.js'
 import { Joining } from './joining.js'
 import { Inbound } from './inbound.js'
 import { MessageSpans } from './message-spans.js'
 import { Outbound } from './outbound.js'
 import { bootNumber } from './store-identity.js'
-import type { PeersRuntime, RefusedHello, Component } from '../wire/wire.js'
+import type { PeersRuntime, RefusedHello, Component } from '../runtime/runtime.js'
 
 /** Election timeouts after which a voter that can be reached should have answered a candidate. */
 export const DEAF_TIMEOUTS: number = 5

@@ -11,7 +11,7 @@ import type { AppendedCalls } from './appended-calls.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { ProposalCall } from './proposal-call.js'
 import { tooLargeError, refusalError } from './proposal-errors.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 
 interface Forward {
   readonly term: Term

@@ -6,7 +6,7 @@ import { MAX_COMMANDS_PER_MESSAGE } from '../../codec/field.js'
 import { RaftError } from '../../errors.js'
 import type { LogBudget } from '../log/log-budget.js'
 import { tooLarge } from './proposal-errors.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** Maximum number of pending calls, regardless of their size. */
 export const MAX_PENDING_PROPOSALS = 262_144

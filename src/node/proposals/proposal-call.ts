@@ -8,7 +8,7 @@ import type { ProposalTraces } from './proposal-traces.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
 import type { EndReason, ProposalStage } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** The interface between a call and its owner. */
 export interface ProposalOwner {

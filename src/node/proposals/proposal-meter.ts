@@ -4,7 +4,7 @@ import type { LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { Meter } from '../options/meter.js'
 import type { ProposalStage } from '../rules/node-rules.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** Minimum interval between the starts of two timed calls, ms. */
 const TIMED_EVERY_MS = 10

@@ -6,7 +6,7 @@ import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import type { Span, Spans } from '../options/spans.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { ProposalTrace } from './proposal-trace.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 
 /**
  * Maximum number of proposals in the log whose stages are tracked at once. Further ones only get their overall span and the stages up to

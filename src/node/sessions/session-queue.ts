@@ -8,7 +8,7 @@ import type { Spans } from '../options/spans.js'
 import type { PendingCalls } from '../calls/pending-call.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { Proposals } from '../proposals/proposals.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 import { microtask } from '../../timers.js'
 import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './session-step.js'
 

@@ -6,7 +6,7 @@ import { ClientSession, type Session } from './session.js'
 import { encodeSessionEntry } from '../replicated/session-entry.js'
 import { type QueueNeighbours, SessionQueue } from './session-queue.js'
 import type { SessionReply } from '../replicated/session-table.js'
-import type { NodeRuntime } from '../wire/wire.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 
 export class Sessions {
   readonly #runtime: NodeRuntime

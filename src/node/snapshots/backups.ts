@@ -12,7 +12,7 @@ import type { EndReason } from '../rules/node-rules.js'
 import { ignore } from '../platform/promises.js'
 import type { Calls } from '../calls/calls.js'
 import type { Peers } from '../peers/peers.js'
-import type { SnapshotsRuntime } from '../wire/wire.js'
+import type { SnapshotsRuntime } from '../runtime/runtime.js'
 
 /** Maximum number of concurrent backups: each holds a snapshot of the store. */
 export const MAX_BACKUPS = 16

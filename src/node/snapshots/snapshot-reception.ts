@@ -9,7 +9,7 @@ import type { SnapshotMeta } from '../../core/types.js'
 import type { SnapshotSink } from '../../interfaces/snapshot-store.js'
 import { storeError } from '../rules/failures.js'
 import { ignore } from '../platform/promises.js'
-import type { SnapshotsRuntime } from '../wire/wire.js'
+import type { SnapshotsRuntime } from '../runtime/runtime.js'
 import type { InstallSnapshot as SnapshotInstallation } from './install-snapshot.js'
 
 /** Maximum number of chunks that may wait for the disk. A sender has fewer in flight, and sends a dropped one again. */

@@ -14,7 +14,7 @@ import { ChunkPace } from './chunk-pace.js'
 import { ChunkReader } from './chunk-reader.js'
 import { storeError } from '../rules/failures.js'
 import type { Peers } from '../peers/peers.js'
-import type { SnapshotsRuntime } from '../wire/wire.js'
+import type { SnapshotsRuntime } from '../runtime/runtime.js'
 import type { Snapshotter } from './snapshotter.js'
 
 export class SnapshotStreams {

@@ -17,7 +17,7 @@ import { NO_PARENT } from '../options/spans.js'
 import { assert } from '../../core/assert.js'
 import { termAt } from '../../core/log-trail.js'
 import type { Timer } from '../../interfaces/clock.js'
-import type { SnapshotsRuntime } from '../wire/wire.js'
+import type { SnapshotsRuntime } from '../runtime/runtime.js'
 import { LogRetention } from './log-retention.js'
 
 /** Wait before the next attempt after a failed one, ms. It doubles with each further failure, up to the maximum. */

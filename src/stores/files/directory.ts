@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { hasCode } from '../../values.js'
 import { namesIn, openFile } from './open-file.js'
-import { shortageAdvice } from './shortage.js'
+import { shortageAdvice } from './exhaustion.js'
 
 const OWNER_ONLY = 0o700
 /** The errors from systems that don't support syncing a directory. A failing disk gives EIO. */

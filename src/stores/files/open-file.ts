@@ -4,7 +4,7 @@ import { close, closeSync, fdatasync, fstat, fsync, ftruncate, open, openSync, r
 import { open as openHandle, readdir } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
-import { retryOnExhaustion } from './shortage.js'
+import { retryOnExhaustion } from './exhaustion.js'
 
 /** The part of a FileHandle that the stores need. */
 export interface OpenFile {

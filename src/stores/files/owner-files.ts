@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { crc32 } from '../../codec/crc32.js'
 import { hasCode } from '../../values.js'
 import { lacksDescriptors } from './descriptor-reserve.js'
-import { isExhaustion, retryOnExhaustion } from './shortage.js'
+import { isExhaustion, retryOnExhaustion } from './exhaustion.js'
 
 /** The name of a sign of life is this, and then the id of its claim. */
 export const SIGN = 'owner-'

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { hasCode } from '../../values.js'
 import { lacksDescriptors } from './descriptor-reserve.js'
-import { isExhaustion, retryOnExhaustion } from './shortage.js'
+import { isExhaustion, retryOnExhaustion } from './exhaustion.js'
 
 /** Maximum length of a socket path, bytes. Including the final zero, macOS and BSD allow 104, Linux 108. */
 const MAX_PATH_BYTES = 103

@@ -2,7 +2,7 @@
 // without waiting for the disk. So a power cut may leave a hole of such removals, with durable writes after it and in
 // the next journal. Only a missing number means that an acknowledged write was lost (H123).
 import { BYTES, type LevelBatch } from './database.js'
-import type { ReopeningLevel } from './living-level.js'
+import type { ReopeningLevel } from './reopening-level.js'
 
 /** Below every key of a log. */
 const COUNT_KEY: Uint8Array<ArrayBuffer> = Uint8Array.of(0)

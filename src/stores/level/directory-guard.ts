@@ -12,7 +12,7 @@ import { journalName, journalsAmong, tableNames } from './file-names.js'
 import { TABLE } from './keys.js'
 import { scanJournal } from './journal.js'
 import { type Manifest, readManifest } from './manifest.js'
-import { REACHED, type HighWaterMark, readHighWaterMark } from './reached.js'
+import { REACHED, type HighWaterMark, readHighWaterMark } from './high-water-mark.js'
 import { readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
 import { isRangeError } from '../../values.js'
 

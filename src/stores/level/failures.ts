@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { isRaftError, RaftError } from '../../errors.js'
 import { LEAVE_OFF } from '../files/failures.js'
 import { lacksDescriptors } from '../files/descriptor-reserve.js'
-import { inodeAdvice, RAISE_LIMIT, shortageAdvice } from '../files/shortage.js'
+import { inodeAdvice, RAISE_LIMIT, shortageAdvice } from '../files/exhaustion.js'
 import { hasCode, isError } from '../../values.js'
 
 /** The error for a failed call of the database. Never retried (H78). */

@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import { hasCode } from '../../values.js'
 import type { DirectoryLock } from '../files/directory-lock.js'
 import { syncDirectory } from '../files/directory.js'
-import { retryOnExhaustion } from '../files/shortage.js'
+import { retryOnExhaustion } from '../files/exhaustion.js'
 import { Serial } from '../serial.js'
 import { journalName, journalsAmong } from './file-names.js'
-import { type HighWaterMark, HighWaterMarkFile } from './reached.js'
+import { type HighWaterMark, HighWaterMarkFile } from './high-water-mark.js'
 
 /** Minimum time between two notes, ms. After a crash only a write of that time can go missing unnoticed. */
 const NOTE_MS = 1_000

@@ -10,7 +10,7 @@ import { CountedBatch } from './counted-batch.js'
 import type { BytesOptions, LevelBatch, LevelDatabase, LevelIterator, LevelRange } from './database.js'
 import { hasDatabase, refuseDamage } from './directory-guard.js'
 import { JournalWriter, type JournalWriterOptions, newestJournal } from './journal-writer.js'
-import { ReopeningLevel, type OpenedLevel } from './living-level.js'
+import { ReopeningLevel, type OpenedLevel } from './reopening-level.js'
 import { hasCode } from '../../values.js'
 
 /** A LevelDatabase stored in `<location>/log`. */

@@ -3,12 +3,12 @@
 // the last one fills. Knows nothing of what a log means.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
-import { isExhaustion } from '../files/shortage.js'
+import { isExhaustion } from '../files/exhaustion.js'
 import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, placeBatch } from './batch.js'
 import type { LogFile, LogFiles } from './log-files.js'
 import type { Piece } from './log-state.js'
-import { encodeNote } from './note.js'
-import { HighWaterMarkFile } from './reached.js'
+import { encodeNote } from './batch-metadata.js'
+import { HighWaterMarkFile } from './high-water-mark.js'
 import { Found, Segment } from './segment.js'
 import { makeSegmentHeader, SEGMENT_HEADER_BYTES } from './segment-header.js'
 

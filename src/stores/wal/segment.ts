@@ -5,7 +5,7 @@ import type { LogEntry, LogIndex } from '../../core/types.js'
 import { damaged } from '../files/failures.js'
 import { type Batch, entriesOf, indexesOf } from './batch.js'
 import type { LogFile, LogFiles } from './log-files.js'
-import { decodeNote, type BatchMetadata } from './note.js'
+import { decodeNote, type BatchMetadata } from './batch-metadata.js'
 import { BatchWindow, eachBatch } from './segment-scan.js'
 import { SEGMENT_HEADER_BYTES, type SegmentHeader } from './segment-header.js'
 

@@ -13,7 +13,7 @@ import { DirectoryFiles } from './directory-files.js'
 import type { Journal } from './journal.js'
 import type { LogFiles } from './log-files.js'
 import { type Change, checkedShape, type LogState, NEW_STATE, restoredLog, stateAfter } from './log-state.js'
-import { encodeNote } from './note.js'
+import { encodeNote } from './batch-metadata.js'
 import { recover } from './recovery.js'
 
 /**

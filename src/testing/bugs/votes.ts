@@ -1,6 +1,6 @@
 // Seeded bugs of the members of `helios-raft/cluster`: votes that are dropped or given to the wrong process, and
 // processes that don't take care of their own membership or their damaged disk.
-import type { MemberHealth } from '../../cluster/members/seen.js'
+import type { MemberHealth } from '../../cluster/members/member-health.js'
 import { type ClusterRules, clusterRules } from '../../cluster/rules.js'
 import { HEALING, type Healing, healingOf } from '../../node/options/healing.js'
 import type { LayerBug } from '../layer/layer-bug.js'

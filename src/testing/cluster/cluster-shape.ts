@@ -1,7 +1,7 @@
 // The members that a simulated cluster begins with: how many, their names, and whether a configuration holds all of them.
 import type { MemberSpec } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import type { HeldConfiguration } from '../judge/committed-log.js'
+import type { HeldConfiguration } from '../checkers/committed-log.js'
 import type { ClusterShape } from './fault-plan.js'
 import { VirtualNetwork } from '../world/virtual-network.js'
 

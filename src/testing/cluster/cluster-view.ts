@@ -1,9 +1,9 @@
 // A read-only view of a simulated cluster: which nodes there are, what each holds, which one leads.
 import type { NodeId } from '../../core/types.js'
-import type { ConfigurationChecker } from '../judge/configuration-judge.js'
+import type { ConfigurationChecker } from '../checkers/configuration-checker.js'
 import type { DiskPast } from '../disk/disk-past.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
-import type { NodeObserver } from '../judge/witness.js'
+import type { NodeObserver } from '../checkers/node-observer.js'
 
 export interface ProcessView {
   readonly id: NodeId

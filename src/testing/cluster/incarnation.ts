@@ -3,7 +3,7 @@ import type { RaftNode } from '../../node/raft-node.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { VirtualClock } from '../world/virtual-clock.js'
 import type { VirtualTransport } from '../world/virtual-network.js'
-import type { NodeObserver } from '../judge/witness.js'
+import type { NodeObserver } from '../checkers/node-observer.js'
 
 /** One life of a node, from its start to its crash. */
 export interface Incarnation<Command, Result, SM> {

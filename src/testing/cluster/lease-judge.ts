@@ -4,7 +4,7 @@ import { hasJumped } from '../../core/clocks.js'
 import type { NodeId, Term } from '../../core/types.js'
 import type { RaftNode } from '../../node/raft-node.js'
 import type { Incarnation } from './incarnation.js'
-import type { Invariants } from '../judge/invariants.js'
+import type { Invariants } from '../checkers/invariants.js'
 
 type Watched = Pick<Incarnation<never, never, unknown>, 'witness' | 'gate' | 'clock'> & {
   readonly node: Pick<RaftNode, 'status'>

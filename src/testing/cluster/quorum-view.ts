@@ -2,8 +2,8 @@
 // change whenever a configuration takes effect on some node.
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { ClusterView, ProcessView } from './cluster-view.js'
-import { configurationIn, type HeldConfiguration } from '../judge/committed-log.js'
-import { isQuorumOf } from '../judge/configuration-judge.js'
+import { configurationIn, type HeldConfiguration } from '../checkers/committed-log.js'
+import { isQuorumOf } from '../checkers/configuration-checker.js'
 import { hasLostStore } from './wiped-disk.js'
 
 /** The configuration that the leader of the latest term uses, or else the newest that is committed. */

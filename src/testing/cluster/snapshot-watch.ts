@@ -1,8 +1,8 @@
 // Forwards a simulated disk's reports of snapshots and compactions to the trace, the coverage and the judge.
 import type { NodeId } from '../../core/types.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
-import type { Coverage } from '../judge/coverage.js'
-import type { Invariants } from '../judge/invariants.js'
+import type { Coverage } from '../checkers/coverage.js'
+import type { Invariants } from '../checkers/invariants.js'
 import type { Timeline } from '../world/timeline.js'
 import type { Trace } from '../trace/trace.js'
 import type { DiskWatch } from '../disk/disk-watch.js'

@@ -2,8 +2,8 @@
 // must refuse its hello with the right code.
 import { decodeHello, encodeHello, type Hello } from '../../codec/hello.js'
 import { isRaftError, type RaftErrorCode } from '../../errors.js'
-import type { Coverage } from '../judge/coverage.js'
-import type { Invariants } from '../judge/invariants.js'
+import type { Coverage } from '../checkers/coverage.js'
+import type { Invariants } from '../checkers/invariants.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { VirtualTransport } from '../world/virtual-network.js'
 

@@ -6,7 +6,7 @@ import type { Configuration, NodeId } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import { LOST_DATA } from '../../node/peers/store-identity.js'
 import type { ClusterView, ProcessView } from './cluster-view.js'
-import type { Coverage } from '../judge/coverage.js'
+import type { Coverage } from '../checkers/coverage.js'
 import type { VirtualTransport } from '../world/virtual-network.js'
 
 /** Whether the configuration names the node with a store that this disk has lost. */

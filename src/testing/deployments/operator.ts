@@ -1,11 +1,11 @@
 // What is done to a cluster on purpose: deployments, restarts, scaling, and switching everything off. What isn't
 // allowed soon is skipped.
 import type { SimulationRandom } from '../base/prng.js'
-import type { FaultBudget } from './allowance.js'
+import type { FaultBudget } from './fault-budget.js'
 import type { Fleet } from './fleet.js'
 import { isReady, mayVote, type Pod } from './pod.js'
 import { GONE, MAX_PROCESSES } from './settings.js'
-import type { VotesChecker } from './votes-judge.js'
+import type { VotesChecker } from './votes-checker.js'
 
 /** In `aliveMs`: how long a step waits for its turn, for a process to be ready, and for one to close. */
 const TURN = 1

@@ -1,6 +1,6 @@
 // One name in a deployment: the options that its process is started with, and what has really become of it. The judge
 // relies on this, never on what the cluster believes.
-import type { MemberTags } from '../../node/rules/marks.js'
+import type { MemberTags } from '../../node/rules/member-tags.js'
 import type { Cluster } from '../../cluster/types.js'
 import type { NodeId } from '../../core/types.js'
 

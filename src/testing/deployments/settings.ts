@@ -1,6 +1,6 @@
 // What a run of the profile `deployments` is like, drawn from its seed. Each sign of life is an entry that every process gets, so a run
 // costs its length in `aliveMs` times the square of its processes: most runs are small and short.
-import type { MemberTags } from '../../node/rules/marks.js'
+import type { MemberTags } from '../../node/rules/member-tags.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'
 import type { DiskSpeed } from '../disk/virtual-disk.js'

@@ -1,6 +1,6 @@
 // The directories of the simulated machines, as `openCluster` sees them when it sets a damaged folder aside. A rename
 // here replaces whatever has the new name, so that only the shipped code keeps a folder from being lost.
-import type { Folders } from '../../cluster/folders.js'
+import type { Folders } from '../../cluster/startup/folders.js'
 import type { NodeId } from '../../core/types.js'
 import type { LayerCluster } from '../layer/recovery.js'
 

@@ -1,6 +1,6 @@
 // The results of hunts: for each bug the seeds that were needed and the checks that found it, as a table for a terminal and for
 // the docs.
-import type { Check } from '../judge/checks.js'
+import type { Check } from '../checkers/checks.js'
 import type { HuntResult } from './hunt-plan.js'
 import { BUGS } from '../bugs/index.js'
 

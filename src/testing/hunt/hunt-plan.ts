@@ -1,6 +1,6 @@
 // Decides which seed is run next, so that all hunts end soon. A hunt is over when no seed before its first violation is unfinished.
 // So it ends with the same seed on any number of threads.
-import type { Check } from '../judge/checks.js'
+import type { Check } from '../checkers/checks.js'
 
 /** Seeds from `firstSeed` on are run against one bug until one ends with a violation. */
 export interface Hunt {

@@ -2,12 +2,12 @@
 import type { LocalCluster } from '../../cluster/local-cluster.js'
 import type { NodeId } from '../../core/types.js'
 import type { SimulationRandom } from '../base/prng.js'
-import { ExclusionChecker } from './held-judge.js'
+import { ExclusionChecker } from './exclusion-checker.js'
 import type { AppliedEntry } from './layer-machine.js'
-import { Follower, MapChecker } from './map-judge.js'
+import { Follower, MapChecker } from './map-checker.js'
 import { type Life, Member, type MemberWorld } from './member.js'
-import { FairnessChecker } from './order-judge.js'
-import { QueueChecker } from './queue-judge.js'
+import { FairnessChecker } from './fairness-checker.js'
+import { QueueChecker } from './queue-checker.js'
 import { expectService, type LayerCluster } from './recovery.js'
 
 interface ApplicationOptions extends Pick<MemberWorld, 'aliveMs' | 'replace'> {

@@ -1,7 +1,7 @@
 // What a seeded bug of the cluster layer may replace. Production code never sees it.
-import type { Quarantine } from '../../cluster/damaged-disk.js'
-import type { Engine } from '../../cluster/engine.js'
-import type { Folders } from '../../cluster/folders.js'
+import type { Quarantine } from '../../cluster/startup/quarantine.js'
+import type { Engine } from '../../cluster/engine/engine.js'
+import type { Folders } from '../../cluster/startup/folders.js'
 import type { Members } from '../../cluster/members/members.js'
 import type { ClusterRules } from '../../cluster/rules.js'
 import type { ClusterState } from '../../cluster/state/cluster-state.js'

@@ -1,6 +1,6 @@
 // One life of a process of the application: the shipped layer on its node, and tasks that take locks, lead roles, run jobs, use a queue,
 // write the map and follow it. All of it ends with the process, because nothing reaches a dead one.
-import type { Engine } from '../../cluster/engine.js'
+import type { Engine } from '../../cluster/engine/engine.js'
 import { LocalCluster } from '../../cluster/local-cluster.js'
 import type { ClusterAnswer, ClusterCommand } from '../../cluster/state/cluster-state.js'
 import { QUEUES_VERSION } from '../../cluster/state/queues/limits.js'
@@ -8,14 +8,14 @@ import type { Held } from '../../cluster/types.js'
 import { isRaftError, textOf } from '../../errors.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { Incarnation } from '../cluster/incarnation.js'
-import type { Coverage } from '../judge/coverage.js'
-import type { Invariants } from '../judge/invariants.js'
+import type { Coverage } from '../checkers/coverage.js'
+import type { Invariants } from '../checkers/invariants.js'
 import type { Trace } from '../trace/trace.js'
 import type { Timeline } from '../world/timeline.js'
-import type { ExclusionChecker } from './held-judge.js'
+import type { ExclusionChecker } from './exclusion-checker.js'
 import type { LayerMachine } from './layer-machine.js'
-import type { Follower, MapChecker } from './map-judge.js'
-import type { QueueChecker } from './queue-judge.js'
+import type { Follower, MapChecker } from './map-checker.js'
+import type { QueueChecker } from './queue-checker.js'
 import { QueueUser } from './queue-user.js'
 
 export type Life = Incarnation<ClusterCommand, ClusterAnswer, LayerMachine>

@@ -1,11 +1,11 @@
 // What one life of a process does with the queue: it adds, cancels and retries jobs, and runs them. Some jobs throw, some take too long,
 // and some kill their process.
-import type { Engine } from '../../cluster/engine.js'
+import type { Engine } from '../../cluster/engine/engine.js'
 import { JobError } from '../../cluster/queues/job-error.js'
 import type { Queue, RunningJob, Working } from '../../cluster/queues/types.js'
 import { QUEUES_VERSION } from '../../cluster/state/queues/limits.js'
 import type { SimulationRandom } from '../base/prng.js'
-import type { QueueChecker } from './queue-judge.js'
+import type { QueueChecker } from './queue-checker.js'
 
 type Kind = 'plain' | 'flaky' | 'hopeless' | 'poison'
 

@@ -3,7 +3,7 @@ import type { ClusterAnswer, ClusterCommand } from '../../cluster/state/cluster-
 import type { NodeId } from '../../core/types.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { LayerMachine } from './layer-machine.js'
-import type { Follower, MapChecker } from './map-judge.js'
+import type { Follower, MapChecker } from './map-checker.js'
 import type { Member } from './member.js'
 
 export type LayerCluster = Cluster<ClusterCommand, ClusterAnswer, LayerMachine>

@@ -3,7 +3,7 @@
 import type { NodeId } from '../../core/types.js'
 import type { Caller, CallerAction } from '../cluster/caller.js'
 import type { Cluster } from '../cluster/cluster.js'
-import type { CallRecord } from '../judge/history.js'
+import type { CallRecord } from '../checkers/history.js'
 import type { SimulatedProcess } from '../cluster/simulated-process.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import { canGoOn, isMember, whileUnchanged } from '../cluster/quorum-view.js'

@@ -3,7 +3,7 @@
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Caller, CallerAction } from '../cluster/caller.js'
 import type { Cluster } from '../cluster/cluster.js'
-import type { CallRecord } from '../judge/history.js'
+import type { CallRecord } from '../checkers/history.js'
 import { canGoOn, isMember } from '../cluster/quorum-view.js'
 import { CALM_DISK } from '../disk/virtual-disk.js'
 

@@ -2,7 +2,7 @@
 // disks and clocks still draw from the seed, each from its own stream.
 import type { NodeId } from '../../core/types.js'
 import type { ReadConsistency } from '../../node/options/call-options.js'
-import type { Check } from '../judge/checks.js'
+import type { Check } from '../checkers/checks.js'
 import type { Fault } from '../cluster/fault-plan.js'
 import { LEVEL_RATIO } from '../swarm/swarm.js'
 import type { SwarmSettings } from '../swarm/swarm-settings.js'

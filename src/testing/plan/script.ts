@@ -1,7 +1,7 @@
 // A plan as a text that can be read, kept as a regression test and run again: prose after `#`, the seed, the settings
 // that differ from the defaults, then faults and calls by time, one per line.
 import { oneLine } from '../../values.js'
-import type { Check } from '../judge/checks.js'
+import type { Check } from '../checkers/checks.js'
 import { MAX_SEED } from '../base/prng.js'
 import type { Fault } from '../cluster/fault-plan.js'
 import { PLAN_DEFAULTS, type PlannedCall, type PlanSettings, type SimulationPlan } from './plan.js'

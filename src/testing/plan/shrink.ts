@@ -1,7 +1,7 @@
 // Makes a failing plan smaller. It leaves out faults, calls, nodes and whole settings as long as the same check still
 // fails, in a limited number of runs. Leaving something out also changes what the network draws, so a step that loses
 // the failure is tried with a few other seeds too.
-import type { Check } from '../judge/checks.js'
+import type { Check } from '../checkers/checks.js'
 import { CALM_DISK } from '../disk/virtual-disk.js'
 import type { Fault } from '../cluster/fault-plan.js'
 import { leaveOut } from '../base/leave-out.js'

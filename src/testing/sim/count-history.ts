@@ -1,6 +1,6 @@
 // The calls of a run as a history that can be judged without the log. Each answer of the simulator's state machine says how many
 // commands it has applied, so to its clients it is a counter: each command adds 1, and a read returns the count.
-import type { CallRecord } from '../judge/history.js'
+import type { CallRecord } from '../checkers/history.js'
 import type { LinearizabilityModel } from '../linearizability/model.js'
 import { kv, type KvInput, type KvOutput } from '../linearizability/models/kv.js'
 import type { Operation } from '../linearizability/operation.js'

@@ -1,5 +1,5 @@
 // What a long run of the simulator must have done at least once. A rule that no run comes near is a rule that nobody checks.
-// `judge/coverage.ts` makes most of the names.
+// `checkers/coverage.ts` makes most of the names.
 
 import { CHURN_BUCKETS, DEPLOYMENT_BUCKETS } from '../deployments/settings.js'
 import { LAYER_BUCKETS } from '../layer/layer-settings.js'

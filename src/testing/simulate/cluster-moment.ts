@@ -1,6 +1,6 @@
 // What all running nodes of a simulated cluster hold at one moment, as data.
 import type { LogEntry, LogIndex, NodeId, Role, Term } from '../../core/types.js'
-import type { NodeObserver } from '../judge/witness.js'
+import type { NodeObserver } from '../checkers/node-observer.js'
 
 /** What a running node holds at one moment. */
 export interface NodeMoment {

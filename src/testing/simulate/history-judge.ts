@@ -1,7 +1,7 @@
 // Compares the answers that clients got with the user's model: is there an order of all calls, each between its beginning and its
 // end, in which the model gives the same answers? Local reads are left out, because they promise no such order.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
-import type { Invariants } from '../judge/invariants.js'
+import type { Invariants } from '../checkers/invariants.js'
 import { checkLinearizability } from '../linearizability/check.js'
 import type { LinearizabilityModel, LinearizabilityResult } from '../linearizability/model.js'
 import type { Action } from './report.js'

@@ -23,7 +23,7 @@ import { resolveSeed } from '../base/seed.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { LogRecord } from '../states/log-record.js'
 import { tell } from '../states/tell.js'
-import { lookAgain } from './second-look.js'
+import { lookAgain } from './reapply.js'
 import type { Incarnation } from '../cluster/incarnation.js'
 import { TraceBuffer } from '../trace/trace-buffer.js'
 

@@ -1,6 +1,6 @@
 // What a failed simulation gives the user: the full trace of a second run of the same seed, and the smallest failing data as a
 // call to paste. A run without a failure costs nothing extra.
-import type { Check } from '../judge/checks.js'
+import type { Check } from '../checkers/checks.js'
 import { leaveOut } from '../base/leave-out.js'
 import { literalOf } from '../base/literal.js'
 import { SimulationFailure } from './failure.js'

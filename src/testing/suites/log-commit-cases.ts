@@ -2,7 +2,7 @@
 // interfaces/log-store.ts, hazard H102.
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
-import { commands, type LogFixture } from './log-bench.js'
+import { commands, type LogFixture } from './log-fixture.js'
 
 type Note = (position: LogPosition) => Promise<void>
 

@@ -3,7 +3,7 @@
 import type { LogEntry } from '../../core/types.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual, expectRejection, expectThat } from './conformance.js'
-import { ALL, command, commands, type LogFixture } from './log-bench.js'
+import { ALL, command, commands, type LogFixture } from './log-fixture.js'
 import { LOG_POSITION_CASES } from './log-position-cases.js'
 
 const IDENTITY: StoreIdentity = {

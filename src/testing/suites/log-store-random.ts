@@ -4,7 +4,7 @@ import type { LogEntry } from '../../core/types.js'
 import { textOf } from '../../errors.js'
 import type { LogWrite } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual } from './conformance.js'
-import { ALL, command, configurationEntry, type LogFixture } from './log-bench.js'
+import { ALL, command, configurationEntry, type LogFixture } from './log-fixture.js'
 import { LogModel } from './log-model.js'
 import { SimulationRandom } from '../base/prng.js'
 

@@ -2,7 +2,7 @@
 // log-store-cases.ts and log-store-random.ts. Needs no test library, and uses only the interface.
 import type { LogStore } from '../../interfaces/log-store.js'
 import { type Run, runCases, checkSuite, type StoreFactory } from './conformance.js'
-import { LogFixture } from './log-bench.js'
+import { LogFixture } from './log-fixture.js'
 import { LOG_COMMIT_CASES } from './log-commit-cases.js'
 import { LOG_STORE_CASES } from './log-store-cases.js'
 import { randomLogCase } from './log-store-random.js'

@@ -10,7 +10,7 @@ import {
   metaAt,
   type SnapshotFixture,
   writeAll,
-} from './snapshot-bench.js'
+} from './snapshot-fixture.js'
 
 type Case = ConformanceCase<SnapshotFixture>
 

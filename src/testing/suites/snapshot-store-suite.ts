@@ -2,7 +2,7 @@
 // snapshot-store-cases.ts. Needs no test library, and uses only the interface.
 import type { SnapshotStore } from '../../interfaces/snapshot-store.js'
 import { type Run, runCases, checkSuite, type StoreFactory } from './conformance.js'
-import { SnapshotFixture } from './snapshot-bench.js'
+import { SnapshotFixture } from './snapshot-fixture.js'
 import { SNAPSHOT_STORE_CASES } from './snapshot-store-cases.js'
 
 /**

@@ -1,7 +1,7 @@
 // The shape of a StateMachine rule: a name, the contract in words, and a property that fast-check tries to break.
 import type { Arbitrary } from '../base/fast-check.js'
 import type { ConformanceCase } from './conformance.js'
-import type { StateMachineFixture } from './state-machine-bench.js'
+import type { StateMachineFixture } from './state-machine-fixture.js'
 
 export type Bench = StateMachineFixture<unknown>
 export type StateMachineCase = ConformanceCase<Bench>

@@ -2,7 +2,7 @@
 // applied while its chunks are pulled. A restore replaces everything or nothing.
 import { textOf } from '../../errors.js'
 import type { Arbitrary } from '../base/fast-check.js'
-import { type Replica, concat, expectChunk } from './state-machine-bench.js'
+import { type Replica, concat, expectChunk } from './state-machine-fixture.js'
 import { type Bench, rule, type StateMachineCase } from './state-machine-rule.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 

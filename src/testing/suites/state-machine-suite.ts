@@ -7,7 +7,7 @@ import { type Run, checkSuite, runCases } from './conformance.js'
 import { checkWhole } from '../base/constraints.js'
 import { type Arbitrary, checkArbitrary, fastCheckFor } from '../base/fast-check.js'
 import type { AnyStateMachine, CommandOf } from '../../interfaces/state-machine-types.js'
-import { type BenchOptions, StateMachineFixture } from './state-machine-bench.js'
+import { type BenchOptions, StateMachineFixture } from './state-machine-fixture.js'
 import { STATE_MACHINE_CASES } from './state-machine-cases.js'
 
 /** What `testStateMachine` needs to know about a state machine. */

@@ -3,7 +3,7 @@
 import { encodedSize } from '../../codec/message-codec.js'
 import type { Message, ProposeRequest } from '../../core/messages.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
-import { bulk, control, type TransportFixture } from './transport-bench.js'
+import { bulk, control, type TransportFixture } from './transport-fixture.js'
 import { withArticle } from '../../values.js'
 
 const MiB = 1024 * 1024

@@ -2,7 +2,7 @@
 // interface.
 import { isError } from '../../values.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
-import { bulk, control, type TransportFixture } from './transport-bench.js'
+import { bulk, control, type TransportFixture } from './transport-fixture.js'
 
 export const TRANSPORT_LIFE_CASES: readonly ConformanceCase<TransportFixture>[] = [
   {

@@ -1,7 +1,7 @@
 // testTransport: the contract of Transport as a published conformance suite. Needs no test library, and uses only the
 // interface. Losing a message is not a fault: it is sent again.
 import { type Run, runCases, checkSuite } from './conformance.js'
-import { TransportFixture, type TransportFactory } from './transport-bench.js'
+import { TransportFixture, type TransportFactory } from './transport-fixture.js'
 import { TRANSPORT_MESSAGE_CASES } from './transport-cases.js'
 import { TRANSPORT_LIFE_CASES } from './transport-life-cases.js'
 

@@ -1,4 +1,4 @@
-// Some runs of a profile are about what nodes bring back: see `return-harm.ts`. They have their own random stream, so
+// Some runs of a profile are about what nodes bring back: see `restart-faults.ts`. They have their own random stream, so
 // that the other runs of the profile are unaffected.
 import type { SimulationRandom } from '../base/prng.js'
 import { type Bent, workloadOf } from './swarm-draw.js'

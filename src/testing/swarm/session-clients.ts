@@ -8,7 +8,7 @@ import type { Session } from '../../node/sessions/session.js'
 import type { ChainMachine, ChainState } from './chain-machine.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { SimulationRandom } from '../base/prng.js'
-import { SESSION_COMMANDS, type SessionChecker } from '../judge/session-judge.js'
+import { SESSION_COMMANDS, type SessionChecker } from '../checkers/session-checker.js'
 import type { Incarnation } from '../cluster/incarnation.js'
 
 export interface SessionSettings {

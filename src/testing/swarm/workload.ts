@@ -4,7 +4,7 @@ import type { NodeId } from '../../core/types.js'
 import type { Caller, CallerAction } from '../cluster/caller.js'
 import type { ChainMachine, ChainState } from './chain-machine.js'
 import type { Cluster } from '../cluster/cluster.js'
-import type { CallRecord } from '../judge/history.js'
+import type { CallRecord } from '../checkers/history.js'
 import type { SimulationRandom } from '../base/prng.js'
 
 export interface WorkloadSettings {

@@ -3,7 +3,7 @@
 import type { Connection } from './connection.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { NEXT_PLACE_MS } from './limits.js'
-import type { PeerAddresses } from './places.js'
+import type { PeerAddresses } from './peer-addresses.js'
 import type { TcpPlatform } from './platform.js'
 
 export interface DiallerContext {

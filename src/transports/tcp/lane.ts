@@ -3,10 +3,10 @@
 // to a limit. Beyond it the newest are dropped, because Raft sends again what matters (H93). A connection in use stays in
 // use until it ends, so that nothing overtakes on a lane.
 import type { Connection, LaneName } from './connection.js'
-import { BulkFallback } from './detour.js'
+import { BulkFallback } from './bulk-fallback.js'
 import { Dialler } from './dialler.js'
 import { FORGET_AFTER_MS, MAX_SHARED_BULK_BYTES, NEXT_PLACE_MS, ONE_PACKET_BYTES, TWIN_MS } from './limits.js'
-import type { PeerAddresses } from './places.js'
+import type { PeerAddresses } from './peer-addresses.js'
 import type { TcpPlatform } from './platform.js'
 
 export interface LaneContext {

@@ -4,7 +4,7 @@ import dgram from 'node:dgram'
 import { isIP } from 'node:net'
 import os from 'node:os'
 import { refuse } from '../../option-checks.js'
-import { DnsCache } from './names.js'
+import { DnsCache } from './dns-cache.js'
 import { formatHostPort, type HostPort, isLoopbackHost, parseHostPort } from './options.js'
 
 /** How long a name or a route may be missing, as while a machine starts, and the pause between two checks, ms. */

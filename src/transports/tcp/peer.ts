@@ -5,7 +5,7 @@ import type { Destination } from '../../interfaces/transport.js'
 import type { Connection, LaneName } from './connection.js'
 import { Lane, type LaneContext } from './lane.js'
 import { MAX_CONTROL_QUEUED_BYTES } from './limits.js'
-import { PeerAddresses } from './places.js'
+import { PeerAddresses } from './peer-addresses.js'
 import type { TcpPlatform } from './platform.js'
 
 interface PeerContext {

@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer, type NetConnectOpts } from 'no
 import type { Timer } from '../../interfaces/clock.js'
 import { after, monotonicNow } from '../../timers.js'
 import { KEEP_ALIVE_MS } from './limits.js'
-import { DnsCache } from './names.js'
+import { DnsCache } from './dns-cache.js'
 import type { HostPort } from './options.js'
 import type { Proof, SecurityMode } from './security/credentials.js'
 import { TCP_RULES, type TcpRules } from './rules.js'

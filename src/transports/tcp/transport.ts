@@ -9,7 +9,7 @@ import { checkKeys } from '../../option-checks.js'
 import type { Destination, Transport, TransportLocal } from '../../interfaces/transport.js'
 import { CounterSet, type TcpCounters } from './counters.js'
 import { FRAME_HEADER_BYTES } from './frame.js'
-import { ConnectionManager } from './hub.js'
+import { ConnectionManager } from './connection-manager.js'
 import { MAX_ADDRESSES_OF_NAME } from './limits.js'
 import { Listener } from './listener.js'
 import {

@@ -1,7 +1,7 @@
 // Elections as the application sees them: whole nodes on a clock of the test. What is told of each change of leader, how
 // soon a leader without followers gives up, votes that are slow on their way, and the cluster of one.
 import { afterEach, describe, expect, test } from 'vitest'
-import { bytes, type Sent, TestCluster } from '../../unit/node/harness.js'
+import { bytes, type Sent, TestCluster } from '../../support/test-cluster.js'
 
 let cluster: TestCluster | null = null
 afterEach(async () => {

@@ -1,7 +1,7 @@
 // Reads in whole nodes: verified leadership, local reads that may be old, and every way in which a read that
 // waits comes to an end.
 import { afterEach, describe, expect, it } from 'vitest'
-import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../unit/node/harness.js'
+import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 const begin = async (options: TestClusterOptions = {}) => {

@@ -1,6 +1,6 @@
 // Whole nodes that fall behind, are loaded, or lose their leader, and come together again.
 import { afterEach, describe, expect, it } from 'vitest'
-import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../unit/node/harness.js'
+import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 const begin = async (options: TestClusterOptions = {}) => {

@@ -1,7 +1,7 @@
 // Proposals in whole nodes: which nets commit them, where they may be made, how far what is not committed grows, and how
 // they are cut for the wire and for the state machine.
 import { afterEach, describe, expect, it } from 'vitest'
-import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../unit/node/harness.js'
+import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 const begin = async (options: TestClusterOptions = {}) => {

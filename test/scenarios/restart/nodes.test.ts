@@ -1,7 +1,7 @@
 // Restarts as the application sees them: whole nodes whose stores outlive them. What was written and not committed comes back
 // and is decided by the next leader; what a store refused was never there.
 import { afterEach, describe, expect, test } from 'vitest'
-import { bytes, errorOf, TestCluster } from '../../unit/node/harness.js'
+import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 
 let cluster: TestCluster | null = null
 afterEach(async () => {

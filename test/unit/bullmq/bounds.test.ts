@@ -1,7 +1,7 @@
 // The bounds of BullMQ's queues, and the commands that are refused before they reach the log.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
-import { BULL_LIMITS } from '../../../src/cluster/state/queues/bullmq/limits.js'
+import { BULL_LIMITS } from '../../../src/cluster/state/bullmq/limits.js'
 import { jobOf, PLAN, Replica } from './state.js'
 
 const MIB = 'x'.repeat(2 ** 20)

@@ -1,8 +1,8 @@
 // Random commands for BullMQ's queues, on two replicas of which one often begins again from its snapshot.
 import { describe, expect, it } from 'vitest'
 import type { ClusterCommand } from '../../../src/cluster/state/cluster-state.js'
-import { type BullRequest, type NewJob, ON_FAILURE } from '../../../src/cluster/state/queues/bullmq/commands.js'
-import { RECORD_SIZE } from '../../../src/cluster/state/queues/bullmq/limits.js'
+import { type BullRequest, type NewJob, ON_FAILURE } from '../../../src/cluster/state/bullmq/commands.js'
+import { RECORD_SIZE } from '../../../src/cluster/state/bullmq/limits.js'
 import { sized } from '../../support/sized.js'
 import { jobOf, PLAN, Replica } from './state.js'
 

@@ -1,7 +1,7 @@
 // The state of BullMQ's queues without a node: processes 1 and 2 are alive, and each command is an entry.
 import { msgpackCodec } from 'helios-raft'
 import { type ClusterCommand, ClusterState } from '../../../src/cluster/state/cluster-state.js'
-import type { BullAnswer, BullRequest, NewJob } from '../../../src/cluster/state/queues/bullmq/commands.js'
+import type { BullAnswer, BullRequest, NewJob } from '../../../src/cluster/state/bullmq/commands.js'
 
 export const STARTED = 1_700_000_000_000
 export const PLAN = { type: 'open', name: 'w', workerName: '', maxStalls: 1, max: 0, durationMs: 0 } as const

@@ -1,7 +1,7 @@
 // Processes that open one cluster, come and go, on a clock that a test moves and a network in memory.
 import { type Logger, MemoryNetwork, memoryStorage, type RaftStorage, type SnapshotPolicy } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
-import { ManualClock } from '../node/harness.js'
+import { ManualClock } from '../../support/test-cluster.js'
 
 export const ALIVE_MS = 1_000
 /** The silences after which a voter is replaced, and after which nobody counts on it any more. */

@@ -3,7 +3,7 @@ import * as vitest from 'vitest'
 import keyvTestSuite, { keyvIteratorTests } from '@keyv/test-suite'
 import { Keyv } from 'keyv'
 import { Keyv as Keyv6 } from 'keyv-6'
-import { keyvStore } from '../../../src/cluster/keyv.js'
+import { keyvStore } from '../../../src/cluster/adapters/keyv.js'
 import { MapProcesses } from '../../support/map-processes.js'
 
 const { afterAll, beforeAll, describe, expect, it } = vitest

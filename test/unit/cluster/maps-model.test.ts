@@ -4,8 +4,8 @@ import { testStateMachine } from 'helios-raft/testing'
 import { expect, test } from 'vitest'
 import { msgpackCodec } from '../../../src/index.js'
 import { type ClusterCommand, ClusterState } from '../../../src/cluster/state/cluster-state.js'
-import { MAX_ENDS_AT_ONCE } from '../../../src/cluster/state/map-limits.js'
-import { type MapAnswer, type MapCommand, Maps } from '../../../src/cluster/state/maps.js'
+import { MAX_ENDS_AT_ONCE } from '../../../src/cluster/state/maps/limits.js'
+import { type MapAnswer, type MapCommand, Maps } from '../../../src/cluster/state/maps/maps.js'
 import type { PartContext } from '../../../src/cluster/state/part.js'
 
 const MAPS = ['settings', 'presence']

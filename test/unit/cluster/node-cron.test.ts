@@ -2,8 +2,8 @@
 import { fileURLToPath } from 'node:url'
 import cron, { type ScheduledTask, type TaskOptions } from 'node-cron'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import type { Runs } from '../../../src/cluster/cron-runs.js'
-import { type RunCoordinator, runCoordinator } from '../../../src/cluster/node-cron.js'
+import type { Runs } from '../../../src/cluster/adapters/node-cron-runs.js'
+import { type RunCoordinator, runCoordinator } from '../../../src/cluster/adapters/node-cron.js'
 import { RaftError } from '../../../src/errors.js'
 import { type Process, Stage } from './stage.js'
 

@@ -1,7 +1,7 @@
 // What a worker thread sends to the event loop of its process.
 import { expect, it, onTestFinished } from 'vitest'
 import { Threads } from '../../../src/cluster/queues/threads.js'
-import { ManualClock } from '../node/harness.js'
+import { ManualClock } from '../../support/test-cluster.js'
 
 const STEPS = 200_000
 const MODULE = `export default ({ data, progress }) => {

@@ -1,11 +1,11 @@
 // The processes of an application on one clock that a test moves: each is a node with locks and roles. One may be cut off, stand still or
 // be killed. Nothing here waits for real time.
 import { MemorySnapshotStore, RaftNode, type Transport, type TransportLocal } from 'helios-raft'
-import { Engine, type EngineOptions } from '../../../src/cluster/engine.js'
+import { Engine, type EngineOptions } from '../../../src/cluster/engine/engine.js'
 import { LocalCluster } from '../../../src/cluster/local-cluster.js'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
 import type { Clock } from '../../../src/interfaces/clock.js'
-import { ManualClock, memberOptions, TestLogStore, TestNetwork } from '../node/harness.js'
+import { ManualClock, memberOptions, TestLogStore, TestNetwork } from '../../support/test-cluster.js'
 
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} }
 const ALIVE_MS = 1_500

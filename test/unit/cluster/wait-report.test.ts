@@ -1,7 +1,7 @@
 // What a process of openCluster says while it waits, and that looking at its node costs a write nothing.
 import { RaftNode } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { StartupLogger } from '../../../src/cluster/wait-report.js'
+import { StartupLogger } from '../../../src/cluster/startup/startup-logger.js'
 import { Fleet } from './fleet.js'
 
 let fleet: Fleet

@@ -85,7 +85,7 @@ describe('the reference', () => {
   })
 
   it('checks.md has a row for each check of the simulator, and for nothing else', () => {
-    const source = read('src/testing/judge/checks.ts')
+    const source = read('src/testing/checkers/checks.ts')
     const union = source.slice(source.indexOf('export type Check'), source.indexOf('export interface Violation'))
     const checks = [...union.matchAll(/^ {2}\| '([a-z-]+)'/gm)].map(([, check]) => check ?? '')
     expect(checks.length).toBeGreaterThan(70)

@@ -1,8 +1,8 @@
 // The bounds of replicated maps, as their page has them.
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { HISTORY_BYTES } from '../../../src/cluster/state/map-history.js'
-import { MAP_LIMITS, MAX_ENDS_AT_ONCE } from '../../../src/cluster/state/map-limits.js'
+import { HISTORY_BYTES } from '../../../src/cluster/state/maps/history.js'
+import { MAP_LIMITS, MAX_ENDS_AT_ONCE } from '../../../src/cluster/state/maps/limits.js'
 
 const page = readFileSync(new URL('../../../docs/how-to/share-settings.md', import.meta.url), 'utf8')
 const count = (value: number): string => value.toLocaleString('en-US')

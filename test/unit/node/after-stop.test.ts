@@ -1,6 +1,6 @@
 // A node that was stopped: every call is refused in the same way, and none of them waits.
 import { describe, expect, it } from 'vitest'
-import { bytes, errorOf, TestCluster, type TestNode } from './harness.js'
+import { bytes, errorOf, TestCluster, type TestNode } from '../../support/test-cluster.js'
 
 const CALLS: readonly [string, (node: TestNode) => Promise<unknown>][] = [
   ['propose', (node) => node.propose(bytes(1))],

@@ -1,7 +1,7 @@
 // Members whose states differ after the same entries are noticed, with the place in the log.
 import { afterEach, describe, expect, it } from 'vitest'
 import { consoleLogger, MemoryNetwork, type RaftNodeOptions, type RaftStatus } from '../../../src/index.js'
-import { Adder, bytes, TestCluster } from './harness.js'
+import { Adder, bytes, TestCluster } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 let network: MemoryNetwork

@@ -16,8 +16,8 @@ import { PendingCall, PendingCalls } from '../../../src/node/calls/pending-call.
 import { NODE_RULES } from '../../../src/node/rules/node-rules.js'
 import { MAX_PENDING_PROPOSALS } from '../../../src/node/proposals/proposal-admission.js'
 import { proposeRequest, SoloCore } from '../../support/solo-core.js'
-import { ManualClock, settle, TestLogStore } from './harness.js'
-import { FakeRuntime, NO_TRANSPORT } from '../../support/fake-wire.js'
+import { ManualClock, settle, TestLogStore } from '../../support/test-cluster.js'
+import { FakeRuntime, NO_TRANSPORT } from '../../support/fake-runtime.js'
 
 const TIMEOUT = new RaftError('RAFT_TIMEOUT', 'the deadline passed')
 

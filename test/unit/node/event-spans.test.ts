@@ -1,7 +1,7 @@
 // Spans of what a node does besides proposals.
 import { describe, expect, test } from 'vitest'
 import { SpanTree } from '../../support/span-tree.js'
-import { bytes, TestCluster } from './harness.js'
+import { bytes, TestCluster } from '../../support/test-cluster.js'
 
 function traced(options = {}, perMessage = false) {
   let now = (): number => 0

@@ -2,7 +2,7 @@
 // can't get one in time is told why. A node without such calls stops as fast as before.
 import { afterEach, describe, expect, test } from 'vitest'
 import { collect } from './backup-stage.js'
-import { bytes, errorOf, TestCluster, type TestNode } from './harness.js'
+import { bytes, errorOf, TestCluster, type TestNode } from '../../support/test-cluster.js'
 
 const WRITES = 200
 

@@ -2,7 +2,7 @@
 // the right word, and never leave anything waiting (H101, H130).
 import { recoverCluster, restoreBackup } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
-import { bytes, errorOf, TestCluster } from './harness.js'
+import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 
 let cluster: TestCluster | null = null
 afterEach(async () => {

@@ -1,7 +1,7 @@
 import type { AnyRaftNode, Instrumentation } from 'helios-raft'
 import { flightRecorder, replay, type ReplayedStep } from 'helios-raft/testing'
 import { describe, expect, test } from 'vitest'
-import { bytes, TestCluster } from './harness.js'
+import { bytes, TestCluster } from '../../support/test-cluster.js'
 import { single } from './single-voter.js'
 
 describe('instrumentation', () => {

@@ -1,6 +1,6 @@
 // What a call says that had no leader: the same as the status of the node.
 import { afterEach, expect, it } from 'vitest'
-import { bytes, errorOf, TestCluster } from './harness.js'
+import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 afterEach(() => cluster.stop())

@@ -1,7 +1,7 @@
 // What runs while a node leads.
 import type { Leadership } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
-import { bytes, errorOf, settle, TestCluster } from './harness.js'
+import { bytes, errorOf, settle, TestCluster } from '../../support/test-cluster.js'
 import { single } from './single-voter.js'
 
 let cluster: TestCluster

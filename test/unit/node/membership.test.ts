@@ -2,7 +2,7 @@
 // is gone, and not when whoever operates the cluster takes that member out.
 import { bytesCodec, memoryStorage, RaftNode } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
-import { Adder, errorOf, TestCluster, type TestNode } from './harness.js'
+import { Adder, errorOf, TestCluster, type TestNode } from '../../support/test-cluster.js'
 
 const open: { stop(): Promise<void> }[] = []
 afterEach(async () => {

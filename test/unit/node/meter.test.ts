@@ -1,7 +1,7 @@
 // What a node counts and measures for its instruments.
 import type { Instrumentation } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { bytes, TestCluster } from './harness.js'
+import { bytes, TestCluster } from '../../support/test-cluster.js'
 import { single } from './single-voter.js'
 
 type Told = readonly [name: string, value: number, labels: object]

@@ -1,7 +1,7 @@
 // Proposals of several kinds at once: each kind in the order of its calls, and none forgotten.
 import type { Session } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
-import { bytes, errorOf, TestCluster } from './harness.js'
+import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 afterEach(async () => cluster?.stop())

@@ -1,7 +1,7 @@
 // A member that knows that it has moved, and a leader that writes that down when it is sure.
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Transport } from 'helios-raft'
-import { type Sent, TestCluster, type TestNode } from './harness.js'
+import { type Sent, TestCluster, type TestNode } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 afterEach(() => cluster.stop())

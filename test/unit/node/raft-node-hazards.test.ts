@@ -2,7 +2,7 @@
 // possible: outcomes stay true, what is stopped stays stopped, and a cluster always finds a leader.
 import type { Message } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
-import { bytes, errorOf, TestCluster } from './harness.js'
+import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 
 let cluster: TestCluster | null = null
 afterEach(async () => {

@@ -1,6 +1,6 @@
 // Reads by lease on whole nodes: what travels, what is stored, and what becomes of a query that outlives its lease.
 import { afterEach, describe, expect, test } from 'vitest'
-import { bytes, errorOf, TestCluster, type TestClusterOptions } from './harness.js'
+import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 /** A cluster whose leader holds a lease. */

@@ -1,6 +1,6 @@
 import { memoryStorage, type RaftError } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
-import { bytes, errorOf, TestCluster } from './harness.js'
+import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 import { single } from './single-voter.js'
 
 let cluster: TestCluster | undefined

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest'
-import { bytes, errorOf, TestCluster, type TestClusterOptions } from './harness.js'
+import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 const begin = async (options: TestClusterOptions = {}) => {

@@ -1,6 +1,6 @@
 import type { MemberSpec } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
-import { bytes, TestCluster } from './harness.js'
+import { bytes, TestCluster } from '../../support/test-cluster.js'
 
 let cluster: TestCluster | undefined
 const begin = async (options = {}) => {

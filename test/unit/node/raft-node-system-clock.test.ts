@@ -1,6 +1,6 @@
 import { MemoryNetwork, memoryStorage, presets, RaftNode } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { errorOf } from './harness.js'
+import { errorOf } from '../../support/test-cluster.js'
 
 describe('a cluster on the clock of the platform', () => {
   test('elects, replicates, reads on every node and stops, with nothing but defaults', async () => {

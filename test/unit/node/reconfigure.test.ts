@@ -1,7 +1,7 @@
 // `node.reconfigure`: all of it or nothing, key by key, in force at once.
 import { MemoryNetwork, MemorySnapshotStore, presets, RaftNode, type RaftNodeOptions } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { bytes, errorOf, TestCluster, TestLogStore } from './harness.js'
+import { bytes, errorOf, TestCluster, TestLogStore } from '../../support/test-cluster.js'
 import { single } from './single-voter.js'
 import { SnapshotStage } from './snapshot-stage.js'
 

@@ -1,6 +1,6 @@
 // How many voters hold an entry, asked on any node.
 import { afterEach, describe, expect, it } from 'vitest'
-import { bytes, errorOf, TestCluster } from './harness.js'
+import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 afterEach(async () => cluster?.stop())

@@ -3,7 +3,7 @@ import { MemoryLogStore, type MemorySnapshotStore, memoryStorage, restoreBackup,
 import { beforeAll, describe, expect, it } from 'vitest'
 import { BackupEncoder } from '../../../src/codec/backup-format.js'
 import { backupOf, CrashingLogStore, CrashingSnapshotStore, CrashPlan, joined, stream } from './backup-stage.js'
-import { errorOf } from './harness.js'
+import { errorOf } from '../../support/test-cluster.js'
 import { SnapshotStage } from './snapshot-stage.js'
 
 const member = { id: 'n', address: 'n:1', metadata: { zone: 'b' } }

@@ -1,7 +1,7 @@
 // A cluster of one over stores and a network that a test holds in its hand.
 import { MemorySnapshotStore, RaftNode, type RaftNodeOptions } from 'helios-raft'
 import { founded } from '../../support/founded.js'
-import { Adder, ManualClock, TestLogStore, TestNetwork } from './harness.js'
+import { Adder, ManualClock, TestLogStore, TestNetwork } from '../../support/test-cluster.js'
 
 /** One node of one, whose parts a test can spoil. */
 export function single(changes: Partial<RaftNodeOptions<Uint8Array, number>> = {}) {

@@ -12,7 +12,7 @@ import {
   type SnapshotMeta,
   type StateMachine,
 } from 'helios-raft'
-import { ManualClock, TestNetwork } from './harness.js'
+import { ManualClock, TestNetwork } from '../../support/test-cluster.js'
 
 /** A list of bytes. Its snapshot is one chunk for each byte, of the list as it was when the first was pulled. */
 export class ByteList implements StateMachine<Uint8Array, number> {

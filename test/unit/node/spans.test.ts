@@ -3,7 +3,7 @@ import type { Instrumentation } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { decodeHello, encodeHello } from '../../../src/codec/hello.js'
 import { SpanTree } from '../../support/span-tree.js'
-import { bytes, TestCluster } from './harness.js'
+import { bytes, TestCluster } from '../../support/test-cluster.js'
 
 /** A cluster that has begun, whose nodes speak up to that version of the protocol as far as the others know. */
 async function traced(maxVersion = 3) {

@@ -1,7 +1,7 @@
 // What was put out in the name of a leadership that ended within the same turn (H128).
 import type { LogEntry } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
-import { bytes, TestCluster } from './harness.js'
+import { bytes, TestCluster } from '../../support/test-cluster.js'
 
 let cluster: TestCluster | null = null
 afterEach(async () => {

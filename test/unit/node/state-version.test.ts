@@ -2,7 +2,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { RaftStorage, StateMachine } from '../../../src/index.js'
 import { MemoryNetwork, memoryStorage, RaftNode, recoverCluster, restoreBackup } from '../../../src/index.js'
-import { bytes, TestCluster } from './harness.js'
+import { bytes, TestCluster } from '../../support/test-cluster.js'
 
 /** Each command with the version that it was applied by. */
 class Witness implements StateMachine<string, number> {

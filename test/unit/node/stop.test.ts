@@ -2,7 +2,7 @@
 import type { RaftError } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { DEFAULTS } from '../../../src/node/options/options.js'
-import { bytes, errorOf, settle } from './harness.js'
+import { bytes, errorOf, settle } from '../../support/test-cluster.js'
 import { single } from './single-voter.js'
 
 describe('stop', () => {

@@ -11,7 +11,7 @@ import {
   type SnapshotMeta,
 } from 'helios-raft'
 import type { InstallSnapshot } from 'helios-raft/core'
-import { ManualClock, memberOptions, type Sent, TestNetwork } from './harness.js'
+import { ManualClock, memberOptions, type Sent, TestNetwork } from '../../support/test-cluster.js'
 import { ByteList, type LogLine } from './snapshot-stage.js'
 
 const IDS = ['a', 'b', 'c'] as const

@@ -1,7 +1,7 @@
 // transferLeadership and a stop that hands over, on whole nodes (H20, H109).
 import { afterEach, describe, expect, test } from 'vitest'
 import type { RaftError } from 'helios-raft'
-import { bytes, errorOf, settle, TestCluster, type TestClusterOptions } from './harness.js'
+import { bytes, errorOf, settle, TestCluster, type TestClusterOptions } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 const begin = (settings: TestClusterOptions = {}): Promise<TestCluster> => {

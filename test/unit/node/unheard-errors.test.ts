@@ -1,7 +1,7 @@
 // What an application hears of its own mistakes when it neither listens nor logs.
 import { consoleLogger, type Logger } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { bytes, errorOf, TestCluster } from './harness.js'
+import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 
 let cluster: TestCluster
 let said: string[]

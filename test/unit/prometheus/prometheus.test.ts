@@ -4,7 +4,7 @@ import parse from 'parse-prometheus-text-format'
 import { type Counter, Gauge, Registry, register as globalRegistry } from 'prom-client'
 import { describe, expect, test, vi } from 'vitest'
 import { samplesIn } from '../../support/samples.js'
-import { bytes, TestCluster, type TestNode } from '../node/harness.js'
+import { bytes, TestCluster, type TestNode } from '../../support/test-cluster.js'
 import { single } from '../node/single-voter.js'
 
 const read = async (register: Registry): Promise<Map<string, number>> => samplesIn(await register.metrics())

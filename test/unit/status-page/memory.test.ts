@@ -1,6 +1,6 @@
 // What the page remembers: enough for its curves and its list of events, however long a node runs.
 import { expect, test } from 'vitest'
-import { StatusPoller } from '../../../src/status-page/inquiry.js'
+import { StatusPoller } from '../../../src/status-page/status-poller.js'
 import { Series, SECONDS } from '../../../src/status-page/series.js'
 import { Timeline } from '../../../src/status-page/timeline.js'
 

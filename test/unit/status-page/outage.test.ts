@@ -5,11 +5,11 @@ import type { RaftStatus } from 'helios-raft'
 import { statusPage } from 'helios-raft/status-page'
 import { afterEach, describe, expect, test } from 'vitest'
 import { PageHandler } from '../../../src/status-page/handler.js'
-import { StatusPoller } from '../../../src/status-page/inquiry.js'
+import { StatusPoller } from '../../../src/status-page/status-poller.js'
 import { Recorder } from '../../../src/status-page/recorder.js'
 import { moment } from '../../../src/status-page/view/words.js'
 import { begin, endAll } from '../node/diagnosis/stage.js'
-import { bytes, type TestCluster } from '../node/harness.js'
+import { bytes, type TestCluster } from '../../support/test-cluster.js'
 import { type Answer, ask, look } from './reader.js'
 
 afterEach(endAll)

@@ -4,7 +4,7 @@ import type { RaftStatus } from 'helios-raft'
 import { type PageNode, statusPage } from 'helios-raft/status-page'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { begin, endAll } from '../node/diagnosis/stage.js'
-import { bytes, type TestCluster } from '../node/harness.js'
+import { bytes, type TestCluster } from '../../support/test-cluster.js'
 import { ask, asBrowser, look } from './reader.js'
 
 afterEach(endAll)

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { sha256 } from '../../../src/codec/sha256.js'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
 import { encodeHeader, FIXED_HEADER_BYTES } from '../../../src/stores/files/snapshot-header.js'
-import { collect, contentOf, metaAt, writeAll } from '../../../src/testing/suites/snapshot-bench.js'
+import { collect, contentOf, metaAt, writeAll } from '../../../src/testing/suites/snapshot-fixture.js'
 import { sized } from '../../support/sized.js'
 
 let directory = ''

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { JournalWriter, type JournalWriterOptions } from '../../../src/stores/level/journal-writer.js'
-import { readHighWaterMark } from '../../../src/stores/level/reached.js'
+import { readHighWaterMark } from '../../../src/stores/level/high-water-mark.js'
 
 test('a write that could not be noted at first is never noted for a journal that was begun later', async () => {
   const root = await mkdtemp(join(tmpdir(), 'helios-journal-'))

@@ -10,7 +10,7 @@ import { refuseDamage } from '../../../src/stores/level/directory-guard.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { scanJournal } from '../../../src/stores/level/journal.js'
 import { unpackSnappy } from '../../../src/stores/level/snappy.js'
-import { command, commands } from '../../../src/testing/suites/log-bench.js'
+import { command, commands } from '../../../src/testing/suites/log-fixture.js'
 
 /** Without the files of the owner, which are no part of the log. */
 const AS_IT_RUNS = { recursive: true, filter: (path: string) => !/^(lock|owner)-/.test(basename(path)) }

@@ -7,7 +7,7 @@ import type { LogEntry } from '../../../src/core/types.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
 import { encodeSchema, encodeTermRun } from '../../../src/stores/level/records.js'
 import { crc32 } from '../../../src/codec/crc32.js'
-import { ALL, command, commands, configurationEntry } from '../../../src/testing/suites/log-bench.js'
+import { ALL, command, commands, configurationEntry } from '../../../src/testing/suites/log-fixture.js'
 import { flipBit, WatchedDatabase } from '../../support/watched-database.js'
 
 const SCHEMA = '010000000000000000'

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { levelStorage } from '../../../src/stores/level/index.js'
-import { ALL, commands } from '../../../src/testing/suites/log-bench.js'
-import { metaAt } from '../../../src/testing/suites/snapshot-bench.js'
+import { ALL, commands } from '../../../src/testing/suites/log-fixture.js'
+import { metaAt } from '../../../src/testing/suites/snapshot-fixture.js'
 
 let root = ''
 beforeEach(async () => {

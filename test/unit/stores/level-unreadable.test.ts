@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { levelStorage } from '../../../src/stores/level/index.js'
-import { commands } from '../../../src/testing/suites/log-bench.js'
+import { commands } from '../../../src/testing/suites/log-fixture.js'
 
 let root = ''
 beforeEach(async () => {

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { logKindIn } from '../../../src/stores/files/index.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
-import { commands } from '../../../src/testing/suites/log-bench.js'
+import { commands } from '../../../src/testing/suites/log-fixture.js'
 
 const STORAGES = {
   level: (directory: string) => levelStorage({ directory }),

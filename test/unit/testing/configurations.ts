@@ -1,7 +1,7 @@
 // Configurations in short words, and what a judge is shown of them: the start of the tests of whoever judges memberships.
 import { type Configuration, encodeConfiguration, type LogEntry, type Member } from '../../../src/core/index.js'
-import { chainOf, EMPTY_CHAIN, type HeldConfiguration } from '../../../src/testing/judge/committed-log.js'
-import type { Invariants } from '../../../src/testing/judge/invariants.js'
+import { chainOf, EMPTY_CHAIN, type HeldConfiguration } from '../../../src/testing/checkers/committed-log.js'
+import type { Invariants } from '../../../src/testing/checkers/invariants.js'
 
 /** `a b c?` or, joint, `a b / b c`: incoming members, learners with a `?`, and the outgoing voters behind a slash. */
 export function configuration(text: string): Configuration {

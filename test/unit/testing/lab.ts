@@ -1,9 +1,9 @@
 // A judge with disks, and what is shown to it: the start of the tests of invariants, witnesses and histories.
 import type { CoreState } from '../../../src/core/index.js'
 import type { HardState, LogEntry } from '../../../src/core/types.js'
-import { chainOf, EMPTY_CHAIN, type JudgedEntry } from '../../../src/testing/judge/committed-log.js'
-import { type CallRecord, History } from '../../../src/testing/judge/history.js'
-import { Invariants } from '../../../src/testing/judge/invariants.js'
+import { chainOf, EMPTY_CHAIN, type JudgedEntry } from '../../../src/testing/checkers/committed-log.js'
+import { type CallRecord, History } from '../../../src/testing/checkers/history.js'
+import { Invariants } from '../../../src/testing/checkers/invariants.js'
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
 import { ProcessGate } from '../../../src/testing/world/process-gate.js'
 import { runTurns, Timeline } from '../../../src/testing/world/timeline.js'

@@ -3,7 +3,7 @@ import type { X509Certificate } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { resolveOptions } from '../../../src/transports/tcp/options.js'
 import { Expiry } from '../../../src/transports/tcp/security/expiry.js'
-import { ModeFallback } from '../../../src/transports/tcp/security/next-ways.js'
+import { ModeFallback } from '../../../src/transports/tcp/security/mode-fallback.js'
 import { sharedKeysOf } from '../../../src/transports/tcp/security/shared-secrets.js'
 import { TcpTransport } from '../../../src/transports/tcp/transport.js'
 

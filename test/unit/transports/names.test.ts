@@ -1,7 +1,7 @@
 // What a name means on a day when nobody answers. The lookups are ours: each test decides when one ends.
 import dns from 'node:dns'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { DnsCache } from '../../../src/transports/tcp/names.js'
+import { DnsCache } from '../../../src/transports/tcp/dns-cache.js'
 
 type Answer = (error: Error | null, address: string, family: number) => void
 

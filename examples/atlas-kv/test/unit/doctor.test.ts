@@ -7,7 +7,7 @@ import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import type { OperatorCommand } from '../../src/config/operator-options.js'
 import { diskRoomOf } from '../../src/node/disk-room.js'
 import { runOperatorCommand } from '../../src/tools/operator.js'
-import { TestCluster } from '../../../../test/unit/node/harness.js'
+import { TestCluster } from '../../../../test/support/test-cluster.js'
 
 const closes: (() => unknown)[] = []
 afterEach(async () => {

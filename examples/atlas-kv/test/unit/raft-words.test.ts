@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { raftWords } from '../../src/log/raft-words.js'
 import { textLogger } from '../../src/log/text-logger.js'
-import { TestCluster } from '../../../../test/unit/node/harness.js'
+import { TestCluster } from '../../../../test/support/test-cluster.js'
 
 test('settings have the names of Atlas KV', () => {
   const lines: string[] = []

@@ -1,6 +1,6 @@
 // A job of a queue, and what becomes of it when a run ends. A record is replaced and never changed, so that a snapshot and a watcher may
 // keep it. Data, result and progress stay bytes: nothing here reads them.
-import { type KeptBytes, keptBytes } from '../map-value.js'
+import { type KeptBytes, keptBytes } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
 import type { JobTemplate, RunEnd } from './commands.js'
 import { DEFAULT_ATTEMPTS, DEFAULT_RETRY_MS, LONGEST_RETRY_MS, QUEUE_LIMITS, RETRY_GROWTH } from './limits.js'

@@ -1,5 +1,5 @@
 // Queues in a snapshot: each begins with its queue-wide settings and its workers, and its schedules and jobs follow.
-import { copyOfKept, keptBytes } from '../map-value.js'
+import { copyOfKept, keptBytes } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
 import type { Job, JobStage, Run } from './job.js'
 import type { QueueTable, Schedule } from './queue-table.js'

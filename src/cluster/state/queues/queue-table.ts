@@ -2,7 +2,7 @@
 import type { Incarnation } from '../part.js'
 import type { JobTemplate } from './commands.js'
 import type { Job, JobStage } from './job.js'
-import { ReadyQueue } from './line.js'
+import { ReadyQueue } from './ready-queue.js'
 import { SortedBlocks } from './sorted-blocks.js'
 
 /** One call of `work` in a process. */

@@ -2,7 +2,7 @@
 // the one that makes room. So a job costs two entries, nobody polls, and no wake-up can be lost. A job belongs to the life of its
 // process, and is never taken away by log time, which may jump.
 import type { StateEmitter } from '../events.js'
-import { keptBytes } from '../map-value.js'
+import { keptBytes } from '../stored-value.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
 import type { AddCommand, Added, FullQueues, QueueAnswer, QueueCommand, RoomCommand, RunEnd } from './commands.js'
 import { afterRun, idOf, type Job, type Moment, newJob, sizeOf } from './job.js'

@@ -1,9 +1,9 @@
 // What the model of maps in ../maps-model.test.ts doesn't see: bounds, writes of several keys, values, and the history for watchers.
 import { beforeEach, expect, it } from 'vitest'
-import { MapEntry } from '../../../../src/cluster/state/map-entry.js'
-import { HISTORY_BYTES, type MapChange, MapHistory } from '../../../../src/cluster/state/map-history.js'
-import { MAP_LIMITS } from '../../../../src/cluster/state/map-limits.js'
-import { bytesOfValue } from '../../../../src/cluster/state/map-value.js'
+import { MapEntry } from '../../../../src/cluster/state/maps/entry.js'
+import { HISTORY_BYTES, type MapChange, MapHistory } from '../../../../src/cluster/state/maps/history.js'
+import { MAP_LIMITS } from '../../../../src/cluster/state/maps/limits.js'
+import { bytesOfValue } from '../../../../src/cluster/state/stored-value.js'
 import { bytes, STARTED, Subject, withLimits } from './subject.js'
 
 let subject: Subject

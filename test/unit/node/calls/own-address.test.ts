@@ -4,8 +4,8 @@ import { RaftError, type RaftErrorCode } from '../../../../src/errors.js'
 import { OwnAddress } from '../../../../src/node/calls/own-address.js'
 import type { Membership } from '../../../../src/node/calls/membership.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
-import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-wire.js'
-import { ManualClock } from '../harness.js'
+import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-runtime.js'
+import { ManualClock } from '../../../support/test-cluster.js'
 
 /** A follower that was told `told`, of a leader that knows it at `known`. */
 function follower(told: string, known: string, now: () => number, change: Membership['change']): OwnAddress {

@@ -3,7 +3,7 @@ import { RaftError } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { type EndReason, NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { endText, PendingCall, PendingCalls } from '../../../../src/node/calls/pending-call.js'
-import { errorOf, ManualClock } from '../harness.js'
+import { errorOf, ManualClock } from '../../../support/test-cluster.js'
 
 class Call extends PendingCall<string> {
   endings = 0

@@ -1,7 +1,7 @@
 // Nine clusters, each broken in its own way, and the sentence that `diagnose` gives for it. Each status comes from a node that runs, or ran.
 import { diagnose, type Finding } from 'helios-raft'
 import { afterEach, expect, test } from 'vitest'
-import { bytes, type TestNode } from '../harness.js'
+import { bytes, type TestNode } from '../../../support/test-cluster.js'
 import { begin, endAll, found, nodesOf } from './stage.js'
 
 afterEach(endAll)

@@ -1,7 +1,7 @@
 // When `diagnose` speaks up and when it keeps silent, about clusters that are really in that state.
 import { diagnose } from 'helios-raft'
 import { afterEach, expect, test } from 'vitest'
-import { bytes, type TestNode } from '../harness.js'
+import { bytes, type TestNode } from '../../../support/test-cluster.js'
 import { begin, endAll, found, nodesOf } from './stage.js'
 
 afterEach(endAll)

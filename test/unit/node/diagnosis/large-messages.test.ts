@@ -1,6 +1,6 @@
 // H132: what log, status and `diagnose` say where heartbeats pass and entries don't.
 import { afterEach, describe, expect, it } from 'vitest'
-import type { TestCluster } from '../harness.js'
+import type { TestCluster } from '../../../support/test-cluster.js'
 import { begin, endAll, found, nodesOf } from './stage.js'
 
 afterEach(endAll)

@@ -5,7 +5,7 @@ import { Registry } from 'prom-client'
 import { afterEach, describe, expect, test } from 'vitest'
 import { samplesIn } from '../../../support/samples.js'
 import { look } from '../../status-page/reader.js'
-import { bytes, errorOf, type Sent, type TestCluster } from '../harness.js'
+import { bytes, errorOf, type Sent, type TestCluster } from '../../../support/test-cluster.js'
 import { begin, endAll, found, nodesOf } from './stage.js'
 
 afterEach(endAll)

@@ -1,6 +1,6 @@
 // Clusters that a test brings into trouble, and what `diagnose` makes of what their nodes say.
 import { diagnose, type Finding } from 'helios-raft'
-import { TestCluster, type TestClusterOptions, type TestNode } from '../harness.js'
+import { TestCluster, type TestClusterOptions, type TestNode } from '../../../support/test-cluster.js'
 
 const clusters: TestCluster[] = []
 

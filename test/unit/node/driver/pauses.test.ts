@@ -1,7 +1,7 @@
 // What a node says after its process stood still (H105).
 import { describe, expect, it } from 'vitest'
 import { LONG_PAUSE_MS, PauseWatch } from '../../../../src/node/driver/pause-watch.js'
-import { bytes, TestCluster } from '../harness.js'
+import { bytes, TestCluster } from '../../../support/test-cluster.js'
 
 async function started(ids = ['a', 'b', 'c']) {
   const warnings: string[] = []

@@ -1,6 +1,6 @@
 // What the log says of work that never ends: enough to follow it, and no more lines under load than without.
 import { afterEach, expect, test } from 'vitest'
-import { bytes, TestCluster } from '../harness.js'
+import { bytes, TestCluster } from '../../../support/test-cluster.js'
 
 let cluster: TestCluster
 const said: { level: string; node: unknown; message: string; fields: Record<string, unknown> }[] = []

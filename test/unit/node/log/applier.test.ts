@@ -8,8 +8,8 @@ import { LogReader } from '../../../../src/node/log/log-reader.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
 import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { Reads } from '../../../../src/node/calls/reads.js'
-import { ManualClock, settle, TestLogStore } from '../harness.js'
-import { FakeRuntime } from '../../../support/fake-wire.js'
+import { ManualClock, settle, TestLogStore } from '../../../support/test-cluster.js'
+import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 const entry = (index: number, type: LogEntry['type'] = 'command'): LogEntry => {
   return { index, term: 1, type, timestamp: index * 10, data: Uint8Array.of(index) }

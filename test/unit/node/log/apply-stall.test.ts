@@ -1,6 +1,6 @@
 // Whole nodes whose state machine hangs: who leads then, what the node says of it, and what becomes of calls that an apply waits for.
 import { afterEach, describe, expect, test } from 'vitest'
-import { bytes, errorOf, TestCluster, type TestClusterOptions, type TestNode } from '../harness.js'
+import { bytes, errorOf, TestCluster, type TestClusterOptions, type TestNode } from '../../../support/test-cluster.js'
 
 /** Ten times the election timeout of test clusters: how long an entry may take. */
 const LIMIT_MS = 1_500

@@ -1,10 +1,10 @@
 // A node that starts alone applies what it knew to be committed, and nothing else.
 import { type LogPosition, MemoryLogStore, memoryStorage, RaftError, type RestoredLog } from 'helios-raft'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { COMMIT_NOTE_MS } from '../../../../src/node/log/commit-note.js'
+import { COMMIT_NOTE_MS } from '../../../../src/node/log/commit-index-writer.js'
 import { INTERNALS, internalsOf } from '../../../../src/node/rules/internals.js'
 import { founded } from '../../../support/founded.js'
-import { bytes, TestCluster } from '../harness.js'
+import { bytes, TestCluster } from '../../../support/test-cluster.js'
 import { SnapshotStage } from '../snapshot-stage.js'
 
 class WatchedStore extends MemoryLogStore {

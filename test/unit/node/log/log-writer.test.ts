@@ -4,10 +4,10 @@ import { describe, expect, test } from 'vitest'
 import type { Envelope } from '../../../../src/core/messages.js'
 import type { Append } from '../../../../src/core/output.js'
 import { LogWriter } from '../../../../src/node/log/log-writer.js'
-import { settle, TestLogStore } from '../harness.js'
+import { settle, TestLogStore } from '../../../support/test-cluster.js'
 import { StorageWatch } from '../../../../src/node/log/storage-watch.js'
-import type { InboxItem } from '../../../../src/node/wire/wire.js'
-import { FakeRuntime } from '../../../support/fake-wire.js'
+import type { InboxItem } from '../../../../src/node/runtime/runtime.js'
+import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 type Persisted = Extract<InboxItem, { type: 'persisted' }>
 

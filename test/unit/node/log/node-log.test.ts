@@ -1,8 +1,8 @@
 // The log as a whole: it is idle only when neither a write nor a read uses the store, or a stop would close the store under them.
 import { expect, test } from 'vitest'
 import { NodeLog } from '../../../../src/node/log/node-log.js'
-import { settle, TestLogStore } from '../harness.js'
-import { FakeRuntime } from '../../../support/fake-wire.js'
+import { settle, TestLogStore } from '../../../support/test-cluster.js'
+import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 test.each([
   ['write', (log: NodeLog) => void log.reset({ index: 1, term: 1 })],

@@ -1,8 +1,15 @@
 // Whole nodes on disks that hang (H87): who leads then, what the node says of it, and from when on a write takes too long.
 import { afterEach, describe, expect, test } from 'vitest'
 import { StorageWatch } from '../../../../src/node/log/storage-watch.js'
-import { bytes, errorOf, ManualClock, TestCluster, type TestClusterOptions, type TestNode } from '../harness.js'
-import { FakeRuntime } from '../../../support/fake-wire.js'
+import {
+  bytes,
+  errorOf,
+  ManualClock,
+  TestCluster,
+  type TestClusterOptions,
+  type TestNode,
+} from '../../../support/test-cluster.js'
+import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 interface Line {
   readonly fields: Readonly<Record<string, unknown>>

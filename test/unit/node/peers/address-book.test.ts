@@ -7,8 +7,8 @@ import { AddressBook } from '../../../../src/node/peers/address-book.js'
 import { NodeLog } from '../../../../src/node/log/node-log.js'
 import { Peers } from '../../../../src/node/peers/peers.js'
 import { bootNumber, makeStoreId } from '../../../../src/node/peers/store-identity.js'
-import { FakeRuntime, NO_TRANSPORT, SILENT } from '../../../support/fake-wire.js'
-import { ManualClock } from '../harness.js'
+import { FakeRuntime, NO_TRANSPORT, SILENT } from '../../../support/fake-runtime.js'
+import { ManualClock } from '../../../support/test-cluster.js'
 import { founded } from './store-identities.js'
 
 const listOf = (addresses: Record<string, string>): Configuration =>

@@ -1,7 +1,7 @@
 // A node that is back tells the voters, so that the leader needn't find out by dialling.
 import { memoryStorage, type Transport } from 'helios-raft'
 import { expect, onTestFinished, test } from 'vitest'
-import { TestCluster } from '../harness.js'
+import { TestCluster } from '../../../support/test-cluster.js'
 
 /** Restarts b after `change`, with a transport that has these methods too. Resolves with the peers that it announced itself to. */
 async function restart(methods: Partial<Transport>, change?: (cluster: TestCluster) => Promise<unknown>) {

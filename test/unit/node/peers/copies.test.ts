@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest'
 import { decodeHello, encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import type { Message } from '../../../../src/core/messages.js'
-import { CloneCheck } from '../../../../src/node/peers/copy-check.js'
+import { CloneCheck } from '../../../../src/node/peers/clone-check.js'
 import { Identity } from '../../../../src/node/peers/identity.js'
 import { Inbound } from '../../../../src/node/peers/inbound.js'
-import { NO_TRANSPORT } from '../../../support/fake-wire.js'
-import { ManualClock } from '../harness.js'
+import { NO_TRANSPORT } from '../../../support/fake-runtime.js'
+import { ManualClock } from '../../../support/test-cluster.js'
 import { founded, voters, wireOf } from './store-identities.js'
 
 const heartbeat = { type: 'heartbeat', term: 1 } as Message

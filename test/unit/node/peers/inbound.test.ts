@@ -3,7 +3,7 @@ import type { Message } from 'helios-raft/core'
 import { describe, expect, test } from 'vitest'
 import type { Identity } from '../../../../src/node/peers/identity.js'
 import { Inbound } from '../../../../src/node/peers/inbound.js'
-import { FakeRuntime } from '../../../support/fake-wire.js'
+import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 const heartbeat = { type: 'heartbeat', term: 1 } as Message
 

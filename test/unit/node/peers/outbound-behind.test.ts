@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { settle } from '../harness.js'
+import { settle } from '../../../support/test-cluster.js'
 import { leader, range } from './outbound-leader.js'
 
 describe('Outbound, to a peer that is behind', () => {

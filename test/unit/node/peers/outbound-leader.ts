@@ -9,9 +9,9 @@ import { EntryCache } from '../../../../src/node/log/entry-cache.js'
 import { LogReader } from '../../../../src/node/log/log-reader.js'
 import { DEFAULTS } from '../../../../src/node/options/options.js'
 import { Outbound } from '../../../../src/node/peers/outbound.js'
-import { CORE_OPTIONS, ManualClock, TestLogStore } from '../harness.js'
+import { CORE_OPTIONS, ManualClock, TestLogStore } from '../../../support/test-cluster.js'
 import type { ResolvedLimits } from '../../../../src/node/options/limits.js'
-import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-wire.js'
+import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-runtime.js'
 
 export const entry = (index: number, term: number, sizeBytes: number): LogEntry => {
   return { index, term, type: 'command', timestamp: 0, data: new Uint8Array(sizeBytes) }

@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import type { CoreState } from '../../../../src/core/state.js'
 import { newProgress } from '../../../../src/core/progress.js'
-import { settle } from '../harness.js'
+import { settle } from '../../../support/test-cluster.js'
 import { entry, leader, range } from './outbound-leader.js'
 
 describe('Outbound', () => {

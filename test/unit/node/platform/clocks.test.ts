@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { MAX_DELAY_MS, systemClock, turnScheduler } from '../../../../src/node/platform/system-clock.js'
 import { TickTimer } from '../../../../src/node/platform/tick-timer.js'
-import { ManualClock } from '../harness.js'
+import { ManualClock } from '../../../support/test-cluster.js'
 
 describe('systemClock', () => {
   beforeEach(

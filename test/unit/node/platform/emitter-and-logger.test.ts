@@ -2,7 +2,7 @@ import { consoleLogger, RaftError } from 'helios-raft'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { GuardedEmitter } from '../../../../src/node/platform/guarded-emitter.js'
 import { guardedLogger, LogThrottle } from '../../../../src/node/platform/logger.js'
-import { ManualClock, settle } from '../harness.js'
+import { ManualClock, settle } from '../../../support/test-cluster.js'
 
 class Emitter extends GuardedEmitter<{ said: [word: string] }> {
   readonly errors: unknown[] = []

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest'
 import { FORWARD_WINDOW } from '../../../../src/core/forward-origins.js'
 import { APPLIED_RESULTS, AppliedResults } from '../../../../src/node/proposals/applied-results.js'
-import { PATIENCE_INTERVALS } from '../../../../src/node/proposals/held-back.js'
+import { PATIENCE_INTERVALS } from '../../../../src/node/proposals/retry-queue.js'
 import { LogBudget } from '../../../../src/node/log/log-budget.js'
 import { DEFAULTS } from '../../../../src/node/options/options.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
 import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { Proposals } from '../../../../src/node/proposals/proposals.js'
-import { bytes, errorOf, ManualClock } from '../harness.js'
-import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-wire.js'
+import { bytes, errorOf, ManualClock } from '../../../support/test-cluster.js'
+import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-runtime.js'
 
 /** A follower of 'b' in term 1, whose core is the test. */
 function follower(maxMessageBytes = 1_000_000) {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { CoreState } from '../../../../src/core/state.js'
 import type { ProposalTrace } from '../../../../src/node/proposals/proposal-trace.js'
 import { ProposalTraces } from '../../../../src/node/proposals/proposal-traces.js'
-import { FakeRuntime } from '../../../support/fake-wire.js'
+import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 /** Leads with b, which has everything at once, and c, which has what `slowIndex` says. */
 function stage() {

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import type { Session } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_ANSWERS } from '../../../../src/node/replicated/session-table.js'
-import { bytes, errorOf, type Sent, type TestNode } from '../harness.js'
+import { bytes, errorOf, type Sent, type TestNode } from '../../../support/test-cluster.js'
 import { SessionStage } from './session-stage.js'
 
 const FORGETTING = { forgetAbandonedCalls: true }

@@ -1,6 +1,6 @@
 // What sessions bear: wrong numbers, answers that are too many, slow disks, full queues, codecs that fail.
 import { afterEach, describe, expect, it } from 'vitest'
-import { bytes, errorOf } from '../harness.js'
+import { bytes, errorOf } from '../../../support/test-cluster.js'
 import { single } from '../single-voter.js'
 import { SessionStage } from './session-stage.js'
 

@@ -1,7 +1,7 @@
 // A cluster whose state machines add up what sessions bring them.
 import type { Session } from 'helios-raft'
 import { expect } from 'vitest'
-import { TestCluster, type TestNode } from '../harness.js'
+import { TestCluster, type TestNode } from '../../../support/test-cluster.js'
 
 export class SessionStage extends TestCluster {
   open(node: TestNode, options = {}): Promise<Session<Uint8Array, number>> {

@@ -1,7 +1,7 @@
 // Sessions as clients have them (§8): over real nodes, whose network and clock the test holds.
 import { bytesCodec, type Codec, jsonCodec } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
-import { Adder, bytes, errorOf } from '../harness.js'
+import { Adder, bytes, errorOf } from '../../../support/test-cluster.js'
 import { single } from '../single-voter.js'
 import { SessionStage } from './session-stage.js'
 import { SnapshotStage } from '../snapshot-stage.js'

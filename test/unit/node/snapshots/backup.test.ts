@@ -3,7 +3,7 @@ import { RaftError, restoreBackup, memoryStorage } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { MAX_BACKUPS } from '../../../../src/node/snapshots/backups.js'
 import { collect, joined, stageOf, stream, WatchedSnapshotStore } from '../backup-stage.js'
-import { bytes, errorOf, TestCluster } from '../harness.js'
+import { bytes, errorOf, TestCluster } from '../../../support/test-cluster.js'
 import { ByteList, SnapshotStage } from '../snapshot-stage.js'
 
 /** What a backup holds: the values of a ByteList. */

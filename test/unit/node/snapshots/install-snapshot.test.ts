@@ -5,8 +5,8 @@ import type { StoredSnapshot } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { InstallSnapshot } from '../../../../src/node/snapshots/install-snapshot.js'
 import { configurationOf } from '../../../support/core-cluster.js'
-import { settle } from '../harness.js'
-import { FakeRuntime } from '../../../support/fake-wire.js'
+import { settle } from '../../../support/test-cluster.js'
+import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 const meta = { lastIncludedIndex: 5, lastIncludedTerm: 2, lastIncludedTimestamp: 0, configurationIndex: 0 }
 const SNAPSHOT: StoredSnapshot = {

@@ -3,7 +3,7 @@
 import { MemoryLogStore, MemorySnapshotStore, type LogWrite, type SnapshotMeta, type StoredSnapshot } from 'helios-raft'
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { errorOf } from '../harness.js'
+import { errorOf } from '../../../support/test-cluster.js'
 import { SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
 import { SnapshotStage } from '../snapshot-stage.js'
 

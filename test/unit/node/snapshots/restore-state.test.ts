@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import type { StoredSnapshot } from '../../../../src/interfaces/snapshot-store.js'
 import { restore } from '../../../../src/node/snapshots/restore-state.js'
-import { ManualClock, settle } from '../harness.js'
+import { ManualClock, settle } from '../../../support/test-cluster.js'
 
 const meta = { lastIncludedIndex: 7, lastIncludedTerm: 1, lastIncludedTimestamp: 0, configurationIndex: 1 }
 const snapshot = { meta, sizeBytes: 0, async *read() {} } as unknown as StoredSnapshot

@@ -6,8 +6,8 @@ import { portableCrc32 } from '../../../../src/codec/portable-crc32.js'
 import { sha256 } from '../../../../src/codec/sha256.js'
 import { MAX_WAITING_CHUNKS, SnapshotReception } from '../../../../src/node/snapshots/snapshot-reception.js'
 import { configurationOf } from '../../../support/core-cluster.js'
-import { settle } from '../harness.js'
-import { FakeRuntime } from '../../../support/fake-wire.js'
+import { settle } from '../../../support/test-cluster.js'
+import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 const CONTENTS = { 5: Uint8Array.of(1, 2, 3, 4), 9: Uint8Array.of(6, 7, 8) } as const
 

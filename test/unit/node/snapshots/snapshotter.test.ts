@@ -3,7 +3,7 @@ import { MemorySnapshotStore, type SnapshotMeta, type SnapshotSink } from 'helio
 import { describe, expect, it } from 'vitest'
 import { MAX_SNAPSHOT_CALLS } from '../../../../src/node/snapshots/snapshot-calls.js'
 import { MAX_SNAPSHOT_RETRY_MS, SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
-import { errorOf } from '../harness.js'
+import { errorOf } from '../../../support/test-cluster.js'
 import { ByteList, SnapshotStage } from '../snapshot-stage.js'
 
 const NEVER = { everyEntries: Number.POSITIVE_INFINITY, everyBytes: Number.POSITIVE_INFINITY, trailingEntries: 0 }

@@ -13,11 +13,11 @@ import { ChainMachine } from '../../../../src/testing/swarm/chain-machine.js'
 import { MachineHost } from '../../../../src/testing/world/machine-host.js'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
-import { StallWatch } from '../../../../src/testing/judge/stall-watch.js'
+import { StallWatch } from '../../../../src/testing/checkers/stall-watch.js'
 import { runTurns, Timeline } from '../../../../src/testing/world/timeline.js'
 import { VirtualClock } from '../../../../src/testing/world/virtual-clock.js'
 import { VirtualDisk } from '../../../../src/testing/disk/virtual-disk.js'
-import { CORE_OPTIONS } from '../../node/harness.js'
+import { CORE_OPTIONS } from '../../../support/test-cluster.js'
 
 type Machine = StateMachine<unknown, unknown>
 

@@ -6,7 +6,7 @@ import { initialState } from '../../../../src/core/initial-state.js'
 import type { CoreState } from '../../../../src/core/state.js'
 import { FORWARD_BUGS } from '../../../../src/testing/bugs/forwards.js'
 import { READ_BUGS } from '../../../../src/testing/bugs/reads.js'
-import { CORE_OPTIONS } from '../../node/harness.js'
+import { CORE_OPTIONS } from '../../../support/test-cluster.js'
 import { isReached } from './watched-internals.js'
 
 /** A bug must have made a difference by then, whether anybody noticed or not. */

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Configuration } from '../../../../src/core/index.js'
 import { RaftError } from '../../../../src/errors.js'
-import { Coverage } from '../../../../src/testing/judge/coverage.js'
+import { Coverage } from '../../../../src/testing/checkers/coverage.js'
 import type { ChangeFault } from '../../../../src/testing/cluster/fault-plan.js'
 import { MembershipChanges } from '../../../../src/testing/cluster/membership-changes.js'
 import type { SimulatedProcess } from '../../../../src/testing/cluster/simulated-process.js'

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { encodeConfiguration, type LogEntry } from '../../../../src/core/index.js'
 import type { ClusterView } from '../../../../src/testing/cluster/cluster-view.js'
-import type { HeldConfiguration } from '../../../../src/testing/judge/committed-log.js'
+import type { HeldConfiguration } from '../../../../src/testing/checkers/committed-log.js'
 import { canGoOn, currentMembers, isMember, whileUnchanged } from '../../../../src/testing/cluster/quorum-view.js'
 import { heldAt } from '../configurations.js'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Check } from '../../../../src/testing/judge/checks.js'
+import type { Check } from '../../../../src/testing/checkers/checks.js'
 import type { SimulationPlan } from '../../../../src/testing/plan/plan.js'
 import { PlanRecorder } from '../../../../src/testing/plan/plan-recorder.js'
 import { runPlan } from '../../../../src/testing/sim/script-commands.js'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { CallRecord } from '../../../../src/testing/judge/history.js'
+import type { CallRecord } from '../../../../src/testing/checkers/history.js'
 import { checkLinearizability } from '../../../../src/testing/linearizability/check.js'
 import { countHistory, countModel } from '../../../../src/testing/sim/count-history.js'
 import { runSeed } from '../../../../src/testing/sim/run-seed.js'

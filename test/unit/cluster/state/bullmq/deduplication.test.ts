@@ -1,7 +1,7 @@
 // BullMQ's keys of deduplication: which job stands for a new one, and when a key ends.
 import { beforeEach, expect, it } from 'vitest'
-import type { Deduplication } from '../../../../../src/cluster/state/queues/bullmq/commands.js'
-import { BULL_LIMITS, RECORD_SIZE } from '../../../../../src/cluster/state/queues/bullmq/limits.js'
+import type { Deduplication } from '../../../../../src/cluster/state/bullmq/commands.js'
+import { BULL_LIMITS, RECORD_SIZE } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { STARTED, withLimits } from '../subject.js'
 import { BullSubject } from './subject.js'
 

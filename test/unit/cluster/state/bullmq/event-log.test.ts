@@ -1,6 +1,6 @@
 // The events of BullMQ's queues, which each node derives for itself.
 import { beforeEach, expect, it } from 'vitest'
-import { EventLog } from '../../../../../src/cluster/state/queues/bullmq/event-log.js'
+import { EventLog } from '../../../../../src/cluster/state/bullmq/event-log.js'
 import { BullSubject } from './subject.js'
 
 let q: BullSubject

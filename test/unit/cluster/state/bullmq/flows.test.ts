@@ -1,7 +1,7 @@
 // BullMQ's flows: what a parent knows of its children, when it begins, and what is removed with a job.
 import { beforeEach, expect, it } from 'vitest'
-import type { Parent } from '../../../../../src/cluster/state/queues/bullmq/commands.js'
-import { BULL_LIMITS } from '../../../../../src/cluster/state/queues/bullmq/limits.js'
+import type { Parent } from '../../../../../src/cluster/state/bullmq/commands.js'
+import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { jobOf } from '../../../bullmq/state.js'
 import { STARTED, withLimits } from '../subject.js'
 import { BullSubject, childOf, refused } from './subject.js'

@@ -1,6 +1,6 @@
 // BullMQ's jobs without a worker: adding them, changing them, and the settings of their queue.
 import { beforeEach, expect, it } from 'vitest'
-import { BULL_LIMITS, RECORD_SIZE } from '../../../../../src/cluster/state/queues/bullmq/limits.js'
+import { BULL_LIMITS, RECORD_SIZE } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { jobOf } from '../../../bullmq/state.js'
 import { STARTED, withLimits } from '../subject.js'
 import { BullSubject, childOf, refused } from './subject.js'

@@ -1,6 +1,6 @@
 // BullMQ's job schedulers: the date and the id of each job, and what a new declaration replaces.
 import { beforeEach, expect, it } from 'vitest'
-import { BULL_LIMITS } from '../../../../../src/cluster/state/queues/bullmq/limits.js'
+import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { STARTED, withLimits } from '../subject.js'
 import { BullSubject, refused } from './subject.js'
 

@@ -1,5 +1,5 @@
 // Shorthands for the commands of BullMQ's queues, all for the queue `q` unless they name another.
-import type { NewJob, Parent, Stage } from '../../../../../src/cluster/state/queues/bullmq/commands.js'
+import type { NewJob, Parent, Stage } from '../../../../../src/cluster/state/bullmq/commands.js'
 import { jobOf, PLAN } from '../../../bullmq/state.js'
 import { Subject } from '../subject.js'
 

@@ -1,6 +1,6 @@
 // BullMQ's workers: who is given which job, how a run ends, rate limits, and stalls.
 import { beforeEach, expect, it } from 'vitest'
-import { BULL_LIMITS } from '../../../../../src/cluster/state/queues/bullmq/limits.js'
+import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { STARTED, withLimits } from '../subject.js'
 import { BullSubject, refused } from './subject.js'
 

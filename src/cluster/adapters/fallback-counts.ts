@@ -1,0 +1,90 @@
+// What a limiter counts while the cluster doesn't answer. Each request counts once for every member, as if all of them got as many: so a
+// process lets its share of what is left pass, without knowing the limit.
+import type { Engine } from '../engine/engine.js'
+import { RATE_LIMITS } from '../state/rates.js'
+
+export interface Count {
+  readonly count: number
+  /** Until the window ends. */
+  readonly leftMs: number
+}
+
+interface Lone {
+  used: number
+  /** By the clock of this process. */
+  readonly endsAt: number
+}
+
+/** When there are as many as the cluster would keep, the oldest tenth goes. */
+const FORGOTTEN_AT_ONCE = RATE_LIMITS.counters / 10
+/** How long the number of members is cached, ms. */
+const MEMBERS_MS = 1_000
+
+export class FallbackCounts {
+  readonly #engine: Engine
+  /** They outlast an outage, so that a second one in the same window brings no second share. */
+  readonly #counts = new Map<string, Lone>()
+  #lastEnd = 0
+  #members = { count: 1, until: Number.NEGATIVE_INFINITY }
+
+  constructor(engine: Engine) {
+    this.#engine = engine
+  }
+
+  /** @param known - what this process last heard of the cluster's counter */
+  hit(key: string, windowMs: number, known: Count | null): Count {
+    const now = this.#engine.clock.now()
+    const lone = this.#current(key) ?? this.#add(key, now + (known?.leftMs ?? windowMs))
+    const count = (known?.count ?? 0) + lone.used * this.#memberCount(now) + 1
+    lone.used += 1
+    return { count, leftMs: lone.endsAt - now }
+  }
+
+  read(key: string, known: Count | null): Count | null {
+    const now = this.#engine.clock.now()
+    const lone = this.#current(key)
+    if (lone === undefined) return known
+    return { count: (known?.count ?? 0) + lone.used * this.#memberCount(now), leftMs: lone.endsAt - now }
+  }
+
+  /** Returns whether there was a request to take back. */
+  refund(key: string): boolean {
+    const lone = this.#current(key)
+    if (lone === undefined || lone.used === 0) return false
+    lone.used -= 1
+    return true
+  }
+
+  reset(key: string): void {
+    this.#counts.delete(key)
+  }
+
+  forgetIfOver(): void {
+    if (this.#counts.size > 0 && this.#engine.clock.now() >= this.#lastEnd) this.#counts.clear()
+  }
+
+  #current(key: string): Lone | undefined {
+    const lone = this.#counts.get(key)
+    return lone !== undefined && this.#engine.clock.now() < lone.endsAt ? lone : undefined
+  }
+
+  #add(key: string, endsAt: number): Lone {
+    this.#counts.delete(key)
+    if (this.#counts.size >= RATE_LIMITS.counters) {
+      for (const old of [...this.#counts.keys()].slice(0, FORGOTTEN_AT_ONCE)) this.#counts.delete(old)
+    }
+    const lone = { used: 0, endsAt }
+    this.#counts.set(key, lone)
+    this.#lastEnd = Math.max(this.#lastEnd, endsAt)
+    return lone
+  }
+
+  /** Those that are listed, since without the cluster nobody knows which of them are alive. */
+  #memberCount(now: number): number {
+    if (now >= this.#members.until) {
+      const count = Math.max(1, this.#engine.node.status().configuration.members.length)
+      this.#members = { count, until: now + MEMBERS_MS }
+    }
+    return this.#members.count
+  }
+}

@@ -1,0 +1,105 @@
+// A replicated map as a store for Keyv, and so for anything that uses Keyv: caches, sessions, rate limits. Keyv is not
+// a dependency: it accepts any object with these methods.
+import { checkBoolean, checkGivenKeys, checkObject, refuse } from '../../option-checks.js'
+import { ClusterMap } from '../maps/map.js'
+import type { ReplicatedMap, SetOptions } from '../types.js'
+
+/** The methods that Keyv calls. */
+export interface KeyvStore {
+  readonly opts: Record<string, unknown>
+  /** Set by Keyv 5. It prefixes each key and determines which keys `clear` deletes. */
+  namespace?: string | undefined
+  // Keyv names the type of the value at each call.
+  get<Value>(key: string): Promise<Value | undefined>
+  set(key: string, value: unknown, ttlMs?: number): Promise<boolean>
+  delete(key: string): Promise<boolean>
+  has(key: string): Promise<boolean>
+  clear(): Promise<void>
+  iterator<Value>(namespace?: string): AsyncGenerator<[string, Value], void>
+  /** Keyv subscribes to errors that occur outside its calls. There are none. */
+  on(event: string, listener: (...values: never[]) => void): KeyvStore
+}
+
+/** Options of `keyvStore`. */
+export interface KeyvStoreOptions {
+  /**
+   * Each read waits for `sync` first, and fails without a majority. Use it for data that must not be stale, such as
+   * one-time codes.
+   * @defaultValue false
+   */
+  readonly fresh?: boolean | undefined
+}
+
+/** Number of keys that `clear` deletes concurrently. */
+const CLEARED_AT_ONCE = 256
+
+/**
+ * A store for Keyv 5 and 6 over a replicated map. Give each Keyv its own store; with different namespaces they may
+ * share the map.
+ * @example
+ * import { Keyv } from 'keyv'
+ * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+ * import { keyvStore, openCluster } from 'helios-raft/cluster'
+ *
+ * const transport = new MemoryNetwork().transport('a')
+ * const cluster = await openCluster({ id: 'a', storage: memoryStorage(), transport })
+ * const cache = new Keyv({ store: keyvStore(cluster.map('cache')) })
+ * await cache.set('greeting', 'hello', 60_000)
+ * console.log(await cache.get('greeting')) // hello
+ */
+export function keyvStore(map: ReplicatedMap<unknown>, options: KeyvStoreOptions = {}): KeyvStore {
+  const sync = syncFor(map, options)
+  // Without a `namespace` of its own: Keyv 6 would leave it to a store that has one to tell the keys of several apart.
+  return {
+    // Keyv 5 offers its iterator for the databases that it knows, and reads nothing else of this.
+    opts: { dialect: 'etcd' },
+    async get<Value>(key: string) {
+      await sync?.()
+      return map.get(key) as Value | undefined
+    },
+    async set(key, value, ttlMs) {
+      await map.set(key, value, endOf(ttlMs))
+      return true
+    },
+    async delete(key) {
+      return map.delete(key)
+    },
+    async has(key) {
+      await sync?.()
+      return map.has(key)
+    },
+    async clear() {
+      await sync?.()
+      const keys = [...keysOf(map, this.namespace)]
+      while (keys.length > 0) await Promise.all(keys.splice(-CLEARED_AT_ONCE).map((key) => map.delete(key)))
+    },
+    async *iterator<Value>(namespace?: string) {
+      await sync?.()
+      for (const key of keysOf(map, namespace)) if (map.has(key)) yield [key, map.get(key) as Value]
+    },
+    on() {
+      return this
+    },
+  }
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION */
+function syncFor(map: ReplicatedMap<unknown>, options: KeyvStoreOptions): (() => Promise<void>) | null {
+  // As a callback of `Array.map` it is given an index.
+  if (typeof options === 'number') return null
+  checkGivenKeys(checkObject('the second argument', options, 'options'), ['fresh'], 'option of keyvStore')
+  const { fresh = false } = options
+  checkBoolean('fresh', fresh)
+  if (!fresh) return null
+  return map instanceof ClusterMap ? () => map.sync() : refuse('fresh needs the map as cluster.map(name) gives it')
+}
+
+/** Keyv keeps the exact time in the value. It allows times in the past, and no expiry. */
+function endOf(ttlMs: number | undefined): SetOptions {
+  return ttlMs === undefined || !Number.isFinite(ttlMs) ? {} : { ttlMs: Math.max(1, ttlMs) }
+}
+
+function keysOf(map: ReplicatedMap<unknown>, namespace: string | undefined): readonly string[] {
+  const prefix = namespace === undefined ? '' : `${namespace}:`
+  return [...map].flatMap(([key]) => (key.startsWith(prefix) ? [key] : []))
+}

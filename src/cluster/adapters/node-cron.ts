@@ -1,0 +1,266 @@
+// Runs each node-cron 4 job in one process. A process that is asked for a run takes a lock of its own, which shows that
+// it is alive for as long as the run takes, and then tries to write the run into the task's `Runs`. The one that
+// succeeds runs it under `once`, where `runOf` and processes of earlier releases see it.
+import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { checkFunction, checkKeys } from '../../option-checks.js'
+import {
+  type Asking,
+  type Decision,
+  decide,
+  isDecided,
+  NO_RUNS,
+  type Run,
+  runOfKey,
+  type Runs,
+  withoutRun,
+} from './node-cron-runs.js'
+import { longestWaitMs } from '../locks/once.js'
+import type { Cluster, Lock } from '../types.js'
+
+/** The interface that node-cron calls, using its names. */
+export interface RunCoordinator {
+  /** Resolves with whether this process runs it. */
+  shouldRun(key: string, ttlMs: number): Promise<boolean>
+  /** The run has ended, successfully or not. */
+  onComplete(key: string): void
+}
+
+/** A run that was missed or did not finish. */
+export interface LostRun {
+  /** The name of the task. */
+  readonly name: string
+  /** When it was due. Consecutive missed runs are reported as one, with the time of the first. */
+  readonly date: Date
+  /**
+   * `broken`: its process ended, or was silent for too long, after it had taken the run. `missed`: no process was
+   * running, or there was no majority.
+   */
+  readonly reason: 'broken' | 'missed'
+}
+
+/** The parts of a node-cron task that are used. */
+export interface CronTask {
+  /** Names the task in the whole cluster. */
+  readonly name?: string | undefined
+  getNextRun(): Date | null
+  match(date: Date): boolean
+  on?(event: 'task:stopped' | 'task:failed', listener: () => void): void
+}
+
+/** Options of `runCoordinator`. */
+export interface RunCoordinatorOptions {
+  /**
+   * `cron.getTasks`: only the tasks know when a run was due that nobody started, and whether they have `noOverlap`.
+   * @defaultValue missed runs are not reported, and `noOverlap` applies within each process only
+   */
+  readonly tasks?: (() => ReadonlyMap<string, CronTask>) | undefined
+  /** Called in the process that takes the next run of the task. @defaultValue a process warning */
+  readonly onLost?: ((run: LostRun) => void) | undefined
+}
+
+type CronCluster = Parameters<typeof runCoordinator>[0]
+
+/** A run that this process asks for, or has. */
+interface OwnRun extends Run {
+  readonly task: CronTask | undefined
+  /** None if the coordinator was given a cluster without `lock`: then only `once` shows that the run is in progress. */
+  readonly lock: string | undefined
+  /**
+   * Called on node-cron's events for the run. If the run has not started yet, any of them prevents it from starting.
+   */
+  readonly on: Record<'complete' | 'task:stopped' | 'task:failed', () => void>
+  isCalledOff: boolean
+}
+
+const MAP = 'node-cron'
+const LOST = { broken: 'was broken off: its process ended while it ran', missed: 'was missed: nobody was there' }
+/** Thrown to end an `update` without a write. */
+const DECIDED = new Error('another process has decided the run')
+
+/**
+ * For `cron.setRunCoordinator(...)` of node-cron 4. Then a task with a `name` and `distributed: true` runs in one
+ * process each time it is due. With `noOverlap: true` a run is skipped while an earlier one is in progress in any
+ * process.
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
+export function runCoordinator(
+  cluster: Pick<Cluster, 'once' | 'runOf' | 'map'> & Partial<Pick<Cluster, 'lock' | 'health'>>,
+  options: RunCoordinatorOptions = {},
+): RunCoordinator {
+  checkKeys(options, ['tasks', 'onLost'], 'option of runCoordinator')
+  const { tasks, onLost = warnOfLost } = options
+  checkFunction('onLost', onLost, 'a function that is called for each lost run')
+  if (typeof tasks === 'function') return new Coordinator(cluster, tasks, onLost)
+  // What `cron.getTasks()` returns is kept up to date, and serves as well.
+  return new Coordinator(cluster, () => tasks ?? new Map(), onLost)
+}
+
+class Coordinator implements RunCoordinator {
+  readonly #cluster: CronCluster
+  readonly #tasks: () => ReadonlyMap<string, CronTask>
+  readonly #onLost: (run: LostRun) => void
+  readonly #own = new Map<string, OwnRun>()
+  /** One listener for each, however many of its runs overlap. */
+  readonly #followed = new WeakSet<CronTask>()
+
+  constructor(cluster: CronCluster, tasks: () => ReadonlyMap<string, CronTask>, onLost: (run: LostRun) => void) {
+    this.#cluster = cluster
+    this.#tasks = tasks
+    this.#onLost = onLost
+  }
+
+  readonly shouldRun = (key: string, ttlMs: number): Promise<boolean> =>
+    new Promise((resolve, reject) => {
+      this.#ask(runOfKey(key), ttlMs, () => resolve(true)).then(() => resolve(false), reject)
+    })
+
+  readonly onComplete = (key: string): void => this.#own.get(key)?.on.complete()
+
+  /** Calls `begin` if this process runs it, and resolves when that run has ended. */
+  async #ask(asked: Run, forMs: number, begin: () => void): Promise<void> {
+    const { key, name } = asked
+    const waitMs = longestWaitMs(forMs)
+    if (this.#isClosing) return
+    if (this.#own.has(key) || isDecided(this.#cluster.map<Runs>(MAP).get(name) ?? NO_RUNS, asked)) return
+    const callOff = (): void => void (run.isCalledOff = true)
+    const on = { complete: callOff, 'task:stopped': callOff, 'task:failed': callOff }
+    const lock = this.#cluster.lock === undefined ? undefined : `${MAP} ${globalThis.crypto.randomUUID()}`
+    const run: OwnRun = { ...asked, task: this.#taskOf(name), lock, on, isCalledOff: false }
+    this.#own.set(key, run)
+    const attempt = async (): Promise<void> => {
+      if (run.isCalledOff || this.#isClosing || !(await this.#take(run))) return
+      if (await this.#cluster.once(key, { forMs }, ({ signal }) => this.#work(run, signal, begin))) return
+      // A process of an earlier release was faster. While it is working, the run stays open for it.
+      if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
+    }
+    try {
+      await (this.#lockOf(lock)?.run({ waitMs }, attempt) ?? attempt())
+    } finally {
+      this.#own.delete(key)
+    }
+  }
+
+  /** Then it would take a run from the others, and not begin it. */
+  get #isClosing(): boolean {
+    return this.#cluster.health?.().isClosing === true
+  }
+
+  #lockOf(name: string | undefined): Lock | undefined {
+    return name === undefined ? undefined : this.#cluster.lock?.(name)
+  }
+
+  #taskOf(name: string): CronTask | undefined {
+    const task = [...this.#tasks().values()].find((each) => each.name === name)
+    if (task === undefined || this.#followed.has(task)) return task
+    this.#followed.add(task)
+    for (const event of ['task:stopped', 'task:failed'] as const) {
+      task.on?.(event, () => {
+        for (const run of this.#own.values()) if (run.task === task) run.on[event]()
+      })
+    }
+    return task
+  }
+
+  /** Resolves with whether this process has the run. */
+  async #take(run: OwnRun): Promise<boolean> {
+    // A key that doesn't come from node-cron identifies neither the task nor the due time.
+    if (Number.isNaN(run.dueAt) || run.name === '') return true
+    let decision = null as Decision | null
+    try {
+      await this.#cluster.map<Runs>(MAP).update(run.name, (runs = NO_RUNS) => {
+        if (isDecided(runs, run) || this.#cluster.runOf(run.key) !== null) throw DECIDED
+        decision = decide(runs, run, this.#askingOf(run))
+        return decision.runs
+      })
+    } catch (error) {
+      if (error === DECIDED) return false
+      // The maps are full. The run matters more than what is remembered of it, and `once` still gives it to one process.
+      if (isRaftError(error, 'RAFT_OVERLOADED', 'RAFT_TOO_LARGE') && !hasNoOverlap(run.task)) return true
+      throw error
+    }
+    const { broken = [], missed = null, skippedFor = null } = decision ?? {}
+    for (const each of broken) void this.#tell(each, 'broken')
+    if (missed !== null) void this.#tell(missed, 'missed')
+    if (skippedFor !== null)
+      warn(run, `was skipped: that of ${new Date(skippedFor.dueAt).toISOString()} is still at work`)
+    return skippedFor === null
+  }
+
+  #askingOf({ task, lock }: OwnRun): Asking {
+    const cluster = this.#cluster
+    return {
+      ...{ lock, noOverlap: hasNoOverlap(task), nextAt: nextAtOf(task) },
+      stateOf: (key, its) => {
+        const outcome = cluster.runOf(key)?.outcome
+        if (outcome === 'running' || this.#lockOf(its)?.holder) return 'running'
+        // `failed` says only that `once` gave up on it. Without a lock nothing shows that it has ended badly.
+        return outcome === 'done' || (outcome === 'failed' && its === undefined) ? 'ended' : 'broken'
+      },
+      // The schedule may have changed by now.
+      isMissed: ({ key, dueAt }) =>
+        !this.#own.has(key) && cluster.runOf(key) === null && task?.match(new Date(dueAt)) === true,
+    }
+  }
+
+  async #tell({ name, dueAt }: Run, reason: LostRun['reason']): Promise<void> {
+    const lost = { name, date: new Date(dueAt), reason }
+    try {
+      await Promise.resolve(this.#onLost(lost))
+    } catch (error) {
+      warn({ name, dueAt }, `${LOST[reason]}, and onLost failed: ${textOf(error)}`)
+    }
+  }
+
+  /**
+   * Resolves when the run has ended and that is written. If it rejects, the run stays open, and the next one reports
+   * it.
+   */
+  #work(run: OwnRun, signal: AbortSignal, begin: () => void): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const fail = (text: string): void => reject(new RaftError('RAFT_ABORTED', `the run '${run.key}' ${text}`))
+      if (run.isCalledOff) return fail('did not begin: its task was stopped')
+      // Another process may have reported it, or started the next run concurrently.
+      if (this.#lockOf(run.lock)?.holder === null) return fail('did not begin: this process was silent for too long')
+      let ended: Promise<void> | null = null
+      const end = (): void => resolve((ended ??= this.#end(run)))
+      run.on.complete = end
+      run.on['task:failed'] = () => fail('has lost its child process')
+      // node-cron never completes a run that was stopped in its random delay. Such a run must not block the others
+      // forever.
+      run.on['task:stopped'] = () => (signal.aborted ? end() : signal.addEventListener('abort', end))
+      begin()
+    })
+  }
+
+  /** Waits as long as the cluster is unreachable: a run that stays open is reported as broken. */
+  async #end(run: OwnRun): Promise<void> {
+    // While it ran, node-cron left out the runs of this process without asking.
+    const skippedUntil = hasNoOverlap(run.task) ? nextAtOf(run.task) : null
+    for (;;) {
+      try {
+        await this.#cluster.map<Runs>(MAP).update(run.name, (runs = NO_RUNS) => withoutRun(runs, run, skippedUntil))
+        return
+      } catch (error) {
+        if (!isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_NO_LEADER')) return
+      }
+    }
+  }
+}
+
+/** node-cron has no call for it. A function's task keeps it in its runner, that of a file in its options. */
+function hasNoOverlap(task: CronTask | undefined): boolean {
+  const { runner, options } = (task ?? {}) as Record<string, { readonly noOverlap?: unknown } | undefined>
+  return Boolean(runner?.noOverlap ?? options?.noOverlap)
+}
+
+function nextAtOf(task: CronTask | undefined): number | null {
+  return task?.getNextRun()?.getTime() ?? null
+}
+
+function warnOfLost({ name, date, reason }: LostRun): void {
+  warn({ name, dueAt: date.getTime() }, LOST[reason])
+}
+
+function warn({ name, dueAt }: Omit<Run, 'key'>, what: string): void {
+  process.emitWarning(`The run of '${name}' at ${new Date(dueAt).toISOString()} ${what}`, 'HeliosRaftWarning')
+}

@@ -1,0 +1,169 @@
+// A cluster-wide rate limit as a store for express-rate-limit and @fastify/rate-limit. Neither is a dependency. One
+// wants an object and the other a class, so the store is a class with static methods.
+import { createHash } from 'node:crypto'
+import { isWellFormed } from '../../codec/plain-value.js'
+import { checkCount, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
+import { LocalCluster } from '../local-cluster.js'
+import { checkName } from '../engine/check-name.js'
+import { MAX_SPAN_MS } from '../state/command-schema.js'
+import { RATE_LIMITS } from '../state/rates.js'
+import type { Cluster } from '../types.js'
+import type { Count } from './fallback-counts.js'
+import type { OutageOptions } from './circuit-breaker.js'
+import { RateCounter, type Rule } from './rate-counter.js'
+
+/** What `rateLimitStore` returns. Pass it to one middleware as `store`, or call `take`. */
+export interface RateLimitStore {
+  /**
+   * Counts a request for `key`. The first one starts a window of `windowMs`, in which `limit` requests are allowed.
+   * @throws RaftError RAFT_INVALID_OPTION, RAFT_STOPPED; with `alone: false` also RAFT_TIMEOUT, RAFT_NO_LEADER and RAFT_VERSION
+   */
+  take(
+    key: string,
+    rule: { readonly limit: number; readonly windowMs: number },
+  ): Promise<{ readonly allowed: boolean; readonly remaining: number; readonly leftMs: number }>
+  /** Ends the window of `key` in all processes. */
+  resetKey(key: string): Promise<void>
+  /** The name of the limiter. It and the methods that follow are for express-rate-limit. */
+  readonly prefix: string
+  init(options: { readonly windowMs: number; readonly limit?: unknown }): void
+  increment(key: string): Promise<{ totalHits: number; resetTime: Date }>
+  decrement(key: string): Promise<void>
+  get(key: string): Promise<{ totalHits: number; resetTime: Date } | undefined>
+  /** For @fastify/rate-limit. */
+  new (options: object): RouteLimitStore
+}
+
+/** The object that @fastify/rate-limit constructs from a `RateLimitStore`. */
+export interface RouteLimitStore {
+  incr(key: string, done: RouteLimitCallback, windowMs: number, limit: number): void
+  read(key: string, done: RouteLimitCallback): void
+  decr(key: string, done: RouteLimitCallback): void
+  child(options: object): RouteLimitStore
+}
+
+/** The callback through which @fastify/rate-limit receives a count. */
+export type RouteLimitCallback = (error: Error | null, result?: { current: number; ttl: number }) => void
+
+/** The settings of @fastify/rate-limit that matter here. */
+interface RouteSettings {
+  readonly continueExceeding?: boolean
+  readonly exponentialBackoff?: boolean
+  readonly groupId?: string
+  readonly max?: unknown
+  readonly timeWindow?: unknown
+  readonly routeInfo?: { readonly method?: string | readonly string[]; readonly url?: string }
+}
+
+/**
+ * A rate limit shared by all processes, with fixed windows. At most `limit` requests per key pass in a window, even if
+ * processes die. A process that gets no answer from the cluster allows its share of what is left, unless `alone` is
+ * false.
+ * @param name - the same in all processes, and different for each limiter
+ * @throws RaftError RAFT_INVALID_OPTION
+ * @example
+ * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+ * import { openCluster, rateLimitStore } from 'helios-raft/cluster'
+ *
+ * const cluster = await openCluster({ storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
+ * // With a framework: rateLimit({ windowMs: 60_000, limit: 100, store: rateLimitStore(cluster, 'api') })
+ * const logins = rateLimitStore(cluster, 'logins')
+ * const { allowed, remaining } = await logins.take('ada', { limit: 5, windowMs: 900_000 })
+ * console.log(allowed, remaining) // true 4
+ * await cluster.close()
+ */
+export function rateLimitStore(cluster: Cluster, name: string, options: OutageOptions = {}): RateLimitStore {
+  const engine = LocalCluster.engineOf(cluster, 'rateLimitStore')
+  checkName('the name of the rate limit', name)
+  checkGivenKeys(checkObject('the third argument', options, 'options'), ['waitMs', 'alone'], 'option of rateLimitStore')
+  const counter = RateCounter.of(engine, name, options)
+  let given: Rule | null = null
+  const hitsOf = ({ count, leftMs }: Count) => ({ totalHits: count, resetTime: new Date(Date.now() + leftMs) })
+  const ofExpress: Pick<RateLimitStore, keyof RateLimitStore> = {
+    prefix: name,
+    async take(key, rule) {
+      if (typeof key !== 'string') refuse(`the key of take is ${show(key)}: use a text`)
+      checkGivenKeys(
+        checkObject('the rule of take', rule, '{ limit, windowMs }'),
+        ['limit', 'windowMs'],
+        'option of take',
+      )
+      checkCount('limit', rule.limit, 0)
+      const { count, leftMs } = await counter.hit(keyOf(key), ruleOf(rule))
+      return { allowed: count <= rule.limit, remaining: Math.max(0, rule.limit - count), leftMs: Math.ceil(leftMs) }
+    },
+    resetKey: (key) => counter.reset(keyOf(key)),
+    init(settings) {
+      given = ruleOf(settings)
+    },
+    async increment(key) {
+      const rule = given ?? refuse(`the store '${name}' has no window: give it to rateLimit() as store, or call take`)
+      return hitsOf(await counter.hit(keyOf(key), rule))
+    },
+    async decrement(key) {
+      await counter.refund(keyOf(key))
+    },
+    async get(key) {
+      const count = await counter.read(keyOf(key))
+      return count === null ? undefined : hitsOf(count)
+    },
+  }
+  // Express accepts any function as a middleware, and the error from calling a class doesn't say how to fix it.
+  const apply = (): never => refuse(`the store '${name}' is no middleware: write app.use(rateLimit({ store }))`)
+  return new Proxy(Object.assign(routeStoreOf(counter), ofExpress), { apply })
+}
+
+function routeStoreOf(counter: RateCounter): new (options: object) => RouteLimitStore {
+  return class RouteStore implements RouteLimitStore {
+    readonly #scope: string
+
+    constructor(settings: RouteSettings) {
+      for (const option of ['continueExceeding', 'exponentialBackoff'] as const) {
+        if (settings[option]) refuse(`${option} would cost a write for each refused request: leave it out, or use ban`)
+      }
+      this.#scope = scopeOf(settings)
+    }
+
+    incr(key: string, done: RouteLimitCallback, windowMs: number, limit: number): void {
+      answer(done, async () => counter.hit(keyOf(this.#scope + key), ruleOf({ windowMs, limit })))
+    }
+
+    read(key: string, done: RouteLimitCallback): void {
+      answer(done, () => counter.read(keyOf(this.#scope + key)))
+    }
+
+    decr(key: string, done: RouteLimitCallback): void {
+      answer(done, () => counter.refund(keyOf(this.#scope + key)))
+    }
+
+    child(settings: RouteSettings): RouteLimitStore {
+      return new RouteStore(settings)
+    }
+  }
+}
+
+/** Which routes count together. It has to be the same in every process, so limits without a route are told apart by their numbers. */
+function scopeOf({ routeInfo, groupId, max, timeWindow }: RouteSettings): string {
+  if (routeInfo === undefined) return '\n'
+  if (groupId) return `group ${groupId}\n`
+  if (routeInfo.url !== undefined) return `${String(routeInfo.method)} ${routeInfo.url}\n`
+  return `${[max, timeWindow].map((value) => (typeof value === 'number' ? value : '?')).join(' in ')}\n`
+}
+
+function answer(done: RouteLimitCallback, call: () => Promise<Count | null>): void {
+  call().then((result) => done(null, { current: result?.count ?? 0, ttl: Math.ceil(result?.leftMs ?? 0) }), done)
+}
+
+/** Keys are untrusted. A key that is long, or wouldn't come back from the log unchanged, is replaced by its hash. */
+function keyOf(given: unknown): string {
+  const key = String(given)
+  if (key.length < RATE_LIMITS.keyLength && isWellFormed(key)) return key
+  return createHash('sha256').update(key, 'utf16le').digest('hex')
+}
+
+function ruleOf({ limit, windowMs }: { readonly windowMs: number; readonly limit?: unknown }): Rule {
+  if (!(typeof windowMs === 'number' && windowMs > 0 && windowMs <= MAX_SPAN_MS))
+    refuse(`the window of a rate limit is ${show(windowMs)}: use a number of ms above 0 and up to ${MAX_SPAN_MS}`)
+  const isKnown = typeof limit === 'number' && Number.isFinite(limit)
+  return { limit: isKnown ? limit : Number.POSITIVE_INFINITY, windowMs: Math.ceil(windowMs) }
+}

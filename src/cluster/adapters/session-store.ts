@@ -1,0 +1,174 @@
+// Login sessions in a replicated map, as a store for express-session and @fastify/session. Neither is a dependency. A session is kept as
+// JSON, because both change what they get, and the values of a map are frozen.
+import { RaftError } from '../../errors.js'
+import { checkCount, checkFunction, checkGivenKeys, checkObject, refuse } from '../../option-checks.js'
+import { withoutKey } from '../engine/call-errors.js'
+import { checkCluster } from '../engine/check-cluster.js'
+import { MAX_SPAN_MS } from '../state/command-schema.js'
+import type { Cluster, ReplicatedMap } from '../types.js'
+import { CircuitBreaker } from './circuit-breaker.js'
+import type { SessionStore, SessionStoreOptions } from './session-types.js'
+import { isCurrent, isOvertaken, isRenewal, type Stored, sessionOf } from './stored-session.js'
+
+const DEFAULTS = { map: 'sessions', ttlMs: 86_400_000, maxSessions: 250_000 }
+const OPTIONS = ['Store', 'map', 'ttlMs', 'maxSessions', 'waitMs', 'alone']
+/** A later expiry is written once it has moved by this fraction of the session's lifetime. */
+const RENEWED_AFTER = 0.1
+const CLEARED_AT_ONCE = 256
+
+/**
+ * A store for express-session and @fastify/session. Whichever process gets the next request has the session as it was last saved.
+ * @throws RaftError RAFT_INVALID_OPTION
+ * @example
+ * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+ * import { openCluster, sessionStore } from 'helios-raft/cluster'
+ *
+ * const cluster = await openCluster({ storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
+ * // With Express: session({ secret, store: sessionStore(cluster, { Store: session.Store }) })
+ * const store = sessionStore(cluster)
+ * await new Promise((resolve) => store.set('id', { user: 'ada' }, resolve))
+ * console.log(await new Promise((resolve) => store.length((error, length) => resolve(length)))) // 1
+ * await cluster.close()
+ */
+export function sessionStore<Base extends object = object>(
+  cluster: Pick<Cluster, 'map' | 'sync'>,
+  options: SessionStoreOptions<Base> = {},
+): SessionStore & Base {
+  checkCluster('sessionStore', cluster, ['map', 'sync'])
+  checkObject('the second argument', options, 'options, such as { Store: session.Store }')
+  checkGivenKeys(options, OPTIONS, 'option of sessionStore')
+  const { Store = Bare } = options
+  checkFunction('Store', Store, 'session.Store of express-session')
+  // The middleware itself is a function too, and has the class as a property.
+  if (Store.prototype === undefined || Object.hasOwn(Store, 'Store'))
+    refuse('Store is a function, but not a store class: write { Store: session.Store }')
+  const sessions = new Sessions(cluster, options)
+  const store: SessionStore = {
+    get: (id, done) => answer(sessions.get(id) as Promise<never>, done),
+    set: (id, session, done) => answer(sessions.set(id, session), done),
+    touch: (id, session, done) => answer(sessions.touch(id, session), done),
+    destroy: (id, done) => answer(sessions.destroy(id), done),
+    all: (done) =>
+      answer(
+        sessions.list((id, stored) => ({ ...sessionOf(stored), id }) as never),
+        done,
+      ),
+    ids: (done) =>
+      answer(
+        sessions.list((id) => id),
+        done,
+      ),
+    length: (done) =>
+      answer(
+        sessions.list(() => null).then(({ length }) => length),
+        done,
+      ),
+    clear: (done) => answer(sessions.clear(), done),
+  }
+  return Object.assign(new (Store as new () => Base)(), store)
+}
+
+/** express-session calls `on` first, and would only say that it isn't a function. */
+class Bare {
+  on(): never {
+    const text = 'express-session needs its own base class: write sessionStore(cluster, { Store: session.Store })'
+    throw new RaftError('RAFT_INVALID_OPTION', text)
+  }
+}
+
+class Sessions {
+  readonly #map: ReplicatedMap<Stored>
+  readonly #sync: () => Promise<void>
+  readonly #outage: CircuitBreaker
+  readonly #ttlMs: number
+  readonly #maxSessions: number
+
+  constructor(cluster: Pick<Cluster, 'map' | 'sync'>, options: SessionStoreOptions<object>) {
+    const { map = DEFAULTS.map, ttlMs = DEFAULTS.ttlMs, maxSessions = DEFAULTS.maxSessions } = options
+    checkCount('ttlMs', ttlMs, 1)
+    checkCount('maxSessions', maxSessions, 1)
+    this.#map = cluster.map<Stored>(map)
+    this.#outage = new CircuitBreaker(options, () => cluster.sync())
+    this.#sync = () => cluster.sync({ timeoutMs: this.#outage.waitMs })
+    this.#ttlMs = ttlMs
+    this.#maxSessions = maxSessions
+  }
+
+  async get(id: string): Promise<object | null> {
+    // Even when the session is here: the middleware would write an old one back.
+    await this.#outage.attempt(this.#sync)
+    const stored = this.#map.get(id)
+    return stored !== undefined && isCurrent(stored) ? sessionOf(stored) : null
+  }
+
+  async set(id: string, session: object): Promise<void> {
+    const next = this.#storedOf(session)
+    if (!isCurrent(next)) return this.destroy(id)
+    // @fastify/session saves at every request. What looks unchanged here may have been changed elsewhere a moment ago.
+    if (this.#map.get(id)?.data === next.data) await this.#outage.attempt(this.#sync)
+    const stored = this.#map.get(id)
+    if (stored?.data === next.data && isRenewal(stored, next)) return this.#renew(id, stored, next)
+    if (stored === undefined && this.#map.size >= this.#maxSessions) {
+      const text = `there are ${this.#maxSessions} sessions already: use saveUninitialized: false and a shorter maxAge, or raise maxSessions`
+      throw new RaftError('RAFT_OVERLOADED', text, { retryable: false })
+    }
+    await this.#write(id, next)
+  }
+
+  async touch(id: string, session: object): Promise<void> {
+    const stored = this.#map.get(id)
+    if (stored === undefined) return
+    const next = this.#storedOf(session)
+    // A slow request has the cookie it started with, which would undo a later login, or end a session that is in use.
+    if (next.data !== stored.data || isOvertaken(stored, next)) return
+    if (!isCurrent(next)) return this.destroy(id)
+    if (isRenewal(stored, next)) return this.#renew(id, stored, next)
+    await this.#write(id, next, this.#map.entryOf(id)?.version)
+  }
+
+  async destroy(id: string): Promise<void> {
+    await this.#map.delete(id)
+  }
+
+  async list<T>(pick: (id: string, stored: Stored) => T): Promise<T[]> {
+    await this.#outage.attempt(this.#sync)
+    return [...this.#map].flatMap(([id, stored]) => (isCurrent(stored) ? [pick(id, stored)] : []))
+  }
+
+  async clear(): Promise<void> {
+    await this.#sync()
+    const ids = [...this.#map].map(([id]) => id)
+    while (ids.length > 0) await Promise.all(ids.splice(-CLEARED_AT_ONCE).map((id) => this.#map.delete(id)))
+  }
+
+  /**
+   * Only the expiry changes. If that fails, the next request tries again: one that only reads must not fail because of
+   * it.
+   */
+  async #renew(id: string, stored: Stored, next: Stored): Promise<void> {
+    if (this.#outage.isOn || next.until - stored.until < (next.until - Date.now()) * RENEWED_AFTER) return
+    // With the version, or a request that is still under way would bring back a login that was just ended.
+    await this.#write(id, next, this.#map.entryOf(id)?.version).catch(() => {})
+  }
+
+  async #write(id: string, stored: Stored, ifVersion?: number): Promise<void> {
+    const ttlMs = Math.min(Math.max(1, stored.until - Date.now()), MAX_SPAN_MS)
+    await this.#map.set(id, stored, { ttlMs, ifVersion })
+  }
+
+  #storedOf(session: object): Stored {
+    const { cookie = {}, ...data } = session as { readonly cookie?: { readonly expires?: Date | string | null } }
+    const until = cookie.expires ? new Date(cookie.expires).getTime() : Number.NaN
+    const texts = { data: JSON.stringify(data), cookie: JSON.stringify(cookie) }
+    return { ...texts, until: Number.isNaN(until) ? Date.now() + this.#ttlMs : until }
+  }
+}
+
+/** Outside the promise, so that what the callback throws is an exception, as it is with other stores. */
+function answer<T>(call: Promise<T>, done?: (error: Error | null, result?: T) => void): void {
+  call.then(
+    (result) => queueMicrotask(() => done?.(null, result)),
+    // Frameworks log these errors, and anyone who reads an id can take over its session.
+    (error: unknown) => queueMicrotask(() => done?.(withoutKey(error) as Error)),
+  )
+}

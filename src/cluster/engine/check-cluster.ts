@@ -1,0 +1,14 @@
+// Validates the cluster passed to a store or an adapter. The usual mistake is a forgotten `await`.
+import { isOptions, refuse, show } from '../../option-checks.js'
+import type { Cluster } from '../types.js'
+
+/** @param methods - what the caller needs of it. @throws RaftError RAFT_INVALID_OPTION */
+export function checkCluster(caller: string, given: unknown, methods: readonly (keyof Cluster)[]): void {
+  const isCluster = isOptions(given) && methods.every((name) => typeof (given as Cluster)[name] === 'function')
+  if (!isCluster) refuseCluster(caller, given)
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION */
+export function refuseCluster(caller: string, given: unknown): never {
+  return refuse(`the first argument of ${caller} is ${show(given)}: use what \`await openCluster(…)\` gives`)
+}

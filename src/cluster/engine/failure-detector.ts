@@ -1,0 +1,83 @@
+// Notes when each process was last heard, on this node's own clock, and proposes to declare dead those that were silent
+// for too long. Only the leader does so; the entry takes effect only if the process wasn't heard meanwhile.
+import type { Leadership } from '../../node/api/running.js'
+import type { LivenessOptions } from './liveness.js'
+import type { Incarnation } from '../state/part.js'
+import type { ProcessRecord } from '../state/processes.js'
+import { Waiters } from './waiters.js'
+
+/**
+ * A new leader gives each process this fraction of its `aliveMs`, because while there was none nobody could be heard.
+ */
+const GRACE = 1 / 2
+/** Interval between checks, as a fraction of `aliveMs`. New processes are found by a check. */
+const LONGEST_PAUSE = 1 / 4
+const SHORTEST_PAUSE = 1 / 100
+/** A check that is later than this shows that the leader itself was stalled. */
+const LATE = 1 / 10
+
+export class FailureDetector {
+  readonly #options: LivenessOptions
+  readonly #waits: Waiters
+  readonly #heardAt = new Map<Incarnation, number>()
+  /** Call it when the cluster is closed. */
+  readonly stop: () => void
+
+  constructor(options: LivenessOptions) {
+    const { node, clock, state } = options
+    this.#options = options
+    this.#waits = new Waiters(clock)
+    state.events.on('heard', (process) => void this.#heardAt.set(process, clock.now()))
+    state.events.on('ended', (process) => void this.#heardAt.delete(process))
+    state.events.on('restored', () => this.#heardAt.clear())
+    this.stop = node.onLeadership((leadership) => this.#watch(leadership))
+  }
+
+  async #watch(leadership: Leadership): Promise<void> {
+    const { clock, state, rules, aliveMs } = this.#options
+    let since = clock.now()
+    while (!leadership.signal.aborted) {
+      let next = clock.now() + aliveMs * LONGEST_PAUSE
+      const silent: ProcessRecord[] = []
+      for (const record of state.processes.all()) {
+        const heardAt = this.#heardAtOf(record.process)
+        const graceUntil = since + record.aliveMs * GRACE
+        const now = clock.now()
+        if (now >= graceUntil && rules.isSilent({ heardAt, now, aliveMs: record.aliveMs })) silent.push(record)
+        else next = Math.min(next, Math.max(graceUntil, heardAt + record.aliveMs))
+      }
+      await Promise.all(silent.map((record) => this.#end(record, leadership)))
+      const pauseMs = Math.max(aliveMs * SHORTEST_PAUSE, next - clock.now())
+      const dueAt = clock.now() + pauseMs
+      await this.#waits.pause(pauseMs, leadership.signal)
+      const lateMs = clock.now() - dueAt
+      if (lateMs <= aliveMs * LATE) continue
+      since += lateMs
+      this.#excuse(lateMs)
+    }
+  }
+
+  /** This leader could hear nobody for that long, so the time doesn't count as their silence. */
+  #excuse(deafMs: number): void {
+    const now = this.#options.clock.now()
+    for (const [process, heardAt] of this.#heardAt) this.#heardAt.set(process, Math.min(now, heardAt + deafMs))
+  }
+
+  /** One that came with a snapshot counts as heard now: a later time only lets it live longer. */
+  #heardAtOf(process: Incarnation): number {
+    const heardAt = this.#heardAt.get(process) ?? this.#options.clock.now()
+    this.#heardAt.set(process, heardAt)
+    return heardAt
+  }
+
+  async #end({ id, process, beats, aliveMs }: ProcessRecord, { term, signal }: Leadership): Promise<void> {
+    const { node, logger, wrap } = this.#options
+    logger.warn(
+      { node: node.id, process: id, aliveMs },
+      'A process was silent for too long: what it held is given to others. If a signal ended it, signals: true or close() saves that wait',
+    )
+    const command = wrap(['processes', { type: 'silent', process, beats }])
+    // Without an answer it is tried again, by this leader or the next one.
+    await node.propose(command, { ifTerm: term, signal, timeoutMs: aliveMs }).catch(() => {})
+  }
+}

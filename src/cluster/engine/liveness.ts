@@ -1,0 +1,264 @@
+// The life of this process in the cluster: says hello, sends signs of life, and starts over if the others declared it
+// dead. Provides the one session that everything goes through, so that each command is applied once.
+import { isRaftError, RaftError, textOf } from '../../errors.js'
+import type { Clock, Timer } from '../../interfaces/clock.js'
+import type { Logger } from '../../interfaces/logger.js'
+import type { CallOptions } from '../../node/options/call-options.js'
+import type { AnyRaftNode } from '../../node/raft-node.js'
+import type { Session } from '../../node/sessions/session.js'
+import { Lease } from './lease.js'
+import type { ClusterRules } from '../rules.js'
+import type { ClusterCommand, ClusterState } from '../state/cluster-state.js'
+import type { Incarnation } from '../state/part.js'
+import type { ProcessAnswer } from '../state/processes.js'
+import { Waiters } from './waiters.js'
+
+/**
+ * Number of checks per `aliveMs` for whether a sign of life is due. One is due at every second check, or at every check
+ * while none is answered.
+ */
+const LOOKS = 6
+/** A failed attempt is repeated after this fraction of `aliveMs`. */
+const RETRIES = 40
+
+export interface LivenessOptions {
+  readonly node: AnyRaftNode
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly state: ClusterState
+  readonly rules: ClusterRules
+  readonly aliveMs: number
+  readonly maxClockDriftRatio: number
+  /** The command as the state machine of the node takes it. */
+  readonly wrap: (command: ClusterCommand) => unknown
+}
+
+/** What a command needs. */
+export interface Registration {
+  readonly session: Session<unknown, unknown>
+  readonly process: Incarnation
+}
+
+export class Liveness {
+  readonly lease: Lease
+  readonly waiters: Waiters
+  readonly #options: LivenessOptions
+  readonly #over = new AbortController()
+  #session: Registration['session'] | null = null
+  #process: Incarnation | null = null
+  /** Both of them, when they are known to be good. */
+  #link: Registration | null = null
+  #isLinking = false
+  /** When the last sign of life that was answered was sent. */
+  #saidAt = Number.NEGATIVE_INFINITY
+  #timer: Timer | null = null
+
+  constructor(options: LivenessOptions) {
+    const { clock, state, rules, aliveMs, maxClockDriftRatio } = options
+    this.#options = options
+    this.lease = new Lease(clock, rules.leaseMs(aliveMs, maxClockDriftRatio))
+    this.waiters = new Waiters(clock)
+    state.events.on('ended', (process) => {
+      if (process === this.#process) this.#onEnded()
+    })
+    state.events.on('granted', (_, ticket) => this.waiters.changed(ticket))
+    state.events.on('restored', () => {
+      this.waiters.changed()
+      if (this.#process !== null && state.processes.get(this.#process) === undefined) this.#onEnded()
+    })
+  }
+
+  get isClosed(): boolean {
+    return this.#over.signal.aborted
+  }
+
+  /** Aborts when it is over. The reason is a RaftError, whose cause is what ended the node, if that failed. */
+  get closeSignal(): AbortSignal {
+    return this.#over.signal
+  }
+
+  /** For what is said between the end and the goodbye. */
+  get session(): Registration['session'] | null {
+    return this.#session
+  }
+
+  /** May be called again. */
+  begin(): void {
+    if (this.#timer !== null || this.isClosed) return
+    void this.#join()
+    this.#scheduleHeartbeat()
+  }
+
+  /** Begins, if need be, and resolves when this process is part of the cluster. @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED */
+  registered({ timeoutMs, signal }: CallOptions): Promise<Registration> {
+    this.begin()
+    const what = (): string => {
+      const { explanation } = this.#options.node.status()
+      return `the cluster to answer this process${explanation === null ? '' : `: ${explanation}`}`
+    }
+    return this.waiters.until(() => this.#link ?? undefined, { what, timeoutMs, signal })
+  }
+
+  /** The session of `link` has ended. */
+  expired({ session }: Registration): void {
+    if (session !== this.#session) return
+    this.#session = null
+    this.#link = null
+    void this.#join()
+  }
+
+  /** Aborts what is held. Nothing new starts, and all waiters are notified. */
+  end(reason: RaftError): void {
+    if (this.isClosed) return
+    this.#over.abort(reason)
+    this.lease.end(reason)
+    this.#timer?.cancel()
+    this.waiters.end(reason)
+  }
+
+  /** After `end`, keeps giving signs of life until `wait` is over: the others ignore the goodbye of a process that they took for dead. */
+  async linger(wait: Promise<void>): Promise<void> {
+    const { clock, aliveMs } = this.#options
+    const beatLater = (): Timer =>
+      clock.schedule(clock.now() + aliveMs / LOOKS, () => {
+        if (this.#process !== null) void this.#beat(this.#process)
+        timer = beatLater()
+      })
+    let timer = beatLater()
+    try {
+      await wait
+    } finally {
+      timer.cancel()
+    }
+  }
+
+  /** Tells the others that this process is over: they needn't wait for its silence. @throws RaftError */
+  async leave(timeoutMs: number): Promise<void> {
+    const [session, process] = [this.#session, this.#process]
+    if (session === null) return
+    if (process === null) return this.#leaveUnanswered(session, timeoutMs)
+    const bye = session.propose(this.#options.wrap(['processes', { type: 'bye', process }]), { timeoutMs })
+    await Promise.all([bye, session.close({ timeoutMs })])
+  }
+
+  /**
+   * Its hello may be under way. The others would consider it alive, and might give it a vote. After the end of the
+   * session that is known.
+   */
+  async #leaveUnanswered(session: Registration['session'], timeoutMs: number): Promise<void> {
+    const { node, state, clock, wrap } = this.#options
+    const until = clock.now() + timeoutMs
+    await session.close({ timeoutMs })
+    const process = state.processes.of(node.id)?.process
+    if (process === undefined) return
+    await node.propose(wrap(['processes', { type: 'bye', process }]), { timeoutMs: Math.max(0, until - clock.now()) })
+  }
+
+  async #join(): Promise<void> {
+    if (this.#isLinking) return
+    this.#isLinking = true
+    while (this.#link === null && !this.isClosed) {
+      try {
+        await this.#register()
+      } catch (error) {
+        await this.#onFailure(error)
+      }
+    }
+    this.#isLinking = false
+    this.waiters.changed()
+  }
+
+  async #register(): Promise<void> {
+    const { node, state } = this.#options
+    const call = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#over.signal }
+    // Nobody here asks again for the answer of a call that was given up.
+    this.#session ??= await node.openSession({ ...call, forgetAbandonedCalls: true })
+    const session = this.#session
+    this.#process ??= await this.#sayHello(session, call)
+    // It may have ended before its answer was heard.
+    if (state.processes.get(this.#process) === undefined) this.#process = null
+    else this.#link = { session, process: this.#process }
+  }
+
+  async #sayHello(session: Registration['session'], call: CallOptions): Promise<Incarnation> {
+    const { node, clock, state, aliveMs, wrap } = this.#options
+    let after = state.processes.of(node.id)?.process ?? 0
+    for (;;) {
+      const saidAt = clock.now()
+      const { foundingId } = node.status()
+      const hello = wrap(['processes', { type: 'hello', id: node.id, after, aliveMs, foundingId }])
+      const answer = (await session.propose(hello, call)).result as ProcessAnswer
+      if (answer.type === 'alive') {
+        this.#onAnswered(saidAt)
+        return answer.process
+      }
+      if (answer.type !== 'other') throw new RaftError('RAFT_OVERLOADED', 'the cluster has no room for another process')
+      after = answer.process
+    }
+  }
+
+  async #onFailure(error: unknown): Promise<void> {
+    const { logger, node, aliveMs } = this.#options
+    if (isRaftError(error, 'RAFT_SESSION_EXPIRED')) this.#session = null
+    else if (isRaftError(error, 'RAFT_STOPPED')) this.end(error)
+    else {
+      logger.debug({ node: node.id, reason: textOf(error) }, 'This process is not part of the cluster yet')
+      await this.waiters.pause(aliveMs / RETRIES)
+    }
+  }
+
+  #scheduleHeartbeat(): void {
+    const { clock, aliveMs } = this.#options
+    if (this.isClosed) return
+    this.#timer = clock.schedule(clock.now() + aliveMs / LOOKS, () => {
+      // One and a half check intervals: the last sign of life was sent at a check, or slightly later.
+      const isDue = clock.now() - this.#saidAt > (1.5 * aliveMs) / LOOKS
+      if (isDue && this.#process !== null) void this.#beat(this.#process)
+      this.#scheduleHeartbeat()
+    })
+  }
+
+  /**
+   * Not through the session, where it would queue after everything else. It may come late or twice: it says only that
+   * this process lived.
+   */
+  async #beat(process: Incarnation): Promise<void> {
+    const { node, clock, state, aliveMs, wrap } = this.#options
+    const saidAt = clock.now()
+    const beat = {
+      type: 'beat',
+      process,
+      ...(state.versionInForce < state.wantedVersion && { knows: state.version }),
+    } as const
+    try {
+      const { result } = await node.propose(wrap(['processes', beat]), { timeoutMs: aliveMs })
+      const isAlive = (result as ProcessAnswer).type === 'alive' && process === this.#process
+      if (isAlive && !this.isClosed) this.#onAnswered(saidAt)
+    } catch (error) {
+      // Otherwise the next one may get through.
+      if (isRaftError(error, 'RAFT_STOPPED')) this.end(error)
+    }
+  }
+
+  #onAnswered(saidAt: number): void {
+    const { clock, rules } = this.#options
+    this.#saidAt = Math.max(this.#saidAt, saidAt)
+    this.lease.extend(rules.leaseBegins({ sentAt: saidAt, answeredAt: clock.now() }))
+    this.waiters.changed()
+  }
+
+  /** The others declared this process dead, or it was restarted. It continues with a new life. */
+  #onEnded(): void {
+    this.#process = null
+    this.#link = null
+    if (this.isClosed) return
+    const { logger, node, aliveMs } = this.#options
+    logger.warn(
+      { node: node.id, aliveMs },
+      'The cluster heard nothing of this process for too long: what it held is free',
+    )
+    this.lease.end(new RaftError('RAFT_TIMEOUT', 'the cluster heard nothing of this process for too long'))
+    this.waiters.changed()
+    void this.#join()
+  }
+}

@@ -1,0 +1,91 @@
+// Asks for a newer version of the state at its first use, and waits until every member can apply its commands.
+import { isRaftError, RaftError } from '../../errors.js'
+import type { CallOptions } from '../../node/options/call-options.js'
+import type { Engine } from './engine.js'
+import type { CommandOf } from '../state/cluster-state.js'
+import type { Incarnation } from '../state/part.js'
+
+/** The first pause between two checks for the version, ms. */
+const FIRST_LOOK_MS = 20
+
+interface Need {
+  readonly version: number
+  /** The command of version 1 that asks for it. */
+  readonly wanted: CommandOf<'orders'>
+  /** What needs it, in the plural, for errors. */
+  readonly what: string
+}
+
+export class VersionGate {
+  readonly #engine: Engine
+  readonly #need: Need
+  /** The processes that said that they know the version, while it isn't in force. */
+  readonly #upgraded = new Set<Incarnation>()
+  #isLooking = false
+
+  constructor(engine: Engine, need: Need) {
+    this.#engine = engine
+    this.#need = need
+    const { events } = engine.state
+    events.on('knows', (process, version) => void (version >= need.version && this.#upgraded.add(process)))
+    events.on('ended', (process) => void this.#upgraded.delete(process))
+    events.on('raised', () => engine.liveness.waiters.changed(this))
+  }
+
+  get isOpen(): boolean {
+    return this.#engine.state.versionInForce >= this.#need.version
+  }
+
+  /** @param left - as `deadline` of the engine gives it. @throws RaftError RAFT_VERSION, and as `propose` of the engine */
+  async opened(left: () => CallOptions): Promise<void> {
+    if (this.isOpen) return
+    const { liveness, state } = this.#engine
+    const { wanted, what } = this.#need
+    // Not by `wantedVersion`: members that know only this version don't understand the wish for a later one.
+    if (state.parts.orders.get(wanted.key) !== undefined) await liveness.registered(left())
+    else if ((await this.#engine.propose('orders', wanted, left())).type === 'full') {
+      const text = `the first use of ${what} needs room for one job of once, and the cluster remembers too many: call again when one is over`
+      throw new RaftError('RAFT_OVERLOADED', text)
+    }
+    void this.#look()
+    try {
+      await liveness.waiters.until(() => this.isOpen || undefined, { ...left(), what, topic: this })
+    } catch (error) {
+      throw isRaftError(error, 'RAFT_TIMEOUT') ? this.#tooEarlyError() : error
+    }
+  }
+
+  /**
+   * The state learns of a version with the next command. In a new cluster that is soon; later on, signs of life are
+   * enough.
+   */
+  async #look(): Promise<void> {
+    if (this.#isLooking) return
+    this.#isLooking = true
+    const { liveness, aliveMs } = this.#engine
+    for (let pauseMs = FIRST_LOOK_MS; pauseMs < aliveMs / 3 && !this.isOpen && !liveness.isClosed; pauseMs *= 1.5) {
+      await this.#engine.tick().catch(() => {})
+      await liveness.waiters.pause(pauseMs)
+    }
+  }
+
+  #tooEarlyError(): RaftError {
+    const { node, state } = this.#engine
+    const reasons = node.status().configuration.members.flatMap(({ id }) => {
+      const process = state.processes.of(id)?.process
+      if (id === node.id || (process !== undefined && this.#upgraded.has(process))) return []
+      return process === undefined
+        ? `'${id}' isn't running`
+        : `'${id}' runs an older release of helios-raft or has just stopped`
+    })
+    const text =
+      reasons.length > 0
+        ? `${reasons.join(', ')}: start or upgrade it, or remove it from the cluster`
+        : 'one of them has the option maxVersion, or an older version of one of your states'
+    return new RaftError(
+      'RAFT_VERSION',
+      `${this.#need.what} can be used once every member has said that it knows them, and ${text}`,
+      { retryable: true },
+    )
+  }
+}

@@ -1,0 +1,147 @@
+// `once`: a job runs in the first process that asks for its key. Takes the key, runs the task, and notes how it went.
+import { RaftError } from '../../errors.js'
+import type { Timer } from '../../interfaces/clock.js'
+import type { CallOptions } from '../../node/options/call-options.js'
+import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
+import { checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
+import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
+import { checkName } from '../engine/check-name.js'
+import type { Incarnation } from '../state/part.js'
+import type { Held, JobRun } from '../types.js'
+
+/**
+ * Longest wait for the cluster, ms: a late job is better than a missed one. No call waits longer than `forMs`, or two
+ * processes would run the job, but each waits at least as long as any other call.
+ */
+const LONGEST_WAIT_MS = 30_000
+
+interface Claim {
+  readonly process: Incarnation
+  readonly ticket: number
+  readonly held: Held
+  /** Forgets the signal. */
+  readonly end: () => void
+}
+
+interface Begun extends Pick<Claim, 'process' | 'ticket'> {
+  readonly key: string
+  readonly token: number
+  readonly forMs: number
+}
+
+type Task = (held: Held) => Promise<void> | void
+
+export class OnceRunner {
+  readonly #engine: Engine
+  #lastTicket = 0
+
+  constructor(engine: Engine) {
+    this.#engine = engine
+  }
+
+  async once(key: string, options: { readonly forMs: number }, task: Task): Promise<boolean> {
+    checkName('the key of the job', key)
+    checkKeys(options, ['forMs'], 'option of once')
+    checkFunction('the third argument of once', task, 'the function to run if this process is the first')
+    const { forMs } = options
+    const claim = await this.#claim(key, forMs)
+    if (claim === null) return false
+    const { process, ticket, held, end } = claim
+    let isDone = false
+    try {
+      await this.#engine.run(key, held, task)
+      isDone = true
+    } finally {
+      end()
+      await this.#engine.release(process, 'orders', { type: 'finish', key, ticket, isDone })
+    }
+    return true
+  }
+
+  runOf(key: string): JobRun | null {
+    const order = this.#engine.state.parts.orders.get(checkName('the key of the job', key))
+    if (order === undefined) return null
+    const { by, token, claimedAt, outcome } = order
+    return { id: by, token, takenAt: claimedAt, outcome }
+  }
+
+  /** Null if another process has it. */
+  async #claim(key: string, forMs: number): Promise<Claim | null> {
+    const { liveness, node } = this.#engine
+    const left = this.#engine.deadline({ timeoutMs: longestWaitMs(forMs) })
+    for (;;) {
+      const { process } = await liveness.registered(left())
+      if (await this.#isStillTaken(key, left())) return null
+      this.#lastTicket += 1
+      const ticket = this.#lastTicket
+      try {
+        const command = { type: 'claim', key, ticket, by: node.id, forMs } as const
+        const answer = await this.#engine.proposeIn(process, 'orders', command, left())
+        if (answer?.type === 'taken') return null
+        if (answer?.type === 'full')
+          throw new RaftError('RAFT_OVERLOADED', 'the cluster remembers too many jobs already')
+        // Null: the life of the process was over before, and nobody has taken the job for it.
+        if (answer?.type !== 'claimed') continue
+        // Log time may have jumped at this very entry.
+        if (await this.#isStillTaken(key, left(), answer.token)) {
+          await this.#engine.release(process, 'orders', { type: 'withdraw', key, ticket })
+          return null
+        }
+        // Null: this process was declared dead before it could begin, and another one may have run it.
+        const begin = (): Claim | null | undefined => {
+          const order = this.#engine.state.parts.orders.get(key)
+          if (order?.process !== process || order.ticket !== ticket || order.outcome !== 'running') return null
+          return liveness.lease.isValid ? this.#begin({ key, process, ticket, token: answer.token, forMs }) : undefined
+        }
+        const claim = await liveness.waiters.until(begin, { ...left(), what: 'the cluster to answer this process' })
+        if (claim !== null) return claim
+      } catch (error) {
+        // It never began, so others may take it.
+        void this.#engine.release(process, 'orders', { type: 'withdraw', key, ticket })
+        throw error
+      }
+    }
+  }
+
+  /** Whether the time of the last run is over by a jump of log time alone. */
+  #isStillTaken(key: string, call: CallOptions, ownToken?: number): Promise<boolean> {
+    const { liveness, jumps } = this.#engine
+    const what = 'the other processes to show whether log time has jumped correctly'
+    return liveness.waiters.until(() => jumps.isTaken(key, ownToken), { ...call, what, topic: jumps })
+  }
+
+  #begin({ key, process, ticket, token, forMs }: Begun): Claim {
+    const { liveness, clock } = this.#engine
+    let until = clock.now() + forMs
+    const stop = (): void => {
+      until = Number.POSITIVE_INFINITY
+      timer.cancel()
+    }
+    const endIfOver = (): void => {
+      if (clock.now() < until) return
+      stop()
+      abort.abort(new RaftError('RAFT_TIMEOUT', 'the time of the job is over: another process may run it'))
+      // Until then nobody else may, whatever log time says.
+      void this.#engine.release(process, 'orders', { type: 'finish', key, ticket, isDone: false })
+    }
+    const abort = liveness.lease.controller(endIfOver)
+    const forget = liveness.lease.hold((reason) => abort.abort(reason))
+    const timer: Timer = clock.schedule(until, endIfOver)
+    const end = (): void => {
+      forget()
+      stop()
+      unwatchAbort(liveness.closeSignal, stop)
+    }
+    // A task that never ends must not keep the program from ending.
+    watchAbort(liveness.closeSignal, stop)
+    return { process, ticket, held: { token, signal: abort.signal }, end }
+  }
+}
+
+/** How long a call for a job waits for the cluster. @throws RaftError RAFT_INVALID_OPTION */
+export function longestWaitMs(forMs: number): number {
+  if (!(typeof forMs === 'number' && forMs > 0 && Number.isFinite(forMs))) {
+    refuse(`forMs is ${show(forMs)}: use a number of ms above 0, for how long no other process may run the job`)
+  }
+  return Math.max(CALL_TIMEOUT_MS, Math.min(forMs, LONGEST_WAIT_MS))
+}

@@ -1,0 +1,74 @@
+// Validates the arguments of map calls, turns them into commands, and reports exceeded bounds.
+import { RaftError } from '../../errors.js'
+import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
+import { MAX_SPAN_MS } from '../state/command-schema.js'
+import { MAP_LIMITS } from '../state/maps/limits.js'
+import { bytesOfValue } from '../state/stored-value.js'
+import type { FullLimit, MapCommand } from '../state/maps/maps.js'
+import type { SetOptions } from '../types.js'
+
+type Place = Pick<MapCommand, 'map' | 'key'>
+
+/** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
+export function setCommandOf(place: Place, given: unknown, options: SetOptions): MapCommand {
+  checkSetOptions(options)
+  const { ttlMs, whileAlive, ifVersion } = options
+  const value = bytesOfValue(place.map, given)
+  checkValueBytes(value)
+  return {
+    type: 'set',
+    map: place.map,
+    key: place.key,
+    value,
+    ...(ttlMs !== undefined && { ttlMs: Math.ceil(ttlMs) }),
+    ...(whileAlive && { whileAlive }),
+    ...(ifVersion !== undefined && { ifVersion }),
+  }
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION */
+export function deleteCommandOf(place: Place, options: { readonly ifVersion?: number | undefined }): MapCommand {
+  checkGivenKeys(options, ['ifVersion'], 'option of delete')
+  const { ifVersion } = options
+  checkVersion('ifVersion', ifVersion)
+  return { type: 'delete', ...place, ...(ifVersion === undefined ? {} : { ifVersion }) }
+}
+
+function checkSetOptions(options: SetOptions): void {
+  checkGivenKeys(options, ['ttlMs', 'ifVersion', 'whileAlive'], 'option of set')
+  const { ttlMs, whileAlive } = options
+  checkVersion('ifVersion', options.ifVersion)
+  if (ttlMs !== undefined && !(typeof ttlMs === 'number' && ttlMs > 0 && ttlMs <= MAX_SPAN_MS))
+    refuse(
+      `ttlMs is ${show(ttlMs)}: use a number of ms above 0 and up to ${MAX_SPAN_MS}, or leave it out for a key that stays`,
+    )
+  if (whileAlive !== undefined && typeof whileAlive !== 'boolean')
+    refuse(`whileAlive is ${show(whileAlive)}: use true or false`)
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION */
+export function checkVersion(name: string, version: number | undefined): void {
+  if (version !== undefined) checkCount(name, version, 0)
+}
+
+/** @throws RaftError RAFT_TOO_LARGE */
+export function checkValueBytes({ length }: Uint8Array): void {
+  if (length <= MAP_LIMITS.valueBytes) return
+  const advice = 'keep large things in a file or a store, and their name here'
+  throw new RaftError(
+    'RAFT_TOO_LARGE',
+    `the value takes ${length} bytes, and a map holds up to ${MAP_LIMITS.valueBytes}: ${advice}`,
+  )
+}
+
+/** The same call succeeds only when somebody has deleted something. */
+export function fullError(limit: FullLimit): RaftError {
+  const { maps, keys, bytes, keysOfProcess } = MAP_LIMITS
+  const texts: Readonly<Record<FullLimit, string>> = {
+    maps: `there are ${maps} maps already: use keys with a prefix in one of them`,
+    keys: `all maps together hold ${keys} keys already: delete some, or give keys a ttlMs`,
+    bytes: `all maps together hold ${bytes} bytes at most: delete keys, or store smaller values`,
+    keysOfProcess: `this process holds ${keysOfProcess} keys by whileAlive already: delete some`,
+  }
+  return new RaftError('RAFT_OVERLOADED', texts[limit], { retryable: false })
+}

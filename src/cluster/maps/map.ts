@@ -1,0 +1,193 @@
+// The replicated maps of one process. Reads look into the state of its own node; writes go through the cluster.
+import type { RaftError } from '../../errors.js'
+import { checkFunction, checkGivenKeys, checkMethods } from '../../option-checks.js'
+import type { Engine } from '../engine/engine.js'
+import { withCallContext } from '../engine/call-errors.js'
+import { checkValueBytes, checkVersion, deleteCommandOf, fullError, setCommandOf } from './checks.js'
+import { MapResets } from './reset.js'
+import { MapUpdates, ThrownByChange } from './updates.js'
+import { MapWatcher, type Waiting, type WatchContext } from './watcher.js'
+import { checkName } from '../engine/check-name.js'
+import type { ClusterState } from '../state/cluster-state.js'
+import type { MapEntry } from '../state/maps/entry.js'
+import type { MapTable } from '../state/maps/table.js'
+import type { MapAnswer, MapCommand } from '../state/maps/maps.js'
+import type { Change, ReplicatedMap, SetOptions, WatchOptions } from '../types.js'
+
+const NO_ENTRIES: ReadonlyMap<string, MapEntry> = new Map()
+
+/** What the maps of a process have in common. */
+export class ClusterMaps implements WatchContext {
+  readonly engine: Engine
+  readonly updates: MapUpdates = new MapUpdates()
+  readonly resets: MapResets
+  readonly #waiting = new Map<string, Set<Waiting>>()
+  #hasWarned = false
+
+  constructor(engine: Engine) {
+    this.engine = engine
+    this.resets = new MapResets(engine.clock)
+    const { events } = engine.state
+    events.on('changed', (map, key, version) => {
+      this.resets.changed()
+      this.#wake(map, key, version)
+    })
+    events.on('restored', () => {
+      this.resets.forgetAll()
+      this.#wakeAll()
+    })
+    engine.liveness.closeSignal.addEventListener('abort', () => this.#wakeAll())
+  }
+
+  get end(): { readonly failure: RaftError | null } | null {
+    const { closeSignal } = this.engine.liveness
+    if (!closeSignal.aborted) return null
+    const reason = closeSignal.reason as RaftError
+    return { failure: reason.cause === undefined ? null : reason }
+  }
+
+  /** @throws RaftError RAFT_INVALID_OPTION */
+  map<V>(name: string): ReplicatedMap<V> {
+    checkName('the name of a map', name)
+    return new ClusterMap<V>(this, name)
+  }
+
+  /** No error, because programs that make this mistake have always run. */
+  warnOfBareSignal(map: string): void {
+    if (this.#hasWarned) return
+    this.#hasWarned = true
+    const { logger, node } = this.engine
+    logger.warn(
+      { node: node.id, map },
+      'A signal was given in place of options, and is ignored: write watch({ signal })',
+    )
+  }
+
+  onNext(map: string, waiting: Waiting): () => void {
+    const all = this.#waiting.get(map) ?? new Set()
+    this.#waiting.set(map, all.add(waiting))
+    return () => {
+      all.delete(waiting)
+      if (all.size === 0 && this.#waiting.get(map) === all) this.#waiting.delete(map)
+    }
+  }
+
+  #wakeAll(): void {
+    for (const map of [...this.#waiting.keys()]) this.#wake(map, null, 0)
+  }
+
+  /** Each waiter removes itself when it wakes. Waiters for other keys stay asleep, however many there are. */
+  #wake(map: string, key: string | null, version: number): void {
+    for (const { prefix, wake } of this.#waiting.get(map) ?? []) {
+      if (key === null) wake(null)
+      else if (key.startsWith(prefix)) wake(version)
+    }
+  }
+}
+
+export class ClusterMap<V> implements ReplicatedMap<V> {
+  readonly #maps: ClusterMaps
+  readonly #name: string
+  readonly #state: ClusterState
+  #parts: ClusterState['parts'] | null = null
+  #table: MapTable | undefined
+
+  constructor(maps: ClusterMaps, name: string) {
+    this.#maps = maps
+    this.#name = name
+    this.#state = maps.engine.state
+  }
+
+  /** As `sync` of the cluster, for a store that has only the map. */
+  async sync(): Promise<void> {
+    await this.#maps.engine.node.read(() => undefined)
+  }
+
+  get size(): number {
+    return this.#entries.size
+  }
+
+  get(key: string): V | undefined {
+    return this.#entries.get(key)?.value as V | undefined
+  }
+
+  has(key: string): boolean {
+    return this.#entries.has(key)
+  }
+
+  entryOf(key: string): { readonly value: V; readonly version: number } | undefined {
+    const entry = this.#entries.get(key)
+    return entry === undefined ? undefined : { value: entry.value as V, version: entry.version }
+  }
+
+  *[Symbol.iterator](): Generator<[string, V], undefined> {
+    for (const [key, entry] of this.#entries) yield [key, entry.value as V]
+  }
+
+  async set(key: string, value: V, options: SetOptions = {}): Promise<number | null> {
+    checkName('the key', key)
+    try {
+      const answer = await this.#write(setCommandOf({ map: this.#name, key }, value, options))
+      return answer.type === 'changed' ? answer.version : null
+    } catch (error) {
+      throw withCallContext(`map '${this.#name}': set of '${key}'`, error)
+    }
+  }
+
+  async delete(key: string, options: { readonly ifVersion?: number | undefined } = {}): Promise<boolean> {
+    checkName('the key', key)
+    try {
+      const answer = await this.#write(deleteCommandOf({ map: this.#name, key }, options))
+      return answer.type === 'changed'
+    } catch (error) {
+      throw withCallContext(`map '${this.#name}': delete of '${key}'`, error)
+    }
+  }
+
+  async update(key: string, change: (value: V | undefined) => V): Promise<V> {
+    checkName('the key', key)
+    checkFunction('the second argument of update', change, 'a function that returns the new value')
+    const target = {
+      map: this.#name,
+      key,
+      read: () => this.entryOf(key),
+      write: async (value: Uint8Array, ifVersion: number) => {
+        checkValueBytes(value)
+        const answer = await this.#write({ type: 'set', map: this.#name, key, value, ifVersion, keepsEnd: true })
+        return answer.type === 'changed'
+      },
+    }
+    try {
+      return (await this.#maps.updates.update(target, change as (value: unknown) => unknown)) as V
+    } catch (error) {
+      throw error instanceof ThrownByChange
+        ? error.cause
+        : withCallContext(`map '${this.#name}': update of '${key}'`, error)
+    }
+  }
+
+  watch(options: WatchOptions = {}): AsyncIterable<Change<V>> {
+    if (options instanceof AbortSignal) this.#maps.warnOfBareSignal(this.#name)
+    checkGivenKeys(options, ['prefix', 'from', 'signal'], 'option of watch')
+    const { prefix, from, signal } = options
+    if (prefix !== undefined && prefix !== '') checkName('prefix', prefix)
+    checkVersion('from', from)
+    if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
+    return new MapWatcher<V>(this.#maps, this.#name, options)
+  }
+
+  /** Looked up again when a snapshot replaces the node's state. */
+  get #entries(): ReadonlyMap<string, MapEntry> {
+    const { parts } = this.#state
+    if (this.#parts === parts && this.#table !== undefined) return this.#table.entries
+    this.#parts = parts
+    this.#table = parts.maps.table(this.#name)
+    return this.#table?.entries ?? NO_ENTRIES
+  }
+
+  async #write(command: MapCommand): Promise<MapAnswer> {
+    const answer = await this.#maps.engine.propose('maps', command)
+    if (answer.type === 'full') throw fullError(answer.limit)
+    return answer
+  }
+}

@@ -1,0 +1,89 @@
+// The full contents of a map at one version, for watchers that can't continue change by change. It is built in slices,
+// because a map may be large. Watchers that need it at about the same time share one copy, so that many slow watchers
+// don't each hold a whole map in memory.
+import type { Clock } from '../../interfaces/clock.js'
+import type { MapEntry } from '../state/maps/entry.js'
+import type { MapTable } from '../state/maps/table.js'
+
+/** Entries that are read in one turn. */
+const SLICE = 5_000
+
+export interface MapContents {
+  readonly version: number
+  readonly entries: ReadonlyMap<string, unknown>
+}
+
+interface Held {
+  readonly table: MapTable
+  readonly prefix: string
+  readonly version: number
+  readonly everything: Promise<MapContents>
+}
+
+/** Maximum number kept for reuse, across all maps and prefixes. */
+const MAX_HELD = 8
+
+export class MapResets {
+  readonly #clock: Clock
+  /** The newest come last. */
+  #held: readonly Held[] = []
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** At the current version, or an earlier one that the history still covers. */
+  of(table: MapTable, prefix: string): Promise<MapContents> {
+    this.#forgetOld()
+    const held = this.#held.find((each) => each.table === table && each.prefix === prefix)
+    if (held !== undefined) return held.everything
+    const everything = this.#read(table, prefix)
+    this.#held = [...this.#held, { table, prefix, version: table.version, everything }].slice(-MAX_HELD)
+    return everything
+  }
+
+  /** A map has changed. */
+  changed(): void {
+    if (this.#held.length > 0) this.#forgetOld()
+  }
+
+  forgetAll(): void {
+    this.#held = []
+  }
+
+  /** Those that no watcher can continue from any more. */
+  #forgetOld(): void {
+    if (this.#held.every(isOfUse)) return
+    this.#held = this.#held.filter(isOfUse)
+  }
+
+  async #read({ entries, version }: MapTable, prefix: string): Promise<MapContents> {
+    // All of them at this moment; entries never change.
+    const captured: readonly MapEntry[] = [...entries.values()]
+    const all = new Map<string, unknown>()
+    for (const [at, entry] of captured.entries()) {
+      if (at % SLICE === SLICE - 1) await this.#pause()
+      if (entry.key.startsWith(prefix)) all.set(entry.key, entry.value)
+    }
+    return { version, entries: sealed(all) }
+  }
+
+  /** Lets everything else that is due have its turn. */
+  #pause(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#clock.schedule(this.#clock.now(), resolve)
+    })
+  }
+}
+
+function isOfUse({ table, version }: Held): boolean {
+  return version >= table.history.base
+}
+
+/** Several watchers read it, so none may change it. */
+function sealed<Value>(map: Map<string, Value>): ReadonlyMap<string, Value> {
+  const value = (): never => {
+    throw new TypeError('these entries are read-only: copy them with new Map(entries)')
+  }
+  return Object.defineProperties(map, { set: { value }, delete: { value }, clear: { value } })
+}

@@ -1,0 +1,101 @@
+// `update` of a replicated map. Concurrent changes to one key in this process are written together, as if they had run
+// back to back: a thousand callers that increment the same key cost a few entries, and don't get in each other's way.
+import { bytesOfValue, storedValue } from '../state/stored-value.js'
+
+export type ValueChange = (value: unknown) => unknown
+
+interface Update {
+  readonly change: ValueChange
+  readonly resolve: (value: unknown) => void
+  readonly reject: (error: unknown) => void
+}
+
+/** One key of a map. */
+export interface UpdatedKey {
+  readonly map: string
+  readonly key: string
+  read(): { readonly value: unknown; readonly version: number } | undefined
+  /** Resolves with whether the key still had that version. */
+  write(bytes: Uint8Array, ifVersion: number): Promise<boolean>
+}
+
+/** Its `cause` is an error of the application, which gets it back as it is. */
+export class ThrownByChange extends Error {}
+
+export class MapUpdates {
+  /** By map and key, while one is under way. */
+  readonly #waiting = new Map<string, Update[]>()
+
+  /** Resolves with the value that was written. Rejects with a `ThrownByChange` if `change` throws. */
+  update(target: UpdatedKey, change: ValueChange): Promise<unknown> {
+    const name = `${target.map.length}:${target.map}${target.key}`
+    return new Promise((resolve, reject) => {
+      const update = { change, resolve, reject }
+      const waiting = this.#waiting.get(name)
+      if (waiting !== undefined) {
+        waiting.push(update)
+        return
+      }
+      const all = [update]
+      this.#waiting.set(name, all)
+      void this.#run(name, target, all)
+    })
+  }
+
+  async #run(name: string, target: UpdatedKey, waiting: Update[]): Promise<void> {
+    while (waiting.length > 0) await writeAll(target, waiting.splice(0))
+    this.#waiting.delete(name)
+  }
+}
+
+/** Never rejects. */
+async function writeAll(target: UpdatedKey, given: readonly Update[]): Promise<void> {
+  let updates = given
+  try {
+    for (;;) {
+      const before = target.read()
+      const changed = changedBy(target, updates, before?.value)
+      updates = changed.map(({ update }) => update)
+      const last = changed.at(-1)
+      if (last === undefined) return
+      if (!(await target.write(last.bytes, before?.version ?? 0))) continue
+      for (const { update, value } of changed) update.resolve(value)
+      return
+    }
+  } catch (error) {
+    for (const { reject } of updates) reject(error)
+  }
+}
+
+interface Changed {
+  readonly update: Update
+  readonly bytes: Uint8Array
+  readonly value: unknown
+}
+
+/**
+ * Each change receives the result of the previous one. One that throws, or returns an unstorable value, is skipped and
+ * its caller gets the error.
+ */
+function changedBy({ map }: UpdatedKey, updates: readonly Update[], first: unknown): readonly Changed[] {
+  let next = first
+  return updates.flatMap((update) => {
+    try {
+      const bytes = bytesOfValue(map, resultOf(update, next))
+      const { value, isFrozen } = storedValue(bytes)
+      next = isFrozen ? value : storedValue(bytes).value
+      return [{ update, bytes, value }]
+    } catch (error) {
+      update.reject(error)
+      return []
+    }
+  })
+}
+
+function resultOf({ change }: Update, value: unknown): unknown {
+  try {
+    return change(value)
+  } catch (cause) {
+    throw new ThrownByChange('the function of update threw', { cause })
+  }
+}

@@ -1,0 +1,152 @@
+// What an operator would do for processes that come and go, done by the leader: gives votes to those that should have
+// them, forgets those that stay away, and hands over to a better leader. One change at a time, each based on a fresh
+// view, through the node's public API.
+import type { MemberSpec } from '../../core/types.js'
+import { isRaftError, textOf } from '../../errors.js'
+import { named } from './health.js'
+import { isBusy, type MembersView, type MemberMonitor } from './monitor.js'
+import type { MemberHealth } from './member-health.js'
+
+/**
+ * Maximum number of non-voting members kept while they are away. Deployments under new names leave some behind each
+ * time.
+ */
+const MAX_AWAY = 8
+const RANKS = { rather: 1, seldom: -1 }
+
+export class Autopilot {
+  readonly #monitor: MemberMonitor
+  readonly #signal: AbortSignal
+  /** Since when each voter that should rather lead has been fit. */
+  #fitSince = new Map<string, number>()
+  /** Warnings already issued during this leadership, by topic. */
+  readonly #warned = new Map<string, string>()
+
+  /** @param signal - aborts when this node no longer leads */
+  constructor(monitor: MemberMonitor, signal: AbortSignal) {
+    this.#monitor = monitor
+    this.#signal = signal
+  }
+
+  async run(): Promise<void> {
+    while (!this.#signal.aborted) {
+      const look = this.#monitor.view()
+      this.#compareOptions(look.seen)
+      try {
+        if (await this.#step(look)) continue
+      } catch (error) {
+        const isCalledOff = this.#signal.aborted || isRaftError(error, 'RAFT_ABORTED')
+        if (!isBusy(error) && !isCalledOff) this.#warn('step', `The members can't be changed yet: ${textOf(error)}`)
+      }
+      await this.#monitor.nextChange(this.#signal)
+    }
+  }
+
+  /** Returns whether something was changed. */
+  async #step(look: MembersView): Promise<boolean> {
+    const { status, seen, wanted } = look
+    if (status.configuration.votersOutgoing.length > 0) return false
+    const voters = this.#monitor.engine.rules.wantedVoters(seen, wanted)
+    const forgotten = forgottenAmong(seen)
+    const blocking = seen.find(({ blocksItsName }) => blocksItsName)
+    if (voters !== null) await this.#giveVotes(look, voters)
+    else if (blocking !== undefined) await this.#makeRoom(blocking)
+    else if (forgotten.length > 0) await this.#forget(look, forgotten)
+    else return this.#handOver(seen)
+    return true
+  }
+
+  async #giveVotes({ status, seen }: MembersView, voters: readonly string[]): Promise<void> {
+    const { node, logger } = this.#monitor.engine
+    const come = seen.filter(({ id, votes }) => !votes && voters.includes(id)).map(({ id }) => id)
+    const go = seen.filter(({ id, votes }) => votes && !voters.includes(id)).map(({ id }) => id)
+    const members = status.configuration.members.map(({ id, address }): MemberSpec => {
+      return { id, address, suffrage: voters.includes(id) ? 'voter' : 'learner' }
+    })
+    const change = new AbortController()
+    void this.#callOffIfMissing(come, change)
+    try {
+      await node.changeMembership(members, { signal: change.signal })
+    } finally {
+      change.abort()
+    }
+    logger.info(
+      { node: node.id, voters: voters.join(), gained: come.join(), lost: go.join() },
+      'Other processes vote now',
+    )
+  }
+
+  /**
+   * A spare that has closed checks once more whether it votes, and ends. It must not get a vote after that. For one
+   * that has failed the node would wait ten election timeouts, and make no other change meanwhile.
+   */
+  async #callOffIfMissing(spares: readonly string[], change: AbortController): Promise<void> {
+    const areThere = (): boolean =>
+      this.#monitor.view().seen.every(({ id, isResponsive }) => isResponsive || !spares.includes(id))
+    const signal = AbortSignal.any([this.#signal, change.signal])
+    while (!signal.aborted && areThere()) await this.#monitor.nextChange(signal)
+    change.abort()
+  }
+
+  /** Its votes are lost with its disk, so it is no longer a member. The process then asks to be added as a new one. */
+  async #makeRoom({ id, tags }: MemberHealth): Promise<void> {
+    const { node, logger } = this.#monitor.engine
+    await node.removeMember(id, { signal: this.#signal })
+    const text = 'A process came back without its disk: it is added as a new one, and gets its data from the others'
+    logger[tags?.votes === 'diskless' ? 'info' : 'warn']({ node: node.id, member: id }, text)
+  }
+
+  async #forget({ status }: MembersView, ids: readonly string[]): Promise<void> {
+    const { node, logger } = this.#monitor.engine
+    const others = status.configuration.members.filter(({ id }) => !ids.includes(id))
+    const members = others.map(({ id, address, suffrage }) => ({ id, address, suffrage }))
+    await node.changeMembership(members, { signal: this.#signal })
+    logger.info(
+      { node: node.id, members: ids.join() },
+      'Processes that stay away are forgotten: they ask again if they return',
+    )
+  }
+
+  /** Elections know nothing of preferences, so these can never hinder one. */
+  async #handOver(seen: readonly MemberHealth[]): Promise<boolean> {
+    const { tags, engine } = this.#monitor
+    const { node, clock, aliveMs } = engine
+    const rankOf = (leads: 'rather' | 'seldom' | undefined): number => (leads === undefined ? 0 : RANKS[leads])
+    const better = seen.filter(
+      (one) => one.votes && one.isHealthy && one.id !== node.id && rankOf(one.tags?.leads) > rankOf(tags.leads),
+    )
+    this.#fitSince = new Map(better.map(({ id }) => [id, this.#fitSince.get(id) ?? clock.now()]))
+    const [best] = better
+      .filter(({ id }) => clock.now() - (this.#fitSince.get(id) ?? Number.NaN) >= aliveMs)
+      .toSorted((one, other) => rankOf(other.tags?.leads) - rankOf(one.tags?.leads))
+    if (best === undefined) return false
+    // If it fails, the other one has to prove itself again.
+    this.#fitSince.delete(best.id)
+    await node.transferLeadership(best.id, { signal: this.#signal })
+    return true
+  }
+
+  #compareOptions(seen: readonly MemberHealth[]): void {
+    const { voters } = this.#monitor.tags
+    const others = seen.filter(
+      ({ isResponsive, tags }) => isResponsive && tags?.voters !== undefined && tags.voters !== voters,
+    )
+    if (others.length === 0) return
+    const text = `The option voters is ${voters ?? 'not set'} here, and another in ${named(others.map(({ id }) => id))}`
+    this.#warn('voters', `${text}: the value on the leader counts, so use the same one everywhere`)
+  }
+
+  #warn(topic: string, text: string): void {
+    const { node, logger } = this.#monitor.engine
+    if (this.#warned.get(topic) !== text) logger.warn({ node: node.id }, text)
+    this.#warned.set(topic, text)
+  }
+}
+
+/** Only members with marks are forgotten: they ask again by themselves. */
+function forgottenAmong(seen: readonly MemberHealth[]): readonly string[] {
+  const away = seen.filter(({ votes, tags, isGone, isAway }) => !votes && tags !== null && isGone && isAway)
+  const mayReturn = away.filter(({ tags, isLongGone }) => tags?.votes !== 'diskless' && !isLongGone)
+  const kept = mayReturn.toSorted((one, other) => other.addedAt - one.addedAt).slice(0, MAX_AWAY)
+  return away.filter((one) => !kept.includes(one)).map(({ id }) => id)
+}

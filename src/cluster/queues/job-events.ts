@@ -1,0 +1,156 @@
+// Jobs as callers see them, and those in this process that wait to hear of one: `result` and `watch`.
+import { RaftError } from '../../errors.js'
+import type { CallOptions } from '../../node/options/call-options.js'
+import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
+import type { Engine } from '../engine/engine.js'
+import { bytesOfKept, type KeptBytes, storedValue } from '../state/stored-value.js'
+import { type Job, sizeOf } from '../state/queues/job.js'
+import { checkResultOptions } from './checks.js'
+import type { JobInfo } from './types.js'
+
+/** What one watcher may leave unread. */
+const UNREAD_CHANGES = 100_000
+const UNREAD_BYTES = 64 * 1024 * 1024
+
+type Info = JobInfo<unknown, unknown>
+type JobName = Pick<Job, 'queue' | 'id' | 'number'>
+
+interface Watcher {
+  unread: (readonly [job: Job, isCancelled: boolean])[]
+  bytes: number
+  isBehind: boolean
+  wake: () => void
+}
+
+export function valueOf(kept: KeptBytes): unknown {
+  return kept.length === 0 ? undefined : storedValue(bytesOfKept(kept)).value
+}
+
+export class JobEvents {
+  readonly #engine: Engine
+  /** By the number of a job: how it ended, once it has, for each call of `result`. An ended job may be forgotten or replaced at once. */
+  readonly #awaited = new Map<number, Set<{ end: Job | null | undefined }>>()
+  readonly #watchers = new Map<string, Set<Watcher>>()
+
+  constructor(engine: Engine) {
+    this.#engine = engine
+    engine.state.events.on('job', (job) => this.#heard(job, false))
+    engine.state.events.on('cancelled', (job) => this.#heard(job, true))
+  }
+
+  infoOf(job: Job, isCancelled: boolean = job.run?.recall === 'cancelled'): Info {
+    const { id, failures, stalls, addedAt, at, error } = job
+    const run = job.run?.recall === null && !isCancelled ? job.run : null
+    const state = isCancelled ? 'cancelled' : job.run?.recall === 'replaced' ? 'waiting' : job.state
+    const by = run === null ? undefined : this.#engine.state.processes.get(run.process)?.id
+    return {
+      ...{ id, state, data: valueOf(job.data), failures, stalls, addedAt },
+      ...(state === 'delayed' && { dueAt: at }),
+      ...((state === 'done' || state === 'failed') && { endedAt: at }),
+      ...(by !== undefined && { by }),
+      ...(run !== null && run.progress.length > 0 && { progress: valueOf(run.progress) }),
+      ...(job.result.length > 0 && { result: valueOf(job.result) }),
+      ...(error !== null && { error: { ...error } }),
+    }
+  }
+
+  /** @throws RaftError as `result` of an added job */
+  async resultOf(name: JobName, options: CallOptions): Promise<unknown> {
+    checkResultOptions(options)
+    const what = `job '${name.id}' of queue '${name.queue}'`
+    const own: { end: Job | null | undefined } = { end: undefined }
+    const all = this.#awaited.get(name.number) ?? new Set()
+    this.#awaited.set(name.number, all.add(own))
+    const look = (): Job | null | undefined => (own.end === undefined ? this.#endOf(name) : own.end)
+    const job = await this.#engine.liveness.waiters
+      .until(look, { ...options, what: () => `${what}${this.#holdUpOf(name)}`, topic: all })
+      .finally(() => {
+        all.delete(own)
+        if (all.size === 0) this.#awaited.delete(name.number)
+      })
+    if (job === null) throw new RaftError('RAFT_JOB_FAILED', `${what} was cancelled, or is forgotten`)
+    if (job.state === 'done') return valueOf(job.result)
+    const { message = '', stack = '' } = job.error ?? {}
+    const cause = Object.assign(new Error(message), { stack: stack || message })
+    throw new RaftError('RAFT_JOB_FAILED', `${what} has failed: ${message}`, { cause })
+  }
+
+  /** It collects changes from this call on, not from its first `next`. */
+  watch(queue: string, signal: AbortSignal | undefined): AsyncIterable<Info> {
+    const { closeSignal } = this.#engine.liveness
+    const watcher: Watcher = { unread: [], bytes: 0, isBehind: false, wake: () => {} }
+    const all = this.#watchers.get(queue) ?? new Set()
+    const signals = signal === undefined ? [closeSignal] : [closeSignal, signal]
+    const isOver = (): boolean => !all.has(watcher)
+    const end = (): void => {
+      if (all.delete(watcher) && all.size === 0) this.#watchers.delete(queue)
+      for (const each of signals) unwatchAbort(each, end)
+      watcher.unread = []
+      watcher.wake()
+    }
+    this.#watchers.set(queue, all.add(watcher))
+    for (const each of signals) watchAbort(each, end)
+    if (signals.some(({ aborted }) => aborted)) end()
+    const changes = this.#changesOf(watcher, { queue, isOver, end })
+    // A generator would make `return` wait for the next change.
+    const stop = (): Promise<IteratorResult<Info>> => {
+      end()
+      return changes.return(undefined)
+    }
+    return { [Symbol.asyncIterator]: () => ({ next: () => changes.next(), return: stop }) }
+  }
+
+  async *#changesOf(
+    watcher: Watcher,
+    { queue, isOver, end }: { readonly queue: string; readonly isOver: () => boolean; readonly end: () => void },
+  ): AsyncGenerator<Info, undefined> {
+    while (!isOver()) {
+      const { unread, isBehind } = watcher
+      Object.assign(watcher, { unread: [], bytes: 0 })
+      for (const [job, isCancelled] of unread) if (!isOver()) yield this.infoOf(job, isCancelled)
+      if (isBehind && !isOver()) {
+        end()
+        throw new RaftError(
+          'RAFT_OVERLOADED',
+          `a watcher of queue '${queue}' reads too slowly: watch again, and do less for each change`,
+        )
+      }
+      if (unread.length === 0) await new Promise<void>((resolve) => (watcher.wake = resolve))
+    }
+    // The node of this process has failed.
+    const reason = this.#engine.liveness.closeSignal.reason as RaftError | undefined
+    if (reason?.cause !== undefined) throw reason
+  }
+
+  #holdUpOf({ queue, id }: JobName): string {
+    const table = this.#engine.state.parts.queues.table(queue)
+    const state = table?.jobs.get(id)?.state
+    if (table === undefined || state !== 'waiting') return `, which is ${state ?? 'gone'}`
+    return table.isPaused
+      ? ', which is paused'
+      : table.workers.size === 0
+        ? ', on which no process works'
+        : ', which is waiting'
+  }
+
+  /** Null if it is gone; undefined while it hasn't ended. */
+  #endOf({ queue, id, number }: JobName): Job | null | undefined {
+    const job = this.#engine.state.parts.queues.table(queue)?.jobs.get(id)
+    if (job?.number !== number || job.run?.recall === 'cancelled') return null
+    return job.state === 'done' || job.state === 'failed' ? job : undefined
+  }
+
+  #heard(job: Job, isCancelled: boolean): void {
+    const awaiting = this.#awaited.size > 0 ? this.#awaited.get(job.number) : undefined
+    if (awaiting !== undefined && (isCancelled || job.state === 'done' || job.state === 'failed')) {
+      for (const each of awaiting) each.end = isCancelled ? null : job
+      this.#engine.liveness.waiters.changed(awaiting)
+    }
+    for (const watcher of this.#watchers.get(job.queue) ?? []) {
+      watcher.bytes += sizeOf(job)
+      watcher.isBehind ||= watcher.unread.length >= UNREAD_CHANGES || watcher.bytes > UNREAD_BYTES
+      if (!watcher.isBehind) watcher.unread.push([job, isCancelled])
+      watcher.wake()
+    }
+  }
+}

@@ -1,0 +1,36 @@
+// The file system operations for setting a damaged folder aside. There is no way to delete anything here.
+import { readdir, rename } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { DirectoryLock } from '../../stores/files/directory-lock.js'
+import { syncDirectory } from '../../stores/files/directory.js'
+import { logFolder } from '../../stores/files/log-kind.js'
+import { hasCode } from '../../values.js'
+
+/** The simulator has its own. */
+export interface Folders {
+  /** None if there is no such directory. */
+  namesIn(directory: string): Promise<readonly string[]>
+  /** Runs `work` while no other process can use the folder. @throws RaftError RAFT_LOCKED */
+  holding<T>(folder: string, work: () => Promise<T>): Promise<T>
+  /** Durable when it resolves. */
+  rename(folder: string, to: string): Promise<void>
+}
+
+export const systemFolders: Folders = {
+  namesIn: (directory) => readdir(directory).catch((error) => (hasCode(error, 'ENOENT') ? [] : Promise.reject(error))),
+
+  async holding(folder, work) {
+    const lock = new DirectoryLock(logFolder(folder, 'wal'))
+    try {
+      await lock.take()
+      return await lock.guard(work)
+    } finally {
+      await lock.release()
+    }
+  },
+
+  async rename(folder, to) {
+    await rename(folder, to)
+    await syncDirectory(dirname(to))
+  },
+}

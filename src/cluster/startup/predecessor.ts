@@ -1,0 +1,97 @@
+// Handles a folder or port that is in use at startup. After a restart, the user is the previous process, which is about
+// to exit, so this waits. If it stays in use, the cause is a copy with the same settings or another cluster in this
+// very process, and the error says what to do.
+import { setTimeout as pause } from 'node:timers/promises'
+import { isRaftError, RaftError } from '../../errors.js'
+import type { LogStore } from '../../interfaces/log-store.js'
+import type { Logger } from '../../interfaces/logger.js'
+import type { AnyRaftNode } from '../../node/raft-node.js'
+import { processWide } from '../../process-wide.js'
+import { ownerIn } from '../../stores/files/directory-lock.js'
+import { hasCode, oneLine } from '../../values.js'
+import type { Quarantine } from './quarantine.js'
+import type { ResolvedClusterOptions } from './resolve-options.js'
+
+const RETRY_MS = 100
+/** The folders that clusters of this process have opened, and whether each still runs. A hot reload may load this module again. */
+const openFolders = processWide('open-folders', () => new Map<string, () => boolean>())
+
+const COPIES =
+  'If that is another copy of this program, as with pm2 -i, give each copy an id of its own and list all of them in members: ' +
+  "id: 'app-' + process.env.NODE_APP_INSTANCE, members: { 'app-0': '127.0.0.1:7100', 'app-1': '127.0.0.1:7101', 'app-2': '127.0.0.1:7102' }. " +
+  'They may share the directory. Without members each would be a cluster of its own, and run every job'
+
+/** Of one start. */
+export class Predecessor {
+  readonly #options: Pick<ResolvedClusterOptions, 'id' | 'aliveMs'>
+  readonly #disk: Quarantine | null
+  readonly #logger: Logger
+  /** When the waiting is over; null until it has begun. */
+  #until: number | null = null
+
+  constructor(options: ResolvedClusterOptions, disk: Quarantine | null, logger: Logger) {
+    this.#options = options
+    this.#disk = disk
+    this.#logger = logger
+  }
+
+  /** Tries `take` again while the folder or the port is in use, for `aliveMs`. @throws RaftError RAFT_LOCKED; what `take` throws */
+  async retryWhileBusy<T>(take: () => Promise<T>): Promise<T> {
+    for (;;) {
+      try {
+        return await take()
+      } catch (error) {
+        await this.#waitAfter(error)
+      }
+    }
+  }
+
+  /** The same for the start of a node, which can be made only once. A store that `directory` didn't make is left alone. */
+  outlastAt(logStore: LogStore): void {
+    if (this.#disk === null) return
+    const open = logStore.open.bind(logStore)
+    logStore.open = () => this.retryWhileBusy(open)
+  }
+
+  /** The node has started. Once `over` aborts or the node is stopped, the next one waits for it. */
+  succeed(node: AnyRaftNode, over: AbortSignal): void {
+    const folder = this.#disk?.folder
+    if (folder === undefined || over.aborted) return
+    // Asked only when needed: a `waitFor` would make each turn of the node compute its status.
+    const isOpen = (): boolean => node.status().role !== 'stopped'
+    openFolders.set(folder, isOpen)
+    over.addEventListener('abort', () => void (openFolders.get(folder) === isOpen && openFolders.delete(folder)))
+  }
+
+  async #waitAfter(error: unknown): Promise<void> {
+    const { id, aliveMs } = this.#options
+    const [owner, folder] = [ownerIn(error), this.#disk?.folder]
+    if (owner === undefined && !(isRaftError(error) && hasCode(error.cause, 'EADDRINUSE'))) throw error
+    if (folder !== undefined && openFolders.get(folder)?.() === true) throw openAlready(folder)
+    const taken =
+      owner === undefined ? 'The port of this process is taken' : `The directory '${folder}' is in use by ${owner}`
+    const seconds = `${aliveMs / 1_000} s`
+    if (this.#until === null) {
+      this.#until = performance.now() + aliveMs
+      this.#logger.warn(
+        { node: id },
+        oneLine(`${taken}. Waiting up to ${seconds} for that process to end, as in a restart`),
+      )
+    }
+    await pause(RETRY_MS)
+    // A process that sets the folder aside is starting, not ending. And this start would not know that it must not
+    // create a cluster (H88).
+    if (performance.now() < this.#until && (await this.#disk?.hasChanged()) !== true) return
+    if (owner === undefined) throw error
+    throw new RaftError(
+      'RAFT_LOCKED',
+      `${taken}, which has the id '${id}' too, and has not ended. ${COPIES}. Otherwise stop that process.`,
+    )
+  }
+}
+
+function openAlready(folder: string): RaftError {
+  const text = `This process has a cluster open in '${folder}' already: openCluster was called twice, as by a hot reload`
+  const advice = 'Keep the first one with `await (globalThis.cluster ??= openCluster(options))`, or close it first'
+  return new RaftError('RAFT_LOCKED', `${text}. ${advice}.`)
+}

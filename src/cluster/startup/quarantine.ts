@@ -1,0 +1,137 @@
+// A folder with a damaged log or snapshot is set aside, and its process rejoins as if it had lost its disk (H88).
+// Nothing is ever deleted, and a process with such a folder next to its own never creates a cluster: if all folders
+// were damaged, the new cluster would be empty.
+import { basename, dirname, join } from 'node:path'
+import { RaftError, textOf } from '../../errors.js'
+import type { AnyRaftNode, RaftNodeOptions } from '../../node/raft-node.js'
+import type { Logger } from '../../interfaces/logger.js'
+import type { StateMachine } from '../../interfaces/state-machine.js'
+import { HEALING, type Healing } from '../../node/options/healing.js'
+import { fileFailure } from '../../stores/files/directory.js'
+import { type Folders, systemFolders } from './folders.js'
+
+const MARK = '.damaged-'
+
+/** How a node finds its cluster. */
+type Place = Partial<RaftNodeOptions> & { readonly [HEALING]?: Healing }
+
+/** The folder of one process, and any copy that was set aside. */
+export class Quarantine {
+  readonly folder: string
+  /** The folder that was already set aside when this start began; null for none. */
+  readonly #aside: string | null
+  readonly #folders: Folders
+
+  private constructor(folder: string, aside: string | null, folders: Folders) {
+    this.folder = folder
+    this.#folders = folders
+    this.#aside = aside
+  }
+
+  /** @param folder - an absolute path, which need not exist. @throws RaftError RAFT_STORAGE */
+  static async of(folder: string, folders: Folders = systemFolders): Promise<Quarantine> {
+    return new Quarantine(folder, await asideOf(folder, folders), folders)
+  }
+
+  /** Whether another process has set the folder aside since, so that `placeFor` is out of date. @throws RaftError RAFT_STORAGE */
+  async hasChanged(): Promise<boolean> {
+    return (await asideOf(this.folder, this.#folders)) !== this.#aside
+  }
+
+  /** `place`, without the bootstrap list if a folder is set aside. The list's addresses are still useful. */
+  placeFor(place: Place): Place {
+    const healing = { ...place, [HEALING]: { checksLog: place.join !== undefined, hasLostData: this.#aside !== null } }
+    const { bootstrap, ...rest } = healing
+    if (this.#aside === null || bootstrap === undefined) return healing
+    const listed = Object.fromEntries(bootstrap.map(({ id, address }) => [id, address]))
+    return { ...rest, addresses: { ...listed, ...place.addresses } }
+  }
+
+  /**
+   * After the start: says what a process that begins empty waits for.
+   * @throws RaftError RAFT_CORRUPTION, with the node stopped, if it has nobody to ask
+   */
+  async afterStart(node: AnyRaftNode, place: Place, logger: Logger): Promise<void> {
+    if (this.#aside === null || node.status().configuration.members.length > 0) return
+    const [folder, aside] = [`'${this.folder}'`, `'${this.#aside}'`]
+    if (place.join === undefined) {
+      await node.stop()
+      const text = `${aside} was set aside as damaged, and this process knows no other that has its data`
+      const advice = 'Give it join, or restore a backup. To begin an empty cluster, move that folder elsewhere'
+      throw new RaftError('RAFT_CORRUPTION', `${text}. ${advice}.`)
+    }
+    logger.warn(
+      { node: node.id },
+      `The damaged data of this process is in ${aside}. It starts empty, creates no cluster, and waits until a majority of the ` +
+        `others takes it in: with such a majority nothing needs to be done. To go back, stop it and put that folder in the place of ${folder}. If that majority is lost, use ` +
+        'recoverCluster on a process whose log is whole, or restore a backup',
+    )
+  }
+
+  /**
+   * Renames the folder, durably, after a start has failed with `damage`.
+   * @throws `damage` if there is nobody to ask, RAFT_CORRUPTION if a folder is already set aside or this one can't be
+   *   renamed, RAFT_LOCKED if another process has it by now, RAFT_STORAGE
+   */
+  async setAside(damage: RaftError, place: Place): Promise<string> {
+    if (place.join === undefined) throw damage
+    try {
+      // The start that failed has let go of the folder, and another process may have taken it since.
+      return await this.#folders.holding(this.folder, () => this.#rename(damage))
+    } catch (error) {
+      throw fileFailure(`The damaged folder '${this.folder}' can't be set aside`, error)
+    }
+  }
+
+  async #rename(damage: RaftError): Promise<string> {
+    const earlier = await asideOf(this.folder, this.#folders)
+    if (earlier !== null) throw damagedAgain(damage, { folder: this.folder, aside: earlier })
+    const aside = `${this.folder}${MARK}1`
+    try {
+      await this.#folders.rename(this.folder, aside)
+    } catch (error) {
+      const text = `'${this.folder}' is damaged, and can't be renamed to '${aside}' (${textOf(error)})`
+      throw new RaftError('RAFT_CORRUPTION', `${text}: ${damage.message}`, { cause: damage })
+    }
+    return aside
+  }
+}
+
+/** Returns whether `machine` has restored a snapshot by then. A restore that fails leaves it as it was. */
+export function watchRestore(machine: Pick<StateMachine<unknown, unknown>, 'restore'>): () => boolean {
+  const restore = machine.restore.bind(machine)
+  let wasRestored = false
+  machine.restore = async (chunks, meta) => {
+    await restore(chunks, meta)
+    wasRestored = true
+  }
+  return () => wasRestored
+}
+
+/** The error for a process whose `states` hold what came from the damaged folder: the log of the others can't be applied to that. */
+export function startAgain(damage: RaftError, aside: string): RaftError {
+  const text = `The damaged folder was set aside as '${aside}', but the states of this process hold its snapshot already`
+  return new RaftError('RAFT_CORRUPTION', `${text}. Start the process again: it then gets its data from the others.`, {
+    cause: damage,
+  })
+}
+
+async function asideOf(folder: string, folders: Folders): Promise<string | null> {
+  const parent = dirname(folder)
+  try {
+    const name = (await folders.namesIn(parent)).find((each) => each.startsWith(basename(folder) + MARK))
+    return name === undefined ? null : join(parent, name)
+  } catch (error) {
+    throw fileFailure(`The directory '${parent}' can't be read`, error)
+  }
+}
+
+/** One at a time, so that a machine with a bad disk or bad memory neither fills its disk nor loops forever. */
+function damagedAgain(
+  damage: RaftError,
+  { folder, aside }: { readonly folder: string; readonly aside: string },
+): RaftError {
+  const text = `'${folder}' is damaged, and '${aside}' was set aside as damaged before`
+  const advice = `Check the disk and the memory of this machine, then move '${aside}' elsewhere and start again: the process then gets its data from the others`
+  return new RaftError('RAFT_CORRUPTION', `${text}. ${advice}.`, { cause: damage })
+}

@@ -1,0 +1,278 @@
+// The validated options of `openCluster`: which process this is, where it listens, what it stores, and how it enters
+// its cluster.
+import { randomBytes } from 'node:crypto'
+import { hostname } from 'node:os'
+import { resolve as resolvePath } from 'node:path'
+import type { RaftStorage } from '../../interfaces/snapshot-store.js'
+import type { Transport } from '../../interfaces/transport.js'
+import type { RaftNodeOptions } from '../../node/raft-node.js'
+import { checkKeys, checkMs, checkObject, oneOf, refuse, show } from '../../option-checks.js'
+import { isBytes } from '../../values.js'
+import { TcpTransport } from '../../transports/tcp/index.js'
+import { ownAddressTowards } from '../../transports/tcp/own-address.js'
+import { memoryStorage } from '../../index.js'
+import { walStorage } from '../../stores/wal/index.js'
+import type { MemberTags } from '../../node/rules/member-tags.js'
+import type { ClusterOptions } from '../options.js'
+import { triedOut } from './local-trial.js'
+
+/** A way into the cluster. */
+type Entrance =
+  /** Creates it, together with the others. */
+  | { readonly members: Readonly<Record<string, string>> }
+  /** Asks a member. */
+  | { readonly join: NonNullable<ClusterOptions['join']> }
+  /** Creates its own cluster. */
+  | 'alone'
+
+export interface ResolvedClusterOptions {
+  readonly id: string
+  readonly entrance: Entrance
+  readonly tags: MemberTags
+  /** How many `members` has. */
+  readonly founders: number
+  /** Where else to ask to join; empty if nowhere. */
+  readonly join: readonly string[]
+  readonly storage: RaftStorage
+  /** Where `storage` is located, if it was created from the option `directory`. */
+  readonly folder: string | null
+  readonly transport: Transport
+  /** Where the others reach this process, if it listens under a name; null if that has to be found out. */
+  readonly address: string | null
+  readonly states: NonNullable<ClusterOptions['states']>
+  readonly aliveMs: number
+  readonly signals: NonNullable<ClusterOptions['signals']>
+  readonly node: Partial<RaftNodeOptions>
+}
+
+const KEYS: readonly string[] = [
+  ...['id', 'members', 'join', 'directory', 'storage', 'transport', 'listen', 'tls', 'secret', 'insecure'],
+  ...['voters', 'votes', 'zone', 'leads', 'signals', 'states', 'aliveMs', 'node'],
+]
+/** Node options that this layer sets itself, and their equivalents here. */
+const OWN: ReadonlyMap<string, string> = new Map([
+  ['id', 'id'],
+  ['stateMachine', 'states'],
+  ['bootstrap', 'members'],
+  ['join', 'join'],
+  ['joinAs', 'votes'],
+  ['logStore', 'storage'],
+  ['snapshotStore', 'storage'],
+  ['transport', 'transport'],
+])
+const DEFAULT_ALIVE_MS = 10_000
+/** A shorter silence is nothing unusual while another leader is elected. */
+const MIN_ALIVE_MS = 1_000
+const ALONE = 'a'
+const LOOPBACK_ANY_PORT = '127.0.0.1:0'
+const ID = /^[A-Za-z0-9._-]{1,64}$/
+const MOST_VOTERS = 9
+/** Characters available for the state names that a process announces: its metadata has room for 1,024 in total. */
+const MAX_STATES_MARK = 100
+
+/** Key of a class in the options that takes the place of `TcpTransport`. Not part of the public API. */
+export const TCP_CLASS: unique symbol = Symbol('TcpTransport')
+
+/**
+ * @param onWarning - called for what the transport refuses.
+ * @throws RaftError RAFT_INVALID_OPTION that says what to write instead
+ */
+export async function resolveClusterOptions(
+  given: ClusterOptions,
+  onWarning: (warning: string) => void,
+): Promise<ResolvedClusterOptions> {
+  checkObject('openCluster', given, 'an object such as { id, members, directory, secret }')
+  checkKeys(given, KEYS, 'option of openCluster')
+  const options = triedOut(given)
+  const { aliveMs = DEFAULT_ALIVE_MS, signals = false, states = {}, node = {} } = options
+  const members = membersIn(options)
+  const id = idOf(options, members)
+  const entrance = entranceOf(id, members, options.join)
+  if (checkMs('aliveMs', aliveMs) < MIN_ALIVE_MS) {
+    refuse(`aliveMs is ${aliveMs}: use at least ${MIN_ALIVE_MS}, since nobody is heard while a new leader is elected`)
+  }
+  if (typeof signals !== 'boolean' && typeof signals !== 'function') {
+    refuse(`signals is ${show(signals)}: use true or false, or a function to run before the cluster closes`)
+  }
+  checkObject('node', node, 'an object with options of RaftNode')
+  for (const [key, name] of OWN) if (key in node) refuse(`node.${key} is not for openCluster: give it as ${name}`)
+  if (node.codec !== undefined) checkCodec(node.codec)
+  if (node.resultCodec !== undefined) checkResultCodec(node.resultCodec)
+  if (Object.hasOwn(checkObject('states', states, 'state machines by name'), 'cluster')) {
+    refuse("a state can't be named 'cluster', which is the name of the state of the cluster itself: choose another one")
+  }
+  const isDiskless = typeof entrance === 'object' && 'join' in entrance && hasNoStore(options)
+  const tags = marksIn(options, { isDiskless, isFounder: typeof entrance !== 'object' || 'members' in entrance })
+  const storage = isDiskless ? memoryStorage() : storageOf(options, id)
+  const transport = await transportOf(options, { id, members, onWarning })
+  const address = options.listen !== undefined && isNamed(options.listen) ? options.listen : null
+  const [founders, join] = [Object.keys(members ?? {}).length, [options.join ?? []].flat()]
+  const folder = options.directory === undefined ? null : folderOf(options.directory, id)
+  return { id, entrance, tags, founders, join, storage, folder, transport, address, states, aliveMs, signals, node }
+}
+
+/** A codec of the application carries the commands of the layer too, and values of maps are bytes in them. */
+function checkCodec(codec: NonNullable<RaftNodeOptions['codec']>): void {
+  const sample = { part: 'cluster', command: ['maps', 1, { type: 'set', value: Uint8Array.of(0, 255) }] }
+  try {
+    const { command } = codec.decode(codec.encode(sample)) as typeof sample
+    const { value } = command[2] as { readonly value: unknown }
+    if (isBytes(value) && value.length === 2 && value[1] === 255) return
+  } catch {
+    // Reported below.
+  }
+  refuse(
+    "node.codec can't carry the commands of the cluster, which have bytes in them: leave it out, or use msgpackCodec",
+  )
+}
+
+/** A retried call gets the answer that was kept. One of the layer that can't be kept would be lost. */
+function checkResultCodec(codec: NonNullable<RaftNodeOptions['resultCodec']>): void {
+  const sample = { type: 'alive', process: 1 }
+  try {
+    const { type, process } = codec.decode(codec.encode(sample)) as typeof sample
+    if (type === sample.type && process === sample.process) return
+  } catch {
+    // Reported below.
+  }
+  refuse("node.resultCodec can't carry the answers of the cluster, which are plain objects: leave it out")
+}
+
+function membersIn({ members }: ClusterOptions): Readonly<Record<string, string>> | null {
+  if (members === undefined) return null
+  checkObject('members', members, "an object such as { a: '10.0.0.1:7100', b: '10.0.0.2:7100', c: '10.0.0.3:7100' }")
+  const ids = Object.keys(members)
+  if (ids.length === 0) refuse('members is empty: name each process with its address, or leave members out')
+  for (const id of ids) {
+    checkId('an id in members', id)
+    if (typeof members[id] !== 'string')
+      refuse(`members: the address of '${id}' is ${show(members[id])}: use 'host:port'`)
+  }
+  return members
+}
+
+function idOf(options: ClusterOptions, members: Readonly<Record<string, string>> | null): string {
+  const { id, join } = options
+  if (id !== undefined) return checkId('id', id)
+  const ids = Object.keys(members ?? {})
+  const [only] = ids
+  if (join === undefined) {
+    if (only === undefined) return ALONE
+    if (ids.length === 1) return only
+  }
+  const host = hostname()
+  const named = ids.filter((each) => isNameOf(host, each)).sort((one, other) => other.length - one.length)
+  if (named[0] !== undefined) return named[0]
+  // Each start is a new process, which must not be mistaken for the one before.
+  if (join !== undefined && hasNoStore(options))
+    return `${host.replaceAll(/[^\w.-]/g, '-').slice(0, 55)}-${randomBytes(4).toString('hex')}`
+  const choice = ids.length === 0 ? 'a name that no other process has' : oneOf(ids)
+  return refuse(
+    `openCluster can't tell which process this is: id is undefined, and the host is named ${show(host)}; set id to ${choice}. ` +
+      'Where it comes from the environment, that variable is not set',
+  )
+}
+
+/** `web-1` is the name of the hosts `web-1` and `web-1.example`, and not of `web-10`. */
+function isNameOf(host: string, id: string): boolean {
+  return host.startsWith(id) && !/^[A-Za-z0-9]/.test(host.slice(id.length))
+}
+
+function entranceOf(
+  id: string,
+  members: Readonly<Record<string, string>> | null,
+  join: ClusterOptions['join'],
+): Entrance {
+  if (members !== null && Object.hasOwn(members, id)) return { members }
+  if (join !== undefined) return { join }
+  if (members === null) return 'alone'
+  return refuse(
+    `id is '${id}', and members has ${oneOf(Object.keys(members))}: correct one of them. A process that comes later gives ` +
+      'join, the address of any member',
+  )
+}
+
+function hasNoStore({ directory, storage }: ClusterOptions): boolean {
+  return directory === undefined && storage === undefined
+}
+
+function marksIn(
+  options: ClusterOptions,
+  { isDiskless, isFounder }: { readonly isDiskless: boolean; readonly isFounder: boolean },
+): MemberTags {
+  const { voters, votes = !isDiskless, zone, leads } = options
+  if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MOST_VOTERS && voters % 2 === 1)) {
+    refuse(
+      `voters is ${show(voters)}: use 1, 3, 5, 7 or 9. An even number tolerates no more failures than the odd one below it`,
+    )
+  }
+  if (typeof votes !== 'boolean') refuse(`votes is ${show(votes)}: use true or false`)
+  if (votes && isDiskless)
+    refuse('votes is true, and a process without a disk would forget its votes: give it a directory')
+  if (!votes && isFounder)
+    refuse(
+      'votes is false, but a process that creates the cluster must vote: leave this process out of members, and give it join',
+    )
+  if (leads !== undefined && leads !== 'rather' && leads !== 'seldom')
+    refuse(`leads is ${show(leads)}: use 'rather' or 'seldom'`)
+  if (zone !== undefined) checkId('zone', zone)
+  const states =
+    Object.keys(options.states ?? {})
+      .toSorted()
+      .join(', ')
+      .slice(0, MAX_STATES_MARK) || undefined
+  return { votes: isDiskless ? 'diskless' : votes ? 'may' : 'never', zone, leads, voters, states }
+}
+
+function storageOf({ directory, storage }: ClusterOptions, id: string): RaftStorage {
+  if (directory !== undefined && storage !== undefined) refuse('both directory and storage are given: leave one out')
+  if (storage !== undefined) return storage
+  if (typeof directory !== 'string' || directory === '') {
+    refuse(
+      `directory is ${show(directory)}: name a folder that outlives the process, or give storage: memoryStorage() in a test. Only a process that comes in by join may do without`,
+    )
+  }
+  return walStorage({ directory: folderOf(directory, id) })
+}
+
+/** A folder for each id: several processes of one machine may be given the same directory. */
+function folderOf(directory: string, id: string): string {
+  return resolvePath(directory, `node-${id}`)
+}
+
+interface Place {
+  readonly id: string
+  readonly members: Readonly<Record<string, string>> | null
+  readonly onWarning: (warning: string) => void
+}
+
+async function transportOf(options: ClusterOptions, { id, members, onWarning }: Place): Promise<Transport> {
+  const { transport, tls, secret, insecure } = options
+  if (transport !== undefined) {
+    const extra = (['listen', 'tls', 'secret', 'insecure'] as const).find((key) => options[key] !== undefined)
+    if (extra !== undefined) refuse(`${extra} is for TCP, and transport is given: leave one of them out`)
+    return transport
+  }
+  const own = members !== null && Object.hasOwn(members, id) ? members[id] : undefined
+  const address = options.listen ?? own ?? (await freePortFor(options, onWarning))
+  // A name may not resolve yet when its process starts, or may resolve to something in front of this machine.
+  const listen = isNamed(address) ? address.replace(/^.*(?=:\d+$)/, '') : address
+  const Tcp = (options as { readonly [TCP_CLASS]?: typeof TcpTransport })[TCP_CLASS] ?? TcpTransport
+  return new Tcp({ listen, tls, secret, insecure, onWarning })
+}
+
+async function freePortFor(options: ClusterOptions, onWarning: Place['onWarning']): Promise<string> {
+  const { join, tls, secret, insecure } = options
+  // A port that nothing protects is never opened to other machines.
+  if (join === undefined || (tls === undefined && secret === undefined && insecure !== true)) return LOOPBACK_ANY_PORT
+  return (await ownAddressTowards([join].flat(), onWarning)) ?? LOOPBACK_ANY_PORT
+}
+
+/** Whether the machine in `host:port` is given by a name. */
+function isNamed(address: string): boolean {
+  return !/^(localhost|[\d.]*|\[.*\]):/i.test(address)
+}
+
+function checkId(what: string, id: unknown): string {
+  return typeof id === 'string' && ID.test(id) ? id : refuse(`${what} is ${show(id)}: use 1 to 64 of A-Z a-z 0-9 . _ -`)
+}

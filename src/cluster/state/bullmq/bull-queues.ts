@@ -1,0 +1,174 @@
+// The queues of `helios-raft/bullmq`: passes each command on to its rule, and then hands out the jobs that it has made ready.
+import type { StateEmitter } from '../events.js'
+import type { PartContext, Incarnation, StatePart } from '../part.js'
+import { add } from './adding.js'
+import { changeJob, limit, pause, reviveAll, setMeta } from './changes.js'
+import type { Asked, BullAnswer, BullCommand, Outcome } from './commands.js'
+import { keyIn } from './deduplication.js'
+import { clientOf, open, processEnded, recover, rest, settle, take, unlock } from './dispatch.js'
+import { BULL_LIMITS } from './limits.js'
+import { type BullRecord, loadRecord, recordsOf } from './records.js'
+import { detachFromParent, dropChosen, obliterate, prune, remove } from './removal.js'
+import { endRun } from './run-ends.js'
+import { repeat, schedule, unschedule } from './schedulers.js'
+import { Store } from './store.js'
+import { BullTable } from './table.js'
+
+/** The commands that may create a queue. `add` does its own check, because it may name several. */
+const MAKERS: readonly BullCommand['type'][] = ['open', 'schedule', 'meta', 'pause', 'limit']
+
+export class BullQueues implements StatePart<BullCommand, BullAnswer> {
+  /** Read-only. */
+  readonly store: Store = new Store()
+  readonly #tell: StateEmitter['tell']
+  #loading = new BullTable('')
+
+  constructor(tell: StateEmitter['tell']) {
+    this.#tell = tell
+  }
+
+  get digest(): string {
+    const { lastNumber, tables } = this.store
+    return lastNumber === 0 && tables.size === 0 ? '' : this.store.digest
+  }
+
+  apply(command: BullCommand, process: Incarnation, { timestamp }: PartContext): BullAnswer {
+    const { store } = this
+    store.logTime = Math.floor(timestamp)
+    store.now = command.now
+    const isOneTooMany = store.tables.size >= BULL_LIMITS.queues && !store.tables.has(command.queue)
+    if (isOneTooMany && MAKERS.includes(command.type)) return { type: 'bullmq', outcome: { refused: 'queues' } }
+    const outcome = command.type === 'add' ? add(store, command.jobs) : this.#outcomeOf(command, process)
+    this.#settle(process)
+    return { type: 'bullmq', outcome }
+  }
+
+  processEnded(process: Incarnation, { timestamp }: PartContext, isClosed: boolean): void {
+    this.store.now = this.store.logTime = Math.floor(timestamp)
+    processEnded(this.store, process, isClosed)
+    this.#settle()
+  }
+
+  /** Workers ask for what is due, by their own dates. What only has to be forgotten waits for the next sign of life. */
+  nextDue(): null {
+    return null
+  }
+
+  takeDue({ timestamp }: PartContext): void {
+    const { store } = this
+    if (store.tables.size === 0) return
+    store.now = store.logTime = Math.floor(timestamp)
+    for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
+      const key = store.timedKeys.first
+      if (key === undefined || key.until > store.logTime) break
+      store.setKey(store.touch(key.queue), key.key, null)
+    }
+    for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
+      const job = store.firstToForget
+      if (job === undefined) break
+      // Nobody asked for this, so a parent that waits for a failed child must not begin without it.
+      store.remove(job)
+    }
+    this.#settle()
+  }
+
+  save(): Iterable<object> {
+    return recordsOf(this.store)
+  }
+
+  load(record: object): void {
+    this.#loading = loadRecord(this.store, this.#loading, record as BullRecord)
+  }
+
+  #outcomeOf(command: Exclude<BullCommand, { readonly type: 'add' }>, process: Incarnation): Outcome {
+    const { store } = this
+    const table = store.touch(command.queue)
+    switch (command.type) {
+      case 'open':
+        return open(store, command, process)
+      case 'take': {
+        const client = clientOf(store, table, process, command.client)
+        return client === undefined ? { refused: 'noClient' } : take(store, client, command.room)
+      }
+      case 'rest':
+        return rest(store, command, process)
+      case 'finish':
+      case 'delay':
+      case 'retry':
+      case 'return':
+      case 'await':
+        return endRun(store, command, process)
+      case 'unlock':
+        return unlock(store, table.jobs.get(command.id), command.run)
+      case 'recover':
+        return recover(store, table, command.maxStalls)
+      case 'data':
+      case 'progress':
+      case 'log':
+      case 'postpone':
+      case 'prioritize':
+      case 'revive':
+        return changeJob(store, table.jobs.get(command.id), command)
+      case 'remove':
+        return remove(store, table.jobs.get(command.id), command.withChildren)
+      case 'prune':
+        return prune(store, table.jobs.get(command.id))
+      case 'detach':
+        return detachFromParent(store, table.jobs.get(command.id))
+      default:
+        return this.#ofQueue(table, command)
+    }
+  }
+
+  #ofQueue(table: BullTable, command: OfQueue): Outcome {
+    const { store } = this
+    switch (command.type) {
+      case 'reviveAll':
+        return reviveAll(store, table, command)
+      case 'drop':
+        return dropChosen(store, table, command)
+      case 'obliterate':
+        return obliterate(store, table, command.isForced)
+      case 'free': {
+        const key = keyIn(table, command.key, store.logTime)
+        if (key === undefined || (command.id ?? key.jobId) !== key.jobId) return 0
+        store.setKey(table, key.key, null)
+        return 1
+      }
+      case 'schedule':
+        return schedule(store, table, command)
+      case 'repeat':
+        return repeat(store, table, command)
+      case 'unschedule':
+        return unschedule(store, table, command.id)
+      case 'meta':
+        return setMeta(store, table, command.set, command.unset)
+      case 'pause':
+        return pause(store, table, command.isPaused)
+      case 'limit':
+        return limit(store, table, command.forMs)
+      case 'publish':
+        return store.emit(table.name, command.fields.flat())
+      case 'trim':
+        store.events.trim(table.name, command.keep)
+        return 0
+    }
+  }
+
+  #settle(author: Incarnation | null = null): void {
+    const { store } = this
+    if (store.touched.size === 0) return
+    for (const table of store.touched) {
+      settle(store, table, author)
+      if (table.isEmpty) store.tables.delete(table.name)
+    }
+    const names = [...store.touched].map(({ name }) => name)
+    this.#tell('bullmq', names, store.given.splice(0))
+    store.touched.clear()
+  }
+}
+
+// biome-ignore format: a list of names
+type OfQueue = Asked<
+  'reviveAll' | 'drop' | 'obliterate' | 'free' | 'schedule' | 'repeat' | 'unschedule' | 'meta' | 'pause' | 'limit' | 'publish' | 'trim'
+>

@@ -1,0 +1,80 @@
+// The workers and readers of events of all of BullMQ's queues: how much room each has, and which jobs it has.
+import { Fingerprint } from '../fingerprint.js'
+import type { Incarnation } from '../part.js'
+import type { BullJob } from './job.js'
+import type { BullTable, Client } from './table.js'
+
+export type ClientRecord = Omit<Client, 'table' | 'runs'>
+
+export class Clients {
+  readonly #all = new Map<Incarnation, Map<number, Client>>()
+  readonly #fingerprint = new Fingerprint()
+  size = 0
+
+  get digest(): string {
+    return this.#fingerprint.text
+  }
+
+  get(process: Incarnation, client: number): Client | undefined {
+    return this.#all.get(process)?.get(client)
+  }
+
+  /** By number: a node that began with a snapshot has them in another order. */
+  of(process: Incarnation): readonly Client[] {
+    return [...(this.#all.get(process)?.values() ?? [])].sort((one, other) => one.client - other.client)
+  }
+
+  add(table: BullTable, record: ClientRecord): void {
+    const own: Client = { ...recordOf(record), table, runs: new Map() }
+    this.#all.set(own.process, (this.#all.get(own.process) ?? new Map<number, Client>()).set(own.client, own))
+    table.clients.add(own)
+    this.size += 1
+    this.#enter(own)
+  }
+
+  change(own: Client, changes: { readonly room: number; readonly isClosed?: boolean }): void {
+    if (!own.table.clients.has(own)) return
+    this.#leave(own)
+    Object.assign(own, changes)
+    this.#enter(own)
+  }
+
+  /** Adds a job to the count of the client that has it, or removes it. */
+  count({ id, run }: BullJob, by: 1 | -1): void {
+    const own = run === null ? undefined : this.get(run.process, run.client)
+    if (run === null || own === undefined) return
+    this.#leave(own)
+    if (by === 1) own.runs.set(run.number, id)
+    else own.runs.delete(run.number)
+    own.turn = Math.max(own.turn, run.number)
+    this.#enter(own)
+  }
+
+  /** Forgets one that is closed, once its last run has ended. */
+  forgetIfOver(process: Incarnation, client: number): void {
+    const own = this.get(process, client)
+    if (own === undefined || !own.isClosed || own.runs.size > 0) return
+    this.#leave(own)
+    own.table.clients.delete(own)
+    this.size -= 1
+    const others = this.#all.get(process)
+    others?.delete(client)
+    if (others?.size === 0) this.#all.delete(process)
+  }
+
+  #leave(own: Client): void {
+    own.table.free.delete(own)
+    this.#fingerprint.remove(own.process, own.client, own.room, own.turn, Number(own.isClosed))
+  }
+
+  #enter(own: Client): void {
+    if (own.runs.size < own.room) own.table.free.add(own)
+    this.#fingerprint.add(own.process, own.client, own.room, own.turn, Number(own.isClosed))
+  }
+}
+
+/** A copy with nothing else in it. */
+export function recordOf(given: ClientRecord): ClientRecord {
+  const { process, client, name, workerName, maxStalls, max, durationMs, room, turn, isClosed } = given
+  return { process, client, name, workerName, maxStalls, max, durationMs, room, turn, isClosed }
+}

@@ -1,0 +1,143 @@
+// Who gets which job. A client takes one, or says how many it has room for: then the entry that makes a job ready gives it out, as with
+// `cluster.queue`. A job stays with its client until the process says otherwise or ends, and is never taken away by log time.
+import { MAX_SPAN_MS } from '../command-schema.js'
+import type { Incarnation } from '../part.js'
+import type { Asked, Outcome } from './commands.js'
+import type { BullJob } from './job.js'
+import { BULL_LIMITS } from './limits.js'
+import { toWaiting } from './moves.js'
+import type { Store } from './store.js'
+import type { BullTable, Client } from './table.js'
+
+/** BullMQ's exact wording: programs compare them. */
+const STALLED_TOO_OFTEN = 'job stalled more than allowable limit'
+
+export function open(store: Store, command: Asked<'open'>, process: Incarnation): Outcome {
+  if (store.clients.get(process, command.client) !== undefined) return 0
+  if (store.clients.size >= BULL_LIMITS.clients) return { refused: 'clients' }
+  store.clients.add(store.touch(command.queue), { ...command, process, room: 0, turn: store.number(), isClosed: false })
+  return 1
+}
+
+/** Undefined unless it is open, and belongs to that queue. */
+export function clientOf(store: Store, table: BullTable, process: Incarnation, number: number): Client | undefined {
+  const client = store.clients.get(process, number)
+  return client?.table === table && !client.isClosed ? client : undefined
+}
+
+/** Returns for how long the rate limit holds jobs back. BullMQ's worker sleeps through that time, so it has no room until it asks again. */
+export function take(store: Store, client: Client, room?: number): number {
+  const { table } = client
+  promoteDue(store, table)
+  const limitedMs = table.limitedMs(table.maxOr(client.max), store.logTime)
+  if (limitedMs > 0) store.clients.change(client, { room: 0 })
+  else if (room !== undefined) store.clients.change(client, { room: Math.min(room, BULL_LIMITS.jobsOfWorker) })
+  const job = limitedMs > 0 ? undefined : table.next
+  if (job !== undefined && client.runs.size < (room === undefined ? BULL_LIMITS.jobsOfWorker : client.room)) {
+    give(store, job, client)
+  }
+  return limitedMs
+}
+
+export function rest(store: Store, { client: number, runs, closes }: Asked<'rest'>, process: Incarnation): number {
+  const client = store.clients.get(process, number)
+  if (client === undefined) return 0
+  store.touch(client.table.name)
+  store.clients.change(client, { room: 0, isClosed: client.isClosed || closes })
+  for (const job of jobsOf(client, runs)) {
+    const attemptsStarted = job.attemptsStarted - 1
+    const processedOn = attemptsStarted === 0 ? null : job.processedOn
+    toWaiting(store, { ...job, attemptsStarted, processedOn }, { isFirst: true, from: 'active' })
+  }
+  store.clients.forgetIfOver(process, number)
+  return 1
+}
+
+export function unlock(store: Store, job: BullJob | undefined, number: number): number {
+  if (job?.run?.number !== number) return 0
+  store.put(job, { run: { ...job.run, isLocked: false } })
+  return 1
+}
+
+export function recover(store: Store, table: BullTable, maxStalls: number): readonly string[] {
+  const jobs = table.unlocked.slice(0, BULL_LIMITS.atOnce)
+  for (const job of jobs.toReversed()) stall(store, job, maxStalls)
+  return jobs.map(({ id }) => id)
+}
+
+/** Its jobs wait again at once. After a close that is not a stall, so deployments don't fail jobs. */
+export function processEnded(store: Store, process: Incarnation, isClosed: boolean): void {
+  for (const client of store.clients.of(process)) {
+    store.touch(client.table.name)
+    store.clients.change(client, { room: 0, isClosed: true })
+    for (const job of jobsOf(client, [...client.runs.keys()])) {
+      if (isClosed && job.run?.isLocked) toWaiting(store, job, { isFirst: true, from: 'active' })
+      else stall(store, { ...job, isOrphan: true }, client.maxStalls)
+    }
+    store.clients.forgetIfOver(process, client.client)
+  }
+}
+
+/**
+ * Hands out jobs until either the clients with room or the runnable jobs run out.
+ * @param author - the process whose entry this is. Any other one may be dead by now
+ */
+export function settle(store: Store, table: BullTable, author: Incarnation | null): void {
+  for (let client = table.free.first; client !== undefined; client = table.free.first) {
+    const job = table.next
+    if (job === undefined) return
+    const isLimited = table.limitedMs(table.maxOr(client.max), store.logTime) > 0
+    // The end of a dead process counts a stall for a job that it never saw. That must neither add up nor fail the job.
+    const mustAsk = client.process !== author && (job.stalls > 0 || client.maxStalls === 0)
+    // A live process sees that its client has no room any more, and asks.
+    if (isLimited || mustAsk) store.clients.change(client, { room: 0 })
+    else give(store, job, client)
+  }
+}
+
+/** Uses a worker's time, so a producer whose clock is ahead doesn't make other producers' jobs run early. */
+export function promoteDue(store: Store, table: BullTable): void {
+  for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
+    const job = table.stages.delayed.first
+    if (job === undefined || job.rank > store.now) return
+    toWaiting(store, { ...job, delay: 0 }, { from: 'delayed' })
+  }
+}
+
+function give(store: Store, job: BullJob, client: Client): void {
+  const { table, process, workerName } = client
+  if (table.maxOr(client.max) > 0 && job.doom === '') countInWindow(store, client)
+  const number = store.number()
+  const active = store.put(job, {
+    stage: 'active',
+    rank: 0,
+    place: number,
+    attemptsStarted: job.attemptsStarted + 1,
+    processedOn: store.now,
+    processedBy: workerName || job.processedBy,
+    run: { number, process, client: client.client, isLocked: true },
+  })
+  store.given.push(active)
+  store.emitOf(job, 'active', 'prev', 'waiting')
+}
+
+function countInWindow(store: Store, { table, durationMs }: Client): void {
+  const { begun, windowEnd, meta } = table.head
+  const lengthMs = durationMs || Math.floor(Math.abs(Number(meta.get('duration')))) || 0
+  if (windowEnd > store.logTime) store.setHead(table, { begun: Math.min(begun + 1, Number.MAX_SAFE_INTEGER) })
+  else store.setHead(table, { begun: 1, windowEnd: store.logTime + Math.min(lengthMs, MAX_SPAN_MS) })
+}
+
+function stall(store: Store, job: BullJob, maxStalls: number): void {
+  const stalls = job.stalls + 1
+  const isRepeated = job.scheduler !== null && store.touch(job.queue).schedulers.has(job.scheduler[0])
+  const doom = stalls > maxStalls && !isRepeated ? STALLED_TOO_OFTEN : job.doom
+  toWaiting(store, { ...job, stalls, doom }, { isFirst: true, from: 'active' })
+  store.emitOf(job, 'stalled')
+}
+
+/** The latest first: each of them goes to the front, and so they keep their order. */
+function jobsOf({ table, runs }: Client, numbers: readonly number[]): readonly BullJob[] {
+  const ids = [...new Set(numbers)].sort((one, other) => other - one).flatMap((number) => runs.get(number) ?? [])
+  return ids.flatMap((id) => table.jobs.get(id) ?? [])
+}

@@ -1,0 +1,181 @@
+// What a command must look like, for code that proposes one directly through the node. A command that a part can't read
+// would stop every node that applies it, and again at each start.
+import { isBytes } from '../../values.js'
+import { ON_FAILURE } from './bullmq/commands.js'
+import { BULL_LIMITS } from './bullmq/limits.js'
+import { QUEUES_VERSION } from './queues/limits.js'
+import { RATE_LIMITS } from './rates.js'
+
+type Test = (value: unknown) => boolean
+
+const text: Test = (value) => typeof value === 'string'
+const flag: Test = (value) => typeof value === 'boolean'
+const count: Test = (value) => Number.isSafeInteger(value) && (value as number) >= 0
+const ms: Test = (value) => typeof value === 'number' && value > 0 && Number.isFinite(value)
+const perhaps =
+  (test: Test): Test =>
+  (value) =>
+    value === undefined || test(value)
+
+/** Adding it to log time still gives a valid date. */
+const span: Test = (value) => count(value) && (value as number) <= MAX_SPAN_MS
+const listOf =
+  (part: string, types: readonly string[]): Test =>
+  (value) =>
+    Array.isArray(value) &&
+    value.every((each) => hasForm(part, each) && types.includes((each as { type: string }).type))
+
+/** Three thousand years. */
+export const MAX_SPAN_MS = 1e14
+/** The version of ClusterState that has rate limits and the queues of BullMQ. */
+export const THIRD_VERSION = 3
+
+const TICKETS = { ask: { lock: text, ticket: count, waits: flag }, leave: { ticket: count } }
+const IN_MAP = { map: text, key: text, ifVersion: perhaps(count) }
+const OF_JOB = { queue: text, id: text }
+const OF_SCHEDULE = { queue: text, name: text }
+const TEMPLATE = {
+  ...{ queue: text, data: isBytes, attempts: perhaps(count), retryMs: perhaps(span), timeoutMs: perhaps(span) },
+  ...{ priority: perhaps(Number.isSafeInteger), group: perhaps(text) },
+}
+const OF_RATE = { name: text, key: (key: unknown) => typeof key === 'string' && key.length <= RATE_LIMITS.keyLength }
+const RUN_ENDS: readonly unknown[] = ['done', 'failed', 'returned', 'stalled']
+
+type Form = Readonly<Record<string, Test>>
+
+const oneOf =
+  (...values: readonly unknown[]): Test =>
+  (value) =>
+    values.includes(value)
+const all =
+  (test: Test, most = Number.POSITIVE_INFINITY): Test =>
+  (value) =>
+    Array.isArray(value) && value.length <= most && Array.from(value).every(test)
+const record =
+  (form: Form): Test =>
+  (value) =>
+    typeof value === 'object' &&
+    value !== null &&
+    Object.entries(form).every(([field, test]) => test((value as Readonly<Record<string, unknown>>)[field]))
+const short: Test = (value) => text(value) && (value as string).length <= BULL_LIMITS.nameLength
+const pairs = all((pair) => all(text)(pair) && (pair as readonly unknown[]).length === 2)
+
+const BULL_TEMPLATE = { opts: text, priority: perhaps(Number.isSafeInteger), isLifo: perhaps(flag) }
+const BULL_JOB = {
+  ...{ ...BULL_TEMPLATE, queue: short, id: perhaps(short), name: text, data: text },
+  ...{ timestamp: span, delay: perhaps(span), hasChildren: perhaps(flag) },
+  parent: perhaps(record({ queue: short, id: text, onFailure: oneOf(...ON_FAILURE) })),
+  deduplication: perhaps(
+    record({ id: short, ttlMs: span, extends: flag, replaces: flag, reschedules: flag, keepsLast: flag }),
+  ),
+}
+const BULL_RUN = {
+  ...{ id: text, run: perhaps(count), next: perhaps(count), rests: perhaps(flag) },
+  ...{ failedReason: perhaps(text), stacktrace: perhaps(text) },
+}
+const REVIVED = oneOf('completed', 'failed', 'delayed')
+const BULL_FORMS: Readonly<Record<string, Form>> = {
+  add: { jobs: all(record(BULL_JOB)) },
+  open: { client: count, name: short, workerName: short, maxStalls: count, max: count, durationMs: span },
+  take: { client: count, room: perhaps(count) },
+  rest: { client: count, runs: all(count), closes: flag },
+  finish: {
+    ...{ ...BULL_RUN, stage: oneOf('completed', 'failed'), value: text, attempts: count, points: perhaps(count) },
+    ...{ keepCount: perhaps(count), keepMs: perhaps(span), keepLimit: perhaps(count) },
+  },
+  delay: { ...BULL_RUN, delay: span, isAttempt: flag },
+  retry: { ...BULL_RUN, isLifo: flag },
+  return: BULL_RUN,
+  await: { ...BULL_RUN, child: perhaps(text) },
+  unlock: { id: text, run: count },
+  recover: { maxStalls: count },
+  data: { id: text, value: text },
+  progress: { id: text, value: text },
+  log: { id: text, row: perhaps(text), keep: count },
+  postpone: { id: text, delay: span },
+  prioritize: { id: text, priority: Number.isSafeInteger, isLifo: flag },
+  revive: { id: text, stage: REVIVED, resetsMade: flag, resetsStarted: flag },
+  reviveAll: { stage: REVIVED, until: count },
+  remove: { id: text, withChildren: flag },
+  prune: { id: text },
+  detach: { id: text },
+  drop: { ids: all(text, BULL_LIMITS.atOnce), places: all(Number.isSafeInteger) },
+  obliterate: { isForced: flag },
+  free: { key: text, id: perhaps(text) },
+  schedule: {
+    ...{ ...BULL_TEMPLATE, id: short, name: text, data: text, shown: text },
+    ...{ everyMs: span, dueAt: span, offsetMs: span, startAt: span },
+  },
+  repeat: { ...BULL_TEMPLATE, id: text, after: text, dueAt: span },
+  unschedule: { id: text },
+  meta: { set: pairs, unset: all(text) },
+  pause: { isPaused: flag },
+  limit: { forMs: span },
+  publish: { fields: pairs },
+  trim: { keep: count },
+}
+
+/** By part and type: the fields that are read. */
+const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, Test>>>>>> = {
+  processes: {
+    hello: { id: text, after: count, aliveMs: ms, foundingId: text },
+    beat: { process: count },
+    bye: { process: count },
+    silent: { process: count, beats: count },
+  },
+  locks: TICKETS,
+  roles: TICKETS,
+  maps: {
+    set: { ...IN_MAP, value: isBytes, ttlMs: perhaps(count), whileAlive: perhaps(flag), keepsEnd: perhaps(flag) },
+    delete: IN_MAP,
+  },
+  orders: {
+    claim: { key: text, ticket: count, by: text, forMs: ms },
+    finish: { key: text, ticket: count, isDone: flag },
+    withdraw: { key: text, ticket: count },
+  },
+  queues: {
+    add: { ...TEMPLATE, id: perhaps(text), inMs: perhaps(span) },
+    room: { queue: text, worker: count, room: count, atOnceInAll: perhaps(count), atOncePerGroup: perhaps(count) },
+    finish: {
+      ...{ ...OF_JOB, token: count, how: (how) => RUN_ENDS.includes(how) },
+      ...{ result: perhaps(isBytes), error: perhaps(text), stack: perhaps(text) },
+    },
+    progress: { ...OF_JOB, token: count, progress: isBytes },
+    cancel: OF_JOB,
+    retry: OF_JOB,
+    pause: { queue: text, isPaused: flag },
+    schedule: { ...TEMPLATE, name: text, everyMs: perhaps(span) },
+    unschedule: OF_SCHEDULE,
+    knows: OF_SCHEDULE,
+    date: { ...OF_SCHEDULE, question: count, dueAt: perhaps(span) },
+  },
+  bullmq: Object.fromEntries(
+    Object.entries(BULL_FORMS).map(([type, form]) => [type, { ...form, queue: short, now: span }]),
+  ),
+  writes: { write: { changes: listOf('maps', ['set', 'delete']), jobs: listOf('queues', ['add']) } },
+  rates: {
+    draw: { ...OF_RATE, want: (want) => count(want) && (want as number) <= RATE_LIMITS.want, windowMs: span },
+    refund: { ...OF_RATE, window: count },
+    reset: OF_RATE,
+  },
+}
+
+/** @param version - the version in force */
+export function isCommand(command: unknown, version: number): boolean {
+  if (!Array.isArray(command)) return false
+  const [part, process, asked] = command as readonly unknown[]
+  if (part === 'tick') return true
+  if (version < QUEUES_VERSION && (part === 'queues' || part === 'writes')) return false
+  if (version < THIRD_VERSION && (part === 'rates' || part === 'bullmq')) return false
+  const isOfProcesses = part === 'processes'
+  return (isOfProcesses || count(process)) && hasForm(String(part), isOfProcesses ? process : asked)
+}
+
+function hasForm(part: string, asked: unknown): boolean {
+  if (typeof asked !== 'object' || asked === null || !Object.hasOwn(FORMS, part)) return false
+  const fields = asked as Readonly<Record<string, unknown>>
+  const types = FORMS[part] ?? {}
+  const form = Object.hasOwn(types, String(fields['type'])) ? types[String(fields['type'])] : undefined
+  return form !== undefined && Object.keys(form).every((name) => form[name]?.(fields[name]))
+}

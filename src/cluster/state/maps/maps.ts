@@ -1,0 +1,258 @@
+// The replicated maps: keys with values as bytes, and a counter of changes for each map. The last write to a key also
+// decides when it ends: by log time, with a process, or never. `map.ts` reads them.
+import { DueQueue } from '../../../state-machines/due-queue.js'
+import { isBytes } from '../../../values.js'
+import type { StateEmitter } from '../events.js'
+import { Fingerprint } from '../fingerprint.js'
+import { type EntryFields, MapEntry } from './entry.js'
+import { HISTORY_BYTES, type MapChange } from './history.js'
+import { MAP_LIMITS, MAX_ENDS_AT_ONCE } from './limits.js'
+import { MapTable } from './table.js'
+import type { PartContext, Incarnation, StatePart } from '../part.js'
+
+export type MapCommand = SetCommand | DeleteCommand
+
+interface SetCommand {
+  readonly type: 'set'
+  readonly map: string
+  readonly key: string
+  readonly value: Uint8Array
+  /** Only if the key has this version; 0: only if it doesn't exist. */
+  readonly ifVersion?: number
+  /** Whole ms by log time. */
+  readonly ttlMs?: number
+  /** The key ends with the process that set it. */
+  readonly whileAlive?: true
+  /** The key keeps its previous expiry. */
+  readonly keepsEnd?: true
+}
+
+interface DeleteCommand {
+  readonly type: 'delete'
+  readonly map: string
+  readonly key: string
+  readonly ifVersion?: number
+}
+
+export type MapAnswer =
+  | { readonly type: 'changed'; readonly version: number }
+  /** The key doesn't exist, or its version doesn't match. */
+  | { readonly type: 'other' }
+  | { readonly type: 'full'; readonly limit: FullLimit }
+
+export type FullLimit = 'maps' | 'keys' | 'bytes' | 'keysOfProcess'
+
+/** What changed isn't there any more, or wasn't before. */
+type Ending = 'delete' | 'expire'
+
+/** The counter continues from log time in µs, where another cluster may have kept counting from the same backup. */
+const COUNTS_PER_MS = 1_000
+
+export class Maps implements StatePart<MapCommand, MapAnswer> {
+  readonly #tell: StateEmitter['tell']
+  readonly #tables = new Map<string, MapTable>()
+  readonly #ends = new DueQueue<MapEntry>(({ endsAt }) => endsAt)
+  readonly #owned = new Map<Incarnation, Set<MapEntry>>()
+  readonly #fingerprint = new Fingerprint()
+  #keys = 0
+  #bytes = 0
+  /** Of all maps, modulo 2^32. */
+  #versions = 0
+  /** The map that `load` fills. */
+  #loading: MapTable | null = null
+
+  constructor(tell: StateEmitter['tell']) {
+    this.#tell = tell
+  }
+
+  /** Undefined until somebody has written to it. */
+  table(name: string): MapTable | undefined {
+    return this.#tables.get(name)
+  }
+
+  get digest(): string {
+    return `${this.#tables.size}/${this.#keys}/${this.#versions}/${this.#fingerprint.text}`
+  }
+
+  apply(command: MapCommand, process: Incarnation, { timestamp }: PartContext): MapAnswer {
+    const refusal = command.type === 'set' && !isWhole(command) ? 'other' : this.refusalOf([command], process)
+    if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'full', limit: refusal }
+    const table = this.#tables.get(command.map)
+    const before = table?.entries.get(command.key)
+    if (command.type === 'set') return this.#set(command, { process, timestamp, before })
+    if (table === undefined || before === undefined) return { type: 'other' }
+    this.#end(before, 'delete')
+    return { type: 'changed', version: table.version }
+  }
+
+  /** Why one of these commands, each for another key, would be refused; null if none would. Room that some of them free isn't counted. */
+  refusalOf(commands: readonly MapCommand[], process: Incarnation): FullLimit | 'other' | null {
+    const more = { keys: 0, bytes: 0, keysOfProcess: 0, maps: new Set<string>() }
+    for (const command of commands) {
+      const before = this.#tables.get(command.map)?.entries.get(command.key)
+      if (command.ifVersion !== undefined && command.ifVersion !== (before?.version ?? 0)) return 'other'
+      if (command.type !== 'set') continue
+      more.bytes += Math.max(0, command.key.length + command.value.length - (before?.size ?? 0))
+      if (before === undefined) more.keys += 1
+      if (command.whileAlive && !command.keepsEnd && before?.owner !== process) more.keysOfProcess += 1
+      if (!this.#tables.has(command.map)) more.maps.add(command.map)
+    }
+    if (more.keysOfProcess + (this.#owned.get(process)?.size ?? 0) > MAP_LIMITS.keysOfProcess) return 'keysOfProcess'
+    if (more.bytes + this.#bytes > MAP_LIMITS.bytes) return 'bytes'
+    if (more.keys + this.#keys > MAP_LIMITS.keys) return 'keys'
+    return more.maps.size + this.#tables.size > MAP_LIMITS.maps ? 'maps' : null
+  }
+
+  processEnded(process: Incarnation): void {
+    // By their versions, because a node that began with a snapshot has them in another order.
+    const owned = [...(this.#owned.get(process) ?? [])]
+    owned.sort((one, other) => one.map.number - other.map.number || one.version - other.version)
+    for (const entry of owned) this.#end(entry, 'expire')
+  }
+
+  nextDue(): number | null {
+    return this.#ends.next()
+  }
+
+  takeDue({ timestamp }: PartContext): void {
+    for (const [, entry] of this.#ends.takeFirst(timestamp, MAX_ENDS_AT_ONCE)) this.#end(entry, 'expire')
+  }
+
+  /**
+   * A watcher of another cluster, which may have started with the same data, can't continue here, so no change is
+   * missed.
+   */
+  onClusterRecreated({ timestamp }: PartContext): void {
+    for (const table of this.#tables.values()) {
+      const version = Math.max(table.version + 1, Math.floor(timestamp) * COUNTS_PER_MS)
+      this.#count(table, version)
+      table.history.restart(version)
+      this.#tell('changed', table.name, null, version)
+    }
+  }
+
+  save(): Iterable<object> {
+    const captured = [...this.#tables.values()].map(({ name, version, entries }) => {
+      return { name, version, entries: [...entries.values()] }
+    })
+    return recordsOf(captured)
+  }
+
+  load(record: object): void {
+    if (!Array.isArray(record)) {
+      const { map, version } = record as MapRecord
+      this.#loading = this.#addTable(map, version)
+    } else if (this.#loading !== null) {
+      const [key, bytes, version, endsAt, owner] = record as unknown as EntryRecord
+      this.#put(this.#loading, { key, version, endsAt, owner }, bytes)
+    }
+  }
+
+  #set(command: SetCommand, { process, timestamp, before }: SetPlace): MapAnswer {
+    const { key, value, ttlMs, whileAlive, keepsEnd } = command
+    const owner = keepsEnd ? (before?.owner ?? 0) : whileAlive ? process : 0
+    const endsAt = keepsEnd ? (before?.endsAt ?? 0) : ttlMs === undefined ? 0 : Math.floor(timestamp) + ttlMs
+    const table = this.#tables.get(command.map) ?? this.#addTable(command.map)
+    if (before !== undefined) this.#forget(before)
+    const entry = this.#put(table, { key, version: table.version + 1, endsAt, owner }, value)
+    this.#changed(table, { type: 'set', key, entry, previous: before ?? null })
+    return { type: 'changed', version: entry.version }
+  }
+
+  #end(entry: MapEntry, type: Ending): void {
+    const { map, key } = entry
+    const table = this.#tables.get(map.name)
+    if (table === undefined) return
+    this.#forget(entry)
+    table.entries.delete(key)
+    this.#changed(table, { type, key, entry: null, previous: entry })
+  }
+
+  #changed(table: MapTable, change: MapChange): void {
+    this.#count(table, table.version + 1)
+    table.history.add(change, this.#historyBytes)
+    this.#tell('changed', table.name, change.key, table.version)
+  }
+
+  #count(table: MapTable, version: number): void {
+    this.#versions = (this.#versions + ((version - table.version) % 2 ** 32)) >>> 0
+    table.version = version
+  }
+
+  get #historyBytes(): number {
+    return HISTORY_BYTES / this.#tables.size
+  }
+
+  #addTable(name: string, version = 0): MapTable {
+    const table = new MapTable(name, this.#tables.size)
+    this.#tables.set(name, table)
+    this.#count(table, version)
+    table.history.restart(version)
+    for (const { history } of this.#tables.values()) history.trim(this.#historyBytes)
+    return table
+  }
+
+  #put(table: MapTable, fields: EntryFields, bytes: Uint8Array): MapEntry {
+    const entry = new MapEntry(table, fields, bytes)
+    const { key, endsAt, owner } = entry
+    table.entries.set(key, entry)
+    this.#keys += 1
+    this.#bytes += entry.size
+    this.#fingerprint.add(...marksOf(entry))
+    if (endsAt !== 0) this.#ends.add(entry.name, entry)
+    if (owner === 0) return entry
+    const owned = this.#owned.get(owner) ?? new Set()
+    this.#owned.set(owner, owned.add(entry))
+    return entry
+  }
+
+  /** It stays in its table, so that a key keeps its place there when it is set again. */
+  #forget(entry: MapEntry): void {
+    const { endsAt, owner } = entry
+    this.#keys -= 1
+    this.#bytes -= entry.size
+    this.#fingerprint.remove(...marksOf(entry))
+    if (endsAt !== 0) this.#ends.remove(entry.name, entry)
+    const owned = this.#owned.get(owner)
+    owned?.delete(entry)
+    if (owned?.size === 0) this.#owned.delete(owner)
+  }
+}
+
+interface SetPlace {
+  readonly process: Incarnation
+  readonly timestamp: number
+  readonly before: MapEntry | undefined
+}
+
+/** Begins a map in a snapshot; its entries follow. */
+interface MapRecord {
+  readonly map: string
+  readonly version: number
+}
+
+type EntryRecord = readonly [key: string, bytes: Uint8Array, version: number, endsAt: number, owner: Incarnation]
+
+interface CapturedMap {
+  readonly name: string
+  readonly version: number
+  readonly entries: readonly MapEntry[]
+}
+
+function* recordsOf(captured: readonly CapturedMap[]): Generator<MapRecord | EntryRecord> {
+  for (const { name, version, entries } of captured) {
+    yield { map: name, version }
+    for (const entry of entries) yield [entry.key, entry.bytes, entry.version, entry.endsAt, entry.owner]
+  }
+}
+
+/**
+ * Code that proposes directly through the node can send anything, and an exception here would stop all nodes for good.
+ */
+function isWhole({ map, key, value, ttlMs = 0 }: SetCommand): boolean {
+  return typeof map === 'string' && typeof key === 'string' && isBytes(value) && Number.isSafeInteger(ttlMs)
+}
+
+function marksOf({ map, key, version, endsAt, owner, checksum }: MapEntry): readonly (string | number)[] {
+  return [map.name, key, version, endsAt, owner, checksum]
+}

@@ -1,0 +1,17 @@
+// One replicated map: its keys in insertion order, and the counter of its changes.
+import type { MapEntry, MapName } from './entry.js'
+import { MapHistory } from './history.js'
+
+export class MapTable implements MapName {
+  readonly name: string
+  readonly number: number
+  readonly entries: Map<string, MapEntry> = new Map()
+  readonly history: MapHistory = new MapHistory()
+  /** Counts each change: no number is left out. */
+  version = 0
+
+  constructor(name: string, number: number) {
+    this.name = name
+    this.number = number
+  }
+}

@@ -1,0 +1,98 @@
+// What `helios-raft vote` runs: an ordinary member that does no work. It can't apply the states of an application, and
+// as a member it would keep them from being used, because they wait until all members know them. So it stays out of
+// such a cluster, or leaves it.
+import { setTimeout as pause } from 'node:timers/promises'
+import type { Configuration } from '../core/types.js'
+import { RaftError, textOf } from '../errors.js'
+import { combine } from '../index.js'
+import type { TransportLocal } from '../interfaces/transport.js'
+import { TcpTransport } from '../transports/tcp/index.js'
+import { tagsOf } from '../node/rules/member-tags.js'
+import { openCluster } from './open.js'
+import type { ClusterOptions } from './options.js'
+import { TCP_CLASS } from './startup/resolve-options.js'
+import { ClusterState } from './state/cluster-state.js'
+import type { Cluster } from './types.js'
+
+const POLL_MS = 250
+const INSTEAD = "Run the program of the servers here instead, with leads: 'seldom', and without calling lead or once"
+
+/**
+ * Runs until a signal ends the process.
+ * @param say - called whenever the health of the cluster changes
+ * @throws RaftError RAFT_VERSION if it can't take part in this cluster; as `openCluster`; what ended the node
+ */
+export async function runTiebreaker(options: ClusterOptions, say: (line: string) => void): Promise<never> {
+  const end = new AbortController()
+  const own = { leads: 'seldom', signals: true, [TCP_CLASS]: waryTransport((refusal) => end.abort(refusal)) } as const
+  const cluster = await openCluster({ ...options, ...own })
+  cluster.node.on('fatal', (error) => end.abort(error))
+  for (let said = ''; !end.signal.aborted; await pause(POLL_MS)) {
+    const { ready, suffrage, configuration } = cluster.node.status()
+    if (!ready || suffrage === 'none') continue
+    const line = `'${cluster.node.id}' ${suffrage === 'voter' ? 'votes' : 'has no vote now'}. ${cluster.health().text}`
+    if (line !== said) say(line)
+    said = line
+    const states = statesOfAllIn(configuration)
+    if (states === undefined) continue
+    const outcome = await leave(cluster)
+    if (outcome !== null) throw refusalOf(states, outcome)
+  }
+  await cluster.close()
+  throw end.signal.reason
+}
+
+/** The first answer to a node that asks to join names the members. Nobody adds the node unless it hears that answer and asks again. */
+function waryTransport(onRefusal: (refusal: RaftError) => void): typeof TcpTransport {
+  return class extends TcpTransport {
+    override start(local: TransportLocal): Promise<void> {
+      const receive: TransportLocal['receive'] = (from, message) => {
+        const isWay = message.type === 'membershipResponse' && message.outcome === 'notLeader'
+        const told = isWay ? message.configuration : null
+        const refusal = told === null || told.members.some(({ id }) => id === local.id) ? null : refusalAtDoor(told)
+        if (refusal === null) local.receive(from, message)
+        else onRefusal(refusal)
+      }
+      // Its hello changes, so it can't be copied.
+      return super.start(new Proxy(local, { get: (_, key) => (key === 'receive' ? receive : Reflect.get(local, key)) }))
+    }
+  }
+}
+
+/** Of a cluster without states, in the releases whose members have no marks. */
+const OLDER_VERSION = 2
+
+function refusalAtDoor({ members, stateVersion = 1 }: Configuration): RaftError | null {
+  const [states] = members.flatMap((member) => tagsOf(member)?.states ?? [])
+  if (states !== undefined) return refusalOf(states, 'It has not joined')
+  // The versions of all parts are added up, so an older release with one state of its own has the number of this release with queues.
+  const isOlder = members.every((member) => tagsOf(member) === null)
+  if (stateVersion <= (isOlder ? OLDER_VERSION : combine({ cluster: new ClusterState() }).version)) return null
+  // An older release doesn't name its states.
+  const text = 'This cluster runs a newer release than helios-raft vote, or has states of its own. It has not joined'
+  return new RaftError('RAFT_VERSION', `${text}. Use the release of the servers; for states: ${INSTEAD}`)
+}
+
+/** Not before the last server has them: while the servers are restarted one by one, the third vote is needed most. */
+function statesOfAllIn({ members }: Configuration): string | undefined {
+  const marks = members.filter(({ suffrage }) => suffrage === 'voter').map((member) => tagsOf(member))
+  const states = marks.filter((each) => each?.leads !== 'seldom').map((each) => each?.states)
+  return states.includes(undefined) ? undefined : states[0]
+}
+
+/** Says how it went; null while the others need its vote, and it stays. */
+async function leave(cluster: Cluster): Promise<string | null> {
+  try {
+    await cluster.close({ leave: true })
+    return 'It has left'
+  } catch (error) {
+    const { role } = cluster.node.status()
+    if (role !== 'stopped' && role !== 'failed') return null
+    return `It may still be a member (${textOf(error)}): start it once more, and it leaves`
+  }
+}
+
+function refusalOf(states: string, outcome: string): RaftError {
+  const text = `This cluster has states of its own (${states}), which helios-raft vote can't apply`
+  return new RaftError('RAFT_VERSION', `${text}. ${outcome}. ${INSTEAD}`)
+}

@@ -1,0 +1,213 @@
+// Problems that only show when several statuses are compared: members that are down, dialled at the wrong address, unreachable or lagging.
+import type { Member, NodeId } from '../../core/types.js'
+import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-text.js'
+import type { PeerStatus } from '../driver/peer-status.js'
+import type { RaftStatus } from '../driver/status.js'
+import { failureTolerance, weakerHalf } from '../rules/failure-tolerance.js'
+import { tagsOf } from '../rules/member-tags.js'
+import { type Evidence, isRunning } from './evidence.js'
+import { duration, type Finding, finding, isElsewhere, named, wrongAddress } from './finding.js'
+import { isUnderRepair, standstillAmong } from './rollback-findings.js'
+import { isCaredFor, mayStayAway, sparesAmong, successionText } from './votes.js'
+
+/** An older release doesn't report whether a peer is silent: we assume so after this long without contact, ms. */
+const SILENT_MS = 5_000
+/** A peer that has been missing entries for this long won't catch up soon on its own, ms. */
+const BEHIND_MS = 30_000
+/** Within one region, a round trip takes less than this, ms. */
+const DISTANT_MS = 10
+
+export function evenVoters(evidence: Evidence): readonly Finding[] {
+  const { configuration } = evidence
+  const voters = membersWithVote(configuration.members)
+  // In the middle of a change the number is about to change.
+  if (voters.length === 0 || voters.length % 2 === 1 || configuration.votersOutgoing.length > 0) return []
+  if (isCaredFor(evidence) && sparesAmong(evidence).length > 0) return []
+  const cause =
+    voters.length === 2
+      ? 'There are two voters: when either of them is away, nothing can be written.'
+      : `There are ${voters.length} voters, an even number: they tolerate the loss of ${voters.length / 2 - 1}, as ${voters.length - 1} do.`
+  const mend = isCaredFor(evidence)
+    ? 'Start one more process with a directory: it gets a vote by itself.'
+    : 'Add a voter, or make one of them a learner.'
+  return [finding('evenVoters', 'advice', { cause, mend, members: voters })]
+}
+
+/** Compares what the leader knows about each other member with what that member reports. */
+export function troublesOfPeers(evidence: Evidence): readonly Finding[] {
+  const { leader, members, nodes, strangers } = evidence
+  if (leader === null) return []
+  return leader.peers.flatMap((peer) => {
+    const member = members.find(({ id }) => id === peer.id)
+    const isSaid = strangers.some(({ id }) => id === peer.id) || nodes.get(peer.id)?.role === 'failed'
+    if (member === undefined || isSaid) return []
+    const found = isSilent(peer)
+      ? silence(evidence, { leader, peer, member, own: nodes.get(peer.id) })
+      : lag(leader, peer, member)
+    return found === null ? [] : [found]
+  })
+}
+
+/** Links that carry heartbeats but no entries, as the leader sees them or a former leader remembers them. */
+export function largeMessagesAmong({ nodes, leader }: Evidence): readonly Finding[] {
+  return [...nodes.values()].flatMap(({ id, largeMessagesLostTo: peers = [] }) => {
+    if (peers.length === 0) return []
+    const isPast = id !== leader?.id
+    const past = isPast ? ` So '${id}' gave up its leadership within the last minute.` : ''
+    return finding('largeMessages', isPast ? 'warning' : 'error', {
+      cause: `${largeMessagesText(id, peers)}${past}`,
+      mend: LARGE_MESSAGES_ADVICE,
+      members: [id, ...peers],
+    })
+  })
+}
+
+/** Long-distance links that every write has to cross, and that slow it down. */
+export function distantVoters({ leader, members }: Evidence): readonly Finding[] {
+  if (leader === null) return []
+  return leader.peers.flatMap(({ id, roundTripMs }) => {
+    const isVoter = members.some((member) => member.id === id && member.suffrage === 'voter')
+    if (typeof roundTripMs !== 'number' || roundTripMs < DISTANT_MS || !isVoter) return []
+    return finding('distant', 'advice', {
+      cause: `A message from '${leader.id}', which leads, to '${id}' and back takes ${duration(roundTripMs)}: writes wait for a majority of such round trips.`,
+      mend: 'Place a majority of the voters close to each other, and choose timeouts that suit the distance.',
+      members: [id],
+    })
+  })
+}
+
+function isSilent({ silent, lastContactMs }: PeerStatus): boolean {
+  return silent ?? (lastContactMs === null || lastContactMs >= SILENT_MS)
+}
+
+interface SilentPeer {
+  readonly leader: RaftStatus
+  readonly peer: PeerStatus
+  readonly member: Member
+  /** The member's own status. */
+  readonly own: RaftStatus | undefined
+}
+
+function silence(evidence: Evidence, silent: SilentPeer): Finding | null {
+  const { peer, member, own } = silent
+  const [leader, id] = [silent.leader.id, member.id]
+  const members = [id]
+  if (peer.lostStore === true && isCaredFor(evidence) && tagsOf(member) !== null) {
+    return finding('refused', mayStayAway(id, evidence) ? 'advice' : 'warning', {
+      cause: `'${id}' has come back without its disk.`,
+      mend: `Keep it running: the cluster adds it as a new member by itself, and it gets its data from the others.${marginText(silent)}`,
+      members,
+    })
+  }
+  if (typeof peer.refusal === 'string') {
+    return finding('refused', 'error', {
+      cause: `'${leader}' leads and refuses '${id}': ${peer.refusal}.`,
+      mend: 'Do what the refusal says: no setting lets such a node in.',
+      members,
+    })
+  }
+  if (!isRunning(own)) return mayStayAway(id, evidence) ? null : down(evidence, silent)
+  if (isElsewhere(own, member)) return wrongAddress(member, `it is at ${own.address}`)
+  if (own.suffrage === 'none' && own.leaderContactMs === null) return wrongAddress(member, 'it runs and hears nobody')
+  const isOneWay = own.quorumOk && own.leader?.id === leader && own.role !== 'leader'
+  return finding('partition', 'error', {
+    cause: isOneWay
+      ? `Messages pass in one direction only: '${id}' hears '${leader}', which leads and does not hear '${id}'.`
+      : `'${id}' runs and is cut off: '${leader}' leads and does not hear it, and '${id}' ${own.quorumOk ? 'hears another leader' : 'hears no leader'}.`,
+    mend: `Look at firewalls, routes and name resolution between '${leader}' and '${id}', in both directions. It joins again by itself.`,
+    members: [leader, id],
+  })
+}
+
+function down(evidence: Evidence, silent: SilentPeer): Finding {
+  const { leader, peer, member } = silent
+  const { id, address, suffrage } = member
+  const since = peer.lastContactMs === null ? 'since it began to lead' : `for ${duration(peer.lastContactMs)}`
+  const reach = `If it runs, check that the others reach it at ${address}.`
+  const mend =
+    suffrage === 'voter' && isCaredFor(evidence)
+      ? `${successionText(id, evidence)} ${reach}`
+      : `Start '${id}': if it stopped by itself, its log says why. ${reach} If it is lost for good, remove it and add another one.`
+  return finding('down', 'warning', {
+    cause: `'${id}' is down: '${leader.id}' leads and has not heard from it ${since}.`,
+    mend: mend + marginText(silent),
+    members: [id],
+  })
+}
+
+/** A sentence to append; empty if no vote is missing, or the leader runs an older release. */
+function marginText({ leader: { lossesBorne: more }, member }: SilentPeer): string {
+  if (member.suffrage !== 'voter' || typeof more !== 'number') return ''
+  return ` Meanwhile ${['no other voter', 'one more voter'][more] ?? `${more} more voters`} may fail.`
+}
+
+function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): Finding | null {
+  const { id, behindMs = 0, matchIndex, state } = peer
+  if (behindMs < BEHIND_MS || isUnderRepair(peer) || leader.largeMessagesLostTo?.includes(id) === true) return null
+  const lacks = `it has lacked entries for ${duration(behindMs)}, now ${leader.commitIndex - matchIndex}`
+  const kind = suffrage === 'learner' ? `The learner '${id}' does not catch up` : `'${id}' is far behind`
+  return finding('behind', 'warning', {
+    cause: `${kind}: ${lacks}.`,
+    mend:
+      state === 'snapshot'
+        ? `It needs a snapshot and never receives a complete one: the logs of '${leader.id}' and '${id}' say why.`
+        : `Its disk, its processor or its network link is too slow for the write load: give '${id}' a faster one, or write less for a while.`,
+    members: [id],
+  })
+}
+
+/** According to the nodes, there is no leader with a quorum. */
+export function leaderless(evidence: Evidence): readonly Finding[] {
+  const { leader, nodes, members, configuration } = evidence
+  const running = [...nodes.values()].filter(isRunning)
+  // A node that follows a leader whose status we don't have is fine.
+  if (leader !== null || members.length === 0 || running.some(({ quorumOk }) => quorumOk)) return []
+  const isThere = (id: NodeId): boolean => running.some((status) => status.id === id || status.connected?.includes(id))
+  const outgoing = configuration.votersOutgoing.map(({ id }) => id)
+  const voters = weakerHalf({ incoming: membersWithVote(members), outgoing }, isThere)
+  const up = voters.filter((id) => isRunning(nodes.get(id)))
+  const needed = Math.floor(voters.length / 2) + 1
+  if (failureTolerance(voters, isThere) < 0) {
+    const unheard = voters.filter((id) => !isThere(id))
+    const noSpare = isCaredFor(evidence)
+      ? " Other processes can't take over: votes move only while there is a majority."
+      : ''
+    return [
+      finding('down', 'error', {
+        cause: `There is no leader, because ${named(unheard)} ${unheard.length === 1 ? 'is' : 'are'} down: ${needed} of ${voters.length} voters are needed.`,
+        mend: `Start ${named(unheard)}.${noSpare} If a majority is lost for good, recover the cluster from one survivor.`,
+        members: unheard,
+      }),
+    ]
+  }
+  const standstill = standstillAmong(running)
+  if (standstill?.isCertain === true) return [standstill.found]
+  const reach = ({ id, connected = [] }: RaftStatus): number =>
+    voters.filter((each) => each === id || connected.includes(each)).length
+  if (up.length > 1 && running.every((status) => reach(status) < needed)) {
+    return [
+      finding('partition', 'error', {
+        cause: `There is no leader, because the voters can't reach each other: ${running.map(linksOf).join('; ')}.`,
+        mend: 'Look at firewalls and routes between them, and at the addresses that each was given for the others.',
+        members: up,
+      }),
+    ]
+  }
+  if (standstill !== null) return [standstill.found]
+  const [asked] = running
+  return [
+    finding('noLeader', 'error', {
+      cause: asked?.explanation ?? 'There is no leader.',
+      mend: 'Ask again in a few seconds: an election takes no longer. If this persists, the logs of the voters say why none of them wins.',
+      members: up,
+    }),
+  ]
+}
+
+function linksOf({ id, connected = [] }: RaftStatus): string {
+  return `'${id}' is connected to ${connected.length === 0 ? 'nobody' : named(connected)}`
+}
+
+function membersWithVote(members: readonly Member[]): readonly NodeId[] {
+  return members.filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
+}

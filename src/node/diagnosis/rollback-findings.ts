@@ -1,0 +1,58 @@
+// The symptoms of a disk that was rolled back (H131): a member being repaired, or voters that elect nobody.
+import type { PeerStatus } from '../driver/peer-status.js'
+import { entriesText, forgottenText, OLD_DISK, standstillAdvice } from '../driver/rollback-text.js'
+import type { RaftStatus } from '../driver/status.js'
+import type { Evidence } from './evidence.js'
+import { type Finding, finding, named } from './finding.js'
+
+const CHECK_THE_DISK =
+  'If nobody restored its machine or its directory, replace its disk: it loses writes that it has confirmed.'
+
+/** Most repairs are over before anybody looks, so a finished one is still reported as advice. */
+export function lostEntriesAmong({ leader }: Evidence): readonly Finding[] {
+  if (leader === null) return []
+  return leader.peers.flatMap(({ id, lostEntries: lost }) => {
+    if (!lost) return []
+    const members = [id]
+    if (lost.isRepaired) {
+      return finding('lostEntries', 'advice', {
+        cause: `'${id}' had forgotten ${entriesText(lost)} and is repaired: ${OLD_DISK}.`,
+        mend: `${CHECK_THE_DISK} This note stays as long as '${leader.id}' leads.`,
+        members,
+      })
+    }
+    return finding('lostEntries', 'warning', {
+      cause: forgottenText(id, lost),
+      mend: `Keep all members running while '${leader.id}' repairs it; if that doesn't end, the logs of both say why. ${CHECK_THE_DISK}`,
+      members,
+    })
+  })
+}
+
+/** Such a peer lacks old entries, however fast it is. */
+export function isUnderRepair({ lostEntries }: PeerStatus): boolean {
+  return lostEntries?.isRepaired === false
+}
+
+interface StandstillFinding {
+  readonly found: Finding
+  /** No running node has a long enough log, so no other fix will produce a leader. */
+  readonly isCertain: boolean
+}
+
+/** Null unless some of these nodes, none of which has a leader, wait for committed entries. */
+export function standstillAmong(running: readonly RaftStatus[]): StandstillFinding | null {
+  const waiting = running.flatMap(({ id, standstill }) => (standstill ? { ...standstill, id } : []))
+  const [latest] = waiting.toSorted((a, b) => b.commitIndex - a.commitIndex)
+  if (latest === undefined) return null
+  const { commitIndex, toldBy } = latest
+  const members = waiting.map(({ id }) => id)
+  const lacking = running.filter(({ id, lastIndex }) => members.includes(id) || lastIndex < commitIndex)
+  const lack = `${named(lacking.map(({ id }) => id))} ${lacking.length === 1 ? 'lacks' : 'lack'}`
+  const found = finding('standstill', 'error', {
+    cause: `There is no leader: entries up to ${commitIndex} were committed, ${lack} some of them, and nobody is elected without them.`,
+    mend: `${standstillAdvice(toldBy)} Don't restart ${named(members)} meanwhile: a restart forgets that they were committed.`,
+    members,
+  })
+  return { found, isCertain: lacking.length === running.length }
+}

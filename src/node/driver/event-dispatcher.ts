@@ -1,0 +1,149 @@
+// The events for a node's listeners. They are emitted at the end of a turn, when the state is consistent and listeners may call anything.
+// The corresponding log lines are written immediately. Each configuration is announced once, when it is committed and not before (H45); the
+// caller announces the one that a node starts with.
+import type { LogView } from '../../core/log-trail.js'
+import type { Output, RoleChange } from '../../core/output.js'
+import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
+import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import type { Divergence } from '../agreement/divergence.js'
+import { ElectionMeter, RoleSpans } from './elections.js'
+import type { NodeLogger } from './node-logger.js'
+import type { RaftNodeEvents } from './node-events.js'
+import { type Standstill, StandstillWatch } from './standstill.js'
+import { memberOf } from './status.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+
+type Held = { readonly index: LogIndex; readonly configuration: Configuration }
+
+/** Calls the listeners. Never throws. */
+export type Emit = <Name extends keyof RaftNodeEvents>(event: Name, ...args: RaftNodeEvents[Name]) => void
+
+export class EventDispatcher {
+  readonly #runtime: NodeRuntime
+  readonly #nodeLogger: NodeLogger
+  readonly #emit: Emit
+  readonly #configurations: ConfigurationNews
+  readonly #roleSpans: RoleSpans | null
+  readonly #elections: ElectionMeter
+  readonly #standstill: StandstillWatch
+  #waiting: (() => void)[] = []
+
+  constructor(runtime: NodeRuntime, nodeLogger: NodeLogger, emit: Emit) {
+    const { options, state } = runtime
+    this.#runtime = runtime
+    this.#nodeLogger = nodeLogger
+    this.#emit = emit
+    this.#elections = new ElectionMeter(options)
+    this.#standstill = new StandstillWatch(options, (standstill) => nodeLogger.onStandstill(standstill))
+    this.#configurations = new ConfigurationNews(state.log.configurations.at(-1) ?? null)
+    this.#roleSpans = options.spans === null ? null : new RoleSpans(options.spans)
+  }
+
+  get standstill(): Standstill | null {
+    return this.#standstill.current
+  }
+
+  get leaderlessSince(): number | null {
+    return this.#standstill.leaderlessSince
+  }
+
+  /** At the end of a turn: emits all queued events. Events added in the meantime wait for the next turn. */
+  flush(): void {
+    // First, because a listener may ask for the status.
+    this.#standstill.update(this.#runtime.state)
+    const events = this.#waiting
+    if (events.length > 0) {
+      this.#waiting = []
+      for (const notice of events) notice()
+    }
+    this.#nodeLogger.onTurn(this.#runtime.state)
+  }
+
+  clear(): void {
+    this.#roleSpans?.close()
+    this.#waiting = []
+  }
+
+  onOutput(output: Output): void {
+    const { state, options } = this.#runtime
+    this.#nodeLogger.onOutput(output, state)
+    if (output.repairs === undefined) return
+    for (const repair of output.repairs) {
+      this.#nodeLogger.onRepair(repair)
+      if (!repair.isRepaired) options.meter?.count('raft_peer_rollbacks_total', 1, { peer: repair.peer })
+    }
+  }
+
+  onApplied(index: LogIndex): void {
+    this.#add(() => this.#emit('applied', index))
+  }
+
+  /**
+   * @param origin - whether this node took the snapshot, or its leader sent it
+   * @param settle - called after the listeners
+   */
+  onSnapshot(meta: SnapshotMeta, origin: RaftNodeEvents['snapshot'][1], settle?: () => void): void {
+    this.#add(() => this.#emit('snapshot', structuredClone(meta), origin))
+    if (settle !== undefined) this.#add(settle)
+  }
+
+  onDiverged(divergence: Divergence): void {
+    this.#nodeLogger.onDiverged(divergence)
+    this.#add(() => this.#emit('diverged', structuredClone(divergence)))
+  }
+
+  /** Queues an event for a configuration that was committed since the last call. */
+  noteConfiguration(): void {
+    const { state } = this.#runtime
+    const held = this.#configurations.next(state.log, state.commitIndex)
+    if (held === null) return
+    this.#nodeLogger.onConfiguration(held.configuration, held.index)
+    this.#add(() => this.#emit('configuration', structuredClone(held.configuration), held.index))
+  }
+
+  /** @param connected - peers whose connection is up */
+  onChanges({ roles, leader }: Pick<Output, 'roles' | 'leader'>, connected: () => readonly NodeId[]): void {
+    for (const change of roles) this.#onRole(change, connected())
+    if (leader !== undefined) this.#onLeader(leader)
+  }
+
+  #onRole(change: RoleChange, connected: readonly NodeId[]): void {
+    this.#nodeLogger.onRole(change, this.#runtime.state, connected)
+    this.#roleSpans?.onRole(change)
+    this.#add(() => this.#emit('role', { ...change }))
+  }
+
+  #onLeader({ id, term }: NonNullable<Output['leader']>): void {
+    const { state } = this.#runtime
+    const leader = id === null ? null : memberOf(state, id)
+    this.#nodeLogger.onLeader(id, term)
+    this.#elections.onLeader(id, state.now)
+    this.#add(() => this.#emit('leader', leader, term))
+  }
+
+  #add(notice: () => void): void {
+    this.#waiting.push(notice)
+  }
+}
+
+/** Finds each committed configuration once. */
+class ConfigurationNews {
+  #told: Held | null
+
+  /** @param inForce - at the start */
+  constructor(inForce: Held | null) {
+    this.#told = inForce
+  }
+
+  /** The newest committed one, when it has not been announced yet. */
+  next(log: LogView, commitIndex: LogIndex): Held | null {
+    // Called with each Output, and nearly always the newest configuration was announced long ago.
+    if (log.configurations.at(-1) === this.#told) return null
+    const held = log.configurations.findLast(({ index }) => index <= commitIndex) ?? null
+    if (held === null || held === this.#told || held.index === this.#told?.index) return null
+    // The configuration in force at the start may not be committed yet; earlier ones are not announced.
+    if (this.#told !== null && this.#told.index > held.index && log.configurations.includes(this.#told)) return null
+    this.#told = held
+    return held
+  }
+}

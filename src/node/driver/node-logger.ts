@@ -1,0 +1,311 @@
+// The log lines of a running node, worded as in the documentation, with the facts as fields. Decides nothing.
+import type { Output, Repair, RoleChange } from '../../core/output.js'
+import { peersWithoutEntries } from '../../core/large-messages.js'
+import type { Envelope } from '../../core/messages.js'
+import type { CoreView } from '../../core/state.js'
+import { hasQuorum } from '../../core/quorum.js'
+import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
+import type { RaftError } from '../../errors.js'
+import type { Clock } from '../../interfaces/clock.js'
+import type { Logger } from '../../interfaces/logger.js'
+import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import type { Divergence } from '../agreement/divergence.js'
+import { BoundedMap } from '../platform/bounded-map.js'
+import { LogThrottle } from '../platform/logger.js'
+import { tagsOf } from '../rules/member-tags.js'
+import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-text.js'
+import { entriesText, forgottenText, standstillText } from './rollback-text.js'
+import { PauseWatch } from './pause-watch.js'
+import type { Standstill } from './standstill.js'
+import { nobodyTakesOver } from './status.js'
+import type { SettingValues } from '../options/settings.js'
+import { ProgressLogger } from './progress-logger.js'
+import type { StorageLogger, PeerLogger, RunningOptions, SnapshotLogger, NodeRuntime } from '../runtime/runtime.js'
+
+/** How far the wall clock may lag behind log time before that is worth a line, ms. */
+const CLOCK_LAG_MS = 1_000
+/** Maximum number of lost peers whose return is logged; the most recent are kept. Most processes that exit never return under the same name. */
+const MAX_UNREACHABLE = 1_024
+
+export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
+  readonly #options: RunningOptions
+  readonly #logger: Logger
+  readonly #throttle: LogThrottle
+  readonly #work: ProgressLogger
+  readonly #clock: Clock
+  readonly #pauses: PauseWatch
+  readonly #unreachable = new BoundedMap<NodeId, true>(MAX_UNREACHABLE)
+  /** A node begins as a follower, and no change of role says so. */
+  #hasSaidRole = false
+  #lastIndex: LogIndex
+  /** The heartbeat round after which we last checked for lost messages. */
+  #lookedBefore = 0
+
+  constructor(runtime: NodeRuntime) {
+    const { options, clock, state } = runtime
+    this.#options = options
+    this.#logger = options.logger
+    this.#throttle = new LogThrottle(clock)
+    this.#lastIndex = state.log.lastIndex
+    this.#work = new ProgressLogger(options.id, options.logger, this.#throttle)
+    this.#clock = clock
+    this.#pauses = new PauseWatch(options.settings, (pausedMs) => {
+      // A stopping node has no more turns.
+      if (!runtime.isClosed) this.#onPause(pausedMs)
+    })
+  }
+
+  awakeMs(nowMs: number): number {
+    return this.#pauses.awakeMs(nowMs)
+  }
+
+  /** The others have hung up on a process that was paused, and it is about to reconnect. */
+  get #hasJustWoken(): boolean {
+    return this.awakeMs(this.#clock.now()) < this.#options.settings.electionTimeoutMs
+  }
+
+  #onPause(pausedMs: number): void {
+    this.#logger.warn(
+      { node: this.#options.id, pausedMs: Math.round(pausedMs) },
+      `Nothing was sent or heard, because this process stood still for ${Math.round(pausedMs / 1_000)} s: its machine slept, it was suspended, or one turn of its event loop took that long`,
+    )
+  }
+
+  /** At the end of each turn. */
+  onTurn(state: CoreView): void {
+    this.#pauses.onTurn(state.now)
+    this.#work.tellNews(state)
+  }
+
+  onOutput(output: Output, state: CoreView): void {
+    const { append, hardState, logTimeJumpMs } = output
+    const { id } = this.#options
+    // Log the cause before its consequences.
+    this.#pauses.onTurn(state.now)
+    this.#sayWhomItRefuses(output.messages)
+    this.#sayWhomItRefuses(output.messagesAfterPersist)
+    this.#sayWhatGetsLost(output, state)
+    if (logTimeJumpMs !== undefined) {
+      this.#logger.warn({ node: id, jumpMs: logTimeJumpMs }, 'Log time jumped to the wall clock')
+    }
+    // A follower also stores its leader as its vote, without having been asked.
+    if (hardState !== undefined && output.messagesAfterPersist.some(grantsVote)) {
+      this.#logger.info({ node: id, term: hardState.currentTerm, candidate: hardState.votedFor }, 'Vote granted')
+    }
+    const first = append?.entries[0]
+    if (append === undefined || first === undefined) return
+    if (first.index <= this.#lastIndex) {
+      this.#logger.warn({ node: id, from: first.index, to: this.#lastIndex, term: first.term }, 'Log truncated')
+    }
+    this.#lastIndex = first.index + append.entries.length - 1
+    // Not every event brings the wall clock, so its last reading may be seconds old.
+    const lagMs = state.role === 'leader' && state.wallTime > 0 ? state.logTime - (state.now + state.wallAheadMs) : 0
+    if (lagMs > CLOCK_LAG_MS && this.#throttle.allows('clock')) {
+      this.#logger.warn({ node: id, lagMs }, 'Wall clock lags log time')
+    }
+  }
+
+  /** @param connected - peers whose connection is up */
+  onRole({ role, previous, term, reason }: RoleChange, state: CoreView, connected: readonly NodeId[]): void {
+    const node = this.#options.id
+    this.#hasSaidRole = true
+    this.#work.onRole()
+    if (previous === 'leader') this.#logger.warn({ node, term, reason }, 'Stepping down')
+    switch (role) {
+      case 'preCandidate':
+        this.#logger.debug({ node, term: term + 1, reason }, 'Asking for pre-votes')
+        this.#sayWhoIsMissing(state.quorum, connected)
+        return
+      case 'candidate':
+        this.#logger.info({ node, term }, 'Starting election')
+        return
+      case 'leader':
+        this.#logger.info({ node, votes: state.grants.size, term }, 'Won election')
+        this.#logger.info({ node, term }, 'Became leader')
+        this.#logger.info({ term }, `Node ${node} is the LEADER`)
+        return
+      case 'follower':
+        this.#logger.info({ term, reason }, `Node ${node} is a FOLLOWER`)
+    }
+  }
+
+  onLeader(leaderId: NodeId | null, term: Term): void {
+    const node = this.#options.id
+    if (leaderId === null) this.#logger.info({ node, term }, 'No leader is known')
+    else this.#logger.info({ node, term }, `Leader is ${leaderId}`)
+    if (leaderId === null || leaderId === node || this.#hasSaidRole) return
+    this.#hasSaidRole = true
+    this.#logger.info({ term }, `Node ${node} is a FOLLOWER`)
+  }
+
+  onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
+    const node = this.#options.id
+    if (status === 'up') {
+      if (this.#unreachable.delete(peer)) this.#logger.info({ node, peer }, 'Peer recovered')
+    } else {
+      this.#unreachable.set(peer, true)
+      this.#work.onPeerLost(peer)
+      // Under `openCluster` processes exit all the time, and the leader warns about one that exited without notice.
+      const level = tagsOf(this.#options.joinAs) === null ? 'warn' : 'info'
+      if (this.#hasJustWoken) this.#logger.debug({ node, peer, status }, 'Peer unreachable')
+      else if (this.#throttle.allows(`unreachable ${peer}`))
+        this.#logger[level]({ node, peer, status }, 'Peer unreachable')
+    }
+  }
+
+  onRepair({ peer, firstIndex, lastIndex, isRepaired }: Repair): void {
+    if (!this.#throttle.allows(`${isRepaired ? 'repaired' : 'lost entries'} ${peer}`)) return
+    const fields = { node: this.#options.id, peer, firstIndex, lastIndex }
+    if (isRepaired) this.#logger.info(fields, `'${peer}' is repaired: it has ${entriesText(fields)} again`)
+    else this.#logger.warn(fields, `${forgottenText(peer, fields)} It is being repaired`)
+  }
+
+  onStandstill(standstill: Standstill): void {
+    this.#logger.warn({ node: this.#options.id, ...standstill }, standstillText(standstill))
+  }
+
+  #sayWhatGetsLost({ messages }: Output, state: CoreView): void {
+    const { id: node, settings } = this.#options
+    for (const { to: leader, message } of messages) {
+      if (message.type !== 'unansweredForward' || !this.#throttle.allows('unanswered')) continue
+      const fields = { node, leader, sizeBytes: message.sizeBytes }
+      this.#logger.warn(
+        fields,
+        'Large command unanswered, although the leader is heard: it is lost, or the line is slow',
+      )
+    }
+    if (state.role !== 'leader' || state.heartbeatDeadline === this.#lookedBefore) return
+    this.#lookedBefore = state.heartbeatDeadline
+    const peers = peersWithoutEntries(state, settings.electionTimeoutMs)
+    if (peers.length === 0 || !this.#throttle.allows(`large ${peers.join()}`)) return
+    this.#logger.warn({ node, peers: peers.join() }, `${largeMessagesText(node, peers)} ${LARGE_MESSAGES_ADVICE}`)
+  }
+
+  /** A vote that is granted has a line of its own. */
+  #sayWhomItRefuses(messages: readonly Envelope[]): void {
+    for (const { to: candidate, message } of messages) {
+      const { type } = message
+      if ((type !== 'preVoteResponse' && type !== 'requestVoteResponse') || message.voteGranted) continue
+      const { term } = message
+      const text = type === 'preVoteResponse' ? 'Pre-vote refused' : 'Vote refused'
+      if (this.#throttle.allows(`${text} ${candidate}`))
+        this.#logger.debug({ node: this.#options.id, candidate, term }, text)
+    }
+  }
+
+  #sayWhoIsMissing(quorum: CoreView['quorum'], connected: readonly NodeId[]): void {
+    const node = this.#options.id
+    const voters = new Set([...quorum.incoming, ...quorum.outgoing])
+    const reached = new Set([node, ...connected].filter((id) => voters.has(id)))
+    if (hasQuorum(quorum, reached) || this.#hasJustWoken || !this.#throttle.allows('quorum')) return
+    this.#logger.info({ node }, `Waiting for quorum: ${reached.size} of ${voters.size} nodes reachable`)
+  }
+
+  onWrite(tookMs: number): void {
+    if (tookMs < this.#options.settings.electionTimeoutMs || !this.#throttle.allows('fsync')) return
+    this.#logger.warn({ node: this.#options.id, tookMs: Math.round(tookMs) }, 'Slow fsync')
+  }
+
+  /** The write in progress is taking too long. */
+  onStall(tookMs: number, state: CoreView): void {
+    if (!this.#throttle.allows('stall')) return
+    const { id, settings } = this.#options
+    const fields = { node: id, tookMs: Math.round(tookMs) }
+    if (state.role === 'leader' && nobodyTakesOver(state, { id, settings })) {
+      this.#logger.warn(fields, 'Slow fsync, still under way, and nobody can take over from this leader')
+    } else this.#logger.warn(fields, 'Slow fsync, still under way')
+  }
+
+  /** Nothing has been applied for too long. */
+  onApplyStall(stall: string): void {
+    if (!this.#throttle.allows('apply')) return
+    this.#logger.warn({ node: this.#options.id, reason: stall }, 'Slow apply, still under way')
+  }
+
+  onDiverged({ index, agreedIndex, groups }: Divergence): void {
+    this.#logger.error({ node: this.#options.id, index, agreedIndex, groups }, 'Members have different states')
+  }
+
+  onReconfigured({ electionTimeoutMs, heartbeatIntervalMs }: SettingValues): void {
+    const timings = { electionTimeoutMs, heartbeatIntervalMs }
+    this.#logger.info({ node: this.#options.id, ...timings }, 'Options changed')
+  }
+
+  onSnapshot({ lastIncludedIndex: index, lastIncludedTerm: term }: SnapshotMeta, sizeBytes: number): void {
+    this.#logger.info({ node: this.#options.id, index, term, sizeBytes }, 'Snapshot created')
+  }
+
+  /** A snapshot from the leader replaced the log and the state. */
+  onInstalled({ lastIncludedIndex: index, lastIncludedTerm: term }: SnapshotMeta): void {
+    this.#lastIndex = index
+    this.#logger.info({ node: this.#options.id, index, term }, 'Snapshot installed')
+  }
+
+  onSendingSnapshot(peer: NodeId, { lastIncludedIndex: index }: SnapshotMeta, sizeBytes: number): void {
+    this.#logger.info({ node: this.#options.id, peer, index, sizeBytes }, 'Sending snapshot')
+  }
+
+  onSnapshotUnsent(peer: NodeId, { code, message }: RaftError): void {
+    if (!this.#throttle.allows(`unsent ${peer}`)) return
+    this.#logger.warn({ node: this.#options.id, peer, code, reason: message }, 'Snapshot not sent')
+  }
+
+  /** A transfer to `peer` failed there: its own log says why. */
+  onRefusedSnapshot(peer: NodeId, retryMs: number): void {
+    if (!this.#throttle.allows(`refused by ${peer}`)) return
+    this.#logger.warn({ node: this.#options.id, peer, retryMs }, 'Snapshot refused by the peer, its log says why')
+  }
+
+  /** A transfer from `peer` failed here. */
+  onSnapshotRefused(peer: NodeId, { code, message }: RaftError): void {
+    if (!this.#throttle.allows(`refused snapshot ${peer}`)) return
+    this.#logger.warn({ node: this.#options.id, peer, code, reason: message }, 'Received snapshot dropped')
+  }
+
+  onDamagedChunk(peer: NodeId, offset: number): void {
+    if (!this.#throttle.allows(`chunk ${peer}`)) return
+    this.#logger.warn({ node: this.#options.id, peer, offset }, 'Damaged chunk of a snapshot dropped')
+  }
+
+  onSnapshotFailed({ code, message }: RaftError, retryMs: number): void {
+    this.#logger.warn({ node: this.#options.id, code, reason: message, retryMs }, 'Snapshot failed')
+  }
+
+  onFounded(clusterId: string, { currentTerm: term }: CoreView): void {
+    this.#logger.info({ node: this.#options.id, clusterId, term }, 'Founded a cluster')
+  }
+
+  onAdopted(clusterId: string, leader: NodeId): void {
+    this.#logger.info({ node: this.#options.id, clusterId, leader }, 'Joined a cluster')
+  }
+
+  onConfiguration({ members }: Configuration, index: LogIndex): void {
+    const named = (suffrage: string) => members.filter((member) => member.suffrage === suffrage).map(({ id }) => id)
+    const [voters, learners] = [named('voter').join(','), named('learner').join(',')]
+    this.#logger.info({ node: this.#options.id, index, voters, learners }, 'Configuration committed')
+  }
+
+  onBackupFailed({ code, message }: RaftError): void {
+    if (!this.#throttle.allows('backup')) return
+    this.#logger.warn({ node: this.#options.id, code, reason: message }, 'Backup failed')
+  }
+
+  onCompacted(index: LogIndex): void {
+    this.#logger.info({ node: this.#options.id, index }, 'Log compacted')
+  }
+
+  /** A peer's hello was refused: the text says why. */
+  onRefusal(code: string, text: string): void {
+    if (this.#throttle.allows(`refused ${code}`))
+      this.#logger.warn({ node: this.#options.id, code, reason: text }, 'Peer refused')
+  }
+
+  onImplausibleTerm(peer: NodeId, term: Term): void {
+    if (!this.#throttle.allows(`term ${peer}`)) return
+    this.#logger.warn({ node: this.#options.id, peer, term }, 'Message with an implausible term dropped')
+  }
+}
+
+function grantsVote({ message }: Envelope): boolean {
+  return message.type === 'requestVoteResponse' && message.voteGranted
+}

@@ -1,0 +1,61 @@
+// The lines that a node logs at startup: its address, and any disagreement between its options and its stored configuration.
+import type { Configuration, Member } from '../../core/types.js'
+import { portOf } from '../options/member-spec.js'
+import type { FixedOptions } from '../options/options.js'
+import { tagsOf } from '../rules/member-tags.js'
+
+/** @param inForce - according to the node's stores; null for none */
+export function logStartup(options: FixedOptions, inForce: Configuration | null): void {
+  const { id, bootstrap, logger } = options
+  const members = (inForce ?? bootstrap)?.members
+  const own = members?.find((member) => member.id === id)
+  // A joining node updates its address itself, and warns if that fails.
+  const level = options.join.length === 0 ? 'warn' : 'info'
+  if (members === undefined) logger[level]({ node: id }, 'No configuration: waiting to be added to a cluster')
+  else logger.info({ members: members.length }, `Node ${id} started on ${placeOf(options, own)}`)
+  if (inForce === null) return
+  if (own !== undefined) warnOfOtherPort(options, own.address)
+  warnOfOtherList(options, inForce)
+}
+
+function placeOf({ ownAddress }: FixedOptions, own: Member | undefined): string {
+  if (own === undefined) return ownAddress ?? 'an unknown address'
+  if (ownAddress === null || ownAddress === own.address) return `${own.address}, the address that the members dial`
+  return `${ownAddress}, and the members know it at ${own.address}`
+}
+
+/** The members dial the address in the configuration. They may not find a node that moved to another port. */
+function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, dialled: string): void {
+  const { address } = transport
+  if (ownAddress !== null && ownAddress !== dialled && transport.answersAt !== undefined) {
+    const moved = `The members know this node at ${dialled}, and it was told that it is at ${ownAddress}`
+    logger.info(
+      { node: id },
+      `${moved}: that is changed when the leader reaches it there, and no longer at the old address`,
+    )
+    return
+  }
+  // In another transport `address` may mean anything.
+  if (typeof address !== 'string' || portOf(address) === portOf(dialled)) return
+  logger.warn(
+    { node: id },
+    `The members dial ${dialled} and this node listens on ${address}: change its address with updateMember, unless something forwards one to the other`,
+  )
+}
+
+/** The stored configuration is in force. Somebody who edits the bootstrap list must learn that it is ignored. */
+function warnOfOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Configuration): void {
+  if (bootstrap === null) return
+  const [listed, held] = [idsOf(bootstrap.members), idsOf(members)]
+  // Under `openCluster` members come and go automatically, and the list names only the initial ones.
+  if (listed === held || bootstrap.members.some((member) => tagsOf(member) !== null)) return
+  logger.warn(
+    { node: id },
+    `The bootstrap list (${listed}) is ignored: the members of this cluster are ${held}; change them with addMember and removeMember`,
+  )
+}
+
+function idsOf(members: readonly Member[]): string {
+  const ids = members.map((member) => member.id)
+  return ids.sort().join(', ')
+}

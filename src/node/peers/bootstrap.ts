@@ -1,0 +1,230 @@
+// Waits for a cluster to be created: every listed node says hello to the others until all are there with empty stores. Then one of them,
+// the founder, creates it, and the others wait to be added. Ends when this node has a configuration, from any source.
+import { findMember } from '../../core/configuration.js'
+import { votersOf } from '../../core/membership-change.js'
+import type { Message } from '../../core/messages.js'
+import type { Output, RoleChange } from '../../core/output.js'
+import type { CoreView } from '../../core/state.js'
+import type { Member, NodeId } from '../../core/types.js'
+import { textOf } from '../../errors.js'
+import type { Timer } from '../../interfaces/clock.js'
+import type { AddressBook } from './address-book.js'
+import type { Identity } from './identity.js'
+import { founderOf } from './store-identity.js'
+import type { FixedOptions } from '../options/options.js'
+import { tagsOf } from '../rules/member-tags.js'
+import type { PeersRuntime } from '../runtime/runtime.js'
+
+type Places = Pick<AddressBook, 'placesOf'>
+
+/** Means nothing to the peer that receives it, but makes the transport dial. */
+const KNOCK: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
+/** Interval between checks of the addresses of `join`, ms. */
+const LOOK_MS = 2_000
+
+const UNDER_WAY =
+  'The cluster is being created: its first members are being added, and one of them then becomes the leader'
+
+export class Bootstrap {
+  readonly #runtime: PeersRuntime
+  readonly #identity: Identity
+  readonly #addresses: Places
+  readonly #connected = new Set<NodeId>()
+  #timer: Timer | undefined
+  #hasFounded = false
+  /** No cluster is created before the addresses of `join` have had their first chance to answer. */
+  #mayFound = false
+  #nextLookAt = Number.NEGATIVE_INFINITY
+  #isClosed = true
+  #wasHidden = false
+  #isOver: boolean
+  #isFirstStart: boolean
+  #lastSaid: string | null = null
+
+  constructor(runtime: PeersRuntime, identity: Identity, addresses: Places) {
+    this.#runtime = runtime
+    this.#identity = identity
+    this.#addresses = addresses
+    this.#isOver = wasOver(runtime.options.id, runtime.state)
+    this.#isFirstStart = runtime.state.log.lastIndex === 0
+  }
+
+  begin(): void {
+    this.#isClosed = false
+    this.#knock()
+    this.#foundOrWait()
+  }
+
+  onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
+    if (status === 'up') this.#connected.add(peer)
+    else this.#connected.delete(peer)
+    if (!this.#isClosed) this.#foundOrWait()
+  }
+
+  /** A description of the nodes that this one is waiting for; null if it isn't waiting for a cluster to be created. */
+  get explanation(): string | null {
+    const list = this.#waitsBy
+    if (this.isUnderWay) return this.#explainUnderWay()
+    if (list === null) return null
+    const { foundedPeers: founded } = this.#identity
+    const founder = founderOf({ members: list })
+    if (founded.length > 0) {
+      // The founder was connected with this store before it began, so the others were only quicker.
+      const offered = this.#isPresent(founder) ? this.#identity.heardOf(founder)?.offeredNonce : undefined
+      if (founded.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return UNDER_WAY
+      const belong = founded.length === 1 ? 'belongs' : 'belong'
+      return `Waiting to be added: the cluster was created without this node's store, and ${founded.join(', ')} ${belong} to it. ${addAgain(this.#runtime.options)}`
+    }
+    const missing = list.filter(({ id }) => !this.#isPresent(id)).map(({ id }) => id)
+    if (missing.length === 0 && this.#identity.heardOf(founder)?.hasList === false) {
+      return `Waiting for ${founder} to create the cluster: it was started without the bootstrap list, start it again with that list`
+    }
+    const waitedFor = missing.length > 0 ? missing.join(', ') : founder
+    return `Waiting for ${waitedFor} to create the cluster (${list.length - missing.length} of ${list.length} members present)`
+  }
+
+  /** Slow disks and busy machines can take a while. A lost disk is mentioned only if a member has connected with an empty one. */
+  #explainUnderWay(): string {
+    const listed = this.#runtime.options.bootstrap?.members ?? []
+    const wiped = listed.find(({ id }) => this.#runtime.refusalOf(id, Number.POSITIVE_INFINITY)?.isEmpty === true)
+    if (wiped === undefined) return UNDER_WAY
+    return `${UNDER_WAY}. Nothing is accepted yet: if '${wiped.id}' lost its disk meanwhile, wipe them all and start again`
+  }
+
+  /** This node started with an empty log, and only the membership has been committed so far. */
+  get isFirstStart(): boolean {
+    return this.#isFirstStart
+  }
+
+  /**
+   * The founder is alone in the committed configuration. The cluster doesn't match its list yet, so no leader is announced: an operator
+   * might stop it.
+   */
+  get isUnderWay(): boolean {
+    const { state } = this.#runtime
+    const { bootstrap } = this.#runtime.options
+    if (this.#isOver || bootstrap === null) return false
+    const [first, ...later] = state.log.configurations
+    if (first === undefined) return false
+    const isAlone =
+      first.index === 1 && votersOf(first.configuration.members).length < votersOf(bootstrap.members).length
+    const isDone = ({ index, configuration }: typeof first): boolean =>
+      index <= state.commitIndex && configuration.votersOutgoing.length === 0
+    this.#isOver = !isAlone || later.some(isDone)
+    return !this.#isOver
+  }
+
+  /** Whether the leader is hidden: the cluster is being created, or this node does not know its members yet. */
+  get hidesLeader(): boolean {
+    return this.isUnderWay || this.#runtime.state.log.configurations.length === 0
+  }
+
+  /** The events for listeners: nothing while the leader is hidden, and afterwards everything that they missed. */
+  newsOf({ roles, leader }: Output): Pick<Output, 'roles' | 'leader'> {
+    const { state } = this.#runtime
+    const wasHidden = this.#wasHidden
+    this.#wasHidden = this.hidesLeader
+    if (this.#wasHidden) return { roles: [], leader: undefined }
+    this.#isFirstStart &&= state.commitIndex <= (state.log.configurations.at(-1)?.index ?? 0)
+    if (!wasHidden) return { roles, leader }
+    const { role, currentTerm: term, leaderId: id } = state
+    const began: RoleChange = { role, previous: 'follower', term, reason: 'the cluster was created' }
+    return { roles: role === 'follower' ? [] : [began], leader: id === null ? undefined : { id, term } }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+  }
+
+  /** The listed nodes that this one waits for; null when it does not wait. */
+  get #waitsBy(): readonly Member[] | null {
+    const { bootstrap } = this.#runtime.options
+    const isMember = this.#runtime.state.log.configurations.length > 0 || this.#identity.isFounded
+    return bootstrap === null || isMember ? null : bootstrap.members
+  }
+
+  /** Connected, with a store that belongs to no cluster yet. */
+  #isPresent(id: NodeId): boolean {
+    if (id === this.#runtime.options.id) return true
+    const heard = this.#identity.heardOf(id)
+    return this.#connected.has(id) && heard !== null && this.#runtime.rules.isEmptyStore(heard.nonce)
+  }
+
+  #knock(): void {
+    const { id: own, clock, settings, transport } = this.#runtime.options
+    const list = this.#waitsBy
+    if (list === null || this.#isClosed) return
+    for (const member of list) {
+      if (member.id !== own && !this.#connected.has(member.id)) transport.send(this.#addresses.placesOf(member), KNOCK)
+    }
+    if (clock.now() >= this.#nextLookAt) void this.#lookAround(list)
+    this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => this.#knock())
+  }
+
+  /**
+   * The cluster may live on without any listed node, and then nobody dials this node. A hello from an address of `join` shows that. So does
+   * a refusal there: this node is still a member, with the disk that it has lost.
+   */
+  async #lookAround(list: readonly Member[]): Promise<void> {
+    const { join, clock, transport } = this.#runtime.options
+    const isUnlisted = (address: string): boolean => list.every((member) => member.address !== address)
+    let isRefused = false
+    const greet = async (name: string): Promise<void> => {
+      const addresses = (await transport.addressesOf?.(name)) ?? [name]
+      const answers = await Promise.allSettled(
+        addresses.filter(isUnlisted).map(async (address) => transport.whoIsAt?.(address)),
+      )
+      isRefused ||= answers.some((answer) => answer.status === 'rejected' && isRefusal(answer.reason))
+    }
+    const names = join.filter(isUnlisted)
+    this.#nextLookAt = Number.POSITIVE_INFINITY
+    this.#mayFound ||= names.length === 0
+    if (names.length === 0) return
+    await Promise.allSettled(names.map(greet))
+    this.#nextLookAt = clock.now() + LOOK_MS
+    this.#mayFound = !isRefused
+    if (!this.#isClosed) this.#foundOrWait()
+  }
+
+  #foundOrWait(): void {
+    const { id: own, logger } = this.#runtime.options
+    const identity = this.#identity
+    const list = this.#waitsBy
+    if (list === null || this.#hasFounded) return
+    const isFounder = founderOf({ members: list }) === own
+    // A node that was added later may be all that is left of the cluster that this node was in.
+    const isFree = this.#mayFound && identity.foundedPeers.length === 0
+    if (isFounder && isFree && list.every(({ id }) => this.#isPresent(id))) {
+      this.#hasFounded = true
+      const storeOf = (id: NodeId): string => identity.heardOf(id)?.storeId ?? identity.storeId
+      this.#runtime.push({ type: 'found', members: list.map((member) => ({ ...member, storeId: storeOf(member.id) })) })
+      return
+    }
+    const text = this.explanation
+    if (text !== null && text !== this.#lastSaid) logger.info({ node: own }, text)
+    this.#lastSaid = text
+  }
+}
+
+/** Whether `whoIsAt` failed because the node there refuses this one. Strangers are only given the error code. */
+export function isRefusal(error: unknown): boolean {
+  return textOf(error).includes('RAFT_IDENTITY')
+}
+
+/** What to do about a node that has no data but may still be a member. */
+export function addAgain({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): string {
+  if (tagsOf(joinAs) !== null)
+    return `If '${id}' was a member with another disk, the leader makes room for it by itself`
+  return `If '${id}' is a member already, its disk was lost: remove '${id}' from the cluster first, then add it again`
+}
+
+/**
+ * Whether bootstrap had finished before this start: a configuration after the first was in force, or the only voter had nobody to add. A
+ * different list has no effect after that.
+ */
+function wasOver(id: NodeId, { log, founding }: CoreView): boolean {
+  const held = log.configurations.at(-1)
+  if (held === undefined) return false
+  return held.index > 1 || (founding === null && findMember(held.configuration, id)?.suffrage === 'voter')
+}

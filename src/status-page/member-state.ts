@@ -1,0 +1,86 @@
+// The state of a member as a label and a shape, from its own status and the leader's view of it. Pure.
+import type { Member, NodeId } from '../core/types.js'
+import { isUnderRepair } from '../node/diagnosis/rollback-findings.js'
+import type { PeerStatus } from '../node/driver/peer-status.js'
+import type { RaftStatus } from '../node/driver/status.js'
+
+/** A member that lacks entries for this long is behind. Shorter lags are normal. */
+const BEHIND_MS = 2_000
+
+export interface MemberState {
+  readonly kind:
+    | 'leader'
+    | 'follower'
+    | 'learner'
+    | 'behind'
+    | 'candidate'
+    | 'cutOff'
+    | 'silent'
+    | 'down'
+    | 'away'
+    | 'refused'
+    | 'outside'
+    | 'unknown'
+  /** The label on the page. */
+  readonly word: string
+  /** Whether it is the leader or in contact with it. */
+  readonly isHeard: boolean
+}
+
+export interface StandingFacts {
+  readonly id: NodeId
+  readonly suffrage: Member['suffrage']
+  readonly isMember: boolean
+  /** Whether its absence is harmless. */
+  readonly mayStayAway: boolean
+  /** Whether a finding reports it as missing. */
+  readonly isMissed: boolean
+  /** Whether the connection was refused, if it didn't answer. */
+  readonly isRefused: boolean
+  readonly own: RaftStatus | null
+  readonly peer: PeerStatus | null
+  readonly leaderId: NodeId | null
+  /** Whether the page asks the others at all. */
+  readonly isAsked: boolean
+}
+
+export function standingOf(facts: StandingFacts): MemberState {
+  const { id, isMember, own, peer, leaderId } = facts
+  if (own?.role === 'failed') return standing('down', 'Failed')
+  if (own?.role === 'stopped') return facts.mayStayAway ? standing('away', 'Away') : standing('down', 'Stopped')
+  if (typeof peer?.refusal === 'string') return standing('refused', 'Refused')
+  if (!isMember) return standing('outside', 'Not a member')
+  if (id === leaderId) return standing('leader', 'Leader', true)
+  if (peer !== null) return byLeader(facts, peer)
+  return byItself(facts)
+}
+
+function byLeader(facts: StandingFacts, peer: PeerStatus): MemberState {
+  const { own, suffrage } = facts
+  if (peer.silent === true) return own === null ? absence(facts) : standing('cutOff', 'Cut off')
+  if (isUnderRepair(peer)) return standing('behind', 'Being repaired', true)
+  if (peer.state === 'snapshot') return standing('behind', 'Receiving a snapshot', true)
+  if ((peer.behindMs ?? 0) >= BEHIND_MS) return standing('behind', 'Behind', true)
+  return suffrage === 'learner' ? standing('learner', 'Learner', true) : standing('follower', 'Follower', true)
+}
+
+/** Without the leader's view of it. */
+function byItself(facts: StandingFacts): MemberState {
+  const { own, suffrage, isAsked, isMissed } = facts
+  if (own === null) return isMissed ? absence(facts) : standing('unknown', isAsked ? 'No answer' : 'Not asked')
+  if (own.standstill) return standing('candidate', 'Waiting for a leader')
+  if (own.role === 'candidate' || own.role === 'preCandidate') return standing('candidate', 'Candidate')
+  if (own.role === 'leader') return standing('cutOff', 'Leader without a majority')
+  if (!own.quorumOk) return standing('candidate', 'Waiting for a leader')
+  return suffrage === 'learner' ? standing('learner', 'Learner', true) : standing('follower', 'Follower', true)
+}
+
+/** Silence alone doesn't show that a process has ended: it may be frozen, or the network may be. */
+function absence({ mayStayAway, isRefused }: StandingFacts): MemberState {
+  if (mayStayAway) return standing('away', 'Away')
+  return isRefused ? standing('down', 'Down') : standing('silent', 'Silent')
+}
+
+function standing(kind: MemberState['kind'], word: string, isHeard: boolean = false): MemberState {
+  return { kind, word, isHeard }
+}

@@ -1,0 +1,88 @@
+// Asks the other members for their statuses. All share one deadline, so a member that hangs can't block the page.
+import type { Member } from '../core/types.js'
+import type { RaftStatus } from '../node/driver/status.js'
+import { hasCode, isError, isPromise } from '../values.js'
+import { isStatus } from './remote-status.js'
+
+/** The argument of `others`. */
+export interface MembersToAsk {
+  /** All members that this node knows, except itself. */
+  readonly members: readonly Member[]
+  /** Aborted when the page stops waiting. */
+  readonly signal: AbortSignal
+}
+
+/** Returns the statuses of the other members, in any order. Rejected and late ones are left out. */
+export type Others = (asked: MembersToAsk) => readonly unknown[] | Promise<readonly unknown[]>
+
+export interface Answers {
+  readonly statuses: readonly RaftStatus[]
+  /** How many connections were refused: nothing listens there. A frozen process still accepts connections. */
+  readonly refusals: number
+  /** Why the others could not be asked; null if they were. */
+  readonly problem: string | null
+}
+
+/** Without a limit, requests that never settle would fill the memory. */
+const MOST_OPEN = 256
+
+export class StatusPoller {
+  readonly #others: Others
+  readonly #timeoutMs: number
+  /** Requests that have not settled. */
+  #open = 0
+
+  constructor(others: Others, timeoutMs: number) {
+    this.#others = others
+    this.#timeoutMs = timeoutMs
+  }
+
+  /** Never rejects. */
+  async ask(members: readonly Member[]): Promise<Answers> {
+    if (this.#open >= MOST_OPEN)
+      return failed(`${this.#open} earlier requests are still pending. Cancel them when their signal aborts.`)
+    const stop = new AbortController()
+    const late = Symbol('late')
+    let timer: ReturnType<typeof setTimeout> | undefined
+    const deadline = new Promise<typeof late>((resolve) => {
+      timer = setTimeout(() => resolve(late), this.#timeoutMs)
+    })
+    try {
+      const given = this.#others({ members, signal: stop.signal })
+      const list = isPromise(given) ? await Promise.race([this.#count(given), deadline]) : given
+      if (list === late) return failed(`they did not answer within ${this.#timeoutMs} ms.`)
+      if (!Array.isArray(list)) return failed('others did not return an array.')
+      let refusals = 0
+      const onError = (error: unknown): void => void (refusals += Number(isRefusal(error)))
+      const answers = await Promise.all(
+        list.map(async (each: unknown) => {
+          const answer = isPromise(each) ? this.#count(each).catch(onError) : each
+          return Promise.race([answer, deadline])
+        }),
+      )
+      return { statuses: answers.filter(isStatus), refusals, problem: null }
+    } catch (error) {
+      return failed(isError(error) ? error.message : String(error))
+    } finally {
+      clearTimeout(timer)
+      stop.abort(new Error('the page stopped waiting'))
+    }
+  }
+
+  #count<T>(promise: Promise<T>): Promise<T> {
+    this.#open += 1
+    const end = (): void => void (this.#open -= 1)
+    promise.then(end, end)
+    return promise
+  }
+}
+
+function failed(problem: string): Answers {
+  return { statuses: [], refusals: 0, problem }
+}
+
+/** `fetch` and most other clients wrap the system's error in `cause`. The depth is limited because causes can form a cycle. */
+function isRefusal(error: unknown, depth: number = 4): boolean {
+  if (!isError(error) || depth === 0) return false
+  return hasCode(error, 'ECONNREFUSED') || isRefusal(error.cause, depth - 1)
+}

@@ -1,0 +1,73 @@
+// Applies what a simulated cluster has committed again, outside the cluster, and restores state machines from its
+// snapshots. A short run seldom restarts a node after a snapshot, so without this a `restore` that forgets everything
+// would pass.
+import { isRaftError, textOf } from '../../errors.js'
+import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
+import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
+import { findFault, type TriedMachine } from '../states/find-fault.js'
+import { type Rehearsal, rehearse } from './snapshot-scenario.js'
+import { print } from '../states/difference.js'
+
+/** Maximum number of workload queries that are run. */
+const MAX_QUESTIONS = 20
+
+const UNTRIED = { fault: null, restarts: 0, installs: 0 } as const
+
+/** @returns no fault if no more state machines can be created; that is reported as a doubt */
+export async function lookAgain(
+  tried: TriedMachine,
+  cluster: Omit<Parameters<typeof rehearse>[0], 'tried'>,
+): Promise<Rehearsal> {
+  if (tried.log.length === 0) {
+    const doubt = 'no command was applied, so neither `snapshot` nor `restore` was tried: give it a `workload`'
+    return { ...UNTRIED, doubts: [doubt] }
+  }
+  let failure: string | null = null
+  const create = (): AnyStateMachine => {
+    try {
+      return tried.create()
+    } catch (error) {
+      failure = textOf(error)
+      throw error
+    }
+  }
+  try {
+    const found = await findFault({ ...tried, create, takesSnapshots: takesSnapshots(cluster.options.snapshot) })
+    if (found.fault !== null || found.isUntried) return { ...UNTRIED, ...found }
+    const rehearsal = await rehearse({ ...cluster, tried: { ...tried, create } })
+    const isWhole = rehearsal.fault !== null || (rehearsal.restarts > 0 && rehearsal.installs > 0)
+    const missing = isWhole
+      ? []
+      : ['no node was restarted from a snapshot, or none got one from another: only `restore` alone was tried']
+    return { ...rehearsal, doubts: [...found.doubts, ...missing] }
+  } catch (error) {
+    if (failure === null) throw error
+    const doubt = `\`restore\` was not tried, because the option \`stateMachine\` made no more state machines: ${failure}`
+    return { ...UNTRIED, doubts: [doubt] }
+  }
+}
+
+/** A state machine whose user has turned snapshots off needs no `restore`. */
+function takesSnapshots({ everyEntries, everyBytes, everyMs }: SnapshotPolicy = {}): boolean {
+  return everyEntries !== Number.POSITIVE_INFINITY || Number.isFinite(everyBytes) || Number.isFinite(everyMs)
+}
+
+/** The distinct queries of a workload, each with a printable name. */
+export function questionsOf<SM extends AnyStateMachine, Query>(
+  queries: readonly Query[],
+  ask: ((stateMachine: SM, query: Query) => unknown) | undefined,
+): ReadonlyMap<string, (stateMachine: AnyStateMachine) => unknown> {
+  if (ask === undefined) return new Map()
+  const byName = new Map(queries.map((query) => [`query(${print(query)})`, query]))
+  const safely =
+    (query: Query) =>
+    (stateMachine: AnyStateMachine): unknown => {
+      try {
+        return ask(stateMachine as SM, query)
+      } catch (error) {
+        if (isRaftError(error)) throw error
+        return `an error: ${textOf(error)}`
+      }
+    }
+  return new Map([...byName].slice(0, MAX_QUESTIONS).map(([name, query]) => [name, safely(query)]))
+}

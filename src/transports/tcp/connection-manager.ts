@@ -1,0 +1,364 @@
+// All connections of a started transport: who may open one, which peer and lane it belongs to, and what is reported to
+// the node. Knows peers only by the id of their hello, in a Map, so that one peer's faults and names never touch
+// another's (H103). The node is notified about peers in a microtask, never within its own call of `send` (H99).
+import { decodeHello } from '../../codec/hello.js'
+import { encodeMessageAfter, messageLane } from '../../codec/message-codec.js'
+import type { AppendEntries, Message } from '../../core/messages.js'
+import type { NodeId } from '../../core/types.js'
+import { RaftError, textOf } from '../../errors.js'
+import type { Timer } from '../../interfaces/clock.js'
+import type { Destination, TransportLocal } from '../../interfaces/transport.js'
+import { microtask } from '../../timers.js'
+import { Connection, type ConnectionOwner, type Dialled, type Ending, ITSELF, OwnHello } from './connection.js'
+import type { CounterSet } from './counters.js'
+import { FRAME_HEADER_BYTES, sealFrame } from './frame.js'
+import { HalfOpen } from './half-open.js'
+import { MAX_ACCEPTED, SWEEP_MS } from './limits.js'
+import { type HostPort, parseHostPort } from './options.js'
+import { Peer } from './peer.js'
+import type { TcpPlatform, TcpSocket } from './platform.js'
+import { probe, type ProbeAnswer } from './probe.js'
+import type { Gate } from './security/gate.js'
+import { ModeFallback } from './security/mode-fallback.js'
+
+interface HubContext {
+  readonly platform: TcpPlatform
+  readonly local: TransportLocal
+  readonly maxPayloadBytes: number
+  readonly maxQueuedBytes: number
+  readonly ledger: CounterSet
+  readonly gate: Gate
+}
+
+export class ConnectionManager implements ConnectionOwner {
+  readonly platform: TcpPlatform
+  readonly maxPayloadBytes: number
+  readonly #context: HubContext
+  readonly #ledger: CounterSet
+  readonly #peers = new Map<NodeId, Peer>()
+  /** Which start of which store speaks on a connection. */
+  readonly #runs = new WeakMap<Connection, string>()
+  readonly #connections = new Set<Connection>()
+  /** What still comes on these is heard, and nothing is sent. */
+  readonly #leaving = new Set<Connection>()
+  readonly #halfOpen = new HalfOpen()
+  readonly #nextWays = new ModeFallback()
+  /** Connections that hold a slot in `#halfOpen`, each with the address that it counts for. */
+  readonly #places = new Map<Connection, string>()
+  readonly #timer: Timer
+  /** The last message with entries and its frame: a leader mostly says the same to all followers. */
+  #lastAppend: { readonly message: AppendEntries; readonly frame: Uint8Array } | null = null
+  #acceptedCount = 0
+  /** Calls of `whoIsAt` that are under way. */
+  #questionCount = 0
+  #isStopped = false
+
+  constructor(context: HubContext) {
+    this.#context = context
+    this.maxPayloadBytes = context.maxPayloadBytes
+    this.#ledger = context.ledger
+    this.platform = context.platform
+    this.#timer = this.platform.every(SWEEP_MS, () => this.#sweep())
+  }
+
+  send(to: Destination, message: Message): void {
+    if (this.#isStopped) return
+    const frame = this.#encode(message)
+    if (frame === null) return
+    const peer = to.address === undefined ? this.#peers.get(to.id) : this.#peer(to.id)
+    const isTaken = peer?.send(messageLane(message), frame, to) ?? false
+    if (!isTaken) this.#ledger.note('droppedMessages')
+  }
+
+  connect(to: Destination): void {
+    if (!this.#isStopped && to.address !== undefined) this.#peer(to.id).connect(to.address, to.otherAddresses)
+  }
+
+  /** Whether the peer itself answers at `address` now. */
+  async answersAt(id: NodeId, address: string): Promise<boolean> {
+    return (await this.#ask({ id, address, lane: 'control' })).id !== null
+  }
+
+  /** Who answers at `address` now. Rejects with the reason when nobody does. */
+  async whoIsAt(address: string): Promise<NodeId> {
+    this.#questionCount += 1
+    const answer = await this.#ask({ id: null, address, lane: 'control' }).finally(() => (this.#questionCount -= 1))
+    if (answer.id !== null) return answer.id
+    if (answer.reason === ITSELF) return this.#context.local.id
+    throw new Error(answer.reason)
+  }
+
+  /** Takes a socket that was accepted, or closes it when there are too many. */
+  admit(socket: TcpSocket): void {
+    const address = socket.remoteAddress
+    // A socket without an address is gone already.
+    if (this.#isStopped || address === undefined) return void socket.destroy()
+    const isFull = this.#acceptedCount >= MAX_ACCEPTED || !this.#halfOpen.admit(address, this.platform.now())
+    if (isFull) {
+      socket.destroy()
+      return this.#ledger.note('rejectedConnections', `a connection from ${address} was refused: too many are open`)
+    }
+    const connection = new Connection(this.#context.gate.accept(socket), null, this)
+    this.#places.set(connection, address)
+    this.#connections.add(connection)
+    this.#acceptedCount += 1
+  }
+
+  /** Ends the connections that the credentials in force would not let anybody open. */
+  onNewCredentials(): void {
+    const { gate, local } = this.#context
+    for (const connection of [...this.#connections]) {
+      const { peer: nodeId, proof } = connection
+      // Without a peer there was no hello yet, which is judged by the new ones.
+      const problem = nodeId === null ? null : gate.problemOf(proof, { nodeId, clusterId: local.clusterId })
+      if (problem === null) continue
+      this.#leaving.add(connection)
+      void connection.dismiss(problem).then(() => this.#leaving.delete(connection))
+    }
+  }
+
+  /** Resolves when every socket is closed. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#timer.cancel()
+    this.#lastAppend = null
+    for (const peer of this.#peers.values()) peer.clear()
+    this.#peers.clear()
+    for (const connection of this.#leaving) connection.abandon()
+    await Promise.all([...this.#connections].map((connection) => connection.shutdown()))
+    this.#connections.clear()
+  }
+
+  /** In each way that the credentials allow, the best first. */
+  async #ask(target: Dialled): Promise<ProbeAnswer> {
+    const place = dialable(target.address)
+    if (place === null) return { id: null, reason: 'the address is not host:port' }
+    const { gate } = this.#context
+    let answer: ProbeAnswer = { id: null, reason: 'this node has stopped' }
+    for (const way of gate.ways) {
+      if (this.#isStopped) break
+      // The credentials have changed since the question before.
+      if (!gate.ways.includes(way)) continue
+      const socket = gate.dial(this.platform.connect(place), way)
+      const asked = probe(socket, target, this)
+      this.#connections.add(asked.connection)
+      answer = await asked.answer
+      this.#connections.delete(asked.connection)
+      // If nobody is there, another security mode won't help.
+      if (answer.id !== null || asked.connection.way === null || answer.reason === ITSELF) break
+    }
+    return answer
+  }
+
+  ownHello(): Uint8Array {
+    return this.#context.local.hello
+  }
+
+  accept(connection: Connection, hello: Uint8Array): NodeId {
+    const { local, gate } = this.#context
+    // Before the node hears of it: it acts on what a hello says.
+    gate.check(connection.proof, hello, local.clusterId)
+    // A name may resolve to this node too, even through an address that it can't know as its own, such as a forwarded
+    // port.
+    if (this.#questionCount > 0 && Buffer.compare(hello, local.hello) === 0)
+      throw new OwnHello('it is this node itself')
+    const said = local.accept(new Uint8Array(hello))
+    if (said === local.id)
+      throw identityError(`the node at ${connection.remote} has the id '${said}', as this node does`)
+    const expected = connection.dialled?.id ?? said
+    const id = this.platform.rules.whoAnswered(said, expected)
+    if (id === expected) {
+      this.#endOthers(connection, { id, run: runIn(hello) })
+      return id
+    }
+    // The node that answered has proven its identity, and is reached there until a better address is known.
+    this.#peer(id).foundAt(connection.remote)
+    throw identityError(`the node at ${connection.remote} is '${id}', not '${expected}': check the addresses of both`)
+  }
+
+  /**
+   * Ends the connections of any other store with this id, so that nothing it says is attributed to the new store (H19),
+   * and those that an earlier start of the peer has left, which may never show that they are dead (H95).
+   */
+  #endOthers(connection: Connection, { id, run }: { readonly id: NodeId; readonly run: string | null }): void {
+    if (run === null) return
+    this.#runs.set(connection, run)
+    const isOfAnother = (other: Connection): boolean => other.peer === id && this.#runs.get(other) !== run
+    for (const other of [...this.#connections, ...this.#leaving].filter(isOfAnother)) {
+      this.onEnded(other, { status: 'reset', counter: null, reason: 'another start or store uses its id' })
+      other.abandon()
+    }
+  }
+
+  onEstablished(connection: Connection): void {
+    this.#giveBackPlace(connection)
+    const { peer: id, lane, dialled } = connection
+    if (dialled !== null) this.#nextWays.reached(dialled.address)
+    if (id === null || lane === null) return
+    const { isNew, replaced } = this.#peer(id).established(lane, connection)
+    for (const each of replaced) {
+      this.#remove(each)
+      each.abandon()
+    }
+    if (isNew) this.#report(id, 'up')
+  }
+
+  onMessage(connection: Connection, message: Message): void {
+    const { peer: id, lane } = connection
+    if (id === null || lane === null || this.#isStopped) return
+    const isLeaving = this.#leaving.size > 0 && this.#leaving.has(connection)
+    if (!isLeaving && this.#peers.get(id)?.heardOn(lane, connection) === true) this.#report(id, 'up')
+    this.#context.local.receive(id, message)
+  }
+
+  onEnded(connection: Connection, { status, counter, reason, kind }: Ending): void {
+    this.#giveBackPlace(connection)
+    this.#remove(connection)
+    const id = connection.peer ?? connection.dialled?.id ?? null
+    const peer = id === null ? undefined : this.#peers.get(id)
+    // A failed announcement isn't repeated. It must not make a dial of some later day begin with a weaker security mode, and it deserves
+    // no warning: after a restart of the whole cluster, the first node finds nobody.
+    const isWanted = peer?.isWanted !== false
+    const hasOtherWay = isWanted && this.#hasOtherWay(connection, counter)
+    if (counter === 'failedDials' && !isWanted) this.#ledger.note(counter)
+    else if (counter !== null) {
+      const who = id === null ? 'a stranger' : `'${id}'`
+      this.#ledger.note(counter, `the connection with ${who} at ${connection.remote} was given up: ${reason}`, kind)
+    }
+    if (id === null || connection.lane === null) return
+    if (peer?.ended(connection.lane, connection, hasOtherWay) === true) this.#report(id, status)
+  }
+
+  /** Whether the same place is worth a dial in another way at once. A way is given up only for its own failure: the next one is worse. */
+  #hasOtherWay({ dialled, way, wasEstablished }: Connection, counter: Ending['counter']): boolean {
+    // Without a counter this node itself didn't need the attempt any more.
+    if (dialled === null || way === null || wasEstablished || counter === null) return false
+    if (counter !== 'rejectedHellos') return this.#nextWays.failed(dialled.address, way, this.#context.gate.ways)
+    // The wrong node was reached, in the right way.
+    this.#nextWays.reached(dialled.address)
+    return false
+  }
+
+  #encode(message: Message): Uint8Array | null {
+    if (message.type !== 'appendEntries') return this.#encodeNew(message)
+    if (this.#lastAppend !== null && isSame(this.#lastAppend.message, message)) return this.#lastAppend.frame
+    const frame = this.#encodeNew(message)
+    this.#lastAppend = frame === null ? null : { message, frame }
+    return frame
+  }
+
+  #encodeNew(message: Message): Uint8Array | null {
+    let frame: Uint8Array<ArrayBuffer>
+    try {
+      frame = encodeMessageAfter(message, FRAME_HEADER_BYTES, allocate)
+    } catch (error) {
+      this.#ledger.note('unsendableMessages', textOf(error))
+      return null
+    }
+    const size = frame.byteLength - FRAME_HEADER_BYTES
+    if (size > this.maxPayloadBytes) {
+      const sizes = `has ${size} bytes, more than the ${this.maxPayloadBytes} that fit a frame`
+      this.#ledger.note('unsendableMessages', `a message of type ${message.type} ${sizes}: raise maxFrameBytes`)
+      return null
+    }
+    sealFrame('message', frame)
+    return frame
+  }
+
+  #peer(id: NodeId): Peer {
+    const known = this.#peers.get(id)
+    if (known !== undefined) return known
+    const peer = new Peer({
+      platform: this.platform,
+      maxQueuedBytes: this.#context.maxQueuedBytes,
+      dial: (lane, address) => this.#dial({ id, lane, address }),
+      onDropped: (count) => {
+        for (let dropped = 0; dropped < count; dropped += 1) this.#ledger.note('droppedMessages')
+      },
+    })
+    this.#peers.set(id, peer)
+    return peer
+  }
+
+  #dial(target: Dialled): Connection | null {
+    const place = dialable(target.address)
+    if (place === null) {
+      this.#ledger.note(
+        'failedDials',
+        `'${target.id}' can't be dialled: its address '${target.address}' is not host:port`,
+      )
+      return null
+    }
+    const { gate } = this.#context
+    const way = this.#nextWays.next(target.address, gate.ways)
+    const connection = new Connection(gate.dial(this.platform.connect(place), way), target, this)
+    this.#connections.add(connection)
+    return connection
+  }
+
+  #sweep(): void {
+    this.#lastAppend = null
+    for (const connection of this.#connections) connection.sweep()
+    const now = this.platform.now()
+    for (const [id, peer] of this.#peers) {
+      if (peer.isForgettable(now)) this.#peers.delete(id)
+      else peer.pump()
+    }
+  }
+
+  #remove(connection: Connection): void {
+    if (this.#connections.delete(connection) && connection.dialled === null) this.#acceptedCount -= 1
+  }
+
+  #giveBackPlace(connection: Connection): void {
+    const address = this.#places.get(connection)
+    if (address === undefined) return
+    this.#places.delete(connection)
+    const { way, wasEstablished } = connection
+    const isCostly = way !== null && way !== 'plain'
+    if (wasEstablished) this.#halfOpen.welcome(address)
+    else if (isCostly) this.#halfOpen.rest(address, this.platform.now())
+    else this.#halfOpen.release(address)
+  }
+
+  #report(id: NodeId, status: 'up' | 'closed' | 'reset'): void {
+    microtask(() => {
+      if (!this.#isStopped) this.#context.local.peerStatus(id, status)
+    })
+  }
+}
+
+/** Small frames share a slab, and none is filled with zeros first. */
+function allocate(size: number): Uint8Array<ArrayBuffer> {
+  return Buffer.allocUnsafe(size)
+}
+
+/** Whether both are the same on the wire. Entries never change, so the same objects are the same bytes. */
+function isSame(some: AppendEntries, other: AppendEntries): boolean {
+  const { entries } = other
+  if (some.entries.length !== entries.length || some.prevLogIndex !== other.prevLogIndex) return false
+  if (some.term !== other.term || some.addedAt !== other.addedAt) return false
+  if (some.prevLogTerm !== other.prevLogTerm || some.leaderCommit !== other.leaderCommit) return false
+  for (let place = 0; place < entries.length; place += 1) if (some.entries[place] !== entries[place]) return false
+  return true
+}
+
+/** Null when nobody can listen there. */
+function dialable(address: string): HostPort | null {
+  const place = parseHostPort(address)
+  return place === null || place.port === 0 ? null : place
+}
+
+function identityError(message: string): RaftError {
+  return new RaftError('RAFT_IDENTITY', message)
+}
+
+/** The store that a hello names, and its start; null if we can't read it, which is for the node to judge. */
+function runIn(hello: Uint8Array): string | null {
+  try {
+    const { storeId, bootCount } = decodeHello(hello)
+    return `${bootCount} ${storeId}`
+  } catch {
+    return null
+  }
+}

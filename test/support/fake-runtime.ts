@@ -1,0 +1,94 @@
+// The wire for tests of one part of a node: there are no other rooms, and what the part tells them is written down.
+import { currentConfiguration } from '../../src/core/core.js'
+import { initialState } from '../../src/core/initial-state.js'
+import type { Envelope, OutboundMessage } from '../../src/core/messages.js'
+import type { CoreState } from '../../src/core/state.js'
+import type { Configuration, NodeId } from '../../src/core/types.js'
+import { NotLeaderError, type RaftError } from '../../src/errors.js'
+import type { Clock } from '../../src/interfaces/clock.js'
+import type { NodeLogger } from '../../src/node/driver/node-logger.js'
+import { type NodeOptions, resolveOptions } from '../../src/node/options/options.js'
+import { Settings } from '../../src/node/options/settings.js'
+import { ReplicatedState } from '../../src/node/replicated/replicated-state.js'
+import { NODE_RULES, type NodeRules } from '../../src/node/rules/node-rules.js'
+import type {
+  CallsRuntime,
+  InboxItem,
+  LogRuntime,
+  PeersRuntime,
+  RunningOptions,
+  SnapshotsRuntime,
+} from '../../src/node/runtime/runtime.js'
+import { CORE_OPTIONS, EMPTY_STORES, ManualClock } from './test-cluster.js'
+import { memoryStorage } from '../../src/index.js'
+
+type Given = Partial<NodeOptions<unknown, unknown, never>>
+
+const nothing = (): undefined => undefined
+
+/** A logger that says nothing. */
+export const SILENT = { debug: nothing, info: nothing, warn: nothing, error: nothing }
+
+/** A transport that reaches nobody. */
+export const NO_TRANSPORT = { maxMessageBytes: 8 << 20, start: async () => {}, stop: async () => {}, send: nothing }
+
+/** Of node 'a', with empty stores. A test sets the fields that its part reads, and replaces the methods that it wants to watch. */
+export class FakeRuntime implements CallsRuntime, LogRuntime, PeersRuntime, SnapshotsRuntime {
+  options: RunningOptions
+  readonly clock: Clock
+  readonly settings: Settings
+  readonly rules: NodeRules = NODE_RULES
+  state: CoreState
+  appliedIndex = 0
+  applyDelay: string | null = null
+  isClosed = false
+  isFounding = false
+  reads: LogRuntime['reads'] = { isDue: () => false, runDue: () => [] }
+  /** Says nothing, whatever it is told. */
+  nodeLogger = new Proxy({ awakeMs: (_nowMs) => Number.POSITIVE_INFINITY } as NodeLogger, {
+    get: (own, name) => own[name as keyof NodeLogger] ?? nothing,
+  })
+  readonly pushed: InboxItem[] = []
+  readonly sent: Envelope[] = []
+  readonly failures: RaftError[] = []
+
+  /** @param given - as for `new RaftNode` */
+  constructor(given: Given = {}) {
+    const stateMachine = { apply: nothing, async *snapshot() {}, restore: async () => {} }
+    const plugins = { stateMachine, transport: NO_TRANSPORT, clock: new ManualClock(), logger: SILENT }
+    const options = resolveOptions({ id: 'a', ...memoryStorage(), ...plugins, ...given })
+    this.clock = options.clock
+    this.settings = new Settings(options)
+    const replicated = new ReplicatedState({ ...options, rules: this.rules })
+    this.options = { ...options, settings: this.settings, stateMachine: replicated }
+    this.state = initialState({ ...CORE_OPTIONS, id: options.id }, EMPTY_STORES, 0)
+  }
+
+  get configuration(): Configuration | null {
+    return currentConfiguration(this.state)
+  }
+
+  /** Makes it the only one in the log. */
+  set configuration(configuration: Configuration | null) {
+    const configurations = configuration === null ? [] : [{ index: 1, configuration }]
+    Object.assign(this.state.log, { configurations })
+  }
+
+  push = (item: InboxItem): void => void this.pushed.push(item)
+  wake: () => void = nothing
+  send = (to: NodeId, message: OutboundMessage): void => void this.sent.push({ to, message })
+  fail = (error: RaftError): void => void this.failures.push(error)
+  notLeader = (message: string): NotLeaderError => new NotLeaderError('RAFT_NOT_LEADER', message)
+  explain = (): null => null
+  refusalOf = (): null => null
+  onReadDue = nothing
+  onTransferEnded = nothing
+  sendAll = (envelopes: readonly Envelope[]): void => envelopes.forEach((envelope) => this.sent.push(envelope))
+  apply: LogRuntime['apply'] = nothing
+  onApplied: LogRuntime['onApplied'] = nothing
+  onAppliedBatch: LogRuntime['onAppliedBatch'] = nothing
+  onApplyStalled = nothing
+  checkpoint = (): null => null
+  onSnapshotTaken = nothing
+  intercepts = (): boolean => false
+}

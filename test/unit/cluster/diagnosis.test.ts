@@ -1,0 +1,152 @@
+// What `diagnose`, the page and errors tell of a cluster whose processes come and go.
+import { diagnose, type Finding, memoryStorage, type RaftStatus } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { errorOf } from '../../support/test-cluster.js'
+import { type Answer, look } from '../status-page/reader.js'
+import { Fleet, GONE_MS } from './fleet.js'
+
+const DISKLESS = { storage: undefined }
+/** After it the leader counts a member as silent. */
+const SILENT_MS = 500
+let fleet: Fleet
+
+beforeEach(() => {
+  fleet = new Fleet()
+})
+afterEach(() => fleet.stop())
+
+const statuses = (): readonly RaftStatus[] => [...fleet.running.values()].map(({ node }) => node.status())
+const found = (): readonly Finding[] => diagnose(statuses())
+const page = (): Promise<Answer> => look(fleet.leader.node, { others: statuses })
+
+describe('a healthy cluster', () => {
+  it('says of each member why it votes or not, the voters first', async () => {
+    await fleet.found(['x'], () => ({ voters: 3, leads: 'rather' }))
+    for (const id of ['y', 'z', 'spare']) await fleet.add(id, { voters: 3, leads: 'seldom' })
+    await fleet.add('pod', DISKLESS)
+    await fleet.add('reader', { votes: false })
+    await fleet.kill('reader')
+    await fleet.settled(fleet.leader.node.updateMember('reader', { metadata: { 'helios.zone': '<b>north' } }))
+    expect(found()).toEqual([])
+    const { words, body } = await page()
+    expect(words).toMatch(/The cluster is healthy 'x' leads in term \d, and all 6 members take part\. Entries/)
+    expect(
+      [...words.matchAll(/(\w+) State (?!Follows)(.*?) Follows/g)].map(([, id, state]) => `${id}: ${state}`),
+    ).toEqual([
+      'x: Leader voter preferred as leader keeps 3 voters',
+      'y: Follower voter seldom leads',
+      'z: Follower voter seldom leads',
+      'spare: Learner spare: gets a vote when one is needed seldom leads',
+      'pod: Learner no disk: never votes',
+      'reader: Learner never votes zone <b>north',
+    ])
+    expect(body).not.toContain('<b>north')
+    expect(words).not.toContain('helios.')
+  })
+
+  it('misses no process without a vote that has closed or was killed', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const gone = [await fleet.add('spare'), await fleet.add('pod', DISKLESS)]
+    await fleet.close('spare')
+    await fleet.kill('pod')
+    await fleet.run(SILENT_MS)
+    expect(fleet.members).toHaveLength(5)
+    expect(found()).toEqual([])
+    const { words } = await page()
+    expect(words).toMatch(/The cluster is healthy .* all 3 members take part\. 2 others have no vote and are away/)
+    expect(words).toContain('pod State Away no disk')
+    expect(words).not.toContain('stopped answering')
+    // Their last words change nothing, before they are forgotten and after.
+    const all = (): readonly RaftStatus[] => [...statuses(), ...gone.map(({ node }) => node.status())]
+    expect(diagnose(all())).toEqual([])
+    await fleet.until(() => fleet.members.length === 3, 2 * GONE_MS)
+    expect(diagnose(all())).toEqual([])
+  })
+
+  it('misses a learner that was added by hand, because nobody forgets that', async () => {
+    await fleet.found(['a'])
+    await fleet.add('learner', { votes: false })
+    await fleet.kill('learner')
+    await fleet.settled(fleet.leader.node.updateMember('learner', { metadata: { 'helios.votes': '' } }))
+    await fleet.run(SILENT_MS)
+    expect(found()).toMatchObject([{ kind: 'down', mend: expect.stringContaining('remove it') as string }])
+  })
+
+  it('of two voters is advised to start a process, and not to add a voter', async () => {
+    await fleet.found(['a', 'b'])
+    expect(found()).toMatchObject([
+      { kind: 'evenVoters', mend: 'Start one more process with a directory: it gets a vote by itself.' },
+    ])
+    // A third one is advised nothing between its arrival and its vote.
+    const { node } = fleet.leader
+    const meanwhile: (readonly Finding[])[] = []
+    node.on('configuration', ({ members }) => {
+      if (members[2]?.suffrage === 'learner') meanwhile.push(diagnose([node.status()]))
+    })
+    await fleet.add('c')
+    expect(meanwhile.at(-1)).toEqual([])
+  })
+})
+
+describe('a voter that is down', () => {
+  async function kill(count: number): Promise<readonly string[]> {
+    const ids = fleet.followers.slice(0, count)
+    for (const id of ids) await fleet.kill(id)
+    await fleet.run(SILENT_MS)
+    return ids
+  }
+
+  it('is said to be replaced by the spare, and then nothing is wrong', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.add('d')
+    const [id] = await kill(1)
+    expect(found()).toMatchObject([
+      {
+        kind: 'down',
+        severity: 'warning',
+        mend: `If '${id}' stays away, its vote goes to the spare 'd' by itself. If it runs, check that the others reach it at ${id}. Meanwhile no other voter may fail.`,
+      },
+    ])
+    await fleet.run(GONE_MS)
+    expect([found(), fleet.leader.node.status().lossesBorne]).toEqual([[], 1])
+  })
+
+  it('needs a process with a directory where the others have none, or are away', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    await fleet.add('pod', DISKLESS)
+    await fleet.add('d')
+    await fleet.kill('d')
+    const [id] = await kill(1)
+    expect(found().map(({ mend }) => mend)).toEqual([
+      expect.stringContaining(`No spare can take over: start '${id}' again, or another process with a directory`),
+    ])
+  })
+
+  it('is not promised a spare that another voter needs, too', async () => {
+    await fleet.found(['a', 'b', 'c', 'd', 'e'])
+    await fleet.add('f')
+    await kill(2)
+    expect(found().map(({ mend }) => mend.split(':')[0])).toEqual(Array(2).fill("Only 'f' can take over, for 2 voters"))
+  })
+
+  it('and comes back without its disk is left to the cluster', async () => {
+    await fleet.found(['a', 'b', 'c'])
+    const [id = ''] = await kill(1)
+    await fleet.open(id, { storage: memoryStorage() })
+    await fleet.until(() => fleet.leader.node.status().peers.some(({ lostStore }) => lostStore))
+    expect(found()).toMatchObject([{ severity: 'warning', cause: `'${id}' has come back without its disk.` }])
+    expect(found()[0]?.mend).not.toMatch(/remove/i)
+  })
+})
+
+it('names the voters that are missed where only processes without a vote are left', async () => {
+  await fleet.found(['a', 'b', 'c'])
+  const pod = await fleet.add('pod', DISKLESS)
+  for (const id of ['a', 'b', 'c']) await fleet.kill(id)
+  await fleet.run(SILENT_MS)
+  const missed = /It has no connection to 'a' .*, 'b' .*, 'c' /
+  expect(pod.health().text).toMatch(missed)
+  expect((await fleet.settled(errorOf(pod.lock('any').run({ waitMs: 100 }, () => {})))).message).toMatch(missed)
+  expect(found()).toMatchObject([{ kind: 'down', severity: 'error', members: ['a', 'b', 'c'] }])
+  expect(found()[0]?.mend).toContain("Other processes can't take over")
+})

@@ -1,0 +1,71 @@
+// The jobs of `once`: who may take a key, what becomes of it, and when it is forgotten.
+import { beforeEach, expect, it } from 'vitest'
+import { OnceJobs } from '../../../../src/cluster/state/once.js'
+import { STARTED, Subject } from './subject.js'
+
+let subject: Subject
+beforeEach(() => void (subject = new Subject()))
+
+const claim = (key: string, ticket: number, process = 1, forMs = 100) =>
+  subject.send('orders', { type: 'claim', key, ticket, by: 'a', forMs }, process)
+const finish = (key: string, ticket: number, process = 1, isDone = true) =>
+  subject.send('orders', { type: 'finish', key, ticket, isDone }, process)
+const outcomeOf = (key: string) => subject.state.parts.orders.get(key)?.outcome
+
+it('answers a repeated claim with the same token, and refuses all others', () => {
+  const claimed = { type: 'claimed', token: STARTED }
+  const taken = { type: 'taken' }
+  expect([claim('k', 1), claim('k', 1), claim('k', 2), claim('k', 1, 2)]).toEqual([claimed, claimed, taken, taken])
+})
+
+it('frees a key when its time is over and its task has ended', () => {
+  for (const key of ['a', 'b', 'c', 'd', 'e', 'f', 'runs', 'ended']) claim(key, 1)
+  finish('ended', 1)
+  subject.pass(99)
+  expect(claim('ended', 2).type).toBe('taken')
+  subject.pass(1)
+  expect([claim('ended', 2).type, claim('runs', 2).type]).toEqual(['claimed', 'taken'])
+})
+
+it('takes the end of a task only from the claim that began it', () => {
+  for (const key of ['good', 'bad']) claim(key, 1)
+  const noted = { type: 'noted' }
+  expect([finish('good', 2), finish('good', 1, 2), finish('none', 1)]).toEqual([noted, noted, noted])
+  expect(outcomeOf('good')).toBe('running')
+  finish('good', 1)
+  finish('bad', 1, 1, false)
+  expect(['good', 'bad'].map(outcomeOf)).toEqual(['done', 'failed'])
+})
+
+it('frees a key at once that is withdrawn, and reports it', () => {
+  const withdrawn = subject.listen('withdrawn')
+  claim('k', 1)
+  subject.send('orders', { type: 'withdraw', key: 'k', ticket: 1 })
+  expect([withdrawn, claim('k', 1, 2).type]).toEqual([[['k', STARTED]], 'claimed'])
+  subject.kill(1)
+  expect(outcomeOf('k')).toBe('running')
+})
+
+it('marks the running tasks of a process that ends as broken', () => {
+  for (const key of ['first', 'done', 'last']) claim(key, 1)
+  finish('done', 1)
+  subject.kill(1)
+  expect(['first', 'done', 'last'].map(outcomeOf)).toEqual(['broken', 'done', 'broken'])
+})
+
+it('forgets two keys that are over with each claim', () => {
+  for (const key of ['a', 'b', 'c']) claim(key, 1)
+  for (const key of ['a', 'b', 'c']) finish(key, 1)
+  subject.pass(100)
+  const left = ['x', 'y'].map((key) => claim(key, 1) && ['a', 'b', 'c'].filter(outcomeOf).length)
+  expect(left).toEqual([1, 0])
+})
+
+it('refuses key 100,001, and looks further for keys that are over before it does', () => {
+  const orders = new OnceJobs(() => {})
+  const order = { process: 1, ticket: 1, by: 'a', token: 1, claimedAt: 0, outcome: 'done' }
+  for (let at = 0; at < 100_000; at++) orders.load({ ...order, key: `${at}`, until: at === 50 ? 1 : 9 })
+  const context = { index: 1, term: 1, timestamp: 5, nextToken: () => 2 }
+  const answerTo = (key: string) => orders.apply({ type: 'claim', key, ticket: 2, by: 'a', forMs: 9 }, 1, context).type
+  expect([answerTo('fits'), answerTo('more')]).toEqual(['claimed', 'full'])
+})

@@ -1,0 +1,219 @@
+// A log that has lost its end isn't one whose last write a crash cut off: what it is known to have reached must be there
+// (H81). That knowledge must never condemn a log that went on, whatever a crash or an older release did meanwhile.
+import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { Level } from 'level'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { BYTES } from '../../../src/stores/level/database.js'
+import { LevelDirectory } from '../../../src/stores/level/level-directory.js'
+import { levelStorage, LevelLogStore } from '../../../src/stores/level/index.js'
+import { HighWaterMarkFile } from '../../../src/stores/level/high-water-mark.js'
+import { command } from '../../../src/testing/suites/log-fixture.js'
+
+const ENTRIES = 20
+/** The socket that locks a directory is no file, and no part of the log. */
+const WITHOUT_LOCK = { recursive: true, filter: (path: string) => !/^(lock|owner)-/.test(basename(path)) }
+let root = ''
+let directory = ''
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'helios-reached-'))
+  directory = join(root, 'node')
+})
+afterEach(async () => {
+  vi.useRealTimers()
+  await rm(root, { recursive: true, force: true })
+})
+
+const entry = (index: number) => ({ ...command(index, 1), data: new Uint8Array(100).fill(index) })
+
+/** Writes so many entries behind the last one, in one life of the node. */
+async function live(count: number): Promise<void> {
+  const { logStore } = levelStorage({ directory })
+  const { lastIndex } = await logStore.open()
+  for (let index = lastIndex + 1; index <= lastIndex + count; index++) await logStore.write({ entries: [entry(index)] })
+  await logStore.close()
+}
+
+/** The last index at a start in a copy of the directory as it is now, or the error. */
+async function start(
+  change: (folder: string) => Promise<unknown> = async () => undefined,
+  from: string = directory,
+): Promise<unknown> {
+  const copy = join(root, 'copy')
+  await cp(from, copy, WITHOUT_LOCK)
+  await change(join(copy, 'log'))
+  const { logStore } = levelStorage({ directory: copy })
+  try {
+    return (await logStore.open()).lastIndex
+  } catch (error) {
+    return error
+  } finally {
+    await logStore.close()
+    await rm(copy, { recursive: true })
+  }
+}
+
+async function newestJournal(folder: string): Promise<string> {
+  const names = (await readdir(folder)).filter((name) => name.endsWith('.log'))
+  return join(folder, names.sort().at(-1) ?? '')
+}
+
+const cutTo = (bytes: number) => async (folder: string) => truncate(await newestJournal(folder), bytes)
+
+test('a closed log that is cut anywhere is RAFT_CORRUPTION with the file, never a shorter log', async () => {
+  await live(ENTRIES)
+  const { length } = await readFile(await newestJournal(join(directory, 'log')))
+  expect(length).toBeGreaterThan(ENTRIES * 100)
+  for (const bytes of [0, 1, 700, 1_000, length - 200, length - 30, length - 1]) {
+    const answer = await start(cutTo(bytes))
+    expect(answer, `cut to ${bytes} of ${length} bytes`).toMatchObject({ code: 'RAFT_CORRUPTION' })
+    expect(String(answer)).toMatch(/000003\.log': its end is lost: the log had come to write 22,/)
+  }
+})
+
+test('a sector of zeros anywhere in a closed log is RAFT_CORRUPTION', async () => {
+  await live(ENTRIES)
+  const { length } = await readFile(await newestJournal(join(directory, 'log')))
+  for (let sector = 0; sector < length; sector += 512) {
+    const answer = await start(async (folder) => {
+      const journal = await newestJournal(folder)
+      await writeFile(journal, (await readFile(journal)).fill(0, sector, Math.min(sector + 512, length)))
+    })
+    expect(answer, `zeros from ${sector}`).toMatchObject({ code: 'RAFT_CORRUPTION' })
+  }
+})
+
+test('a log of which only that knowledge is left was lost', async () => {
+  await live(ENTRIES)
+  const answer = await start(async (folder) => {
+    for (const name of await readdir(folder)) if (name !== 'reached') await rm(join(folder, name), { recursive: true })
+  })
+  expect(answer).toMatchObject({ code: 'RAFT_CORRUPTION' })
+})
+
+test('the log needs nothing of what the file says', async () => {
+  await live(ENTRIES)
+  expect(await start((folder) => rm(join(folder, 'reached')))).toBe(ENTRIES)
+  for (const bytes of [0, 5, 20])
+    expect(await start((folder) => truncate(join(folder, 'reached'), bytes))).toBe(ENTRIES)
+})
+
+test('each life of a log has an end of its own', async () => {
+  for (const count of [ENTRIES, 5, 0, 3]) await live(count)
+  expect(await start()).toBe(ENTRIES + 8)
+  expect(await start(cutTo(100))).toMatchObject({ code: 'RAFT_CORRUPTION' })
+})
+
+test('an older release may go on with the log, and a crash may tear its last write', async () => {
+  await live(ENTRIES)
+  const answer = await start(async (folder) => {
+    const level = new Level<Uint8Array, Uint8Array>(folder, { keyEncoding: 'view', valueEncoding: 'view' })
+    await level.put(Uint8Array.of(9), new Uint8Array(100))
+    await level.close()
+    await cutTo(50)(folder)
+  })
+  expect(answer).toBe(ENTRIES)
+})
+
+test('a crash while LevelDB opens the log, and in the life after that, leaves a log that opens', async () => {
+  await live(ENTRIES)
+  // LevelDB has made its next journal, and its manifest doesn't say so yet.
+  expect(await start((folder) => writeFile(join(folder, '000007.log'), ''))).toBe(ENTRIES)
+  // The second after which the store notes how far the log has come must not pass.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  const { logStore } = levelStorage({ directory })
+  await logStore.open()
+  expect(await start()).toBe(ENTRIES)
+  await logStore.write({ entries: [entry(ENTRIES + 1)] })
+  expect(await start()).toBe(ENTRIES + 1)
+  expect(await start(cutTo(60))).toBe(ENTRIES)
+  await logStore.close()
+})
+
+test('after a crash all must be there that was written more than a second before', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  const { logStore } = levelStorage({ directory })
+  await logStore.open()
+  for (let index = 1; index <= ENTRIES; index++) await logStore.write({ entries: [entry(index)] })
+  const { length } = await readFile(await newestJournal(join(directory, 'log')))
+  expect(await start(cutTo(length - 200))).toBe(ENTRIES - 1)
+  await vi.advanceTimersByTimeAsync(1_000)
+  const folder = join(directory, 'log')
+  // `waitFor` advances fake timers, which would give the store more than its second.
+  vi.useRealTimers()
+  await vi.waitFor(async () => expect((await readFile(join(folder, 'reached'))).length).toBeGreaterThan(0), 30_000)
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  expect(await start(cutTo(length - 200))).toMatchObject({ code: 'RAFT_CORRUPTION' })
+  await logStore.write({ entries: [entry(ENTRIES + 1)] })
+  expect(await start(cutTo(length + 100))).toBe(ENTRIES)
+  await logStore.close()
+})
+
+test('a removal that begins another journal does not move the last durable write there', async () => {
+  const database = new LevelDirectory(directory)
+  await database.open()
+  const folder = join(directory, 'log')
+  const before = await newestJournal(folder)
+  const batch = database.batch()
+  for (let key = 1; key <= 5; key++) batch.put(Uint8Array.of(key), new Uint8Array(1024 * 1024), BYTES)
+  await batch.write({ sync: true })
+  await database.clear({ ...BYTES, lt: Uint8Array.of(2) })
+  // LevelDB makes a table of the journal that has the write.
+  await vi.waitFor(async () => expect(await readdir(folder)).not.toContain(basename(before)), { timeout: 10_000 })
+  await database.close()
+  await database.open()
+  expect(await database.get(Uint8Array.of(5), BYTES)).toHaveLength(1024 * 1024)
+  await database.close()
+})
+
+test('a torn removal at the end of a journal is no damage to the writes in the next one', async () => {
+  await live(ENTRIES)
+  const answer = await start(async (folder) => {
+    const journal = join(folder, '000003.log')
+    const bytes = await readFile(journal)
+    // Behind the tenth record, which has its length at byte 4.
+    let cut = 0
+    for (let left = 10; left > 0; left--) cut += 7 + bytes.readUInt16LE(cut + 4)
+    await writeFile(join(folder, '000009.log'), bytes.subarray(cut))
+    // The power was cut after LevelDB had gone on there, and half of a removal reached the disk here.
+    await writeFile(journal, bytes.subarray(0, cut + 20))
+    const file = new HighWaterMarkFile(folder)
+    await file.note({ journal: 9, write: 22 })
+    await file.close()
+  })
+  expect(answer).toBe(ENTRIES)
+})
+
+test('damage before a write that the log is known to have reached is no torn removal', async () => {
+  const { logStore } = levelStorage({ directory })
+  await logStore.open()
+  for (let index = 1; index <= 5; index++) await logStore.write({ entries: [entry(index)] })
+  await logStore.compact(3)
+  await logStore.close()
+  const answer = await start(async (folder) => {
+    const journal = await newestJournal(folder)
+    const bytes = await readFile(journal)
+    // A deletion (0) of a key of 9 bytes, that of entry 1. Only the write of `close` lies behind it.
+    const removal = bytes.indexOf(Uint8Array.of(0, 9, 4, 0, 0, 0, 0, 0, 0, 0, 1))
+    expect(removal).toBeGreaterThan(0)
+    bytes.writeUInt8(9, removal + 10)
+    await writeFile(journal, bytes)
+  })
+  expect(answer).toMatchObject({ code: 'RAFT_CORRUPTION' })
+})
+
+test('on macOS the journal is synced after each write, because LevelDB leaves it in the cache of the drive', async () => {
+  const disk = join(root, 'disk')
+  const syncFile = (path: string) => cp(path, join(disk, 'log', basename(path)))
+  const database = new LevelDirectory(directory, { platform: 'darwin', syncFile })
+  const store = new LevelLogStore({ database })
+  await store.open()
+  await cp(directory, disk, WITHOUT_LOCK)
+  for (let index = 1; index <= ENTRIES; index++) {
+    await store.write({ entries: [entry(index)] })
+    // The power is cut now, and only that is left of the journal which was synced.
+    if (index % 5 === 0) expect(await start(undefined, disk)).toBe(index)
+  }
+  await store.close()
+})

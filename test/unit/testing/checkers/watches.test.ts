@@ -1,0 +1,68 @@
+// The small watches of a witness, each with what it must complain of and what it must let pass.
+import { describe, expect, it } from 'vitest'
+import type { CoreView, Message, ProposeResponse } from 'helios-raft/core'
+import { ForwardWatch } from '../../../../src/testing/checkers/forward-watch.js'
+import { SessionWatch } from '../../../../src/testing/checkers/session-watch.js'
+import { LeaderClaims } from '../../../../src/testing/checkers/leader-claims.js'
+import { appendResponse, heartbeat, requestVote } from '../../../support/solo-core.js'
+
+const from = (id: string, message: Message) =>
+  ({ type: 'receive', now: 0, wallTime: 0, budgetBytes: 0, from: id, message }) as const
+
+describe('ForwardWatch', () => {
+  const accepted: ProposeResponse = {
+    type: 'proposeResponse',
+    term: 1,
+    boot: 1,
+    number: 1,
+    refusal: null,
+    firstIndex: 2,
+    entryTerm: 1,
+  }
+  const refused: ProposeResponse = { ...accepted, refusal: 'notLeader' }
+
+  it('complains of a refusal only if that very forward was accepted', () => {
+    const watch = new ForwardWatch()
+    expect([watch.onSend('b', accepted), watch.onSend('b', accepted), watch.onSend('c', refused)]).toEqual([
+      null,
+      null,
+      null,
+    ])
+    expect(watch.onSend('b', { ...refused, boot: 2 })).toBeNull()
+    expect(watch.onSend('b', refused)).toMatch(/refused forward 1 of b/)
+  })
+})
+
+describe('SessionWatch', () => {
+  const leader = (matchIndex: number) =>
+    ({ role: 'leader', currentTerm: 3, progress: new Map([['b', { session: 7, matchIndex }]]) }) as unknown as CoreView
+
+  it.each([
+    { term: 3, addedAt: 7, problem: null },
+    { term: 2, addedAt: 7, problem: 'an appendEntriesResponse of term 2 counted in term 3' },
+    { term: 3, addedAt: 0, problem: 'an appendEntriesResponse of session 0, and b is in session 7 counted' },
+  ])('lets an answer of term $term and session $addedAt count: $problem', ({ problem, ...answer }) => {
+    const watch = new SessionWatch()
+    watch.observe(leader(0), null)
+    expect(watch.observe(leader(5), from('b', appendResponse({ index: 5, ...answer })))).toBe(problem)
+  })
+})
+
+describe('ToldWatch', () => {
+  const follower = (currentTerm: number, votedFor: string | null) => ({ currentTerm, votedFor }) as CoreView
+
+  it('complains of a vote in a term whose leader was heard, and of none in the next', () => {
+    const watch = new LeaderClaims()
+    watch.observe(follower(2, null), from('b', heartbeat({ term: 2 })))
+    expect(watch.observe(follower(2, 'c'), from('c', requestVote({ term: 2 })))).toMatch(/voted for c in term 2/)
+    expect(watch.observe(follower(3, 'd'), from('d', requestVote({ term: 3 })))).toBeNull()
+  })
+
+  it('knows which logs lack what the leader of the present term called committed', () => {
+    const watch = new LeaderClaims()
+    watch.observe(follower(2, 'b'), from('b', heartbeat({ term: 2, leaderCommit: 5, echoMs: 0 })))
+    watch.observe(follower(2, 'b'), from('c', heartbeat({ term: 1, leaderCommit: 9 })))
+    const lacks = (lastLogIndex: number, lastLogTerm: number): boolean => watch.isAheadOf({ lastLogIndex, lastLogTerm })
+    expect([lacks(4, 2), lacks(9, 1), lacks(5, 2)]).toEqual([true, true, false])
+  })
+})
