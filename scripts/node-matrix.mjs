@@ -13,7 +13,7 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const run = promisify(execFile)
 
 async function tracesOf(version, seeds) {
-  const main = join(root, 'dist/testing/sim/sim-main.js')
+  const main = join(root, 'test/tools/dist/sim/sim-main.js')
   const { stderr } = await run(await binaryOf(nodeOf(version)), [main, '--seeds', seeds], { cwd: root })
   return /^traces: (\w+)/m.exec(stderr)?.[1] ?? 'none'
 }

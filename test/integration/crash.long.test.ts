@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 
-const PROGRAM = fileURLToPath(new URL('../../dist/testing/crash/crash-main.js', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('../tools/dist/crash/crash-main.js', import.meta.url))
 
 async function crash(...args: readonly string[]) {
   const program = spawn(process.execPath, [PROGRAM, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })

@@ -70,7 +70,7 @@ describe('Learn Raft here', () => {
       const page = join(FOLDER, name)
       const command = commandsOf(page).find((text) => text.startsWith(MODEL_CHECK)) ?? ''
       const words = command.trim().slice(MODEL_CHECK.length).split(' ')
-      const { code, printed } = await run(root, ['dist/testing/model-checker/model-check-main.js', ...words])
+      const { code, printed } = await run(root, ['test/tools/dist/models/model-check-main.js', ...words])
       expect(code).toBe(1)
       for (const line of shapeOf(textsOf(page).at(-1) ?? '')) expect(shapeOf(printed)).toContain(line)
     },

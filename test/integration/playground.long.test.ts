@@ -229,7 +229,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
 
 /** The trace of the first seed that finds the bug, as one gets it from the command line. */
 async function tracedBug(bug: string, file: string): Promise<void> {
-  const simulator = join(ROOT, 'dist/testing/sim/sim-main.js')
+  const simulator = join(ROOT, 'test/tools/dist/sim/sim-main.js')
   const simulate = (...flags: readonly string[]): Promise<string> =>
     promisify(execFile)(process.execPath, [simulator, '--bug', bug, ...flags]).then(
       () => '',

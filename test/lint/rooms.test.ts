@@ -79,17 +79,17 @@ const REFUSED: readonly (readonly [folder: string, text: string, says: string])[
   [
     'src/testing/liveness',
     "import type { Nemesis } from '../swarm/nemesis.js'",
-    'testing/liveness must not import testing/swarm/nemesis.ts',
+    'testing/liveness must not import tools/src/swarm/nemesis.ts',
   ],
   [
     'src/testing/swarm',
     "import type { SimulationPlan } from '../plan/plan.js'",
-    'testing/swarm must not import testing/plan/plan.ts',
+    'testing/swarm must not import tools/src/plan/plan.ts',
   ],
   [
     'src/testing/bugs',
     "import { runSeed } from '../sim/run-seed.js'",
-    'testing/bugs must not import testing/sim/run-seed.ts',
+    'testing/bugs must not import tools/src/sim/run-seed.ts',
   ],
   ['src/testing/plan', "import { BUGS } from '../bugs/index.js'", 'testing/plan must not import testing/bugs/index.ts'],
   [
@@ -110,12 +110,12 @@ const REFUSED: readonly (readonly [folder: string, text: string, says: string])[
   [
     'src/testing/simulate',
     "import { drawSwarm } from '../swarm/swarm.js'",
-    'testing/simulate must not import testing/swarm/swarm.ts',
+    'testing/simulate must not import tools/src/swarm/swarm.ts',
   ],
   [
     'src/testing/property',
     "import { runSeed } from '../sim/run-seed.js'",
-    'testing/property must not import testing/sim/run-seed.ts',
+    'testing/property must not import tools/src/sim/run-seed.ts',
   ],
   [
     'src/testing/flight',

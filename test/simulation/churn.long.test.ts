@@ -1,6 +1,6 @@
 // Locks, roles, jobs, a map and a queue on processes that come and go.
 import { describe, expect, it } from 'vitest'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 const profile = 'churn'
 

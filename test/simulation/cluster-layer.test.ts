@@ -1,6 +1,6 @@
 // The simulator's profile of locks, roles, jobs and maps.
 import { describe, expect, it } from 'vitest'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the profile of the cluster layer', () => {
   it('uses all of it, finds nothing wrong, and goes the same way twice', async () => {

@@ -1,9 +1,9 @@
 // The runs that were the first to do something: together they do all that a long run must do, in a short time.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { parseCorpus } from '../../src/testing/sim/corpus.js'
-import { REQUIRED_BUCKETS } from '../../src/testing/sim/required-coverage.js'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { parseCorpus } from '../tools/src/sim/corpus.js'
+import { REQUIRED_BUCKETS } from '../tools/src/sim/required-coverage.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 const text = readFileSync(new URL('corpus.txt', import.meta.url), 'utf8')
 const renew = 'if the simulator changed: npm run sim -- --seeds 1000 --corpus test/simulation/corpus.txt'

@@ -1,8 +1,8 @@
 // The first runs of the corpus. All of them, and what they must come by, are in `corpus.long.test.ts`.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { CORPUS_HEADER, formatCorpus, parseCorpus } from '../../src/testing/sim/corpus.js'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { CORPUS_HEADER, formatCorpus, parseCorpus } from '../tools/src/sim/corpus.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 const text = readFileSync(new URL('corpus.txt', import.meta.url), 'utf8')
 

@@ -1,6 +1,6 @@
 // Many runs of processes that come and go.
 import { describe, expect, it } from 'vitest'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 const SEEDS = 300
 const IN_A_TEST = 25

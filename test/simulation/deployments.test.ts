@@ -1,11 +1,11 @@
 // The simulator's profile of processes that come and go.
 import { describe, expect, it } from 'vitest'
 import { SimulationRandom } from '../../src/testing/base/prng.js'
-import { Fleet } from '../../src/testing/deployments/fleet.js'
-import { isReady } from '../../src/testing/deployments/pod.js'
-import { drawDeployments } from '../../src/testing/deployments/settings.js'
-import { VotesChecker } from '../../src/testing/deployments/votes-checker.js'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { Fleet } from '../tools/src/deployments/fleet.js'
+import { isReady } from '../tools/src/deployments/pod.js'
+import { drawDeployments } from '../tools/src/deployments/settings.js'
+import { VotesChecker } from '../tools/src/deployments/votes-checker.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the profile of deployments', () => {
   it('replaces processes, finds nothing wrong, and goes the same way twice', async () => {

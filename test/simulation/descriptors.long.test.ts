@@ -1,8 +1,8 @@
 // The shipped WalLogStore in a process that can't always open a file.
 import { describe, expect, it } from 'vitest'
-import { PlanRecorder } from '../../src/testing/plan/plan-recorder.js'
-import { parseScript, printScript } from '../../src/testing/plan/script.js'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { PlanRecorder } from '../tools/src/plan/plan-recorder.js'
+import { parseScript, printScript } from '../tools/src/plan/script.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the profile descriptors', () => {
   it('fails opens at the start and later, finds nothing wrong, and keeps the fault in a script', async () => {

@@ -1,6 +1,6 @@
 // H65: the stale read of etcd's issue 20418. Runs of the profile `staleReads` end with its steps.
 import { describe, expect, it } from 'vitest'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 const SEED = 1n
 

@@ -1,6 +1,6 @@
 // The simulator's profile of leases: clients read by lease while leaders stand still, sleep, hand over and are replaced.
 import { describe, expect, it } from 'vitest'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the profile of leases', () => {
   // 105 and 333: a node that was suspended called its state fresh by a clock that had not counted it. 293: a judge went by

@@ -1,7 +1,7 @@
 // Clusters whose members change, on virtual time: what the simulator found, and that it finds what is broken.
 import { describe, expect, it } from 'vitest'
 import { SimulatedCluster } from '../../src/testing/index.js'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 import { Counter } from '../support/counter.js'
 
 describe('a node that joins', () => {

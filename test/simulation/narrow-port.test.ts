@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { bytesCodec } from '../../src/codec/bytes.js'
 import { SimulationRandom } from '../../src/testing/base/prng.js'
 import { Cluster } from '../../src/testing/cluster/cluster.js'
-import { ChainMachine } from '../../src/testing/swarm/chain-machine.js'
+import { ChainMachine } from '../tools/src/swarm/chain-machine.js'
 
 /** Writes 5 kB again and again for half a minute, while the port of `narrow` passes 700 bytes. n1 leads at first. */
 async function writeThrough(writer: string, narrow: string): Promise<{ firstMs: number; changes: number }> {

@@ -1,6 +1,6 @@
 // Nodes that come back when others rely on what they should know: the seeds that find what was forgotten, and hold when nothing is.
 import { describe, expect, it } from 'vitest'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('a node that comes back', () => {
   it.each([

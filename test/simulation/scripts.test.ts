@@ -2,8 +2,8 @@
 // `npm run sim -- --shrink`. The library as it is must pass them all.
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { runPlan } from '../../src/testing/sim/script-commands.js'
-import { parseScript } from '../../src/testing/plan/script.js'
+import { runPlan } from '../tools/src/sim/script-commands.js'
+import { parseScript } from '../tools/src/plan/script.js'
 
 const folder = new URL('scripts/', import.meta.url)
 const names = readdirSync(folder).filter((name) => name.endsWith('.txt'))

@@ -1,6 +1,6 @@
 // The simulator's profile of sessions: what its seeds found once.
 import { describe, expect, it } from 'vitest'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the profile of sessions', () => {
   // 220: a client took up a session that had expired, and repeated a command to the new one. 1940: a simulated timer did not

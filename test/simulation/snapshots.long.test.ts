@@ -1,11 +1,11 @@
 // Runs of the profile `snapshots`: logs are compacted every few entries, and nodes restart from what their disks hold.
 import { describe, expect, it } from 'vitest'
 import { SNAPSHOT_BUGS } from '../../src/testing/bugs/snapshots.js'
-import { PlanRecorder } from '../../src/testing/plan/plan-recorder.js'
-import type { SimulationPlan } from '../../src/testing/plan/plan.js'
-import { runPlan } from '../../src/testing/sim/script-commands.js'
-import { parseScript, printScript } from '../../src/testing/plan/script.js'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { PlanRecorder } from '../tools/src/plan/plan-recorder.js'
+import type { SimulationPlan } from '../tools/src/plan/plan.js'
+import { runPlan } from '../tools/src/sim/script-commands.js'
+import { parseScript, printScript } from '../tools/src/plan/script.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 /** Of rare ones the first seed that finds it, so that the test is short; `npm run bugs` hunts all of them from seed 1 on. */
 const FIRST_SEEDS: Readonly<Record<string, bigint>> = {

@@ -1,10 +1,10 @@
 // Runs of the profile `storage`: disks fail, fill, hang, slow down and rot, and lives end at any moment, those of a start too.
 import { describe, expect, it } from 'vitest'
-import { PlanRecorder } from '../../src/testing/plan/plan-recorder.js'
-import type { SimulationPlan } from '../../src/testing/plan/plan.js'
-import { runPlan } from '../../src/testing/sim/script-commands.js'
-import { parseScript, printScript } from '../../src/testing/plan/script.js'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { PlanRecorder } from '../tools/src/plan/plan-recorder.js'
+import type { SimulationPlan } from '../tools/src/plan/plan.js'
+import { runPlan } from '../tools/src/sim/script-commands.js'
+import { parseScript, printScript } from '../tools/src/plan/script.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 /** Between them they meet every fault of a disk, and are short. */
 const SEEDS = [4n, 9n, 16n, 17n, 21n, 29n, 31n, 40n] as const

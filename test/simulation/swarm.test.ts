@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import { bugNames } from '../../src/testing/bugs/index.js'
-import { runSeed, type SeedResult } from '../../src/testing/sim/run-seed.js'
+import { runSeed, type SeedResult } from '../tools/src/sim/run-seed.js'
 
 /** Runs seeds one after the other until one ends with a violation. */
 async function firstViolation(bug: string, firstSeed: bigint, seedCount: number): Promise<SeedResult | null> {

@@ -1,6 +1,6 @@
 // The simulator's profile of the shipped TCP transport: its sockets, names and timers are simulated, nothing else.
 import { describe, expect, it } from 'vitest'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the profile of the TCP transport', () => {
   it('goes on with the connections that there are when no dial succeeds', async () => {

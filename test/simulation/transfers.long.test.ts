@@ -1,7 +1,7 @@
 // Runs of the profile `liveness`: leaders are asked to hand over again and again, under load and beside other faults.
 import { describe, expect, it } from 'vitest'
 import { simulate } from 'helios-raft/testing'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 
 class Sum {
   sum = 0

@@ -2,7 +2,7 @@
 // has; it elects nobody; and it serves again when it was removed and added again.
 import { describe, expect, it } from 'vitest'
 import { SimulatedCluster } from '../../src/testing/index.js'
-import { runSeed } from '../../src/testing/sim/run-seed.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
 import { Counter } from '../support/counter.js'
 
 const clusterOf = (voters: number): SimulatedCluster<number, number> =>

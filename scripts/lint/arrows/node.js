@@ -13,7 +13,10 @@ export const node = [
   room('options', { values: ['core', 'codec', 'option-checks.ts', 'node/platform'], types: ['interfaces'] }),
   room('replicated', { values: ['codec', 'node/platform', 'node/rules'], types: ['core', 'interfaces'] }),
   room('runtime', { types: ['core', 'interfaces', 'node/rules', 'node/options', 'node/replicated'] }),
-  room('log', { values: ['node/platform', 'node/rules'], types: ['core', 'interfaces', 'node/options', 'node/runtime'] }),
+  room('log', {
+    values: ['node/platform', 'node/rules'],
+    types: ['core', 'interfaces', 'node/options', 'node/runtime'],
+  }),
   room('agreement', { values: ['node/rules'], types: ['core', 'node/options', 'node/runtime'] }),
   room('calls', {
     values: ['core', 'node/platform', 'node/rules', 'node/agreement'],

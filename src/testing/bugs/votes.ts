@@ -3,7 +3,7 @@
 import type { MemberHealth } from '../../cluster/members/member-health.js'
 import { type ClusterRules, clusterRules } from '../../cluster/rules.js'
 import { HEALING, type Healing, healingOf } from '../../node/options/healing.js'
-import type { LayerBug } from '../layer/layer-bug.js'
+import type { LayerBug } from './layer-bug.js'
 import type { BugTable } from './seeded-bug.js'
 
 /** Where the correct rule changes nothing, such a voter loses its vote. */

@@ -1,5 +1,5 @@
 // Nodes whose disks were wiped (H19, H112): whether a configuration still names the store that is gone, and which of their hellos
-// must be refused or may be. `replace-wiped.ts` brings them back.
+// must be refused or may be. `../../../test/tools/src/scenarios/replace-wiped.ts` brings them back.
 import { decodeHello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'

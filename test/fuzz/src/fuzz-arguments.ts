@@ -1,5 +1,5 @@
 // The command line of `npm run fuzz`.
-import { parseCount, parseOptions, parseSeed, UsageError } from '../../../dist/testing/base/command-line.js'
+import { parseCount, parseOptions, parseSeed, UsageError } from '../../tools/dist/base/command-line.js'
 import { targetsWith } from './target-lists.js'
 
 export interface FuzzArguments {

@@ -1,7 +1,7 @@
 // `npm run fuzz`: gives each parser of the project mutated inputs, tells faults with the command that repeats them, and ends with one
 // line of key=value on stdout. Exit code 0 without a fault, 1 with one, 2 for a wrong command line.
 import { randomBytes } from 'node:crypto'
-import { UsageError } from '../../../dist/testing/base/command-line.js'
+import { UsageError } from '../../tools/dist/base/command-line.js'
 import { FUZZ_USAGE, parseFuzzArguments } from './fuzz-arguments.js'
 import { fuzzOnThread } from './fuzz-thread.js'
 import type { FoundFault, FuzzResult } from './harness/fuzz-target.js'

@@ -2,7 +2,7 @@
 // hold all that it forgets: otherwise these would be two failures at once, which three nodes don't survive.
 import { lstat, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { copyDirectory } from '../../../dist/testing/crash/copied-directory.js'
+import { copyDirectory } from '../../tools/dist/crash/copied-directory.js'
 
 /** A new leader, or a log that is cut past what the node had acknowledged, would bring it back without any repair. */
 export const PUT_BACK_SETTINGS = { electionTimeoutMs: 3_000, snapshot: { everyEntries: 500, trailingEntries: 1_000 } }

@@ -2,7 +2,7 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import { OpenError, runOfFile, runOfUrl } from '../../../playground/src/play/fetch-run.js'
 import type { RecordedRun } from '../../../playground/src/play/recorded-run.js'
-import { runSeed } from '../../../src/testing/sim/run-seed.js'
+import { runSeed } from '../../tools/src/sim/run-seed.js'
 
 const nothing = (): undefined => undefined
 

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest'
 import { BYTES } from '../../../src/stores/level/database.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
-import { judgeLog } from '../../../src/testing/crash/log-judge.js'
-import { NumberedLog } from '../../../src/testing/crash/numbered-log.js'
+import { judgeLog } from '../../tools/src/crash/log-judge.js'
+import { NumberedLog } from '../../tools/src/crash/numbered-log.js'
 import {
   keyText,
   type LevelChange,

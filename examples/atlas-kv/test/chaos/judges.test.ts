@@ -1,7 +1,7 @@
 // What `npm run judges` does without Go: it plants faults, and counts verdicts.
 import { expect, test } from 'vitest'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
-import { correctHistory } from '../../../../src/testing/linearizability/bench-history.js'
+import { correctHistory } from '../../../../test/tools/src/linearizability/bench-history.js'
 import { type Decision, ourDecision } from './src/judges/both-judges.js'
 import { type Calls, CHANGES, changed, SCRIPT_CHANGE } from './src/judges/changes.js'
 import { Comparison } from './src/judges/comparison.js'

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { ELECTION_BUGS } from '../../../../src/testing/bugs/elections.js'
 import { REPLICATION_BUGS } from '../../../../src/testing/bugs/replication.js'
 import { tampered } from '../../../../src/testing/bugs/tampered-core.js'
-import { runSeed } from '../../../../src/testing/sim/run-seed.js'
+import { runSeed } from '../../../tools/src/sim/run-seed.js'
 import { isReached, Reached, watched } from './watched-internals.js'
 
 /** A bug must have made a difference by then, whether anybody noticed or not. */

@@ -7,7 +7,7 @@ import type { Output } from '../../../../src/core/output.js'
 import { RULES, type Rules } from '../../../../src/core/rules.js'
 import type { CoreOptions, CoreView } from '../../../../src/core/state.js'
 import type { Internals, SteppedCore, WriterPosition } from '../../../../src/node/rules/internals.js'
-import { runSeed } from '../../../../src/testing/sim/run-seed.js'
+import { runSeed } from '../../../tools/src/sim/run-seed.js'
 
 /** Whether the bug made a difference. The first one ends the run: its node fails, and nothing else is asked of the run. */
 export class Reached {

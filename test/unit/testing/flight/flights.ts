@@ -4,10 +4,10 @@ import { type CoreEvent, type CoreOptions, Output, RaftCore } from '../../../../
 import { type CoreObserver, type CoreStart, INTERNALS } from '../../../../src/node/rules/internals.js'
 import type { Logger } from '../../../../src/interfaces/logger.js'
 import { type FlightRecorder, flightRecorder, type FlightRecorderOptions } from '../../../../src/testing/index.js'
-import { runSeed } from '../../../../src/testing/sim/run-seed.js'
+import { runSeed } from '../../../tools/src/sim/run-seed.js'
 import { decodeEvent, decodeStart } from '../../../../src/testing/trace/event-codec.js'
 import type { StepBody } from '../../../../src/testing/trace/format.js'
-import type { Profile } from '../../../../src/testing/swarm/swarm.js'
+import type { Profile } from '../../../tools/src/swarm/swarm.js'
 
 const SILENT: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { markdownTable, rowsOf, summaryLine, textTable, withTable } from '../../../../src/testing/hunt/bug-table.js'
-import type { HuntResult } from '../../../../src/testing/hunt/hunt-plan.js'
+import { markdownTable, rowsOf, summaryLine, textTable, withTable } from '../../../tools/src/bug-search/bug-table.js'
+import type { HuntResult } from '../../../tools/src/bug-search/hunt-plan.js'
 import { BUGS, bugNames } from '../../../../src/testing/bugs/index.js'
 
 const result = (bug: string, seeds: number | null): HuntResult => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { parseBugsArguments } from '../../../../src/testing/hunt/bugs-arguments.js'
+import { parseBugsArguments } from '../../../tools/src/bug-search/bugs-arguments.js'
 import { bugNames } from '../../../../src/testing/bugs/index.js'
-import { UsageError } from '../../../../src/testing/base/command-line.js'
+import { UsageError } from '../../../tools/src/base/command-line.js'
 
 describe('parseBugsArguments', () => {
   it('hunts all bugs from seed 1 on, once, with at most 2000 seeds unless told otherwise', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type Finding, HuntPlan, type HuntResult, type HuntTask } from '../../../../src/testing/hunt/hunt-plan.js'
+import { type Finding, HuntPlan, type HuntResult, type HuntTask } from '../../../tools/src/bug-search/hunt-plan.js'
 
 const NOTHING: Finding = { check: null, violation: null }
 const VIOLATION: Finding = { check: 'liveness', violation: 'it stood still' }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { parseBenchArguments } from '../../../../src/testing/linearizability/bench-arguments.js'
-import { UsageError } from '../../../../src/testing/base/command-line.js'
+import { parseBenchArguments } from '../../../tools/src/linearizability/bench-arguments.js'
+import { UsageError } from '../../../tools/src/base/command-line.js'
 
 describe('parseBenchArguments', () => {
   it('checks a million operations of seed 1 unless told otherwise', () => {

@@ -1,7 +1,7 @@
 // Histories that are too big for brute force, whose verdict is known from how they were made.
 import { checkLinearizability, models, type Operation } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
-import { correctHistory, plantStaleRead } from '../../../../src/testing/linearizability/bench-history.js'
+import { correctHistory, plantStaleRead } from '../../../tools/src/linearizability/bench-history.js'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { sized } from '../../../support/sized.js'
 

@@ -3,7 +3,7 @@ import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import type { StateMachine } from '../../../../src/interfaces/state-machine.js'
 import type { Cluster } from '../../../../src/testing/cluster/cluster.js'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
-import { expectSteadyLeader } from '../../../../src/testing/liveness/steady-leader.js'
+import { expectSteadyLeader } from '../../../tools/src/scenarios/steady-leader.js'
 
 const LIST = ['n1', 'n2', 'n3'].map((id) => ({ id, address: id }))
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { parseModelArguments } from '../../../../src/testing/model-checker/model-arguments.js'
-import { DEEP_MODELS, MODELS } from '../../../../src/testing/model-checker/models.js'
+import { parseModelArguments } from '../../../tools/src/models/model-arguments.js'
+import { DEEP_MODELS, MODELS } from '../../../tools/src/models/models.js'
 
 const namesOf = (...argv: string[]) => parseModelArguments(argv).models.map(({ name }) => name)
 

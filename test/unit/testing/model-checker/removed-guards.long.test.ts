@@ -1,6 +1,6 @@
 // Each removed guard, with the invariant that it breaks.
 import { describe, expect, it } from 'vitest'
-import { findModel } from '../../../../src/testing/model-checker/models.js'
+import { findModel } from '../../../tools/src/models/models.js'
 import { REMOVED_GUARDS, removedGuardNames } from '../../../../src/testing/model-checker/removed-guards.js'
 import { Search } from '../../../../src/testing/model-checker/search.js'
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Fault, FAULT_TYPES, type FaultKind } from '../../../../src/testing/cluster/fault-plan.js'
-import { PLAN_DEFAULTS, type PlannedCall, type SimulationPlan } from '../../../../src/testing/plan/plan.js'
-import { parseScript, printScript, ScriptError } from '../../../../src/testing/plan/script.js'
+import { PLAN_DEFAULTS, type PlannedCall, type SimulationPlan } from '../../../tools/src/plan/plan.js'
+import { parseScript, printScript, ScriptError } from '../../../tools/src/plan/script.js'
 
 const node = fc.constantFrom('n1', 'n2', 'n3', 'n4', 'n5')
 const ms = fc.oneof(

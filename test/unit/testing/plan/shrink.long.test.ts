@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { Check } from '../../../../src/testing/checkers/checks.js'
-import type { SimulationPlan } from '../../../../src/testing/plan/plan.js'
-import { PlanRecorder } from '../../../../src/testing/plan/plan-recorder.js'
-import { runPlan } from '../../../../src/testing/sim/script-commands.js'
-import { parseScript, printScript } from '../../../../src/testing/plan/script.js'
-import { shrinkPlan } from '../../../../src/testing/plan/shrink.js'
-import { runSeed } from '../../../../src/testing/sim/run-seed.js'
+import type { SimulationPlan } from '../../../tools/src/plan/plan.js'
+import { PlanRecorder } from '../../../tools/src/plan/plan-recorder.js'
+import { runPlan } from '../../../tools/src/sim/script-commands.js'
+import { parseScript, printScript } from '../../../tools/src/plan/script.js'
+import { shrinkPlan } from '../../../tools/src/plan/shrink.js'
+import { runSeed } from '../../../tools/src/sim/run-seed.js'
 
 /** The plan of the first seed that the bug fails, and how. */
 async function firstFailure(bug: string, lastSeed: bigint): Promise<{ plan: SimulationPlan; check: Check }> {

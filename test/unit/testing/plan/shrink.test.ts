@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { PLAN_DEFAULTS, type PlannedCall, type SimulationPlan } from '../../../../src/testing/plan/plan.js'
-import { PlanRecorder } from '../../../../src/testing/plan/plan-recorder.js'
-import { runPlan } from '../../../../src/testing/sim/script-commands.js'
-import { parseScript, printScript } from '../../../../src/testing/plan/script.js'
-import { type PlanOutcome, shrinkPlan } from '../../../../src/testing/plan/shrink.js'
-import { runSeed } from '../../../../src/testing/sim/run-seed.js'
+import { PLAN_DEFAULTS, type PlannedCall, type SimulationPlan } from '../../../tools/src/plan/plan.js'
+import { PlanRecorder } from '../../../tools/src/plan/plan-recorder.js'
+import { runPlan } from '../../../tools/src/sim/script-commands.js'
+import { parseScript, printScript } from '../../../tools/src/plan/script.js'
+import { type PlanOutcome, shrinkPlan } from '../../../tools/src/plan/shrink.js'
+import { runSeed } from '../../../tools/src/sim/run-seed.js'
 import type { Fault } from '../../../../src/testing/cluster/fault-plan.js'
 
 const call = (atMs: number): PlannedCall => {

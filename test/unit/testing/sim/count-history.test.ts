@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { CallRecord } from '../../../../src/testing/checkers/history.js'
 import { checkLinearizability } from '../../../../src/testing/linearizability/check.js'
-import { countHistory, countModel } from '../../../../src/testing/sim/count-history.js'
-import { runSeed } from '../../../../src/testing/sim/run-seed.js'
+import { countHistory, countModel } from '../../../tools/src/sim/count-history.js'
+import { runSeed } from '../../../tools/src/sim/run-seed.js'
 
 function write(commandCount: number, outcome: CallRecord['outcome'], counts: readonly number[] = []): CallRecord {
   const commands = Array.from({ length: commandCount }, () => new Uint8Array(4))

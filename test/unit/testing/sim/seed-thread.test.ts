@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { SeedThread } from '../../../../src/testing/sim/seed-thread.js'
+import { SeedThread } from '../../../tools/src/sim/seed-thread.js'
 
 const PROGRAM = `import { parentPort } from 'node:worker_threads'
 parentPort.on('message', ({ seed }) => {

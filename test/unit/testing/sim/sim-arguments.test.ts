@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { UsageError } from '../../../../src/testing/base/command-line.js'
-import { parseSimArguments } from '../../../../src/testing/sim/sim-arguments.js'
+import { UsageError } from '../../../tools/src/base/command-line.js'
+import { parseSimArguments } from '../../../tools/src/sim/sim-arguments.js'
 
 describe('parseSimArguments', () => {
   it('runs seeds S to S+N-1, a hundred from 1 on unless told otherwise', () => {

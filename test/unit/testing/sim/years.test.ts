@@ -2,12 +2,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { PlanRecorder } from '../../../../src/testing/plan/plan-recorder.js'
-import { runSeed, type SeedResult } from '../../../../src/testing/sim/run-seed.js'
-import type { SeedOrder } from '../../../../src/testing/sim/seed-thread.js'
-import { parseSimArguments } from '../../../../src/testing/sim/sim-arguments.js'
-import { checkContinues, withParts } from '../../../../src/testing/sim/years/page.js'
-import { fileOf, loadPart, partsIn, savePart } from '../../../../src/testing/sim/years/part-file.js'
+import { PlanRecorder } from '../../../tools/src/plan/plan-recorder.js'
+import { runSeed, type SeedResult } from '../../../tools/src/sim/run-seed.js'
+import type { SeedOrder } from '../../../tools/src/sim/seed-thread.js'
+import { parseSimArguments } from '../../../tools/src/sim/sim-arguments.js'
+import { checkContinues, withParts } from '../../../tools/src/soak/page.js'
+import { fileOf, loadPart, partsIn, savePart } from '../../../tools/src/soak/part-file.js'
 import {
   countRun,
   MAX_FINDINGS,
@@ -16,9 +16,9 @@ import {
   type Part,
   replayOf,
   takeBatch,
-} from '../../../../src/testing/sim/years/part.js'
-import { parseYearsArguments } from '../../../../src/testing/sim/years/years-arguments.js'
-import { PROFILES } from '../../../../src/testing/swarm/swarm.js'
+} from '../../../tools/src/soak/part.js'
+import { parseYearsArguments } from '../../../tools/src/soak/years-arguments.js'
+import { PROFILES } from '../../../tools/src/swarm/swarm.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'helios-years-'))
 afterAll(() => rmSync(directory, { recursive: true }))

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runSeed } from '../../../../src/testing/sim/run-seed.js'
+import { runSeed } from '../../../tools/src/sim/run-seed.js'
 import { replay } from '../../../../src/testing/flight/replay.js'
 
 it('a replay takes the same steps again in 20 seeds', async () => {

@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest'
 import type { Message } from '../../../../src/core/index.js'
-import { runSeed } from '../../../../src/testing/sim/run-seed.js'
+import { runSeed } from '../../../tools/src/sim/run-seed.js'
 import { LIBRARY_VERSION } from '../../../../src/testing/trace/library-version.js'
 
 type Fields = Record<string, unknown>

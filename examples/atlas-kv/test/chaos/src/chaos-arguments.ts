@@ -1,5 +1,5 @@
 // The command line of `npm run chaos`.
-import { parseCount, parseOptions, parseSeed, UsageError } from '../../../../../dist/testing/base/command-line.js'
+import { parseCount, parseOptions, parseSeed, UsageError } from '../../../../../test/tools/dist/base/command-line.js'
 import { BREAKAGES, type Breakage } from './chaos-run.js'
 import { FAULT_KINDS, type FaultKind } from './faults/plan.js'
 

@@ -2,8 +2,8 @@
 // it runs, and ends with lines of key=value on stdout. Exit code 0 when everything held, 1 if not, 2 for a wrong command line.
 import { randomBytes } from 'node:crypto'
 import { constants } from 'node:os'
-import { UsageError } from '../../../../../dist/testing/base/command-line.js'
-import { prepareHistories } from '../../../../../dist/testing/sim/history-file.js'
+import { UsageError } from '../../../../../test/tools/dist/base/command-line.js'
+import { prepareHistories } from '../../../../../test/tools/dist/sim/history-file.js'
 import { CHAOS_USAGE, parseChaosArguments } from './chaos-arguments.js'
 import { isFaultless, reportOf } from './chaos-report.js'
 import { runChaos } from './chaos-run.js'

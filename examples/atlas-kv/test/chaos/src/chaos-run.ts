@@ -2,7 +2,7 @@
 import { appendFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { SimulationRandom } from '../../../../../dist/testing/base/prng.js'
-import { writeHistory } from '../../../../../dist/testing/sim/history-file.js'
+import { writeHistory } from '../../../../../test/tools/dist/sim/history-file.js'
 import { ChaosCluster } from './cluster/chaos-cluster.js'
 import type { Member } from './cluster/member.js'
 import type { Stage } from './cluster/stage.js'

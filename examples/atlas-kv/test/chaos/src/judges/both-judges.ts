@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { checkLinearizability } from '../../../../../../dist/testing/index.js'
-import { type CountOperation, countModel } from '../../../../../../dist/testing/sim/count-history.js'
+import { type CountOperation, countModel } from '../../../../../../test/tools/dist/sim/count-history.js'
 import { judge } from '../judge/judge.js'
 import type { Calls } from './changes.js'
 

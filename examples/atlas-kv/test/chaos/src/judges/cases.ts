@@ -2,10 +2,10 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { textOf } from '../../../../../../dist/errors.js'
-import { UsageError } from '../../../../../../dist/testing/base/command-line.js'
+import { UsageError } from '../../../../../../test/tools/dist/base/command-line.js'
 import { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
-import { correctHistory } from '../../../../../../dist/testing/linearizability/bench-history.js'
-import { runSeed } from '../../../../../../dist/testing/sim/run-seed.js'
+import { correctHistory } from '../../../../../../test/tools/dist/linearizability/bench-history.js'
+import { runSeed } from '../../../../../../test/tools/dist/sim/run-seed.js'
 import { readHistory } from '../judge/history.js'
 import { type Calls, CHANGES, changed, SCRIPT_CHANGE } from './changes.js'
 

@@ -1,0 +1,24 @@
+// A thread of `npm run bugs`: runs one seed of one bug after the other, and ends when told to.
+import { parentPort } from 'node:worker_threads'
+import { runSeedGuarded } from '../sim/guarded-run.js'
+import type { Finding } from './hunt-plan.js'
+import { BUGS } from '../../../../dist/testing/bugs/index.js'
+
+export interface HuntOrder {
+  readonly bug: string
+  readonly seed: bigint
+}
+
+export type HuntAnswer = Finding
+
+parentPort?.on('message', (order: HuntOrder | null) => {
+  if (order === null) {
+    parentPort?.close()
+    return
+  }
+  const { bug, seed } = order
+  void runSeedGuarded(seed, { bug, profile: BUGS[bug]?.profile }).then(({ violation, check }) => {
+    const answer: HuntAnswer = { violation, check }
+    parentPort?.postMessage(answer)
+  })
+})

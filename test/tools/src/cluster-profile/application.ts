@@ -1,0 +1,80 @@
+// The application that runs on the cluster layer in each simulated process, and the judges of its locks, roles, jobs, map and queue.
+import type { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
+import type { NodeId } from '../../../../dist/core/types.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { ExclusionChecker } from './exclusion-checker.js'
+import type { AppliedEntry } from './layer-machine.js'
+import { Follower, MapChecker } from './map-checker.js'
+import { type Life, Member, type MemberWorld } from './member.js'
+import { FairnessChecker } from './fairness-checker.js'
+import { QueueChecker } from './queue-checker.js'
+import { expectService, type LayerCluster } from './recovery.js'
+
+interface ApplicationOptions extends Pick<MemberWorld, 'aliveMs' | 'replace'> {
+  readonly random: SimulationRandom
+  readonly electionTimeoutMs: number
+  readonly hasQueue: boolean
+}
+
+export class Application {
+  readonly world: MemberWorld
+  readonly #cluster: LayerCluster
+  readonly #options: ApplicationOptions
+  readonly #order: FairnessChecker
+  readonly #members = new Map<NodeId, Member>()
+  readonly #followers = new Map<NodeId, Follower>()
+  #lastIndex = 0
+  #isOver = false
+
+  constructor(cluster: LayerCluster, options: ApplicationOptions) {
+    const { timeline, trace, coverage, invariants } = cluster
+    const { aliveMs, replace, hasQueue } = options
+    this.#cluster = cluster
+    this.#options = options
+    this.#order = new FairnessChecker(invariants)
+    this.world = {
+      ...{ timeline, trace, coverage, invariants, aliveMs, replace },
+      held: new ExclusionChecker(timeline, invariants, coverage),
+      map: new MapChecker('settings', invariants),
+      queue: hasQueue ? new QueueChecker(invariants, coverage) : null,
+      isOver: () => this.#isOver,
+    }
+  }
+
+  /** The application of one life of a process. It is idle until `begin` is called. */
+  add(life: Life, cluster: LocalCluster): Member {
+    const { id } = life.node
+    const random = this.#options.random.fork(`member ${id} ${life.number}`)
+    const member = new Member(this.world, life, { cluster, random, follower: this.#followerOf(id) })
+    this.#members.set(id, member)
+    return member
+  }
+
+  /** No process starts new work after this. */
+  end(): void {
+    this.#isOver = true
+  }
+
+  expectService(ids: readonly NodeId[], when: string): Promise<void> {
+    const { aliveMs, electionTimeoutMs } = this.#options
+    const parts = { cluster: this.#cluster, map: this.world.map, aliveMs, electionTimeoutMs }
+    const memberOf = (id: NodeId): Member | undefined => this.#members.get(id)
+    return expectService({ ...parts, memberOf, followerOf: (id) => this.#followerOf(id) }, ids, when)
+  }
+
+  /** Each entry is judged once, when the first node has applied it. Other nodes, and later lives, must get the same result. */
+  applied(entry: AppliedEntry): void {
+    if (entry.index <= this.#lastIndex) return
+    this.#lastIndex = entry.index
+    this.#order.applied(entry)
+    this.world.held.applied(entry)
+    this.world.map.applied(entry)
+    this.world.queue?.applied(entry)
+  }
+
+  #followerOf(id: NodeId): Follower {
+    const follower = this.#followers.get(id) ?? new Follower(id, this.world.map)
+    this.#followers.set(id, follower)
+    return follower
+  }
+}

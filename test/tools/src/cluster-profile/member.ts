@@ -1,0 +1,255 @@
+// One life of a process of the application: the shipped layer on its node, and tasks that take locks, lead roles, run jobs, use a queue,
+// write the map and follow it. All of it ends with the process, because nothing reaches a dead one.
+import type { Engine } from '../../../../dist/cluster/engine/engine.js'
+import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
+import type { ClusterAnswer, ClusterCommand } from '../../../../dist/cluster/state/cluster-state.js'
+import { QUEUES_VERSION } from '../../../../dist/cluster/state/queues/limits.js'
+import type { Held } from '../../../../dist/cluster/types.js'
+import { isRaftError, textOf } from '../../../../dist/errors.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { Incarnation } from '../../../../dist/testing/cluster/incarnation.js'
+import type { Coverage } from '../../../../dist/testing/checkers/coverage.js'
+import type { Invariants } from '../../../../dist/testing/checkers/invariants.js'
+import type { Trace } from '../../../../dist/testing/trace/trace.js'
+import type { Timeline } from '../../../../dist/testing/world/timeline.js'
+import type { ExclusionChecker } from './exclusion-checker.js'
+import type { LayerMachine } from './layer-machine.js'
+import type { Follower, MapChecker } from './map-checker.js'
+import type { QueueChecker } from './queue-checker.js'
+import { QueueUser } from './queue-user.js'
+
+export type Life = Incarnation<ClusterCommand, ClusterAnswer, LayerMachine>
+
+/** What all members of a run have in common. */
+export interface MemberWorld {
+  readonly timeline: Timeline
+  readonly trace: Trace
+  readonly coverage: Coverage
+  readonly invariants: Invariants
+  readonly held: ExclusionChecker
+  readonly map: MapChecker
+  /** Null in runs without a queue. */
+  readonly queue: QueueChecker | null
+  /** Kills a process, and starts it again soon. Null if something else decides when processes end. */
+  readonly replace: ((id: string) => void) | null
+  readonly aliveMs: number
+  /** The faults are over: nobody begins anything new by itself. */
+  readonly isOver: () => boolean
+}
+
+interface MemberParts {
+  readonly cluster: LocalCluster
+  readonly random: SimulationRandom
+  readonly follower: Follower
+}
+
+const LOCKS = ['a', 'b']
+const ROLES = ['mailer', 'cleaner']
+const JOBS = ['report', 'backup']
+/** Share of the steps with a queue in which a process closes, as at a deployment. */
+const CLOSE_RATIO = 0.05
+const KEYS = ['k1', 'k2', 'k3', 'k4']
+
+export class Member {
+  readonly cluster: LocalCluster
+  readonly #world: MemberWorld
+  readonly #life: Life
+  readonly #random: SimulationRandom
+  readonly #engine: Engine
+  readonly #follower: Follower
+  readonly #queueUser: QueueUser | null
+  #restoredAt: number
+
+  constructor(world: MemberWorld, life: Life, { cluster, random, follower }: MemberParts) {
+    const { state, version } = life.stateMachine
+    this.cluster = cluster
+    this.#world = world
+    this.#life = life
+    this.#random = random
+    this.#follower = follower
+    this.#engine = LocalCluster.engineOf(cluster, 'the simulator')
+    // A node that has started already may have restored a snapshot.
+    this.#restoredAt = state.logTime > 0 ? world.timeline.nowMs : Number.NEGATIVE_INFINITY
+    state.events.on('restored', () => (this.#restoredAt = world.timeline.nowMs))
+    this.#queueUser = world.queue === null || version < QUEUES_VERSION ? null : this.#userOf(world.queue)
+  }
+
+  /** The node has started. */
+  begin(): void {
+    this.#engine.begin()
+    void this.#follow()
+    for (const role of ROLES) this.#stand(role)
+    void this.#repeat('lock', () => this.#lock())
+    void this.#repeat('try', () => this.#tryLock())
+    void this.#repeat('once', () => this.#once())
+    void this.#repeat('map', () => this.#write())
+    const user = this.#queueUser
+    if (user === null) return
+    user.begin()
+    void this.#repeat('queue', () => (this.#random.chance(CLOSE_RATIO) ? this.#close() : user.act()))
+  }
+
+  /** Takes each lock once, and ends the schedule of the queue. Rejects as `run` does. */
+  async takeEach(waitMs: number): Promise<void> {
+    for (const lock of LOCKS) {
+      await this.cluster.lock(lock).run({ waitMs }, (held) => this.#begins(`lock ${lock}`, held))
+    }
+    await this.#queueUser?.end()
+  }
+
+  /** Whether this process knows somebody who leads each role. */
+  get knowsLeaders(): boolean {
+    return ROLES.every((role) => this.cluster.leaderOf(role) !== null)
+  }
+
+  /** Errors of the library end one call. Anything else is a mistake. */
+  async #repeat(what: string, act: () => Promise<void>): Promise<void> {
+    const { aliveMs, coverage, invariants, isOver } = this.#world
+    while (!isOver()) {
+      await this.#pause(this.#random.between(0, 2 * aliveMs))
+      try {
+        await act()
+        coverage.count(`layer.${what}.ok`)
+      } catch (error) {
+        if (!isRaftError(error)) invariants.fail('call-error', `${this.id}: ${what} rejected with ${textOf(error)}`)
+        else coverage.count(`layer.${what}.${error.outcome}.${error.code}`)
+        if (isRaftError(error, 'RAFT_STOPPED')) return
+      }
+    }
+  }
+
+  get id(): string {
+    return this.#life.node.id
+  }
+
+  async #lock(): Promise<void> {
+    const lock = this.#random.pick(LOCKS)
+    const waitMs = this.#world.aliveMs * this.#random.pick([0.3, 3, 30])
+    await this.cluster.lock(lock).run({ waitMs }, async (held) => {
+      this.#begins(`lock ${lock}`, held)
+      await this.#work()
+    })
+  }
+
+  async #tryLock(): Promise<void> {
+    const lock = this.#random.pick(LOCKS)
+    const held = await this.cluster.lock(lock).tryAcquire()
+    if (held === null) return
+    this.#begins(`lock ${lock}`, held)
+    await this.#work()
+    await held.release()
+  }
+
+  #stand(role: string): void {
+    this.cluster.lead(role, async (held) => {
+      this.#begins(`role ${role}`, held)
+      // Some keep the role until it is taken from them.
+      if (this.#random.chance(0.8)) return
+      await this.#work()
+      throw new Error('this task fails on purpose')
+    })
+  }
+
+  async #once(): Promise<void> {
+    const { aliveMs, timeline, held: judge, coverage } = this.#world
+    const job = this.#random.integer(0, JOBS.length - 1)
+    const forMs = Math.max(3_000, 4 * aliveMs) * (job + 1)
+    const askedAt = timeline.nowMs
+    const hasRun = await this.cluster.once(JOBS[job] as string, { forMs }, async (held) => {
+      const given = this.#given(`job ${JOBS[job]}`, held)
+      judge.beginsJob(given, { askedAt, forMs, aliveMs, restoredAt: this.#restoredAt })
+      await this.#work()
+      judge.ends(given)
+    })
+    if (!hasRun) coverage.count('layer.once.elsewhere')
+  }
+
+  async #write(): Promise<void> {
+    const { map, aliveMs } = this.#world
+    const random = this.#random
+    const shared = this.cluster.map<number>(map.name)
+    const key = random.pick(KEYS)
+    const kind = random.integer(0, 5)
+    if (kind === 0) await shared.delete(key)
+    else if (kind === 1) await shared.update(key, (value = 0) => value + 1)
+    else {
+      const ends = [{}, { ttlMs: aliveMs * random.between(0.1, 2) }, { whileAlive: true }][kind % 3]
+      await shared.set(key, random.integer(0, 9), ends)
+    }
+  }
+
+  #userOf(judge: QueueChecker): QueueUser {
+    const { held, isOver, replace } = this.#world
+    return new QueueUser({
+      ...{ engine: this.#engine, queue: this.cluster.queue(judge.name), judge, isOver },
+      random: this.#random.fork('queue'),
+      holds: (job) => {
+        const given = this.#given(`queued ${job.id}`, job)
+        held.begins(given)
+        return () => held.ends(given)
+      },
+      work: () => this.#work(),
+      kill: replace === null ? null : () => this.#replace(),
+      mayStayUnavailable: replace === null,
+    })
+  }
+
+  /** Without time for its jobs, so that it gives some back. */
+  async #close(): Promise<void> {
+    if (this.#world.isOver() || this.#world.replace === null) return
+    await this.#engine.close()
+    this.#replace()
+  }
+
+  #replace(): void {
+    const { timeline, replace } = this.#world
+    timeline.after(0, () => this.#life.gate.isDead || replace?.(this.id))
+  }
+
+  async #follow(): Promise<void> {
+    const { map, invariants, coverage } = this.#world
+    try {
+      for await (const change of this.cluster.map(map.name).watch({ from: this.#follower.version })) {
+        if (this.#life.gate.isDead) return
+        coverage.count(`layer.watch.${change.type}`)
+        this.#follower.take(change)
+      }
+    } catch (error) {
+      if (!isRaftError(error)) invariants.fail('call-error', `${this.id}: watch ended with ${textOf(error)}`)
+    }
+  }
+
+  #begins(what: string, held: Held): void {
+    this.#world.held.begins(this.#given(what, held))
+  }
+
+  #given(what: string, { token, signal }: Held) {
+    const { timeline, trace, coverage } = this.#world
+    const { gate } = this.#life
+    let isTold = signal.aborted
+    if (!gate.isDead) {
+      trace.record(timeline.nowMs, this.id, 'begins', { what, token })
+      coverage.count(`layer.begins.${what.split(' ')[0]}`)
+      signal.addEventListener('abort', () => {
+        isTold = true
+        if (gate.isDead) return
+        trace.record(timeline.nowMs, this.id, 'aborted', { what, token })
+        if (isRaftError(signal.reason, 'RAFT_TIMEOUT')) coverage.count('layer.leaseEnded')
+      })
+    }
+    return { what, by: this.id, gate, token, signal, isTold: () => isTold }
+  }
+
+  /** Takes its time, whatever its signal says: some tasks don't look. */
+  #work(): Promise<void> {
+    const { aliveMs, isOver } = this.#world
+    return isOver()
+      ? Promise.resolve()
+      : this.#pause(this.#random.between(0, aliveMs * this.#random.pick([0.1, 0.5, 4])))
+  }
+
+  #pause(ms: number): Promise<void> {
+    const { clock } = this.#life
+    return new Promise((resolve) => void clock.schedule(clock.now() + ms, resolve))
+  }
+}

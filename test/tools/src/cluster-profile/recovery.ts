@@ -1,0 +1,73 @@
+// After the faults the layer must work again, and also with one process that is gone for good: whatever it held is free.
+import type { ClusterAnswer, ClusterCommand } from '../../../../dist/cluster/state/cluster-state.js'
+import type { NodeId } from '../../../../dist/core/types.js'
+import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
+import type { LayerMachine } from './layer-machine.js'
+import type { Follower, MapChecker } from './map-checker.js'
+import type { Member } from './member.js'
+
+export type LayerCluster = Cluster<ClusterCommand, ClusterAnswer, LayerMachine>
+
+interface RecoveryOptions {
+  readonly cluster: LayerCluster
+  /** Of the present life of each process. */
+  readonly memberOf: (id: NodeId) => Member | undefined
+  readonly followerOf: (id: NodeId) => Follower
+  readonly map: MapChecker
+  readonly aliveMs: number
+  readonly electionTimeoutMs: number
+}
+
+/** Constants of the layer that a bound must leave room for, ms: deadlines of calls, and pauses after a task that failed. */
+const OWN_TIMES_MS = 20_000
+
+/** Runs until each of these processes has taken each lock, knows who leads, has seen each job end, and has followed the map to its end. */
+export async function expectService(options: RecoveryOptions, ids: readonly NodeId[], when: string): Promise<void> {
+  const { cluster, memberOf, followerOf, map, aliveMs, electionTimeoutMs } = options
+  const withinMs = OWN_TIMES_MS + 10 * aliveMs + 20 * electionTimeoutMs
+  const waiting = new Set(ids)
+  const asked = new Map<NodeId, Member>()
+  let isOver = false
+  const attempt = async (id: NodeId): Promise<void> => {
+    while (!isOver && waiting.has(id)) {
+      const member = memberOf(id)
+      const isReady = cluster.process(id)?.isUp === true && member !== undefined
+      if (isReady) asked.set(id, member)
+      const hasTaken = isReady && (await hasTakenEach(member))
+      asked.delete(id)
+      if (hasTaken) waiting.delete(id)
+      else await new Promise<void>((resolve) => void cluster.timeline.after(electionTimeoutMs / 4, resolve))
+    }
+  }
+  for (const id of ids) void attempt(id)
+  const problemOf = (id: NodeId): string | null => {
+    const state = cluster.process(id)?.current?.stateMachine.state
+    if (waiting.has(id)) return 'did not get each lock'
+    if (memberOf(id)?.knowsLeaders !== true) return 'knows nobody who leads a role'
+    if (state?.nextDue() !== null) return 'has keys or jobs whose time does not come'
+    const isOpen = [...state.parts.queues.tables()].some(({ counts }) => counts.waiting + counts.running > 0)
+    if (isOpen) return 'has jobs that do not end'
+    return followerOf(id).version < map.version
+      ? `follows the map up to ${followerOf(id).version} of ${map.version}`
+      : null
+  }
+  await cluster.run(cluster.nowMs + withinMs, () => {
+    // A job may have killed its process in the last moment of the harm. That life never answers, so the next one is asked.
+    for (const [id, member] of asked) if (memberOf(id) !== member && asked.delete(id)) void attempt(id)
+    return ids.every((id) => problemOf(id) === null)
+  })
+  isOver = true
+  if (cluster.invariants.violation !== null) return
+  const problems = ids.flatMap((id) => (problemOf(id) === null ? [] : [`${id} ${problemOf(id)}`]))
+  if (problems.length === 0) return
+  cluster.invariants.fail('liveness', `no liveness ${withinMs} ms after ${when}: ${problems.join(', ')}`)
+}
+
+async function hasTakenEach(member: Member): Promise<boolean> {
+  try {
+    await member.takeEach(Number.POSITIVE_INFINITY)
+    return true
+  } catch {
+    return false
+  }
+}

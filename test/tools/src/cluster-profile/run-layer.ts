@@ -1,0 +1,135 @@
+// One run of the profile `cluster`: processes with the shipped layer of locks, roles, jobs, maps and queues, harm to them, and then service again.
+import { Engine } from '../../../../dist/cluster/engine/engine.js'
+import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
+import { clusterRules } from '../../../../dist/cluster/rules.js'
+import { consoleLogger } from '../../../../dist/node/platform/console-logger.js'
+import type { AnyRaftNode } from '../../../../dist/node/raft-node.js'
+import type { Internals } from '../../../../dist/node/rules/internals.js'
+import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { Cluster } from '../../../../dist/testing/cluster/cluster.js'
+import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.js'
+import type { ProcessWrappers } from '../../../../dist/testing/cluster/process-wrappers.js'
+import { expectAgreement, stopAll } from '../../../../dist/testing/liveness/conclusion.js'
+import { healAll } from '../../../../dist/testing/liveness/liveness.js'
+import { Nemesis } from '../swarm/nemesis.js'
+import { RollbackFaults } from '../swarm/rollback-faults.js'
+import type { TraceWriter } from '../../../../dist/testing/trace/trace-writer.js'
+import { Application } from './application.js'
+import { HolderFaults } from './holder-faults.js'
+import type { LayerBug } from '../../../../dist/testing/bugs/layer-bug.js'
+import { LayerMachine } from './layer-machine.js'
+import { drawLayer, type LayerSettings } from './layer-settings.js'
+import type { Life } from './member.js'
+import type { LayerCluster } from './recovery.js'
+
+/** Share of runs in which a process is killed at the end, and doesn't come back. */
+const GONE_RATIO = 0.3
+/** Share of runs with a queue. Its entries would crowd out the rest if all had one. */
+const QUEUE_RATIO = 0.5
+
+export interface LayerRunOptions {
+  readonly bug?: LayerBug | undefined
+  readonly internals?: Internals | undefined
+  readonly wrappers?: ProcessWrappers | undefined
+  readonly writerOf: (shape: ClusterShape) => TraceWriter | null
+}
+
+/** Runs one seed, and returns the cluster with what the judge found. */
+export async function runLayer(seed: bigint, options: LayerRunOptions): Promise<LayerCluster> {
+  const random = new SimulationRandom(seed)
+  const settings = drawLayer(random.fork('layer'))
+  const run = new LayerRun(settings, random, options)
+  await run.harm()
+  await run.recover()
+  return run.cluster
+}
+
+class LayerRun {
+  readonly cluster: LayerCluster
+  readonly #settings: LayerSettings
+  readonly #random: SimulationRandom
+  readonly #bug: LayerBug | undefined
+  readonly #application: Application
+
+  constructor(settings: LayerSettings, random: SimulationRandom, options: LayerRunOptions) {
+    const { shape, aliveMs, links, disk } = settings
+    this.#settings = settings
+    this.#random = random
+    this.#bug = options.bug
+    this.cluster = new Cluster({
+      shape,
+      stateMachine: () => new LayerMachine((entry) => this.#application.applied(entry)),
+      internals: options.internals,
+      wrappers: options.wrappers,
+      onLife: (life) => this.#onLife(life),
+      random,
+      traceWriter: options.writerOf(shape),
+    })
+    this.cluster.setLinks(links)
+    this.cluster.setDisks(disk)
+    this.#application = new Application(this.cluster, {
+      ...{ random, aliveMs, electionTimeoutMs: shape.options.electionTimeoutMs },
+      hasQueue: random.fork('queue').chance(QUEUE_RATIO),
+      replace: (node) => {
+        this.cluster.inject({ type: 'crash', node })
+        this.cluster.timeline.after(aliveMs / 10, () => this.cluster.inject({ type: 'restart', node }))
+      },
+    })
+  }
+
+  async harm(): Promise<void> {
+    const { cluster } = this
+    const { shape, nemesis, durationMs, maxEvents } = this.#settings
+    cluster.startAll()
+    await cluster.untilFounded()
+    const harm = new Nemesis(cluster, nemesis, this.#random.fork('nemesis'))
+    const { held } = this.#application.world
+    const { aliveMs } = this.#settings
+    const toHolders = new HolderFaults({ cluster, held, aliveMs, random: this.#random.fork('holders') })
+    const oldDisks = new RollbackFaults(cluster, shape.options.electionTimeoutMs, this.#random.fork('old disks'))
+    harm.begin()
+    oldDisks.begin()
+    if (this.#settings.hitsHolders) toHolders.begin()
+    await cluster.run(cluster.nowMs + durationMs, () => cluster.eventCount >= maxEvents)
+    harm.end()
+    oldDisks.end()
+    toHolders.end()
+    this.#application.end()
+  }
+
+  async recover(): Promise<void> {
+    const { cluster } = this
+    const { electionTimeoutMs } = this.#settings.shape.options
+    healAll(cluster)
+    await this.#application.expectService(cluster.ids, 'all processes were healed')
+    const random = this.#random.fork('gone')
+    if (cluster.ids.length > 2 && random.chance(GONE_RATIO)) {
+      const gone = random.pick(cluster.ids)
+      cluster.inject({ type: 'crash', node: gone })
+      await this.#application.expectService(
+        cluster.ids.filter((id) => id !== gone),
+        `${gone} was killed`,
+      )
+      healAll(cluster)
+    }
+    await expectAgreement(cluster, { withinMs: 10 * electionTimeoutMs, query: (machine) => machine.digest() })
+    await stopAll(cluster)
+  }
+
+  #onLife(life: Life): () => void {
+    const { node, clock, stateMachine } = life
+    const { fastest, slowest } = this.cluster.clockRates
+    const bug = this.#bug
+    bug?.breakState?.(stateMachine.state)
+    const engine = new Engine({
+      ...{ clock, node: node as unknown as AnyRaftNode, state: stateMachine.state, aliveMs: this.#settings.aliveMs },
+      logger: consoleLogger('silent'),
+      rules: { ...clusterRules, ...bug?.rules },
+      maxClockDriftRatio: fastest / slowest - 1,
+      wrap: (command) => command,
+    })
+    bug?.breakEngine?.(engine)
+    const member = this.#application.add(life, new LocalCluster(engine))
+    return () => member.begin()
+  }
+}

@@ -1,0 +1,190 @@
+// Kills a process that writes to a log store, again and again, and judges what is left each time (H1, H79, H80, H84).
+// It also copies the directory while the writer runs. Such a copy isn't a point-in-time copy, so it may lack
+// acknowledged entries, or be refused as damaged. If it opens, it must be the log as it was at some moment.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { setTimeout as wait } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { isRaftError } from '../../../../dist/errors.js'
+import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { copyDirectory } from './copied-directory.js'
+import { CRASH_STORES, type StorageMaker } from './crash-stores.js'
+import { type Judgement, judgeLog, type Range } from './log-judge.js'
+
+interface KillRunOptions {
+  readonly store: string
+  readonly kills: number
+  readonly seed: bigint
+  /** An existing directory, in which the run makes its own. */
+  readonly directory: string
+  readonly onProgress: (line: string) => void
+}
+
+interface KillTotals {
+  kills: number
+  /** Writes that were acknowledged, over all lives. */
+  acknowledged: number
+  lost: number
+  invented: number
+  /** Copies that opened as the log at some point in time, and those that the store reported as damaged. */
+  copiesOpened: number
+  copiesRefused: number
+}
+
+const WRITER = fileURLToPath(new URL('../../dist/crash/crash-writer-main.js', import.meta.url))
+/** Longest life of a writer after its first acknowledgement, or after its start if it is to die while it opens, ms. */
+const LIFE_MS = 300
+const OPENING_MS = 250
+/**
+ * Fractions of the lives that end while the store opens, whose directory is copied, and after which a new directory
+ * begins.
+ */
+const OPENING_CHANCE = 0.2
+const COPY_CHANCE = 0.5
+const FRESH_CHANCE = 0.05
+const PROGRESS_KILLS = 20
+
+/** Reports every violation to `onProgress` and counts it. The run continues with a new directory. */
+export async function runKills(options: KillRunOptions): Promise<KillTotals> {
+  const run = new KillRun(options, await mkdtemp(join(options.directory, 'helios-crash-')))
+  try {
+    return await run.run()
+  } finally {
+    await run.finish()
+  }
+}
+
+class KillRun {
+  readonly #options: KillRunOptions
+  readonly #make: StorageMaker
+  readonly #root: string
+  readonly #random: SimulationRandom
+  readonly #totals: KillTotals = {
+    kills: 0,
+    acknowledged: 0,
+    lost: 0,
+    invented: 0,
+    copiesOpened: 0,
+    copiesRefused: 0,
+  }
+  #writer: ChildProcess | null = null
+  #directory = ''
+  #directories = 0
+  /** The last write that is certain to be in the current directory. */
+  #acknowledged = 0
+
+  constructor(options: KillRunOptions, root: string) {
+    this.#options = options
+    this.#make = CRASH_STORES[options.store] as StorageMaker
+    this.#root = root
+    this.#random = new SimulationRandom(options.seed)
+  }
+
+  async run(): Promise<KillTotals> {
+    const { kills, onProgress } = this.#options
+    while (this.#totals.kills < kills) {
+      if (this.#directory === '' || this.#random.chance(FRESH_CHANCE)) await this.#beginAnew()
+      await this.#oneLife()
+      const { kills: done, acknowledged, copiesOpened, copiesRefused } = this.#totals
+      if (done % PROGRESS_KILLS !== 0 && done !== kills) continue
+      const copies = `copies: ${copiesOpened} opened, ${copiesRefused} refused`
+      onProgress(`${done} of ${kills} kills, ${acknowledged} writes acknowledged; ${copies}`)
+    }
+    return this.#totals
+  }
+
+  async finish(): Promise<void> {
+    this.#writer?.kill('SIGKILL')
+    await rm(this.#root, { recursive: true, force: true })
+  }
+
+  async #beginAnew(): Promise<void> {
+    if (this.#directory !== '') await rm(this.#directory, { recursive: true, force: true })
+    this.#directory = join(this.#root, String(++this.#directories))
+    this.#acknowledged = 0
+  }
+
+  async #oneLife(): Promise<void> {
+    const before = this.#acknowledged
+    const copy = this.#random.chance(COPY_CHANCE) ? join(this.#root, 'copy') : null
+    const complaint = await this.#writeAndKill(copy)
+    this.#totals.kills++
+    this.#totals.acknowledged += this.#acknowledged - before
+    if (complaint !== null) return this.#report({ number: 0, lost: [complaint], invented: [] }, 'the writer')
+    if (copy !== null) await this.#judgeCopy(copy)
+    // The write that was under way may be there, but only as a whole.
+    await this.#judge({ least: this.#acknowledged, most: this.#acknowledged + 1 })
+  }
+
+  /** Returns the error of the writer, if it ended by itself. */
+  async #writeAndKill(copy: string | null): Promise<string | null> {
+    const random = this.#random
+    const diesOpening = random.chance(OPENING_CHANCE)
+    const lifeMs = random.between(0, diesOpening ? OPENING_MS : LIFE_MS)
+    const copyMs = random.between(0, lifeMs)
+    const writer = spawn(process.execPath, [WRITER, this.#options.store, this.#directory], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
+    this.#writer = writer
+    const complaints: string[] = []
+    writer.stderr.on('data', (data) => complaints.push(String(data)))
+    const exit = new Promise<NodeJS.Signals | null>((resolve) => writer.on('exit', (_, signal) => resolve(signal)))
+    const live = async (): Promise<void> => {
+      const copying = copy === null ? null : wait(copyMs).then(() => copyDirectory(this.#directory, copy))
+      await wait(lifeMs)
+      writer.kill('SIGKILL')
+      await copying
+    }
+    let life = diesOpening ? live() : null
+    // Lines that it wrote before it died count as acknowledgements, even if they arrive later.
+    for await (const line of createInterface({ input: writer.stdout })) {
+      this.#acknowledged = Number(line)
+      life ??= live()
+    }
+    const signal = await exit
+    await life
+    return signal === 'SIGKILL' ? null : `it ended by itself: ${complaints.join('')}`
+  }
+
+  async #judgeCopy(copy: string): Promise<void> {
+    const { logStore } = this.#make(copy)
+    try {
+      const judgement = await judgeLog(logStore, await logStore.open(), { least: 0, most: this.#acknowledged + 1 })
+      if (judgement.lost.length + judgement.invented.length > 0) this.#report(judgement, 'a copy of the directory')
+      else this.#totals.copiesOpened++
+    } catch (error) {
+      if (!isRaftError(error, 'RAFT_CORRUPTION', 'RAFT_STORAGE')) throw error
+      this.#totals.copiesRefused++
+    } finally {
+      await logStore.close()
+      await rm(copy, { recursive: true, force: true })
+    }
+  }
+
+  async #judge(range: Range): Promise<void> {
+    const { logStore } = this.#make(this.#directory)
+    try {
+      const judgement = await judgeLog(logStore, await logStore.open(), range)
+      this.#acknowledged = judgement.number
+      if (judgement.lost.length + judgement.invented.length > 0) this.#report(judgement, 'the log')
+    } catch (error) {
+      if (!isRaftError(error)) throw error
+      this.#report({ number: 0, lost: [error.message], invented: [] }, 'the log')
+    } finally {
+      await logStore.close()
+    }
+  }
+
+  #report({ lost, invented }: Judgement, what: string): void {
+    this.#totals.lost += lost.length
+    this.#totals.invented += invented.length
+    const { store, seed, onProgress } = this.#options
+    for (const text of [...lost, ...invented].slice(0, 5)) {
+      onProgress(`kill ${this.#totals.kills} of seed ${seed}, store ${store}: ${what}: ${text}`)
+    }
+    // A damaged log stays damaged, so it is counted once.
+    this.#directory = ''
+  }
+}

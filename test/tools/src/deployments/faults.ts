@@ -1,0 +1,126 @@
+// What happens to the processes of a deployment. Most of it ends by itself later, while the run continues with
+// something else.
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { FaultBudget } from './fault-budget.js'
+import { Copy } from './copy.js'
+import type { Fleet } from './fleet.js'
+import type { Pod } from './pod.js'
+
+/** In `aliveMs`. */
+const TURN = 1
+const REPAIRED = 30
+/** Long enough for a copy to campaign, and to come back after a member has given up waiting for the original. */
+const COPY_RUNS = 2.5
+
+export class DeploymentFaults {
+  readonly #fleet: Fleet
+  readonly #allowance: FaultBudget
+  readonly #random: SimulationRandom
+  #open = 0
+
+  constructor(fleet: Fleet, allowance: FaultBudget, random: SimulationRandom) {
+    this.#fleet = fleet
+    this.#allowance = allowance
+    this.#random = random
+  }
+
+  /** Every process that is due to come back has done so. */
+  get areOver(): boolean {
+    return this.#open === 0
+  }
+
+  async kill(): Promise<void> {
+    const pod = await this.#victim()
+    if (pod === null) return
+    this.#fleet.kill(pod)
+    if (this.#random.chance(0.6)) this.#later(() => this.#fleet.start(pod))
+  }
+
+  async hinder(hindrance: 'cut' | 'pause', chosen?: Pod): Promise<void> {
+    const pod = chosen ?? (await this.#victim())
+    if (pod === null || (pod === chosen && !this.#allowance.mayHarm(pod))) return
+    this.#fleet.hinder(pod, hindrance)
+    this.#later(async () => this.#fleet.hinder(pod, null), pod === chosen ? 2 : 0.5)
+  }
+
+  async loseDisk(): Promise<void> {
+    const pod = await this.#victim()
+    if (pod === null) return
+    this.#fleet.kill(pod)
+    this.#fleet.cluster.process(pod.id)?.wipe()
+    this.#later(() => this.#fleet.start(pod))
+  }
+
+  async damageDisk(): Promise<void> {
+    const pod = await this.#victim()
+    if (pod === null || pod.tags.votes === 'diskless') return
+    this.#fleet.kill(pod)
+    this.#fleet.damage(pod)
+    this.#later(() => this.#fleet.start(pod))
+  }
+
+  /** The original is spared meanwhile: a copy that starts while it is away is the member, which has moved. There may be an election. */
+  async startCopy(): Promise<void> {
+    const [fleet, random] = [this.#fleet, this.#random]
+    if (!(await fleet.poll(TURN, () => this.areOver && this.#allowance.isCalm))) return
+    const { id, tags } = random.pick(fleet.running)
+    const disk = tags.votes === 'diskless' ? undefined : fleet.cluster.process(id)?.disk
+    if (disk?.past.copy === null || random.chance(0.7)) disk?.takeCopy()
+    const content = disk?.past.copy ?? null
+    if (content === null) return
+    const seesOriginal = random.chance(0.5)
+    fleet.note(id, seesOriginal ? 'copied' : 'copied, out of sight')
+    const copy = new Copy(fleet, { id, content, seesOriginal, random: random.fork(`copy ${fleet.cluster.nowMs}`) })
+    copy.boot()
+    await fleet.run(random.between(0, 0.5))
+    const leader = fleet.running.find((pod) => pod.id === fleet.cluster.leader?.id && pod.id !== id)
+    if (leader !== undefined && random.chance(0.5) && this.#allowance.mayHarm(leader)) {
+      fleet.kill(leader)
+      this.#later(() => fleet.start(leader))
+    }
+    await fleet.run(COPY_RUNS)
+    copy.kill()
+  }
+
+  /** Each disk is copied as it is now, for `putDiskBack`. */
+  copyDisks(): void {
+    for (const { id } of this.#fleet.running) this.#fleet.cluster.process(id)?.disk.takeCopy()
+  }
+
+  /** Nothing else happens until it is repaired: that would be a second failure. */
+  async putDiskBack(): Promise<void> {
+    const fleet = this.#fleet
+    const { cluster } = fleet
+    const pod = await this.#victim(() => this.areOver && this.#allowance.isCalm)
+    const disk = pod === null || pod.tags.votes === 'diskless' ? undefined : cluster.process(pod.id)?.disk
+    if (pod === null || disk === undefined) return
+    if (disk.past.copy === null) disk.takeCopy()
+    await fleet.run(0.5)
+    if (!this.#allowance.mayHarm(pod)) return
+    fleet.kill(pod)
+    await fleet.run(0.5)
+    cluster.inject({ type: 'putBack', node: pod.id })
+    await fleet.start(pod)
+    if (await fleet.run(REPAIRED, () => disk.past.forgotten === null)) return
+    cluster.invariants.fail('liveness', `no liveness: the old disk of ${pod.id} has not caught up`)
+  }
+
+  /** Often the leader. Null if the cluster can't tolerate harming it. */
+  async #victim(isTime: () => boolean = () => true): Promise<Pod | null> {
+    const fleet = this.#fleet
+    const free = fleet.running.filter(({ hindrance }) => hindrance === null)
+    const leader = free.find(({ id }) => id === fleet.cluster.leader?.id)
+    const pod = leader !== undefined && this.#random.chance(0.25) ? leader : this.#random.pick(free)
+    return (await fleet.poll(TURN, () => isTime() && this.#allowance.mayHarm(pod))) ? pod : null
+  }
+
+  /** About when it is noticed, when its vote goes, or when it is forgotten. @param atLeast - in `aliveMs` */
+  #later(act: () => Promise<void>, atLeast = 0.5): void {
+    const { cluster, settings } = this.#fleet
+    const silence = Math.max(atLeast, settings.patience)
+    this.#open += 1
+    cluster.timeline.after((silence + this.#random.between(-0.5, 1)) * settings.aliveMs, () => {
+      void act().then(() => (this.#open -= 1))
+    })
+  }
+}

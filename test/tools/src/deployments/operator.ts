@@ -1,0 +1,172 @@
+// What is done to a cluster on purpose: deployments, restarts, scaling, and switching everything off. What isn't
+// allowed soon is skipped.
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { FaultBudget } from './fault-budget.js'
+import type { Fleet } from './fleet.js'
+import { isReady, mayVote, type Pod } from './pod.js'
+import { GONE, MAX_PROCESSES } from './settings.js'
+import type { VotesChecker } from './votes-checker.js'
+
+/** In `aliveMs`: how long a step waits for its turn, for a process to be ready, and for one to close. */
+const TURN = 1
+const READY = 6
+const CLOSED = 20
+
+export class Operator {
+  readonly #fleet: Fleet
+  readonly #allowance: FaultBudget
+  readonly #judge: VotesChecker
+  readonly #random: SimulationRandom
+
+  constructor(fleet: Fleet, parts: { allowance: FaultBudget; judge: VotesChecker; random: SimulationRandom }) {
+    this.#fleet = fleet
+    this.#allowance = parts.allowance
+    this.#judge = parts.judge
+    this.#random = parts.random
+  }
+
+  /**
+   * Replaces each process in turn. A rollout that begins in a healthy cluster only checks whether the new process is
+   * ready.
+   */
+  async roll(order: 'oneMore' | 'oneLess' | 'restartEach'): Promise<void> {
+    const fleet = this.#fleet
+    const isBlind = this.#allowance.isCalm && this.#allowance.bears() >= 1
+    for (const old of this.#random.shuffle(fleet.running)) {
+      if (order === 'oneMore' && !(await this.#addLike([old]))) return
+      if (!(await this.#close([old], isBlind))) return
+      if (order === 'oneLess' && !(await this.#addLike([old]))) return
+      if (order !== 'restartEach') continue
+      await fleet.run(this.#random.pick([0, 0.1, 0.5]))
+      await fleet.start(old)
+      if (!(await this.#ready([old]))) return
+    }
+    fleet.cluster.coverage.count('deployments.done')
+  }
+
+  /** Starts all new processes, and then closes the old ones. */
+  async replace(order: 'newFirst' | 'allAtOnce'): Promise<void> {
+    const { running, cluster } = this.#fleet
+    const old = this.#random.shuffle(running).slice(0, MAX_PROCESSES - running.length)
+    if (old.length === 0 || !(await this.#addLike(old))) return
+    for (const some of order === 'allAtOnce' ? [old] : old.map((pod) => [pod])) if (!(await this.#close(some))) return
+    cluster.coverage.count('deployments.done')
+  }
+
+  /** The new processes are closed again just as they come in. */
+  async callOff(): Promise<void> {
+    const [fleet, random] = [this.#fleet, this.#random]
+    if (!(await this.#isSound())) return
+    const added = await this.#add(random.integer(1, 3))
+    const isThere = random.chance(0.8)
+      ? ({ heardAtMs }: Pod) => heardAtMs !== null
+      : ({ cluster }: Pod) => cluster !== null
+    if (!(await fleet.run(READY, () => added.every(isThere)))) return
+    await fleet.run(random.between(0, random.pick([0, 0.003, 0.03])))
+    await this.#close(added, true)
+  }
+
+  /** The newest process hangs, and the rollout continues without it. */
+  async rollPast(hang: (pod: Pod) => Promise<void>): Promise<void> {
+    const fleet = this.#fleet
+    const old = this.#random.pick(fleet.running)
+    const added = await this.#add(2)
+    if (!(await this.#ready(added))) return
+    const youngest = fleet.configuration.members.toSorted((one, other) => (other.addedAt ?? 0) - (one.addedAt ?? 0))[0]
+    for (const pod of added) if (pod.id === youngest?.id) await hang(pod)
+    await fleet.run(1)
+    await this.#close([old])
+  }
+
+  async scaleUp(count: number = this.#random.integer(1, 3)): Promise<void> {
+    const added = await this.#add(count)
+    if (this.#random.chance(0.7)) await this.#ready(added)
+  }
+
+  /** As many at once as it may. */
+  async scaleDown(): Promise<void> {
+    const { running } = this.#fleet
+    const some = this.#random.shuffle(running).slice(0, this.#random.integer(1, running.length))
+    while (some.length > 1 && !this.#allowance.mayClose(some)) some.pop()
+    await this.#close(some)
+  }
+
+  /** In a calm cluster the process itself has to refuse what is too much. */
+  async leave(): Promise<void> {
+    const fleet = this.#fleet
+    const pod = this.#random.pick(fleet.running)
+    if (!(await fleet.poll(TURN, () => this.#allowance.isCalm || this.#allowance.mayClose([pod])))) return
+    fleet.close(pod, true)
+    await this.#closed([pod])
+  }
+
+  /** All are switched off, one after the other. One machine doesn't come back, and the others have to do without it. */
+  async outage(): Promise<void> {
+    const [fleet, random] = [this.#fleet, this.#random]
+    if (!(await this.#isSound())) return
+    const all = random.shuffle(fleet.running)
+    const isOrderly = random.chance(0.6)
+    this.#judge.isExcused = true
+    for (const pod of all) {
+      if (isOrderly) fleet.close(pod)
+      else fleet.kill(pod)
+      await this.#closed([pod])
+      await fleet.run(pod === all[0] && random.chance(0.5) ? GONE + 0.5 : random.between(0, 0.2))
+    }
+    for (const pod of random.shuffle(all).slice(1)) await fleet.start(pod)
+    this.#judge.isExcused = false
+    fleet.changes += 1
+    fleet.cluster.coverage.count('deployments.outage')
+  }
+
+  #isSound(): Promise<boolean> {
+    return this.#fleet.poll(TURN, () => this.#allowance.isCalm && this.#allowance.bears() >= 1)
+  }
+
+  async #add(count: number): Promise<readonly Pod[]> {
+    const fleet = this.#fleet
+    const added: Pod[] = []
+    while (added.length < count && fleet.running.length < MAX_PROCESSES) added.push(await fleet.add())
+    return added
+  }
+
+  async #addLike(old: readonly Pod[]): Promise<boolean> {
+    const fleet = this.#fleet
+    if (fleet.running.length + old.length > MAX_PROCESSES) return false
+    const added: Pod[] = []
+    for (const { tags } of old) added.push(await fleet.add(tags.votes))
+    return this.#ready(added)
+  }
+
+  #ready(pods: readonly Pod[]): Promise<boolean> {
+    return this.#fleet.poll(READY, () => pods.every(isReady))
+  }
+
+  async #close(pods: readonly Pod[], isBlind = false): Promise<boolean> {
+    const fleet = this.#fleet
+    if (!isBlind && !(await fleet.poll(TURN, () => this.#allowance.mayClose(pods)))) return false
+    if (pods.length > 1 && pods.some(mayVote)) fleet.cluster.coverage.count('deployments.closedAtOnce')
+    const voting = (): readonly Pod[] => pods.filter((pod) => fleet.votes(pod))
+    const spares = this.#allowance.sparesBeside(pods)
+    const mayKeep = spares === 0 ? pods.length : Math.max(0, voting().length - spares)
+    for (const pod of pods) fleet.close(pod)
+    if (!(await this.#closed(pods))) return false
+    if (voting().length <= mayKeep) return true
+    const kept = voting().map(({ id }) => id)
+    fleet.cluster.invariants.fail(
+      'vote-handed-over',
+      `${kept.join()} closed with a vote, beside ${spares} spares that were ready`,
+    )
+    return false
+  }
+
+  async #closed(pods: readonly Pod[]): Promise<boolean> {
+    const fleet = this.#fleet
+    const isClosing = ({ state }: Pod): boolean => state === 'closing'
+    const isOver = (pod: Pod): boolean => !isClosing(pod) && fleet.cluster.process(pod.id)?.state !== 'stopping'
+    if (await fleet.run(CLOSED, () => pods.every(isOver))) return !fleet.hasFailed
+    const ids = pods.filter(isClosing).map(({ id }) => id)
+    fleet.cluster.invariants.fail('stop', `close() of ${ids.join(',')} did not end within ${CLOSED} times aliveMs`)
+    return false
+  }
+}

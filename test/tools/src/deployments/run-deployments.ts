@@ -1,0 +1,154 @@
+// One run of the profile `deployments`: a cluster is founded, processes come, go and fail, and then it has to settle by itself.
+// The profile `churn` is the same while each process uses locks, roles, jobs, a map and a queue.
+import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { Application } from '../cluster-profile/application.js'
+import type { LayerCluster } from '../cluster-profile/recovery.js'
+import type { LayerRunOptions } from '../cluster-profile/run-layer.js'
+import { expectAgreement, stopAll } from '../../../../dist/testing/liveness/conclusion.js'
+import { FaultBudget } from './fault-budget.js'
+import { Fleet } from './fleet.js'
+import { DeploymentFaults } from './faults.js'
+import { Operator } from './operator.js'
+import { isReady } from './pod.js'
+import { drawChurn, drawDeployments, GONE, LONG_GONE, type Operation } from './settings.js'
+import { unsettled } from './settled.js'
+import { loseAllFounders } from './total-loss.js'
+import { VotesChecker } from './votes-checker.js'
+import { Writer } from './writer.js'
+
+/** In `aliveMs`, in addition to the silences: for elections, and for the pauses of a process that asks to be added. */
+const SETTLING = 25
+/** The leader looks ten times in `aliveMs`: after this part of it without a change it has none in mind. */
+const AT_REST = 0.25
+/** Share of the runs that rest until a new leader has given everybody the time to answer. */
+const LONG_REST_RATIO = 0.1
+/** Share of the runs that end with the loss of all founders' disks. */
+const TOTAL_LOSS_RATIO = 0.15
+
+/** Runs one seed, and returns the cluster with what the judge found. */
+export async function runDeployments(seed: bigint, options: LayerRunOptions): Promise<LayerCluster> {
+  const random = new SimulationRandom(seed)
+  return run(new Fleet(drawDeployments(random.fork('deployments')), random, options), random)
+}
+
+/** Runs one seed of the profile `churn`. */
+export async function runChurn(seed: bigint, options: LayerRunOptions): Promise<LayerCluster> {
+  const random = new SimulationRandom(seed)
+  const { hasQueue, upgrades, ...settings } = drawChurn(random.fork('churn'))
+  const fleet = new Fleet(settings, random, options)
+  const times = { aliveMs: settings.aliveMs, electionTimeoutMs: settings.shape.options.electionTimeoutMs }
+  fleet.application = new Application(fleet.cluster, { ...times, random, hasQueue, replace: null })
+  if (upgrades) fleet.programVersion = 1
+  const cluster = await run(fleet, random)
+  if (upgrades && (fleet.configuration.stateVersion ?? 1) > 1) cluster.coverage.count('churn.upgraded')
+  return cluster
+}
+
+async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster> {
+  await found(fleet)
+  const judge = new VotesChecker(fleet)
+  fleet.onEvent = () => judge.look()
+  const writer = new Writer(fleet, random.fork('writer'))
+  writer.begin()
+  await operate(fleet, judge, random.fork('operations'))
+  fleet.note('world', 'settle')
+  await settle(fleet)
+  await expectRest(fleet, judge, random.fork('rest'))
+  writer.end()
+  await expectApplication(fleet, judge)
+  await expectService(fleet, writer)
+  const loss = random.fork('loss')
+  if (!fleet.hasFailed && loss.chance(TOTAL_LOSS_RATIO)) await loseAllFounders(fleet, loss)
+  await stopAll(fleet.cluster)
+  return fleet.cluster
+}
+
+async function found(fleet: Fleet): Promise<void> {
+  while (fleet.pods.size < fleet.settings.shape.voters) await fleet.add('may')
+  if (await fleet.poll(SETTLING, () => unsettled(fleet) === null && fleet.running.every(isReady))) return
+  fleet.cluster.invariants.fail('liveness', `no liveness: the founders are not ready: ${unsettled(fleet)}`)
+}
+
+async function operate(fleet: Fleet, judge: VotesChecker, random: SimulationRandom): Promise<void> {
+  const allowance = new FaultBudget(fleet, random.fork('allowance'))
+  const operator = new Operator(fleet, { allowance, judge, random })
+  const mishaps = new DeploymentFaults(fleet, allowance, random)
+  const acts: Readonly<Record<Operation, () => Promise<void>>> = {
+    oneMore: () => operator.roll('oneMore'),
+    oneLess: () => operator.roll('oneLess'),
+    restartEach: () => operator.roll('restartEach'),
+    newFirst: () => operator.replace('newFirst'),
+    allAtOnce: () => operator.replace('allAtOnce'),
+    calledOff: () => operator.callOff(),
+    hungPod: () => operator.rollPast((pod) => mishaps.hinder('pause', pod)),
+    scaleUp: () => operator.scaleUp(),
+    scaleDown: () => operator.scaleDown(),
+    leave: () => operator.leave(),
+    outage: () => operator.outage(),
+    kill: () => mishaps.kill(),
+    cut: () => mishaps.hinder('cut'),
+    pause: () => mishaps.hinder('pause'),
+    lostDisk: () => mishaps.loseDisk(),
+    oldDisk: () => mishaps.putDiskBack(),
+    damagedDisk: () => mishaps.damageDisk(),
+    copiedDisk: () => mishaps.startCopy(),
+  }
+  await operator.scaleUp(fleet.settings.joiners)
+  mishaps.copyDisks()
+  fleet.programVersion = undefined
+  for (const operation of fleet.settings.operations) {
+    await fleet.run(random.between(0, random.pick([0.05, 0.5])))
+    if (fleet.hasFailed) return
+    fleet.note('world', operation)
+    await acts[operation]()
+  }
+  await fleet.run(LONG_GONE + SETTLING, () => mishaps.areOver)
+}
+
+async function settle(fleet: Fleet): Promise<void> {
+  const { cluster, settings } = fleet
+  const within = Math.max(settings.patience, GONE) + SETTLING
+  const isAtRest = (): boolean => {
+    const changedAtMs = cluster.invariants.committed.at(
+      cluster.invariants.configurations.newest?.index ?? 0,
+    )?.committedAtMs
+    const lastMs = Math.max(changedAtMs ?? 0, ...fleet.running.map(({ heardAtMs }) => heardAtMs ?? cluster.nowMs))
+    return cluster.nowMs - lastMs >= AT_REST * settings.aliveMs
+  }
+  if (await fleet.poll(within, () => isAtRest() && unsettled(fleet) === null)) return
+  const problem = unsettled(fleet) ?? 'the members still change'
+  cluster.invariants.fail('votes-settle', `${within} times aliveMs after the last fault: ${problem}`)
+}
+
+/** Another leader, which has seen the same, must want the same. */
+async function expectRest(fleet: Fleet, judge: VotesChecker, random: SimulationRandom): Promise<void> {
+  judge.isQuiet = true
+  fleet.note('world', 'rest')
+  const others = fleet.running.filter((pod) => fleet.votes(pod) && pod.id !== fleet.cluster.leader?.id)
+  if (others.length > 0) fleet.cluster.inject({ type: 'transfer', node: 'leader', to: random.pick(others).id })
+  await fleet.run(random.chance(LONG_REST_RATIO) ? random.pick([1.2, 1.2, GONE + 0.2]) : 0.2)
+}
+
+async function expectApplication({ application, running }: Fleet, judge: VotesChecker): Promise<void> {
+  if (application === null) return
+  // This can take long enough for the leader to give up on a silent voter.
+  judge.isQuiet = false
+  application.end()
+  const ids = running.map(({ id }) => id)
+  await application.expectService(ids, 'the members had settled')
+}
+
+/** Each process writes, and holds all that was acknowledged. */
+async function expectService(fleet: Fleet, writer: Writer): Promise<void> {
+  const { cluster, settings } = fleet
+  const waiting = new Set(fleet.running)
+  for (const pod of waiting) void writer.write(pod).then((isWritten) => isWritten && waiting.delete(pod))
+  if (!(await fleet.run(SETTLING, () => waiting.size === 0))) {
+    cluster.invariants.fail(
+      'liveness',
+      `no liveness: ${[...waiting].map(({ id }) => id).join()} can't write at the end`,
+    )
+  }
+  await expectAgreement(cluster, { withinMs: SETTLING * settings.aliveMs, query: (machine) => machine.digest() })
+  writer.check()
+}

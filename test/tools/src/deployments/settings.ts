@@ -1,0 +1,115 @@
+// What a run of the profile `deployments` is like, drawn from its seed. Each sign of life is an entry that every process gets, so a run
+// costs its length in `aliveMs` times the square of its processes: most runs are small and short.
+import type { MemberTags } from '../../../../dist/node/rules/member-tags.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.js'
+import type { DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
+import { CALM_LINKS, type LinkFaults } from '../../../../dist/testing/world/link-faults.js'
+
+/** Most processes that run at once. */
+export const MAX_PROCESSES = 9
+
+/** The documented silences, in `aliveMs`: after one a spare takes the vote, after the other nobody counts on a return. */
+export const GONE = 3
+export const LONG_GONE = 60
+
+/** What many runs together must have come to. */
+export const DEPLOYMENT_BUCKETS: readonly string[] = [
+  ...['closedAtOnce', 'done', 'forgotten', 'joined', 'joinedAfterWipe', 'outage', 'votersChanged'],
+  ...['copy.ended', 'copy.refused', 'damagedAgain', 'setAside', 'totalLoss'],
+].map((name) => `deployments.${name}`)
+
+/** The same for the profile `churn`. */
+export const CHURN_BUCKETS: readonly string[] = [
+  ...['holderClosed', 'holderKilled', 'upgraded'].map((name) => `churn.${name}`),
+  ...['done', 'joined', 'joinedAfterWipe', 'outage', 'setAside', 'votersChanged'].map((name) => `deployments.${name}`),
+  ...['job', 'lock', 'queued', 'role'].map((name) => `layer.begins.${name}`),
+  ...['pausedPastLease', 'queue.returned', 'queue.stalled', 'watch.reset'].map((name) => `layer.${name}`),
+]
+
+export type Operation =
+  | 'oneMore'
+  | 'oneLess'
+  | 'newFirst'
+  | 'allAtOnce'
+  | 'restartEach'
+  | 'calledOff'
+  | 'hungPod'
+  | 'scaleUp'
+  | 'scaleDown'
+  | 'leave'
+  | 'outage'
+  | 'kill'
+  | 'cut'
+  | 'pause'
+  | 'lostDisk'
+  | 'oldDisk'
+  | 'damagedDisk'
+  | 'copiedDisk'
+
+export interface DeploymentSettings {
+  /** Its voters are the founders. */
+  readonly shape: ClusterShape & { readonly options: { readonly electionTimeoutMs: number } }
+  readonly links: LinkFaults
+  readonly disk: DiskSpeed
+  readonly aliveMs: number
+  /** The option of all processes. */
+  readonly voters: number | undefined
+  /** What the options of a new process are picked from. */
+  readonly kinds: readonly MemberTags['votes'][]
+  readonly zones: readonly (string | undefined)[]
+  readonly leads: readonly MemberTags['leads'][]
+  /** Processes that join before anything else happens. */
+  readonly joiners: number
+  readonly operations: readonly Operation[]
+  /** The longest silence that the end of the run waits out, in `aliveMs`. */
+  readonly patience: 0 | typeof GONE | typeof LONG_GONE
+}
+
+const ROLLOUTS: readonly Operation[] = ['oneMore', 'oneLess', 'newFirst', 'allAtOnce', 'allAtOnce', 'restartEach']
+const FAILED_ROLLOUTS: readonly Operation[] = ['calledOff', 'hungPod']
+const SCALING: readonly Operation[] = ['scaleUp', 'scaleDown', 'scaleDown', 'leave', 'outage']
+const DISKS: readonly Operation[] = ['lostDisk', 'oldDisk', 'damagedDisk', 'copiedDisk']
+const HARM: readonly Operation[] = ['kill', 'kill', 'cut', 'cut', 'pause', ...DISKS]
+const ALL = [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING, ...HARM]
+
+/** Shares of the runs that wait out the two silences. */
+const PATIENT_RATIO = 0.25
+const VERY_PATIENT_RATIO = 0.01
+
+export function drawDeployments(random: SimulationRandom): DeploymentSettings {
+  const electionTimeoutMs = random.pick([500, 1_000])
+  const [latencyMs, writeMs] = [random.pick([2, 10, 30]), random.pick([1, 5, 25])]
+  const snapshot = { everyEntries: random.pick([20, 60]), trailingEntries: random.pick([0, 5]) }
+  const timings = { electionTimeoutMs, heartbeatIntervalMs: Math.floor(electionTimeoutMs / 3) }
+  const founders = random.pick([1, 1, 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 5, random.pick([4, 5, 5, 7])])
+  const patience = random.chance(VERY_PATIENT_RATIO) ? LONG_GONE : random.chance(PATIENT_RATIO) ? GONE : 0
+  const mix = random.pick([ALL, ALL, [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING], [...HARM, ...SCALING]])
+  return {
+    shape: { voters: founders, options: { ...timings, ...(random.chance(0.3) ? { snapshot } : {}) } },
+    links: { ...CALM_LINKS, latencyMs: [latencyMs / 10, latencyMs], duplicateRatio: random.pick([0, 0, 0.05]) },
+    disk: { readMs: [0.01, 0.1], writeMs: [writeMs / 10, writeMs] },
+    aliveMs: electionTimeoutMs * random.pick([2, 2, 3]),
+    voters: random.pick([undefined, undefined, undefined, 3, 3, random.pick([1, 5, 7])]),
+    kinds: random.pick([['may'], ['may'], ['may', 'may', 'diskless'], ['may', 'may', 'never', 'diskless']] as const),
+    zones: random.pick([[undefined], [undefined], ['north', 'south'], ['north', 'south', 'west']]),
+    leads: random.chance(0.1) ? [undefined, 'rather', 'seldom'] : [undefined],
+    joiners: Math.min(random.pick(founders < 3 ? [0, 1, 2, 2, 3] : [0, 0, 0, 0, 1, 1, 2]), MAX_PROCESSES - founders),
+    operations: Array.from({ length: random.pick([1, 1, 1, 2, 2, 3]) }, () => random.pick(mix)),
+    patience,
+  }
+}
+
+/** Share of the runs of `churn` that have a queue, and of those, the share that begin with a program that doesn't know queues. */
+const QUEUE_RATIO = 0.6
+const UPGRADE_RATIO = 0.3
+
+export function drawChurn(random: SimulationRandom): DeploymentSettings & { hasQueue: boolean; upgrades: boolean } {
+  const drawn = drawDeployments(random)
+  const hasQueue = random.chance(QUEUE_RATIO)
+  const upgrades = hasQueue && random.chance(UPGRADE_RATIO)
+  // An upgrade is a single rollout: an old program that was forgotten while it was away rightly stops when it returns.
+  const operations = upgrades ? [random.pick(ROLLOUTS)] : [...drawn.operations, random.pick(HARM)]
+  // A minute of silence under this load would take most of the time of a search.
+  return { ...drawn, operations, hasQueue, upgrades, patience: drawn.patience === 0 ? 0 : GONE }
+}

@@ -1,0 +1,45 @@
+// The directories of the simulated machines, as `openCluster` sees them when it sets a damaged folder aside. A rename
+// here replaces whatever has the new name, so that only the shipped code keeps a folder from being lost.
+import type { Folders } from '../../../../dist/cluster/startup/folders.js'
+import type { NodeId } from '../../../../dist/core/types.js'
+import type { LayerCluster } from '../cluster-profile/recovery.js'
+
+export class VirtualFolders implements Folders {
+  /** The folder that the node of this machine uses. */
+  readonly own: string
+  readonly #id: NodeId
+  readonly #cluster: LayerCluster
+  readonly #aside = new Set<string>()
+
+  constructor(id: NodeId, cluster: LayerCluster) {
+    this.own = `node-${id}`
+    this.#id = id
+    this.#cluster = cluster
+  }
+
+  get hasAside(): boolean {
+    return this.#aside.size > 0
+  }
+
+  async namesIn(): Promise<readonly string[]> {
+    return [this.own, ...this.#aside]
+  }
+
+  holding<T>(_: string, work: () => Promise<T>): Promise<T> {
+    return work()
+  }
+
+  async rename(_: string, to: string): Promise<void> {
+    const { invariants, coverage } = this.#cluster
+    if (this.#aside.has(to)) invariants.fail('damage-kept', `${this.#id}: the damaged folder '${to}' was replaced`)
+    this.#aside.add(to)
+    this.#cluster.process(this.#id)?.wipe()
+    coverage.count('deployments.setAside')
+  }
+
+  /** What the operator is told to do when a second folder is damaged. */
+  moveAsideAway(): void {
+    this.#aside.clear()
+    this.#cluster.coverage.count('deployments.damagedAgain')
+  }
+}

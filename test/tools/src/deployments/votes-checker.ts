@@ -1,0 +1,113 @@
+// What must hold for the votes at every moment, by what has really become of the processes. It works out majorities by itself.
+import type { Configuration, NodeId } from '../../../../dist/core/types.js'
+import type { HeldConfiguration } from '../../../../dist/testing/checkers/committed-log.js'
+import { describe, isQuorumOf } from '../../../../dist/testing/checkers/configuration-checker.js'
+import type { Fleet } from './fleet.js'
+import { mayVote, type Pod } from './pod.js'
+
+/** In `aliveMs`: so long the leader may take a failed process for alive, and one that is back for missing. */
+const UNNOTICED = 1
+
+export class VotesChecker {
+  /** More is switched off than the cluster bears. */
+  isExcused = false
+  /** Nothing happens, so no process that runs may gain or lose its vote or its place. */
+  isQuiet = false
+  readonly #fleet: Fleet
+  #judged: number
+  #changes = 0
+
+  /** Make it when the cluster is founded. */
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet
+    this.#judged = fleet.cluster.invariants.committed.configurations.length
+  }
+
+  /** After each event. */
+  look(): void {
+    const { cluster, changes } = this.#fleet
+    const { configurations } = cluster.invariants.committed
+    if (this.#judged === configurations.length && this.#changes === changes) return
+    this.#changes = changes
+    for (; this.#judged < configurations.length; this.#judged++) {
+      const [before, after] = configurations.slice(this.#judged - 1)
+      if (before !== undefined && after !== undefined) this.#judge(before.configuration, after)
+    }
+    this.#checkMajority()
+  }
+
+  #checkMajority(): void {
+    const fleet = this.#fleet
+    const sound = [...fleet.pods.values()].filter((pod) => fleet.isSound(pod)).map(({ id }) => id)
+    if (this.isExcused || isQuorumOf(fleet.configuration, (id) => sound.includes(id))) return
+    const problem = `the voters are ${describe(fleet.configuration)}, and only ${sound.join(',')} are there`
+    fleet.cluster.invariants.fail('majority-alive', problem)
+  }
+
+  #judge(before: Configuration, held: HeldConfiguration): void {
+    const { coverage, invariants } = this.#fleet.cluster
+    const { index, configuration: after } = held
+    const [old, next] = [this.#votersOf(before), this.#votersOf(after)]
+    const moved = [...old, ...next].filter((pod) => old.includes(pod) !== next.includes(pod))
+    const removed = this.#podsOf(before.members.filter(({ id }) => !after.members.some((member) => member.id === id)))
+    this.#fleet.note(
+      'world',
+      `members at ${index}: ${after.members.map(({ id }) => id).join()}; voters: ${describe(after)}`,
+    )
+    for (const pod of removed) if (pod.state !== 'closing') coverage.count('deployments.forgotten')
+    for (const { id } of after.members) {
+      if (before.members.some((member) => member.id === id)) continue
+      const wasWiped = this.#fleet.cluster.process(id)?.disk.wasWiped === true
+      coverage.count(wasWiped ? 'deployments.joinedAfterWipe' : 'deployments.joined')
+    }
+    const unfit = next.find((pod) => !mayVote(pod))
+    if (unfit !== undefined)
+      invariants.fail('voter-may-vote', `${unfit.id} has a vote at ${index}, and is ${unfit.tags.votes}`)
+    const disturbed = this.isQuiet ? [...moved, ...removed].find(({ state }) => state === 'running') : undefined
+    if (disturbed !== undefined) {
+      invariants.fail(
+        'votes-at-rest',
+        `nothing happened, and the configuration at ${index} changes the part of ${disturbed.id}`,
+      )
+    }
+    if (moved.length === 0) return
+    coverage.count('deployments.votersChanged')
+    if (!moved.some(({ leaves }) => leaves)) this.#checkChange({ old, next, index }, before)
+  }
+
+  /** What the leader can't know yet is taken in its favour. */
+  #checkChange(
+    { old, next, index }: { old: readonly Pod[]; next: readonly Pod[]; index: number },
+    before: Configuration,
+  ): void {
+    const { cluster, settings } = this.#fleet
+    const counts = (pod: Pod): boolean =>
+      next.includes(pod) ? this.#maySeemAlive(pod, index) : this.#isSurelyAlive(pod, before)
+    const bears = (voters: readonly Pod[]): number => voters.filter(counts).length - Math.floor(voters.length / 2) - 1
+    const asked = ((settings.voters ?? Number.POSITIVE_INFINITY) - 1) / 2
+    if (bears(next) >= Math.min(bears(old), asked)) return
+    const say = (voters: readonly Pod[]): string => `${voters.map(({ id }) => id).join()} bear ${bears(voters)}`
+    cluster.invariants.fail('change-bears-more', `the voters ${say(old)}, and those at ${index}, ${say(next)}`)
+  }
+
+  #maySeemAlive(pod: Pod, index: number): boolean {
+    const { cluster, settings } = this.#fleet
+    const hasSaidSo = pod.byeIndex !== null && pod.byeIndex < index
+    return this.#fleet.isSound(pod) || (!hasSaidSo && cluster.nowMs - pod.changedAtMs < UNNOTICED * settings.aliveMs)
+  }
+
+  /** @param before - the change may have removed it, and then only this says which store it had */
+  #isSurelyAlive(pod: Pod, before: Configuration): boolean {
+    const { cluster, settings } = this.#fleet
+    const heardMs = cluster.nowMs - (pod.heardAtMs ?? cluster.nowMs)
+    return pod.state === 'running' && this.#fleet.isSound(pod, before) && heardMs > (UNNOTICED * settings.aliveMs) / 4
+  }
+
+  #votersOf({ members }: Configuration): readonly Pod[] {
+    return this.#podsOf(members.filter(({ suffrage }) => suffrage === 'voter'))
+  }
+
+  #podsOf(members: readonly { readonly id: NodeId }[]): readonly Pod[] {
+    return members.flatMap(({ id }) => this.#fleet.pods.get(id) ?? [])
+  }
+}

@@ -1,0 +1,74 @@
+// Only one state machine hangs, and nothing else is wrong. A leader in that state keeps sending heartbeats and
+// committing, and answers nobody: another node must lead soon (thesis §3.10). A snapshot that it never finishes must be
+// abandoned, or the log grows forever.
+import type { RaftError } from '../../../../dist/errors.js'
+import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
+import type { Caller } from '../../../../dist/testing/cluster/caller.js'
+import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
+import { canGoOn } from '../../../../dist/testing/cluster/quorum-view.js'
+
+/** Election timeouts until another node leads: ten until the stall counts, one more, and time for failed hand-overs. */
+const HUNG_TIMEOUTS = 40
+
+/** How long a snapshot may hang, in ms: 20 s until it is given up, on a slow clock. */
+const HUNG_SNAPSHOT_MS = 30_000
+
+/** Client number of the call. */
+const HUNG_CLIENT = -3
+
+interface HungMachineOptions<Command, Result, SM extends StateMachine<Command, Result>> {
+  readonly cluster: Cluster<Command, Result, SM>
+  readonly caller: Caller<Command, Result, SM>
+  readonly electionTimeoutMs: number
+  readonly nextCommand: () => Command
+  /** Makes apply and snapshot hang until the returned function is called. */
+  readonly hang: (stateMachine: SM) => () => void
+}
+
+/** Fails the run if a leader stays leader while its state machine hangs. All faults must be healed first. */
+export async function expectLeaderThatApplies<Command, Result, SM extends StateMachine<Command, Result>>(
+  options: HungMachineOptions<Command, Result, SM>,
+): Promise<void> {
+  const { cluster, caller, electionTimeoutMs, nextCommand, hang } = options
+  const { invariants, leader, soundIds, ids } = cluster
+  if (invariants.violation !== null || leader === null || leader.current === null) return
+  const others = soundIds.filter((id) => id !== leader.id)
+  if (soundIds.length < ids.length || !canGoOn(cluster, others)) return
+  cluster.coverage.count('point.hungMachine')
+  const release = hang(leader.current.stateMachine)
+  const action = { type: 'propose', commands: [nextCommand()], asMany: false, input: 'hungMachine' } as const
+  caller.call({ process: leader, client: HUNG_CLIENT, action, timeoutMs: electionTimeoutMs }, () => undefined)
+  const boundMs = HUNG_TIMEOUTS * electionTimeoutMs
+  const isReplaced = (): boolean => cluster.leader !== null && cluster.leader !== leader
+  await cluster.run(cluster.nowMs + boundMs, isReplaced)
+  release()
+  if (isReplaced() || invariants.violation !== null) return
+  invariants.fail('liveness', `no liveness: ${leader.id} leads although its state machine has hung for ${boundMs} ms`)
+}
+
+/**
+ * Fails the run if a node waits forever for a snapshot of a state machine that hangs. All faults must be healed first.
+ */
+export async function expectSnapshotGivenUp<Command, Result, SM extends StateMachine<Command, Result>>({
+  cluster,
+  electionTimeoutMs,
+  hang,
+}: Pick<HungMachineOptions<Command, Result, SM>, 'cluster' | 'electionTimeoutMs' | 'hang'>): Promise<void> {
+  const { invariants, leader, processes } = cluster
+  const follower = processes.find((process) => process !== leader && process.isUp)
+  if (invariants.violation !== null || follower === undefined || follower.current === null) return
+  const release = hang(follower.current.stateMachine)
+  let isOver = false
+  const end = (): void => void (isOver = true)
+  follower.current.node.takeSnapshot().then(end, (error: RaftError) => {
+    cluster.coverage.count(`hungSnapshot.${error.code}`)
+    end()
+  })
+  await cluster.run(cluster.nowMs + HUNG_SNAPSHOT_MS + 4 * electionTimeoutMs, () => isOver)
+  release()
+  if (isOver || invariants.violation !== null) return
+  invariants.fail(
+    'liveness',
+    `no liveness: ${follower.id} has waited for a snapshot that hangs for ${HUNG_SNAPSHOT_MS} ms`,
+  )
+}

@@ -1,0 +1,56 @@
+// A node that hears its leader must not help to replace it (thesis §4.2.3, §9.6). One node stays half connected for
+// many election timeouts while everything else is healthy, and leadership must not move. Disruption needs that much
+// time to show (H9, H13, H14).
+import type { NodeId } from '../../../../dist/core/types.js'
+import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
+import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { canGoOn } from '../../../../dist/testing/cluster/quorum-view.js'
+
+/** Election timeouts for which one node stays half connected. */
+const STEADY_TIMEOUTS = 12
+
+/** A `deaf` node hears no other node. In the other cases only its link with the leader is cut, both ways or one way. */
+const PARTINGS = ['deaf', 'parted', 'leaderUnheard', 'unheardByLeader'] as const
+
+/** Runs for a while with one outcast. All faults must be healed first. Does nothing if a majority needs every node. */
+export async function expectSteadyLeader<Command, Result, SM extends StateMachine<Command, Result>>(
+  cluster: Cluster<Command, Result, SM>,
+  { electionTimeoutMs, random }: { readonly electionTimeoutMs: number; readonly random: SimulationRandom },
+): Promise<void> {
+  const { invariants, soundIds } = cluster
+  const leader = cluster.leader?.id
+  const mayMiss = (outcast: NodeId): boolean =>
+    canGoOn(
+      cluster,
+      soundIds.filter((id) => id !== outcast),
+    )
+  const others = soundIds.filter((id) => id !== leader && mayMiss(id))
+  if (leader === undefined || others.length === 0) return
+  const outcast = random.pick(others)
+  const parting = random.pick(PARTINGS)
+  cluster.coverage.count(`steady.${parting}`)
+  part(cluster, { leader, outcast }, parting)
+  const [changesBefore, configurationsBefore] = [invariants.leaderChanges, invariants.configurations.version]
+  await cluster.run(cluster.nowMs + STEADY_TIMEOUTS * electionTimeoutMs)
+  const changes = invariants.leaderChanges - changesBefore
+  // A late request for a change may still move or remove the leader.
+  if (invariants.configurations.version !== configurationsBefore) return cluster.network.heal()
+  const trouble = `${outcast} was ${parting}, and all others heard ${leader}`
+  if (changes > 0) invariants.fail('leader-changes', `leadership moved ${changes} times while ${trouble} (H9, H14)`)
+  // A leader that steps down without a successor doesn't change the count.
+  if (cluster.leader?.id !== leader)
+    invariants.fail('leader-changes', `${leader} leads no more, and nobody followed it, while ${trouble} (H9)`)
+  cluster.network.heal()
+}
+
+function part<Command, Result, SM extends StateMachine<Command, Result>>(
+  cluster: Cluster<Command, Result, SM>,
+  { leader, outcast }: { readonly leader: NodeId; readonly outcast: NodeId },
+  parting: (typeof PARTINGS)[number],
+): void {
+  const cut = (from: NodeId, to: NodeId): void => cluster.inject({ type: 'cut', from, to })
+  if (parting === 'deaf') for (const id of cluster.ids) if (id !== outcast) cut(id, outcast)
+  if (parting === 'parted' || parting === 'leaderUnheard') cut(leader, outcast)
+  if (parting === 'parted' || parting === 'unheardByLeader') cut(outcast, leader)
+}

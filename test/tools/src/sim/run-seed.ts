@@ -1,0 +1,335 @@
+// One run of `npm run sim`. It draws everything from a seed, does harm, heals the cluster, expects it to work, and compares every
+// outcome with the log.
+import type { StoredAs } from '../../../../dist/testing/disk/medium.js'
+import { Caller, type CallerAction } from '../../../../dist/testing/cluster/caller.js'
+import { ChainMachine, type ChainPace, type ChainState } from '../swarm/chain-machine.js'
+import { BUGS } from '../../../../dist/testing/bugs/index.js'
+import { bytesCodec } from '../../../../dist/codec/bytes.js'
+import type { ApplyContext } from '../../../../dist/interfaces/state-machine.js'
+import { decodeMessage, encodeMessage } from '../../../../dist/codec/message-codec.js'
+import { type CountOperation, countHistory } from './count-history.js'
+import type { Check } from '../../../../dist/testing/checkers/checks.js'
+import { Cluster } from '../../../../dist/testing/cluster/cluster.js'
+import { expectAgreement, settleCalls, stopAll } from '../../../../dist/testing/liveness/conclusion.js'
+import {
+  expectLiveness,
+  expectSettledMembership,
+  healAll,
+  SLOW_DISKS_PACE,
+} from '../../../../dist/testing/liveness/liveness.js'
+import { expectServiceWithoutDials } from '../scenarios/hung-dials.js'
+import { expectLease } from '../scenarios/leases.js'
+import { LivenessCommands } from '../scenarios/liveness-commands.js'
+import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.js'
+import { runChurn, runDeployments } from '../deployments/run-deployments.js'
+import type { LayerCluster } from '../cluster-profile/recovery.js'
+import { runLayer } from '../cluster-profile/run-layer.js'
+import type { Internals } from '../../../../dist/node/rules/internals.js'
+import { Nemesis } from '../swarm/nemesis.js'
+import { RollbackFaults } from '../swarm/rollback-faults.js'
+import { type SimulationPlan, swarmSettingsOf } from '../plan/plan.js'
+import type { PlanRecorder } from '../plan/plan-recorder.js'
+import { PlannedFaults, PlannedWorkload } from '../plan/planned-run.js'
+import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { SessionClients } from '../swarm/session-clients.js'
+import { SessionChecker } from '../swarm/session-checker.js'
+import { healRandomQuorum } from '../../../../dist/testing/liveness/random-quorum.js'
+import { expectCatchUpOverSlowLine, LONG_COMMAND_BYTES } from '../scenarios/slow-link.js'
+import { expectSteadyLeader } from '../scenarios/steady-leader.js'
+import { expectLeaderThatApplies, expectSnapshotGivenUp } from '../scenarios/hung-machine.js'
+import { expectNoReadByLateCopies } from '../scenarios/late-read-copies.js'
+import { expectWritesPastNarrowPort } from '../scenarios/small-mtu.js'
+import { expectResultsOfSlowLeader } from '../scenarios/slow-leader.js'
+import { drawSwarm, isOfLayer, type Profile } from '../swarm/swarm.js'
+import type { SwarmSettings } from '../swarm/swarm-settings.js'
+import { traceHeader } from '../../../../dist/testing/trace/format.js'
+import { TraceWriter } from '../../../../dist/testing/trace/trace-writer.js'
+import { SIMULATION_EPOCH_MS } from '../../../../dist/testing/world/virtual-clock.js'
+import { CALM_DISK, type DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
+import { CALM_LINKS } from '../../../../dist/testing/world/link-faults.js'
+import { replaceWiped } from '../scenarios/replace-wiped.js'
+import { Workload } from '../swarm/workload.js'
+
+export interface SeedOptions {
+  /** What the run is like. @defaultValue 'default' */
+  readonly profile?: Profile | undefined
+  /** The run has the cluster, clients and kinds of faults that this seed draws. Not in the profiles of the layer. */
+  readonly like?: bigint | undefined
+  /** Whether the result has a `history`. Not in the profiles of the layer. */
+  readonly wantsHistory?: boolean | undefined
+  /** Name of a seeded bug; see `bugs/`. */
+  readonly bug?: string | undefined
+  /** Replaces the internals of the bug, for a test that watches them at work. */
+  readonly internals?: Internals | undefined
+  /** Takes each record of the trace as a line of JSON. */
+  readonly onTrace?: ((line: string) => void) | undefined
+  /** Replaces the faults and calls that the seed would draw. */
+  readonly plan?: SimulationPlan | undefined
+  /** Records the run as a plan. */
+  readonly recorder?: PlanRecorder | undefined
+}
+
+export interface SeedResult {
+  readonly seed: bigint
+  readonly events: number
+  readonly simulatedMs: number
+  readonly faults: number
+  readonly calls: number
+  readonly traceHash: string
+  /** What went wrong first; null if nothing did. */
+  readonly violation: string | null
+  /** The check that found it. */
+  readonly check: Check | null
+  readonly coverage: Readonly<Record<string, number>>
+  /** What the clients saw, if it was asked for and the run threw nothing. */
+  readonly history?: readonly CountOperation[]
+}
+
+type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
+
+/** Acts during the part of a run that has faults. */
+interface Actor {
+  begin(): void
+  end(): void
+}
+
+const queryState = (machine: ChainMachine): ChainState => machine.state
+
+/** Share of runs whose cluster must also work with disks that are all slower than an election timeout. */
+const SLOW_DISKS_RATIO = 0.1
+
+/** Share of runs whose cluster is founded while faults go on. */
+const FAULTY_FOUNDING_RATIO = 0.1
+
+function slowerThan(electionTimeoutMs: number): DiskSpeed {
+  return { ...CALM_DISK, writeMs: [1.05 * electionTimeoutMs, 1.5 * electionTimeoutMs] }
+}
+
+/** Runs one seed. A mistake of the library doesn't reject; it is in `violation`. */
+export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<SeedResult> {
+  const { plan, recorder, profile, like = seed } = options
+  if (isOfLayer(profile)) return runLayerSeed(seed, options)
+  const random = new SimulationRandom(seed)
+  const settings = plan ? swarmSettingsOf(plan) : drawSwarm(new SimulationRandom(like).fork('swarm'), profile)
+  const { cluster, judge } = createCluster(settings, random, options, writerOf(seed, settings, options))
+  const caller = createCaller(cluster, recorder)
+  recorder?.begin({ seed, settings, cluster })
+  const workload =
+    plan === undefined
+      ? new Workload(cluster, caller, settings.workload, random.fork('workload'))
+      : new PlannedWorkload(cluster, caller, plan)
+  const harm = plan === undefined ? drawHarm(cluster, settings, random) : [new PlannedFaults(cluster, plan)]
+  const sessions =
+    settings.sessions === undefined
+      ? []
+      : [new SessionClients(cluster, judge, settings.sessions, random.fork('sessions'))]
+  await runFaults(cluster, settings, random.fork('start'), [workload, ...harm, ...sessions])
+  recorder?.end()
+  const { electionTimeoutMs, limits } = settings.shape.options
+  const commands = new LivenessCommands()
+  const nextCommand = (): Uint8Array => commands.next()
+  const nextWrite = () => writeOf(nextCommand())
+  const liveness = { cluster, caller, electionTimeoutMs, nextWrite, query: queryState }
+  const nodes = healRandomQuorum(cluster, random.fork('quorum'))
+  await expectLiveness({ ...liveness, nodes })
+  healAll(cluster)
+  await expectLiveness(liveness)
+  await expectSettledMembership(cluster, electionTimeoutMs)
+  if (await replaceWiped(cluster, electionTimeoutMs)) await expectLiveness(liveness)
+  await expectResultsOfSlowLeader({ cluster, caller, electionTimeoutMs, nextCommand })
+  await expectSteadyLeader(cluster, { electionTimeoutMs, random: random.fork('steady') })
+  if (settings.bias === 'staleReads') await expectNoReadByLateCopies(liveness)
+  if (settings.bias === 'lease') await expectLease(liveness)
+  // A node that was cut off until now has asked all others for their votes, and is connected with them.
+  if (settings.usesTcp === true) await expectServiceWithoutDials(liveness)
+  const takesLong = (limits?.commandBytes ?? 0) >= LONG_COMMAND_BYTES
+  if (settings.usesTcp === true && takesLong) await expectCatchUpOverSlowLine(liveness, nextCommand)
+  // A profile of its own has it, so that the runs of the others stay what they were.
+  if (settings.bias === 'liveness') {
+    const hang = (machine: ChainMachine): (() => void) => machine.hang()
+    await expectLeaderThatApplies({ cluster, caller, electionTimeoutMs, nextCommand, hang })
+    await expectSnapshotGivenUp({ cluster, electionTimeoutMs, hang })
+    await expectWritesPastNarrowPort(liveness, { nextCommand, random: random.fork('narrow port') })
+  }
+  // After all nodes have caught up, because to catch up on a slow disk would take longer than any bound.
+  if (random.fork('slow disks').chance(SLOW_DISKS_RATIO)) {
+    cluster.coverage.count('point.liveOnSlowDisks')
+    for (const { disk } of cluster.processes) disk.speed = slowerThan(electionTimeoutMs)
+    await expectLiveness({ ...liveness, pace: SLOW_DISKS_PACE })
+    healAll(cluster)
+  }
+  await settleCalls(cluster, 2 * settings.workload.timeoutMs[1])
+  await expectAgreement(cluster, { withinMs: 4 * electionTimeoutMs, query: queryState })
+  await stopAll(cluster)
+  judge.check()
+  if (cluster.invariants.violation === null) cluster.history.checkOutcomes()
+  const result = resultOf(seed, cluster)
+  return options.wantsHistory === true ? { ...result, history: countHistory(cluster.history.records) } : result
+}
+
+function drawHarm(
+  cluster: ChainCluster,
+  { nemesis, shape }: SwarmSettings,
+  random: SimulationRandom,
+): readonly Actor[] {
+  return [
+    new Nemesis(cluster, nemesis, random.fork('nemesis')),
+    new RollbackFaults(cluster, shape.options.electionTimeoutMs, random.fork('old disks')),
+  ]
+}
+
+/** Processes with locks, roles, jobs and maps, processes that come and go, or both. */
+async function runLayerSeed(seed: bigint, options: SeedOptions): Promise<SeedResult> {
+  const seeded = options.bug === undefined ? undefined : BUGS[options.bug]
+  const { internals = seeded?.internals } = options
+  const writer = (shape: ClusterShape): TraceWriter | null => writerOf(seed, { shape }, options)
+  const run = options.profile === 'cluster' ? runLayer : options.profile === 'churn' ? runChurn : runDeployments
+  return resultOf(
+    seed,
+    await run(seed, { bug: seeded?.layer, internals, wrappers: seeded?.wrappers, writerOf: writer }),
+  )
+}
+
+function writerOf(
+  seed: bigint,
+  settings: { readonly shape: ClusterShape },
+  { bug, onTrace }: SeedOptions,
+): TraceWriter | null {
+  if (onTrace === undefined) return null
+  const run = {
+    source: 'sim',
+    seed: String(seed),
+    bug: bug ?? null,
+    cluster: settings.shape,
+    epochMs: SIMULATION_EPOCH_MS,
+  } as const
+  return new TraceWriter(onTrace, traceHeader(run))
+}
+
+function createCluster(
+  settings: SwarmSettings,
+  random: SimulationRandom,
+  { bug, internals }: SeedOptions,
+  traceWriter: TraceWriter | null,
+): { readonly cluster: ChainCluster; readonly judge: SessionChecker } {
+  const seeded = bug === undefined ? undefined : BUGS[bug]
+  const usesWireFormat = random.fork('wire').chance(0.25)
+  const storedAs = drawStore(random, settings)
+  const pace = drawPace(random.fork('pace'), settings.shape.options.electionTimeoutMs)
+  const { mixesVersions = false } = settings
+  const tellsDigest = random.fork('digests').chance(0.25)
+  let judge: SessionChecker | null = null
+  const onApply = (command: Uint8Array, { index }: ApplyContext): void => judge?.applies(command, index)
+  const cluster: ChainCluster = new Cluster({
+    shape: settings.shape,
+    stateMachine: (host) => {
+      // A newer program runs from the second start of each process on.
+      const version = mixesVersions && host.incarnation > 1 ? 2 : 1
+      return new ChainMachine(pace === null ? null : { host, ...pace }, onApply, { version, tellsDigest })
+    },
+    codec: seeded?.codec ?? bytesCodec,
+    internals: internals ?? seeded?.internals,
+    wrappers: seeded?.wrappers,
+    random,
+    storedAs,
+    mixesTimings: settings.mixesTimings,
+    usesTcp: settings.usesTcp,
+    carry: usesWireFormat ? (message) => decodeMessage(encodeMessage(message)) : undefined,
+    traceWriter,
+  })
+  judge = new SessionChecker(cluster.invariants)
+  if (storedAs !== 'entries') cluster.coverage.count(`point.${storedAs}Store`)
+  if (usesWireFormat) cluster.coverage.count('point.wireFormat')
+  if (mixesVersions) cluster.coverage.count('point.mixedVersions')
+  if (tellsDigest) cluster.coverage.count('point.comparedStates')
+  cluster.setLinks(settings.links)
+  cluster.setDisks(settings.disk)
+  return { cluster, judge }
+}
+
+/** Each choice has its own stream, so that a new store doesn't change the runs of the others. */
+function drawStore(random: SimulationRandom, { levelRatio, walRatio }: SwarmSettings): StoredAs {
+  if (random.fork('store').chance(levelRatio)) return 'level'
+  return random.fork('walStore').chance(walRatio) ? 'wal' : 'entries'
+}
+
+/** Half of all runs have a slow state machine: slow enough that other events come in between. */
+function drawPace(random: SimulationRandom, unitMs: number): Omit<ChainPace, 'host'> | null {
+  if (random.chance(0.5)) return null
+  return { slowRatio: random.pick([0.02, 0.2, 1]), slowMs: [0, unitMs / random.pick([200, 1_000])] }
+}
+
+function createCaller(cluster: ChainCluster, recorder?: PlanRecorder): Caller<Uint8Array, ChainState, ChainMachine> {
+  const { timeline, trace, coverage, history, invariants } = cluster
+  const checkValue = (index: number, value: unknown): string | null => {
+    const due = invariants.lastResultUpTo(index)?.result ?? new ChainMachine().state
+    const isSame = JSON.stringify(due) === JSON.stringify(value)
+    return isSame ? null : `at ${index} it read ${JSON.stringify(value)}, where the log gives ${JSON.stringify(due)}`
+  }
+  const { slowest } = cluster.clockRates
+  const encode = (command: Uint8Array): Uint8Array => command
+  const lend = {
+    copy: (command: Uint8Array): Uint8Array => command.slice(),
+    scribble: (command: Uint8Array): void => void command.fill(0x5a),
+  }
+  return new Caller({
+    timeline,
+    trace,
+    coverage,
+    history,
+    invariants,
+    encode,
+    lend,
+    slowestRate: slowest,
+    onCall: (on, call) => recorder?.call(on, call),
+    checkValue,
+  })
+}
+
+async function runFaults(
+  cluster: ChainCluster,
+  settings: SwarmSettings,
+  random: SimulationRandom,
+  actors: readonly Actor[],
+): Promise<void> {
+  const staggerMs = random.chance(0.5) ? settings.shape.options.electionTimeoutMs * 2 : 0
+  for (const process of cluster.processes) cluster.timeline.after(random.between(0, staggerMs), () => process.start())
+  const isFaulty = random.chance(FAULTY_FOUNDING_RATIO) || settings.foundsUnderFaults === true
+  if (!isFaulty) await foundCalmly(cluster, settings, staggerMs)
+  for (const actor of actors) actor.begin()
+  await cluster.run(settings.durationMs, () => cluster.eventCount >= settings.maxEvents)
+  // Runs the other events of the same time too, because a plan knows when a run ended, but not after which event.
+  await cluster.run(cluster.nowMs)
+  for (const actor of actors) actor.end()
+  cluster.changes.end()
+  const { stateVersion = 1 } = cluster.invariants.configurations.newest?.configuration ?? {}
+  if (stateVersion > 1) cluster.coverage.count('point.upgradedUnderLoad')
+}
+
+/** Founds the cluster without faults, so that they hit a cluster that works. */
+async function foundCalmly(cluster: ChainCluster, settings: SwarmSettings, staggerMs: number): Promise<void> {
+  cluster.setLinks(CALM_LINKS)
+  cluster.setDisks(CALM_DISK)
+  await cluster.untilFounded(staggerMs)
+  cluster.setLinks(settings.links)
+  cluster.setDisks(settings.disk)
+}
+
+function resultOf(seed: bigint, cluster: ChainCluster | LayerCluster): SeedResult {
+  const { eventCount: events, nowMs: simulatedMs, faultCount: faults, history, trace, invariants } = cluster
+  trace.writer?.end(simulatedMs, { violation: invariants.violation, traceHash: trace.hash })
+  const coverage = cluster.coverage.toRecord()
+  const measures = { events, simulatedMs, faults, calls: history.records.length }
+  return {
+    seed,
+    ...measures,
+    traceHash: trace.hash,
+    violation: invariants.violation,
+    check: invariants.violatedCheck,
+    coverage,
+  }
+}
+
+function writeOf(command: Uint8Array): CallerAction<Uint8Array, ChainMachine> {
+  return { type: 'propose', commands: [command], asMany: false, input: 'liveness' }
+}

@@ -1,0 +1,57 @@
+// A part on the disk. A file is replaced as a whole, so a process that is killed leaves the old one or the new one.
+import { createHash } from 'node:crypto'
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+  openSync,
+  fsyncSync,
+  closeSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { UsageError } from '../base/command-line.js'
+import type { Part } from './part.js'
+
+/** Null if there is no such file. @throws UsageError if it isn't as it was saved */
+export function loadPart(file: string): Part | null {
+  if (!existsSync(file)) return null
+  const [json = '', digest] = readFileSync(file, 'utf8').split(/\r?\n/)
+  if (digest === digestOf(json)) return JSON.parse(json) as Part
+  throw new UsageError(`${file} is damaged or was edited: copy it again, or remove it and take another --part`)
+}
+
+/** With a checksum, because these files travel between machines and their figures are published. */
+export function savePart(file: string, part: Part): void {
+  const json = JSON.stringify(part)
+  replaceFile(file, `${json}\n${digestOf(json)}\n`)
+}
+
+export function fileOf(directory: string, { number, bug }: Pick<Part, 'number' | 'bug'>): string {
+  return join(directory, `part-${number}${bug === null ? '' : `-${bug}`}.ndjson`)
+}
+
+/** Those without a seeded bug. */
+export function partsIn(directory: string): readonly Part[] {
+  const names = readdirSync(directory).filter((name) => /^part-\d+\.ndjson$/.test(name))
+  return names.flatMap((name) => loadPart(join(directory, name)) ?? []).filter(({ bug }) => bug === null)
+}
+
+export function replaceFile(file: string, text: string): void {
+  const draft = `${file}.${process.pid}.tmp`
+  const descriptor = openSync(draft, 'w')
+  try {
+    writeFileSync(descriptor, text)
+    // Otherwise a power cut may leave the new name with an empty file.
+    fsyncSync(descriptor)
+  } finally {
+    closeSync(descriptor)
+  }
+  renameSync(draft, file)
+}
+
+/** As a line of JSON. */
+function digestOf(json: string): string {
+  return JSON.stringify({ sha256: createHash('sha256').update(json).digest('hex') })
+}

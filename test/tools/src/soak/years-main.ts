@@ -1,0 +1,104 @@
+// `npm run years`: runs one part of the long search until it is stopped, saves it after each batch, and writes its sum to the page.
+// Ends with one line of key=value on stdout. Exit code 0 if the part has no violation, 1 if it has one, 2 if the search can't begin.
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { textOf } from '../../../../dist/errors.js'
+import { UsageError } from '../base/command-line.js'
+import type { SeedResult } from '../sim/run-seed.js'
+import { runOn } from '../sim/seed-runner.js'
+import { type SeedOrder, SeedThread } from '../sim/seed-thread.js'
+import { currentCommit } from './commit.js'
+import { checkContinues, summaryOf, withParts } from './page.js'
+import { countRun, newPart, type Part, replayOf, takeBatch } from './part.js'
+import { fileOf, loadPart, partsIn, replaceFile, savePart } from './part-file.js'
+import { parseYearsArguments, YEARS_USAGE, type YearsArguments } from './years-arguments.js'
+
+const PROGRESS_MS = 60_000
+/** Of the buckets in which a run got further. */
+const MAX_NAMED = 3
+
+async function main(argv: readonly string[]): Promise<number> {
+  const options = parseYearsArguments(argv)
+  if (options.wantsHelp) {
+    console.log(YEARS_USAGE)
+    return 0
+  }
+  const { number, bug, directory } = options
+  mkdirSync(directory, { recursive: true })
+  // Also before a search: one that was killed has written nothing, and a fault of the page shouldn't show after hours.
+  if (bug === null) writePage(options)
+  if (number === null) return 0
+  const part = openPart(number, options)
+  for (const finding of part.findings) report(finding)
+  await search(part, options)
+  console.log(summaryOf(part))
+  if (bug === null) writePage(options)
+  return part.sums.violations === 0 ? 0 : 1
+}
+
+function openPart(number: number, { bug, directory, pageFile }: YearsArguments): Part {
+  const commit = currentCommit()
+  const file = fileOf(directory, { number, bug })
+  const part = loadPart(file) ?? newPart({ number, commit, bug })
+  if (part.number !== number || part.bug !== bug) {
+    throw new UsageError(`${file} holds another part: rename it to ${fileOf(directory, part)}`)
+  }
+  if (part.commit !== commit) {
+    throw new UsageError(`${file} is of commit ${part.commit}, not ${commit}: check that out, or take another --part`)
+  }
+  if (bug === null) checkContinues(readFileSync(pageFile, 'utf8'), part)
+  console.error(`part ${number} begins at run ${part.sums.runs + 1}, and is saved in ${file}`)
+  return part
+}
+
+async function search(part: Part, { forMs, maxRuns, threadCount, directory }: YearsArguments): Promise<void> {
+  let endMs = performance.now() + forMs
+  const stop = (): void => {
+    console.error('stopping after this batch')
+    endMs = 0
+  }
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, stop)
+  const threads = Array.from({ length: threadCount }, () => new SeedThread())
+  const progress = setInterval(() => console.error(summaryOf(part)), PROGRESS_MS)
+  try {
+    while (part.sums.runs < maxRuns && performance.now() < endMs) {
+      const orders = takeBatch(part)
+      const orderAt = (at: number): SeedOrder => orders[at] as SeedOrder
+      let counted = 0
+      await runOn(threads, { count: orders.length, orderAt }, (result) => count(part, orderAt(counted++), result))
+      savePart(fileOf(directory, part), part)
+    }
+  } finally {
+    clearInterval(progress)
+    await Promise.all(threads.map((thread) => thread.close()))
+  }
+}
+
+function count(part: Part, order: SeedOrder, result: SeedResult): void {
+  const known = part.findings.length
+  const news = countRun(part, order, result)
+  for (const finding of part.findings.slice(known)) report(finding)
+  if (news.length === 0) return
+  const more = news.length > MAX_NAMED ? ` and ${news.length - MAX_NAMED} more` : ''
+  console.error(`further in ${news.slice(0, MAX_NAMED).join(', ')}${more}: ${replayOf(order)}`)
+}
+
+function report({ violation, replay }: Part['findings'][number]): void {
+  console.error(`violation: ${violation}\n  replay: ${replay}`)
+}
+
+function writePage({ directory, pageFile }: YearsArguments): void {
+  if (!existsSync(pageFile)) throw new UsageError(`there is no page ${pageFile}`)
+  const page = readFileSync(pageFile, 'utf8')
+  const written = withParts(page, partsIn(directory))
+  if (written === page) return
+  replaceFile(pageFile, written)
+  console.error(`wrote ${pageFile}`)
+}
+
+try {
+  process.exitCode = await main(process.argv.slice(2))
+} catch (error) {
+  const isUsage = error instanceof UsageError
+  console.error(isUsage ? `${error.message}\n${YEARS_USAGE}` : `years: ${textOf(error)}`)
+  process.exitCode = isUsage ? 2 : 1
+}

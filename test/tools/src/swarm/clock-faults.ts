@@ -1,0 +1,38 @@
+// What a run does to the clocks of its nodes: time services slew them, and wall clocks jump and come back.
+import type { NodeId } from '../../../../dist/core/types.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { FaultKind } from '../../../../dist/testing/cluster/fault-plan.js'
+
+const HOUR_MS = 3_600_000
+
+/** By how much a wall clock may be wrong for a while, in ms. */
+const JUMPS_MS = [HOUR_MS, HOUR_MS, 60_000, 3_000, -3_000, -HOUR_MS]
+
+interface Clocked {
+  readonly ids: readonly NodeId[]
+  readonly leader: { readonly id: NodeId } | null
+  readonly clockRates: { readonly slowest: number; readonly fastest: number }
+}
+
+/** Faults that come together, and what undoes them later; nothing where the clock may stay as it is. */
+interface ClockHarm {
+  readonly faults: readonly FaultKind[]
+  readonly ends: readonly FaultKind[]
+}
+
+export function drawClockHarm(
+  kind: 'clockRate' | 'slewApart' | 'wallClock',
+  node: NodeId,
+  { ids, leader, clockRates: { slowest, fastest } }: Clocked,
+  random: SimulationRandom,
+): ClockHarm {
+  if (kind === 'clockRate') {
+    return { faults: [{ type: kind, node, ratio: random.between(slowest, fastest) }], ends: [] }
+  }
+  if (kind === 'slewApart') {
+    const rateOf = (id: NodeId): number => (id === leader?.id ? slowest : fastest)
+    return { faults: ids.map((id) => ({ type: 'clockRate', node: id, ratio: rateOf(id) })), ends: [] }
+  }
+  const jump = { type: kind, node, aheadMs: random.pick(JUMPS_MS) } as const
+  return { faults: [jump], ends: [{ ...jump, aheadMs: 0 }] }
+}

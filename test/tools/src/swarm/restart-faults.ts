@@ -1,0 +1,114 @@
+// Nodes that come back within a fraction of an election timeout, or with a snapshot from the leader, and soon have a say. What they
+// should have brought back is missed before anybody can tell them again.
+import type { NodeId } from '../../../../dist/core/types.js'
+import type { FaultKind } from '../../../../dist/testing/cluster/fault-plan.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+
+/** Maximum number of effects of a new process before it dies. The first is the write of its boot count. */
+const MAX_EFFECTS_OF_START = 6
+
+/** Maximum number of effects of an installation before the process dies in the middle of it. */
+const MAX_EFFECTS_OF_INSTALL = 4
+
+type Span = readonly [min: number, max: number]
+
+/** What a nemesis does harm with. */
+export interface Hands {
+  readonly random: SimulationRandom
+  /** How long reversible harm lasts, in ms. */
+  readonly durationMs: Span
+  readonly inject: (fault: FaultKind) => void
+  readonly later: (delayMs: Span, act: () => void) => void
+}
+
+interface Led {
+  readonly ids: readonly NodeId[]
+  readonly leader: { readonly id: NodeId } | null
+}
+
+interface Watched extends Led {
+  /** Calls `act` once, right after the next node begins to install a snapshot, or has installed one. */
+  onNext(moment: 'installing' | 'installed', act: (id: NodeId) => void): void
+}
+
+/** Crashes a node again and again, so that messages for one incarnation reach the next (H66, H95). */
+export function crashLoop({ random, durationMs: [shortest], inject, later }: Hands, node: NodeId): void {
+  const lives = random.integer(2, 5)
+  inject({ type: 'crash', node })
+  let atMs = 0
+  for (let life = 1; life <= lives; life++) {
+    atMs += random.between(0, shortest / 4)
+    later([atMs, atMs], () => inject({ type: 'restart', node }))
+    atMs += random.between(0, shortest)
+    if (life < lives) later([atMs, atMs], () => inject({ type: 'crash', node }))
+  }
+}
+
+/** Crashes a node while it starts, or soon after, at any effect of the start (H80). */
+export function crashStarting({ random, durationMs, inject, later }: Hands, node: NodeId): void {
+  inject({ type: 'crash', node })
+  const lives = random.integer(1, 4)
+  for (let life = 1, atMs = 0; life <= lives; life++) {
+    atMs += random.between(...durationMs)
+    const afterEffects = random.integer(0, MAX_EFFECTS_OF_START)
+    later([atMs, atMs], () => {
+      inject({ type: 'restart', node })
+      inject({ type: 'crash', node, afterEffects })
+    })
+  }
+  const [, longest] = durationMs
+  later([(lives + 1) * longest, (lives + 2) * longest], () => inject({ type: 'restart', node }))
+}
+
+/**
+ * The leader reaches no more voters than it needs, and the others want another leader. Then as many of its voters as those lack die and
+ * come back without it, mostly long before what they promised the leader is over (H69), or only see their connection with it end (H117).
+ */
+export function crashPromised({ random, durationMs, inject, later }: Hands, { ids, leader }: Led): void {
+  if (leader === null) return
+  const others = random.shuffle(ids.filter((id) => id !== leader.id))
+  const needed = Math.floor(ids.length / 2)
+  const promised = others.splice(0, needed)
+  if (others.length === 0) return
+  const part = (node: NodeId): void => {
+    inject({ type: 'cut', from: leader.id, to: node })
+    inject({ type: 'cut', from: node, to: leader.id })
+  }
+  for (const other of others) part(other)
+  const [shortest] = durationMs
+  later(durationMs, () => {
+    const onlyReset = random.chance(0.3)
+    for (const node of promised.slice(0, needed + 1 - others.length)) {
+      inject(onlyReset ? { type: 'reset', nodes: [leader.id, node] } : { type: 'crash', node })
+      if (onlyReset) continue
+      later(random.chance(0.8) ? [0, shortest / 4] : durationMs, () => inject({ type: 'restart', node }))
+    }
+    for (const node of promised) part(node)
+    later(durationMs, () => inject({ type: 'heal' }))
+  })
+}
+
+/** How far behind the wall clock of a returning node may be, in ms. */
+const BEHIND_MS = 3_600_000
+
+/**
+ * A node is down until it needs a snapshot. As soon as it has installed that, it is told to lead. Its wall clock is wrong meanwhile, so
+ * that only the snapshot tells it the log time (H127). Sometimes it dies in the middle of the installation, and begins again with one
+ * part of log and state replaced (H55).
+ */
+export function installLate({ random, durationMs, inject, later }: Hands, cluster: Watched, node: NodeId): void {
+  if (cluster.leader?.id === node) return
+  inject({ type: 'crash', node })
+  later(durationMs, () => {
+    inject({ type: 'wallClock', node, aheadMs: -BEHIND_MS })
+    inject({ type: 'restart', node })
+    cluster.onNext('installed', (to) => inject({ type: 'transfer', node: 'leader', to }))
+    if (random.chance(0.4)) {
+      cluster.onNext('installing', (victim) => {
+        inject({ type: 'crash', node: victim, afterEffects: random.integer(0, MAX_EFFECTS_OF_INSTALL) })
+        later([0, durationMs[0] / 4], () => inject({ type: 'restart', node: victim }))
+      })
+    }
+    later(durationMs, () => inject({ type: 'wallClock', node, aheadMs: 0 }))
+  })
+}

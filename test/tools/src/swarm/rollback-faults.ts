@@ -1,0 +1,68 @@
+// Disks that go back in time, in some runs of every profile, on top of whatever else the run does (H131). It has its
+// own random stream, so that the other runs are unaffected.
+import type { NodeId } from '../../../../dist/core/types.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { FaultKind } from '../../../../dist/testing/cluster/fault-plan.js'
+import type { Timeline } from '../../../../dist/testing/world/timeline.js'
+
+/** Fraction of the runs that have old disks. */
+const OLD_DISKS_RATIO = 0.4
+
+/** Fraction of the old disks that come back while the leader is cut off, so that they take part in an election. */
+const LEADERLESS_RATIO = 0.4
+
+interface Harmed {
+  readonly ids: readonly NodeId[]
+  readonly leader: { readonly id: NodeId } | null
+  readonly timeline: Timeline
+  inject(fault: FaultKind): void
+}
+
+export class RollbackFaults {
+  readonly #cluster: Harmed
+  readonly #random: SimulationRandom
+  /** The election timeout, in ms. */
+  readonly #unitMs: number
+  #isEnded = false
+
+  constructor(cluster: Harmed, unitMs: number, random: SimulationRandom) {
+    this.#cluster = cluster
+    this.#unitMs = unitMs
+    this.#random = random
+  }
+
+  begin(): void {
+    if (this.#random.chance(OLD_DISKS_RATIO)) this.#later(2, () => this.#choose())
+  }
+
+  end(): void {
+    this.#isEnded = true
+  }
+
+  /** A copy is of any moment: just before, so that answers of the forgotten time are still under way, or long ago. */
+  #choose(): void {
+    const node = this.#random.pick(this.#cluster.ids)
+    if (this.#random.chance(0.8)) this.#cluster.inject({ type: 'copyDisk', node })
+    this.#later(this.#random.pick([0.5, 2, 6]), () => {
+      this.#putBack(node)
+      this.#later(3, () => this.#choose())
+    })
+  }
+
+  #putBack(node: NodeId): void {
+    const cluster = this.#cluster
+    const leader = cluster.leader?.id
+    cluster.inject({ type: 'putBack', node })
+    this.#later(this.#random.pick([0.05, 1]), () => cluster.inject({ type: 'restart', node }))
+    if (leader === undefined || leader === node || !this.#random.chance(LEADERLESS_RATIO)) return
+    cluster.inject({ type: 'partition', groups: [[leader], cluster.ids.filter((id) => id !== leader)] })
+    this.#later(6, () => cluster.inject({ type: 'heal' }))
+  }
+
+  /** Within that many election timeouts. */
+  #later(timeouts: number, act: () => void): void {
+    this.#cluster.timeline.after(this.#random.between(0, timeouts * this.#unitMs), () => {
+      if (!this.#isEnded) act()
+    })
+  }
+}

@@ -1,0 +1,137 @@
+// Draws what a run is like before it begins: the size of the cluster, its limits, which kinds of faults it has and how often.
+// A run with every fault at once rarely reaches deep states. A run with a few kinds often does (swarm testing).
+import { NEMESIS_KINDS, type NemesisKind, type NemesisSettings } from './nemesis-kinds.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { drawReturns } from './return-bias.js'
+import { BIASES } from './swarm-biases.js'
+import type { Bias, SwarmLimits, SwarmSettings } from './swarm-settings.js'
+import type { DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
+import type { LinkFaults } from '../../../../dist/testing/world/link-faults.js'
+import type { WorkloadSettings } from './workload.js'
+
+/** Most events of the part with faults. */
+const MAX_EVENTS = 4_000
+
+/** Runs of nodes with a simple state machine: `default` is a mix of everything, the others are runs of one bias alone. */
+export type SwarmProfile = 'default' | Bias
+
+/** Runs of `helios-raft/cluster`, which have no plan: see `layer/` and `deployments/`. */
+const LAYER_PROFILES = ['cluster', 'deployments', 'churn'] as const
+
+type LayerProfile = (typeof LAYER_PROFILES)[number]
+
+export type Profile = SwarmProfile | LayerProfile
+
+export const PROFILES: readonly Profile[] = ['default', ...(Object.keys(BIASES) as Bias[]), ...LAYER_PROFILES]
+
+export function isOfLayer(profile: string | undefined): profile is LayerProfile {
+  return LAYER_PROFILES.some((name) => name === profile)
+}
+
+/** Each is as likely as it is often listed. */
+const MIX: readonly (Bias | null)[] = [
+  null,
+  null,
+  'figure8',
+  'figure8',
+  'staleReads',
+  'elections',
+  'lateCopies',
+  'divergence',
+  'shortLives',
+]
+
+/** Most runs keep plain entries on their disks, which is faster. */
+export const LEVEL_RATIO = 0.25
+const WAL_RATIO = 0.3
+
+/** Harm by which a node may join that was never started again. */
+const ADDING: readonly NemesisKind[] = ['add', 'readd', 'replace']
+
+/** Sizes of a cluster without a bias. */
+const VOTERS = [1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7] as const
+
+const ELECTION_TIMEOUTS_MS = [150, 500, 1_000, 3_000, 10_000] as const
+
+/** Draws a run. */
+export function drawSwarm(random: SimulationRandom, profile: SwarmProfile = 'default'): SwarmSettings {
+  const name = profile === 'default' ? random.pick(MIX) : profile
+  const bias = name === null ? null : BIASES[name]
+  const electionTimeoutMs = random.pick(bias?.electionTimeoutsMs ?? ELECTION_TIMEOUTS_MS)
+  const heartbeatIntervalMs = Math.floor(electionTimeoutMs / random.pick([3, 3, 4, 6]))
+  const voters = random.pick(bias?.voters ?? VOTERS)
+  const unitMs = electionTimeoutMs
+  const durationMs = unitMs * random.integer(20, 80)
+  const drawn = {
+    limits: drawLimits(random),
+    links: drawLinks(random, unitMs),
+    disk: drawDisk(random, unitMs),
+    levelRatio: LEVEL_RATIO,
+    // Runs of one bias don't use this store, so that their seeds stay what they were. Only `storage` and `descriptors` set it.
+    walRatio: profile === 'default' ? WAL_RATIO : 0,
+    workload: drawWorkload(random, unitMs),
+    nemesis: drawNemesis(random, unitMs),
+  }
+  const returns = drawReturns({ bias: name, voters, unitMs }, random.fork('what comes back'))
+  const { limits, snapshot, learners, ...bent } = { ...drawn, ...bias?.draw({ random, unitMs, drawn }), ...returns }
+  const policy = snapshot === undefined ? {} : { snapshot }
+  const more = learners === undefined ? {} : { learners }
+  const stallTimeouts = random.fork('storage stall').pick([1, 2])
+  const timings = { electionTimeoutMs, heartbeatIntervalMs, storageStallMs: stallTimeouts * electionTimeoutMs }
+  const shape = { voters, ...more, options: { ...timings, limits, ...policy } }
+  // Not where nodes are added: one with the old program rightly stops in a cluster that has changed.
+  const mayMix = !bent.nemesis.kinds.some((kind) => ADDING.includes(kind))
+  const mixesVersions = mayMix && random.fork('versions').chance(0.25)
+  return { bias: name, shape, ...bent, mixesVersions, durationMs, maxEvents: MAX_EVENTS }
+}
+
+function drawLimits(random: SimulationRandom): SwarmLimits {
+  return {
+    appendEntries: random.pick([1, 2, 3, 8, 1024]),
+    inflightMessages: random.pick([1, 2, 4, 256]),
+    appendBytes: random.pick([16, 128, 1024 * 1024]),
+    inflightBytes: random.pick([64, 1024, 8 * 1024 * 1024]),
+    commandBytes: 256,
+    uncommittedBytes: random.pick([256, 1024, 4096, 64 * 1024 * 1024]),
+  }
+}
+
+function drawLinks(random: SimulationRandom, unitMs: number): LinkFaults {
+  const maybe = (probability: number, most: number): number => (random.chance(probability) ? random.next() * most : 0)
+  const shortest = random.pick([0.1, 1, unitMs / 50])
+  return {
+    lossRatio: maybe(0.5, 0.2),
+    bulkLossRatio: maybe(0.2, 0.7),
+    duplicateRatio: maybe(0.5, 0.3),
+    latencyMs: [shortest, shortest + random.pick([0.5, unitMs / 50, unitMs / 8])],
+    straggleRatio: maybe(0.4, 0.1),
+    straggleMs: unitMs * random.pick([0.5, 2, 6]),
+    keepsOrder: random.chance(0.4),
+    damageRatio: maybe(0.2, 0.05),
+  }
+}
+
+function drawDisk(random: SimulationRandom, unitMs: number): DiskSpeed {
+  const longest = random.pick([0.5, 2, unitMs / 10, unitMs / 3])
+  return { writeMs: [longest / 10, longest], readMs: [0.01, random.pick([0.1, unitMs / 20, Math.min(unitMs, 1_000)])] }
+}
+
+function drawNemesis(random: SimulationRandom, unitMs: number): NemesisSettings {
+  const kinds = NEMESIS_KINDS.filter(() => random.chance(0.4))
+  const pace = unitMs * random.pick([0.7, 1.5, 4])
+  const length = unitMs * random.pick([0.3, 1, 3])
+  return { kinds, intervalMs: [pace / 4, pace * 2], durationMs: [length / 4, length * 2] }
+}
+
+function drawWorkload(random: SimulationRandom, unitMs: number): WorkloadSettings {
+  const think = unitMs * random.pick([0.02, 0.1, 0.5])
+  return {
+    clients: random.integer(1, 6),
+    thinkMs: [think / 10, think],
+    timeoutMs: [unitMs * random.pick([0.2, 2]), unitMs * random.pick([2, 6])],
+    longestStalenessMs: 4 * unitMs,
+    readRatio: random.pick([0.1, 0.4, 0.8]),
+    burst: random.pick([1, 1, 3, 8]),
+    paddingBytes: [0, random.pick([0, 12, 60])],
+  }
+}
