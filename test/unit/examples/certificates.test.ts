@@ -42,8 +42,8 @@ async function shakeHands(authority: KeyAndCertificate, server: KeyAndCertificat
   return said
 }
 
-describe('certificates for tests', () => {
-  it('let two nodes prove to each other who they are by TLS 1.3', async () => {
+describe('test certificates', () => {
+  it('certificates from one CA let two nodes authenticate each other over TLS 1.3', async () => {
     const authority = await makeAuthority({ cluster: 'shop' })
     const [one, two] = [await issueCertificate(authority, 'node-1'), await issueCertificate(authority, 'node-2')]
     expect(await shakeHands(authority, one, two)).toEqual({ client: 'CN=node-1', server: 'TLSv1.3 CN=node-2' })
@@ -56,7 +56,7 @@ describe('certificates for tests', () => {
     ])
   })
 
-  it('can be expired, or of another authority', async () => {
+  it('the TLS handshake fails with an expired certificate or one from another CA', async () => {
     const [authority, stranger] = [await makeAuthority(), await makeAuthority()]
     const node = await issueCertificate(authority, 'node-1')
     const past = { notBefore: new Date(Date.now() - 2 * DAY_MS), notAfter: new Date(Date.now() - DAY_MS) }
@@ -80,7 +80,7 @@ describe('helios-certs', () => {
   })
   afterEach(() => rmSync(join(directory, '..'), { recursive: true }))
 
-  it('makes an authority and the files of each node, for their owner only', async () => {
+  it("helios-certs creates a CA and each node's key and certificate with owner-only permissions", async () => {
     expect(await run('--nodes', 'node-1,node-2')).toEqual(['ca made', 'node-1 made', 'node-2 made'])
     const modes = ['.', 'ca.crt', 'ca.key', 'node-1.crt', 'node-1.key', 'node-2.key'].map(
       (name) => statSync(join(directory, name)).mode & 0o777,
@@ -88,7 +88,7 @@ describe('helios-certs', () => {
     expect(modes).toEqual([0o700, 0o600, 0o600, 0o600, 0o600, 0o600])
   })
 
-  it('adds nodes and renews certificates by the same authority, and keeps keys until told otherwise', async () => {
+  it('helios-certs adds nodes and renews certificates with the existing CA, and keeps keys unless --new-keys is set', async () => {
     await run('--nodes', 'node-1', '--hosts', 'db.example.com,10.0.0.1', '--cluster', 'shop')
     const [authority, key, cert] = [read('ca.crt'), read('node-1.key'), read('node-1.crt')]
     expect(await run('--nodes', 'node-2')).toEqual(['ca kept', 'node-2 made'])
@@ -103,13 +103,13 @@ describe('helios-certs', () => {
     expect(read('node-1.key')).not.toBe(key)
   })
 
-  it('gives no node a certificate that names another one', async () => {
+  it("helios-certs refuses to use one node's id as a host name in another node's certificate", async () => {
     await expect(run('--nodes', 'node-1,node-2', '--hosts', 'node-2')).rejects.toThrow('node-2 is a node')
     await run('--nodes', 'node-1', '--hosts', 'node-2')
     await expect(run('--nodes', 'node-2')).rejects.toThrow("can't be a host of node-1")
   })
 
-  it('refuses an authority of another cluster, and half an authority', async () => {
+  it('helios-certs refuses a CA that belongs to another cluster or whose key is missing', async () => {
     await run('--nodes', 'node-1', '--cluster', 'shop')
     await expect(run('--nodes', 'node-2', '--cluster', 'bank')).rejects.toThrow('is for cluster shop')
     rmSync(join(directory, 'ca.key'))
@@ -124,7 +124,7 @@ describe('helios-certs', () => {
     [['--nodes', 'a', '--cluster', 'a/b'], '--cluster is "a/b"'],
     [['--node', 'a'], "Unknown option '--node'"],
     [[], '--nodes is needed'],
-  ])('refuses %j', async (args, message) => {
+  ])('helios-certs rejects the arguments %j', async (args, message) => {
     await expect(run(...args)).rejects.toThrow(message)
   })
 })

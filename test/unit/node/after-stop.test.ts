@@ -21,7 +21,7 @@ const CALLS: readonly [string, (node: TestNode) => Promise<unknown>][] = [
 ]
 
 describe('after stop', () => {
-  it.each(CALLS)('%s is refused at once, with an outcome that is known', async (_, call) => {
+  it.each(CALLS)("%s on a stopped node fails immediately with RAFT_STOPPED and outcome 'rejected'", async (_, call) => {
     const cluster = await new TestCluster({ ids: ['a'] }).start()
     const { leader, clock } = cluster
     await cluster.settled(leader.stop())

@@ -31,8 +31,8 @@ async function start(options: Partial<RaftNodeOptions<Uint8Array, number>> = {})
   return { machines: new Map(ids.map((id, at) => [id, machines[at] as Telling])), diverged, leaderId, wrong, right }
 }
 
-describe('members with different states', () => {
-  it('are forgotten when they are removed, and a node that was mended is not stopped by what was found before', async () => {
+describe('state divergence', () => {
+  it('a repaired node is not stopped by its earlier divergence, and no divergence is reported after its removal', async () => {
     const { machines, diverged, wrong } = await start({ onDivergence: 'stop', logger: consoleLogger('silent') })
     ;(machines.get(wrong) as Telling).excess = 1
     await cluster.settled(cluster.leader.propose(bytes(5)))
@@ -50,7 +50,7 @@ describe('members with different states', () => {
     expect(diverged).toHaveLength(1)
   })
 
-  it('are named with the last index at which they agreed, once, and no longer when they agree again', async () => {
+  it('divergence is reported once, with the last agreed index, and clears when the states match again', async () => {
     const { machines, diverged, leaderId, wrong, right } = await start()
     await cluster.clock.run(10_000)
     expect(cluster.leader.status()).toMatchObject({ divergence: null, explanation: null })
@@ -76,7 +76,7 @@ describe('members with different states', () => {
     expect(diverged).toHaveLength(1)
   })
 
-  it('stop where the option asks for it, and a majority goes on', async () => {
+  it("onDivergence: 'stop' stops the diverged node while the majority keeps committing", async () => {
     const { machines, wrong } = await start({ onDivergence: 'stop' })
     const ended = new Promise((resolve) => cluster.node(wrong).on('fatal', resolve))
     ;(machines.get(wrong) as Telling).excess = 1
@@ -90,7 +90,7 @@ describe('members with different states', () => {
   })
 })
 
-it('states are compared under load, too, where the log never stands still', async () => {
+it('divergence is detected under continuous write load', async () => {
   const { machines, diverged, wrong } = await start()
   ;(machines.get(wrong) as Telling).excess = 1
   while (diverged.length === 0 && cluster.clock.now() < 20_000) {

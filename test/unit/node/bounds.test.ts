@@ -28,7 +28,7 @@ class Call extends PendingCall<void> {
 }
 
 describe('PendingCalls', () => {
-  test('ends as many calls as a node may hold, all due at once (H108)', async () => {
+  test('PendingCalls times out MAX_PENDING_PROPOSALS calls that share one deadline (H108)', async () => {
     const clock = new ManualClock()
     const calls = new PendingCalls(clock, NODE_RULES)
     let ended = 0
@@ -42,7 +42,7 @@ describe('PendingCalls', () => {
   })
 })
 
-describe('answers that wait for a disk that hangs', () => {
+describe('responses queued behind a stalled disk write', () => {
   const answer: Envelope = { to: 'b', message: { type: 'requestVoteResponse', term: 1, voteGranted: false } }
   const submitted = async (count: number): Promise<number> => {
     const store = new TestLogStore()
@@ -58,14 +58,17 @@ describe('answers that wait for a disk that hangs', () => {
     return runtime.sent.length
   }
 
-  test.each([-1, 0, 1])('are kept up to the bound and lost beyond it, at the bound %d (H87)', async (beside) => {
-    const count = MAX_WAITING_ANSWERS + beside
-    expect(await submitted(count)).toBe(Math.min(count, MAX_WAITING_ANSWERS))
-  })
+  test.each([-1, 0, 1])(
+    'LogWriter queues up to MAX_WAITING_ANSWERS responses and drops the rest (limit offset %d) (H87)',
+    async (beside) => {
+      const count = MAX_WAITING_ANSWERS + beside
+      expect(await submitted(count)).toBe(Math.min(count, MAX_WAITING_ANSWERS))
+    },
+  )
 })
 
-describe('questions to a peer while a read of the store hangs', () => {
-  test('are asked once when it ends, however often the core put them out (H87)', async () => {
+describe('probes to a peer during a stalled log read', () => {
+  test('repeated probes queued during a stalled log read are sent once when the read completes (H87)', async () => {
     const { outbound, store, sent } = await outboundOf20()
     let read: (() => void) | undefined
     store.read = () => new Promise((resolve) => (read = () => resolve([store.entries[0] as LogEntry])))
@@ -78,13 +81,13 @@ describe('questions to a peer while a read of the store hangs', () => {
   })
 })
 
-describe('entries that a leader has not applied', () => {
+describe('unapplied entries on a leader', () => {
   const empty = (first: number, last: number): LogEntry[] =>
     Array.from({ length: last - first + 1 }, (_, at) => {
       return { index: first + at, term: 1, type: 'command', timestamp: 0, data: new Uint8Array(0) }
     })
 
-  test('are bounded by their number too: empty commands at the bound - 1, the bound and the bound + 1 (H33)', () => {
+  test('LogBudget caps unapplied entries by count too: empty commands at limit - 1, limit and limit + 1 (H33)', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     const first = 1_000
     budget.append(empty(first, first + MAX_UNAPPLIED_ENTRIES - 2))
@@ -101,7 +104,7 @@ describe('entries that a leader has not applied', () => {
     expect(budget.isHalfFree(true)).toBe(true)
   })
 
-  test('keep no call whose part of them is applied, however leaderships come and go', async () => {
+  test('AppendedCalls releases every call whose entries are applied, even across leadership changes', async () => {
     const calls = new PendingCalls(new ManualClock(), NODE_RULES)
     const owner: ProposalOwner = {
       runtime: new FakeRuntime(),
@@ -134,8 +137,8 @@ describe('entries that a leader has not applied', () => {
   })
 })
 
-describe('origins of forwards', () => {
-  test('are remembered up to the bound; one beyond it gets no answer and nothing of it is taken', () => {
+describe('origins of forwarded proposals', () => {
+  test('a leader tracks up to MAX_FORWARD_ORIGINS origins and ignores proposals from any further one', () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     for (let at = 1; at <= MAX_FORWARD_ORIGINS + 1; at++) {
@@ -149,7 +152,7 @@ describe('origins of forwards', () => {
     expect(leader.take('proposeResponse')).toHaveLength(1)
   })
 
-  test('H115: make room for a member when thousands have come and gone in one term, at the cost of the one that left first', () => {
+  test('H115: when the origin table is full, a leader evicts the earliest departed origin to admit a member', () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     const isAnswered = (from: string): boolean => {

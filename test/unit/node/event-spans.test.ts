@@ -13,8 +13,8 @@ function traced(options = {}, perMessage = false) {
   return { cluster, tree }
 }
 
-describe('a node that is traced', () => {
-  test('shows an election with its changes of role, and the ends of a leadership', async () => {
+describe('a traced node', () => {
+  test('tracing records an election with its role changes, and the leader stepping down', async () => {
     const { cluster, tree } = traced()
     await cluster.start()
     const roles = tree.spans.filter(({ name }) => name === 'raft.role').map(({ attributes }) => attributes)
@@ -38,7 +38,7 @@ describe('a node that is traced', () => {
     await cluster.stop()
   })
 
-  test('shows a snapshot that is taken, sent and installed', async () => {
+  test('tracing records spans for taking, sending and installing a snapshot', async () => {
     const { cluster, tree } = traced({ snapshot: { trailingEntries: 0 } })
     await cluster.start()
     cluster.network.isolate('c')
@@ -59,7 +59,7 @@ describe('a node that is traced', () => {
     await cluster.stop()
   })
 
-  test('shows a change of the membership, with its failure', async () => {
+  test('tracing records a span for each membership change, with the error if it fails', async () => {
     const { cluster, tree } = traced()
     await cluster.start()
     tree.spans.length = 0
@@ -81,7 +81,7 @@ describe('a node that is traced', () => {
     await cluster.stop()
   })
 
-  test('shows each message until its answer, if that is asked for', async () => {
+  test('with perMessage, tracing records a span from each request to its response', async () => {
     const { cluster, tree } = traced({}, true)
     await cluster.start()
     const written = cluster.followers[0]?.propose(bytes(1))
@@ -101,7 +101,7 @@ describe('a node that is traced', () => {
     expect(tree.spans.filter(({ endedAt }) => endedAt === null)).toEqual([])
   })
 
-  test('shows no messages else', async () => {
+  test('without perMessage, tracing records no message spans', async () => {
     const { cluster, tree } = traced()
     await cluster.start()
     expect(tree.spans.filter(({ name }) => name === 'raft.heartbeat')).toEqual([])

@@ -41,8 +41,8 @@ async function endsOf(calls: readonly Promise<unknown>[]): Promise<Readonly<Reco
   return ends
 }
 
-describe.each(Object.keys(KINDS))('the stop of %s', (kind) => {
-  test(`answers ${WRITES} writes that are under way, some of them made a moment before`, async () => {
+describe.each(Object.keys(KINDS))('stopping %s', (kind) => {
+  test(`stop() completes ${WRITES} in-flight writes, including those proposed just before it`, async () => {
     const node = await KINDS[kind]!()
     const early = Array.from({ length: WRITES / 2 }, () => node.propose(bytes(1)))
     await cluster.clock.run(1)
@@ -53,7 +53,7 @@ describe.each(Object.keys(KINDS))('the stop of %s', (kind) => {
     expect(cluster.machine(node.id).total).toBe(WRITES)
   })
 
-  test('answers reads, sessions and changes of the membership too', async () => {
+  test('stop() completes in-flight reads, session commands and membership changes', async () => {
     const node = await KINDS[kind]!()
     const session = await cluster.settled(node.openSession())
     // More than one proposal of the session can hold.
@@ -65,7 +65,7 @@ describe.each(Object.keys(KINDS))('the stop of %s', (kind) => {
     await cluster.settled(stopped)
   })
 
-  test('gives out the backup and the snapshot that were asked for', async () => {
+  test('stop() completes a backup and a snapshot that were already requested', async () => {
     const node = await KINDS[kind]!()
     await cluster.settled(node.propose(bytes(1)))
     const backup = collect(node.backup())
@@ -75,7 +75,7 @@ describe.each(Object.keys(KINDS))('the stop of %s', (kind) => {
     await cluster.settled(stopped)
   })
 
-  test('refuses calls that come later, so that whoever proposes one after the other comes to an end', async () => {
+  test('stop() rejects later calls, so a loop of sequential proposals terminates', async () => {
     const node = await KINDS[kind]!()
     const session = await cluster.settled(node.openSession())
     let answered = 0
@@ -98,7 +98,7 @@ describe.each(Object.keys(KINDS))('the stop of %s', (kind) => {
     await cluster.settled(stopped!)
   })
 
-  test('ends them at once for transferMs 0', async () => {
+  test('stop() with transferMs 0 rejects pending calls immediately', async () => {
     const node = await KINDS[kind]!()
     const calls = Array.from({ length: WRITES }, () => errorOf(node.propose(bytes(1))))
     const since = cluster.clock.now()
@@ -108,7 +108,7 @@ describe.each(Object.keys(KINDS))('the stop of %s', (kind) => {
     expect(errors.every(({ code, outcome }) => code === 'RAFT_STOPPED' && outcome === 'rejected')).toBe(true)
   })
 
-  test('is one stop when it is asked for twice', async () => {
+  test('a second stop() joins the first and does not cut it short', async () => {
     const node = await KINDS[kind]!()
     const call = node.propose(bytes(1))
     const stops = [node.stop(), node.stop({ transferMs: 0 })]
@@ -117,18 +117,21 @@ describe.each(Object.keys(KINDS))('the stop of %s', (kind) => {
   })
 })
 
-describe('a stop', () => {
-  test.each(['a follower', 'a learner', 'a single voter'])('of %s without calls takes no time', async (kind) => {
-    const node = await KINDS[kind]!()
-    // Somebody who waits for what may never come is no reason to wait.
-    const waiting = errorOf(node.waitFor(() => false))
-    const since = cluster.clock.now()
-    await node.stop()
-    expect(cluster.clock.now()).toBe(since)
-    expect(await waiting).toMatchObject({ code: 'RAFT_STOPPED' })
-  })
+describe('stop()', () => {
+  test.each(['a follower', 'a learner', 'a single voter'])(
+    '%s without pending calls stops immediately',
+    async (kind) => {
+      const node = await KINDS[kind]!()
+      // Somebody who waits for what may never come is no reason to wait.
+      const waiting = errorOf(node.waitFor(() => false))
+      const since = cluster.clock.now()
+      await node.stop()
+      expect(cluster.clock.now()).toBe(since)
+      expect(await waiting).toMatchObject({ code: 'RAFT_STOPPED' })
+    },
+  )
 
-  test('answers what waits for a leader as soon as there is one', async () => {
+  test('a stopping node completes calls that wait for a leader as soon as one is elected', async () => {
     const { leader, followers, network } = await begin()
     const [node] = followers
     await leader.stop({ transferMs: 0 })
@@ -141,7 +144,7 @@ describe('a stop', () => {
     expect(anyNode().isLeader).toBe(true)
   })
 
-  test('says after transferMs why there is no answer, and what may be repeated', async () => {
+  test("calls still pending after transferMs fail with the reason and outcome 'rejected'", async () => {
     const { leader, followers } = await begin()
     const [node, other] = followers
     await Promise.all([leader, other!].map((each) => each.stop({ transferMs: 0 })))
@@ -155,7 +158,7 @@ describe('a stop', () => {
     expect(error.message).toContain('No leader is known: ')
   })
 
-  test('of a leader that loses its place meanwhile answers by way of the next one', async () => {
+  test('a stopping leader that is deposed learns the outcome of its pending calls from the next leader', async () => {
     const { leader, network } = await begin()
     network.isolate(leader.id)
     const calls = Array.from({ length: WRITES }, () => leader.propose(bytes(1)))
@@ -168,7 +171,7 @@ describe('a stop', () => {
     await cluster.settled(stopped)
   })
 
-  test('of all nodes at once answers the calls of all of them', async () => {
+  test('stopping all nodes concurrently completes the pending calls of every node', async () => {
     const { nodes } = await begin()
     const calls = [...nodes.values()].flatMap((node) => Array.from({ length: WRITES }, () => node.propose(bytes(1))))
     await cluster.clock.run(0)
@@ -177,7 +180,7 @@ describe('a stop', () => {
     await cluster.settled(stopped)
   })
 
-  test('begins no leadership task when another leader makes the node lead once more', async () => {
+  test('a stopping node starts no leadership task when leadership is transferred to it', async () => {
     const { leader, followers, network } = await begin()
     const [node] = followers
     const terms: number[] = []

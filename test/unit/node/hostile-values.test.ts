@@ -11,7 +11,7 @@ afterEach(async () => {
 })
 
 describe('a query', () => {
-  test('whose promise throws when it is asked rejects its read, and applying goes on (H130)', async () => {
+  test('a read whose query returns a thenable that throws is rejected, and applying continues (H130)', async () => {
     cluster = await new TestCluster().start()
     const { leader } = cluster
     const value = {
@@ -24,7 +24,7 @@ describe('a query', () => {
     expect(await cluster.settled(leader.propose(bytes(1)))).toMatchObject({ result: 1 })
   })
 
-  test('whose value throws when it is looked at rejects its read, and the node goes on', async () => {
+  test('a read whose result has a throwing `then` getter is rejected, and the node keeps running', async () => {
     cluster = await new TestCluster().start()
     const { leader } = cluster
     const value = {
@@ -39,7 +39,7 @@ describe('a query', () => {
 })
 
 describe('a result of apply', () => {
-  test('that throws when it is looked at stops the node as an error of the state machine (H75)', async () => {
+  test('an apply result with a throwing `then` getter stops the node with RAFT_STATE_MACHINE (H75)', async () => {
     cluster = await new TestCluster({ ids: ['a'] }).start()
     const { leader } = cluster
     const result = {
@@ -57,8 +57,8 @@ describe('a result of apply', () => {
   })
 })
 
-describe('a call with something else than it takes', () => {
-  test('is refused by a word that says what it takes, and leaves nothing waiting', async () => {
+describe('arguments of the wrong type', () => {
+  test('a call with an argument of the wrong type fails with RAFT_INVALID_OPTION and leaves nothing pending', async () => {
     cluster = await new TestCluster({ ids: ['a'] }).start()
     const { leader } = cluster
     const wrong = (value: unknown) => value as never

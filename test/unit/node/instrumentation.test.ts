@@ -5,7 +5,7 @@ import { bytes, TestCluster } from '../../support/test-cluster.js'
 import { single } from './single-voter.js'
 
 describe('instrumentation', () => {
-  test('is attached by the constructor, once, and let go once the node has stopped', async () => {
+  test('instrumentation is attached once by the constructor and detached once after the node stops', async () => {
     const seen: string[] = []
     const watching: Instrumentation = {
       name: 'watching',
@@ -21,14 +21,14 @@ describe('instrumentation', () => {
     expect(seen).toEqual(['attach a stopped', expect.stringMatching(/^detach The node was stopped/)])
   })
 
-  test('is let go of a node that was never started', async () => {
+  test('stop() detaches instrumentation from a node that was never started', async () => {
     let count = 0
     const { node } = single({ instrumentation: [{ name: 'one', attach: () => () => void (count += 1) }] })
     await node.stop()
     expect(count).toBe(1)
   })
 
-  test('that throws when it is let go is logged, and the others are let go', async () => {
+  test('an instrumentation that throws on detach is logged, and the others are still detached', async () => {
     const lines: unknown[] = []
     const nothing = (): void => {}
     const error = (fields: object, message: string): void => void lines.push([message, fields])
@@ -62,13 +62,13 @@ describe('instrumentation', () => {
     [[null], /^instrumentation contains null: give objects with a name/],
     [[{ attach() {} }], /^instrumentation contains an object/],
     [[{ name: 'x', attach: 5 }], /^attach of 'x' is 5: give a function/],
-  ])('%j is refused', (instrumentation, message) => {
+  ])('the instrumentation option %j is rejected', (instrumentation, message) => {
     expect(() => single({ instrumentation } as never)).toThrow(message)
   })
 })
 
 describe('a flight recorder in a node', () => {
-  test('records three nodes whose leader is lost, in the order in which their cores took it', async () => {
+  test("flight recordings of three nodes that lose their leader replay to each node's final status", async () => {
     const recorders = new Map(['a', 'b', 'c'].map((id) => [id, flightRecorder()]))
     const perNode = Object.fromEntries([...recorders].map(([id, recorder]) => [id, { instrumentation: [recorder] }]))
     const cluster = await new TestCluster({ perNode }).start()

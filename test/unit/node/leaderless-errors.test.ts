@@ -5,7 +5,7 @@ import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 let cluster: TestCluster
 afterEach(() => cluster.stop())
 
-it('names the reason of the status, in a proposal, a read, a session and a backup', async () => {
+it('RAFT_NO_LEADER from a proposal, read, session or backup includes the explanation from status()', async () => {
   cluster = await new TestCluster().start()
   const [node] = cluster.followers
   const session = await cluster.settled(node!.openSession())
@@ -27,7 +27,7 @@ it('names the reason of the status, in a proposal, a read, a session and a backu
   expect(said).toMatch(/^No leader is known: this node asks whether it could win/)
 })
 
-it('names the voters that a learner misses, also in a call that waits for an earlier one of its session', async () => {
+it('errors on an isolated learner name the unreachable voters, even for a queued session call', async () => {
   cluster = await new TestCluster().start()
   const node = cluster.node('c')
   await cluster.settled(cluster.leader.demote('c'))

@@ -51,7 +51,7 @@ async function asksAt(code: RaftErrorCode, seconds: number): Promise<readonly nu
   return times
 }
 
-it('an address takes the place of another only where it is worth as much to the other machines', () => {
+it('a member requests an address change only if the new address is at least as reachable from other machines', () => {
   const better = [
     ['10.0.0.2:7000', '10.0.0.1:7000'],
     ['10.0.0.1:7001', '10.0.0.1:7000'],
@@ -73,7 +73,7 @@ it('an address takes the place of another only where it is worth as much to the 
   expect(worse.filter(([told, known]) => asks(told, known))).toEqual([])
 })
 
-it('asks ever more rarely when the leader refuses, and soon when others of those that have moved were first', async () => {
+it('address change requests back off exponentially when rejected, but not on RAFT_CONFIGURATION_PENDING', async () => {
   expect(await asksAt('RAFT_INVALID_CONFIGURATION', 40)).toEqual([0, 1, 3, 7, 15, 31])
   expect(await asksAt('RAFT_CONFIGURATION_PENDING', 5)).toEqual([0, 1, 2, 3, 4, 5])
 })

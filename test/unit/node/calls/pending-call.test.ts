@@ -20,7 +20,7 @@ class Call extends PendingCall<string> {
 const forever = Number.POSITIVE_INFINITY
 
 describe('PendingCall', () => {
-  test('settles once, by whatever comes first', async () => {
+  test('a PendingCall settles once, with the first outcome', async () => {
     const calls = new PendingCalls(new ManualClock(), NODE_RULES)
     const call = new Call(calls, { signal: undefined, timeoutMs: 100 })
     call.resolve('value')
@@ -31,7 +31,7 @@ describe('PendingCall', () => {
     expect(call.endings).toBe(1)
   })
 
-  test('ends at its deadline, not before, and never without one', async () => {
+  test('a PendingCall times out at its deadline and not earlier, and never if the timeout is infinite', async () => {
     const clock = new ManualClock(0)
     const calls = new PendingCalls(clock, NODE_RULES)
     const short = new Call(calls, { signal: undefined, timeoutMs: 100 })
@@ -51,7 +51,7 @@ describe('PendingCall', () => {
     expect((await stopped).message).toBe('stopped')
   })
 
-  test('leaves neither listener nor timer behind, 100,000 calls on one signal later (H108)', async () => {
+  test('100,000 settled calls on one AbortSignal leak no listener or timer (H108)', async () => {
     const clock = new ManualClock()
     const calls = new PendingCalls(clock, NODE_RULES)
     const controller = new AbortController()
@@ -79,7 +79,7 @@ describe('PendingCall', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  test('shares one listener among all calls on one signal, of whatever node, and all end with it', async () => {
+  test('calls on one AbortSignal share a single listener, even across nodes, and all reject on abort', async () => {
     const controller = new AbortController()
     const { signal } = controller
     const made = [1, 2].flatMap(() => {
@@ -103,7 +103,7 @@ describe('PendingCall', () => {
     [[2, 1], '03'],
     [[0, 3, 1], '2'],
     [[3, 2, 1, 0], ''],
-  ])('when the calls %j have settled, the others end in their order', async (settled, left) => {
+  ])('after calls %j have settled, the remaining calls time out in creation order', async (settled, left) => {
     const clock = new ManualClock(0)
     const calls = new PendingCalls(clock, NODE_RULES)
     const made = Array.from({ length: 4 }, () => new Call(calls, { signal: undefined, timeoutMs: 100 }))
@@ -116,7 +116,7 @@ describe('PendingCall', () => {
     expect(calls.hasAwaited).toBe(false)
   })
 
-  test('shares one timer among all deadlines', () => {
+  test('PendingCalls uses a single timer for all deadlines', () => {
     const clock = new ManualClock()
     const calls = new PendingCalls(clock, NODE_RULES)
     for (let count = 0; count < 100; count++) {
@@ -129,7 +129,7 @@ describe('PendingCall', () => {
 })
 
 test.each(['no leader was known', 'no leader was known.'])(
-  'the reason of a stop follows %j after one full stop',
+  'endText appends the stop reason to %j with exactly one full stop between them',
   (text) => {
     const told = endText(text, 'stopped', new Error('the disk is gone'))
     expect(told).toBe('no leader was known. Why the node stopped: the disk is gone')

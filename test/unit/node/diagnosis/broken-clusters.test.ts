@@ -120,7 +120,7 @@ const BROKEN: readonly Broken[] = [
   ],
 ]
 
-test.each(BROKEN)('%s: %s', async (_trouble, cause, kind, findings) => {
+test.each(BROKEN)('diagnose reports %s: %s', async (_trouble, cause, kind, findings) => {
   const [finding, ...rest] = await findings()
   expect(finding).toMatchObject({ kind, cause })
   // Nothing but advice stands beside it.

@@ -6,14 +6,14 @@ import { begin, endAll, found, nodesOf } from './stage.js'
 
 afterEach(endAll)
 
-test('finds nothing in a healthy cluster, whichever of its nodes speak, nor where nobody does', async () => {
+test('diagnose finds nothing in a healthy cluster, given any subset of its statuses or none', async () => {
   const cluster = await begin()
   await cluster.clock.run(1_000)
   const [a, b, c] = nodesOf(cluster) as [TestNode, TestNode, TestNode]
   for (const some of [[a, b, c], [a], [b], [c], [b, a], []]) expect(found(...some)).toEqual([])
 })
 
-test('a member is down for whoever asks the leader, whether its last words are there or not', async () => {
+test("diagnose reports a member as down from the leader's status, with or without the member's final status", async () => {
   const cluster = await begin()
   const { leader } = cluster
   const [gone, other] = cluster.followers as [TestNode, TestNode]
@@ -24,7 +24,7 @@ test('a member is down for whoever asks the leader, whether its last words are t
   }
 })
 
-test('a majority that is down is one error, and not a line for each node', async () => {
+test('diagnose reports a lost majority as a single error, not one finding per node', async () => {
   const cluster = await begin()
   const [left] = cluster.followers as [TestNode]
   for (const node of nodesOf(cluster)) if (node !== left) await node.stop({ transferMs: 0 })
@@ -35,7 +35,7 @@ test('a majority that is down is one error, and not a line for each node', async
   expect(finding!.cause).toMatch(/^There is no leader, because '.' and '.' are down: 2 of 3 voters are needed\.$/)
 })
 
-test('in a joint change the voters that go are missed, too', async () => {
+test('diagnose also reports unreachable outgoing voters in a joint configuration', async () => {
   const cluster = await begin({ ids: ['a', 'b', 'c', 'd', 'e'] })
   const status = cluster.node('c').status()
   const all = status.configuration.members
@@ -46,7 +46,7 @@ test('in a joint change the voters that go are missed, too', async () => {
   ])
 })
 
-test('of two clocks nobody says which one is off', async () => {
+test('given only two statuses, diagnose reports clock skew without blaming either node', async () => {
   const cluster = await begin()
   const one = cluster.node('a').status()
   cluster.clock.wallOffset -= 90_000
@@ -57,7 +57,7 @@ test('of two clocks nobody says which one is off', async () => {
   expect(diagnose([one, cluster.node('c').status()])).toEqual([])
 })
 
-test('a disk is slow until a minute after its last slow write', async () => {
+test('diagnose reports a slow disk until a minute after its last slow write', async () => {
   const cluster = await begin()
   const store = cluster.store('b')
   const isSlow = () => found(...nodesOf(cluster)).some(({ kind }) => kind === 'slowDisk')
@@ -74,7 +74,7 @@ test('a disk is slow until a minute after its last slow write', async () => {
   expect(found(...nodesOf(cluster))).toEqual([])
 })
 
-test('a member that lacks entries is left in peace for half a minute', async () => {
+test('diagnose does not report a lagging member within its 30 s grace period', async () => {
   const cluster = await begin()
   cluster.network.isLost = ({ to, message }) => to === 'b' && message.type === 'appendEntries'
   await cluster.settled(cluster.leader.propose(bytes(1)))
@@ -82,7 +82,7 @@ test('a member that lacks entries is left in peace for half a minute', async () 
   expect(found(...nodesOf(cluster))).toEqual([])
 })
 
-test('a partition that both sides see names the one that is alone, though it led', async () => {
+test('diagnose names the isolated node in a symmetric partition, even if it was the leader', async () => {
   const cluster = await begin()
   const alone = cluster.leader
   cluster.network.isolate(alone.id)
@@ -94,7 +94,7 @@ test('a partition that both sides see names the one that is alone, though it led
   expect(finding!.cause).toContain(`'${alone.id}' runs and is cut off`)
 })
 
-test('a voter is distant when a message and its answer take 10 ms or more, and no longer when the way is short again', async () => {
+test('diagnose reports a voter as distant while its round-trip time is 10 ms or more', async () => {
   const cluster = await begin()
   const { leader, network, clock } = cluster
   await clock.run(100)

@@ -22,8 +22,8 @@ async function narrowAt(id: string, ids = ['a', 'b', 'c']): Promise<{ cluster: T
 const lostBetween = (names: string): string =>
   `Large messages get lost between ${names}: heartbeats are answered, but entries don't arrive.`
 
-describe('large messages that get lost', () => {
-  it('to a follower are named by the leader, until they arrive again', async () => {
+describe('loss of large messages', () => {
+  it('the leader reports a follower that loses large messages until they arrive again', async () => {
     const { cluster, warnings } = await narrowAt('c')
     expect(cluster.node('a').status()).toMatchObject({ largeMessagesLostTo: ['c'], explanation: null })
     expect(warnings).toEqual([expect.stringContaining(`${lostBetween("'a' and 'c'")} Most often an MTU is wrong`)])
@@ -35,7 +35,7 @@ describe('large messages that get lost', () => {
     expect(found(...nodesOf(cluster))).toEqual([])
   })
 
-  it('from the leader are named by it for a minute after it has handed over', async () => {
+  it('a leader whose large messages are lost transfers leadership and reports the loss for a minute', async () => {
     const { cluster, warnings } = await narrowAt('a')
     expect(cluster.node('a').isLeader).toBe(false)
     expect(warnings).toContainEqual(expect.stringContaining(lostBetween("'a' and 'b', 'c'")))
@@ -45,7 +45,7 @@ describe('large messages that get lost', () => {
     expect(found(...nodesOf(cluster))).toEqual([])
   })
 
-  it('are what a leader explains that commits nothing and has no successor', async () => {
+  it('a leader that can neither commit nor transfer leadership explains that large messages are lost', async () => {
     const { cluster } = await narrowAt('a', ['a', 'b'])
     expect(cluster.node('a').status().explanation).toContain(`${lostBetween("'a' and 'b'")} Nothing is committed.`)
   })

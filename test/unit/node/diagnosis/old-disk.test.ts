@@ -55,7 +55,7 @@ const lossOf = (cluster: TestCluster, peer: string) =>
     .status()
     .peers.find(({ id }) => id === peer)?.lostEntries
 
-describe('a member whose disk was put back', () => {
+describe('a member with a rolled-back disk', () => {
   const LOSS =
     "'b' has forgotten entries 4 to 8, which it had acknowledged: its disk was put back to an earlier state or loses writes"
 
@@ -75,7 +75,7 @@ describe('a member whose disk was put back', () => {
     return stage
   }
 
-  test('is named with what it forgot while it is repaired, and is not taken for a slow one', async () => {
+  test('a rolled-back member is reported with its lost entries during repair, and not as a slow member', async () => {
     const { cluster, said, metric } = await underRepair()
     expect(said('a', /forgotten|repaired/)).toEqual([`warn ${LOSS}. It is being repaired`])
     expect(lossOf(cluster, 'b')).toEqual({ firstIndex: 4, lastIndex: 8, isRepaired: false })
@@ -89,7 +89,7 @@ describe('a member whose disk was put back', () => {
     expect((await look(cluster.node('a'))).words).toMatch(/ b b:1 State Being repaired voter /)
   })
 
-  test('is still named after the repair, in a cluster that counts as healthy', async () => {
+  test('a repaired rollback is still reported as advice, and the cluster counts as healthy', async () => {
     const { cluster, said, metric } = await underRepair()
     cluster.network.heal()
     await cluster.clock.run(500)
@@ -102,7 +102,7 @@ describe('a member whose disk was put back', () => {
     expect(words).toContain("Advice: 'b' had forgotten entries 4 to 8 and is repaired")
   })
 
-  test('has no counter any more once it is removed', async () => {
+  test("a member's rollback counter is dropped from the metrics when the member is removed", async () => {
     const { cluster, metric } = await underRepair()
     await cluster.settled(cluster.node('a').removeMember('b'))
     expect([await metric('rollbacks_total', 'b'), await metric('rollbacks_total', 'c')]).toEqual([undefined, 0])
@@ -131,7 +131,7 @@ describe('a voter that lacks committed entries', () => {
     return stage
   }
 
-  test('says once in its log, in its status and in errors what it waits for, until a holder is back', async () => {
+  test("a voter missing committed entries explains the wait in its log (once), status and errors until 'a' returns", async () => {
     const { cluster, said, standstillAt } = await standingStill()
     const c = cluster.node('c')
     expect(said('c', WAITS)).toEqual([expect.stringMatching(/^warn .* Start or reconnect 'a', .* Don't restart this/)])
@@ -148,7 +148,7 @@ describe('a voter that lacks committed entries', () => {
     expect(c.status()).toMatchObject({ standstill: null, explanation: null })
   })
 
-  test('is the one finding about a cluster that stands still, whether or not its nodes are connected', async () => {
+  test("'standstill' is the only finding when the running voters lack committed entries, connected or not", async () => {
     const { cluster } = await standingStill()
     const [b, c] = [cluster.node('b').status(), cluster.node('c').status()]
     const connected = [
@@ -171,7 +171,7 @@ describe('a voter that lacks committed entries', () => {
     expect(words).toMatch(/ c c:1 State Waiting for a leader voter /)
   })
 
-  test('says nothing during an ordinary election', async () => {
+  test('a lagging voter does not warn of missing committed entries during an ordinary election', async () => {
     const { cluster, said } = await lagging()
     await cluster.node('a').stop({ transferMs: 0 })
     await cluster.runUntil(() => cluster.node('c').status().leader?.id === 'b')
@@ -179,7 +179,7 @@ describe('a voter that lacks committed entries', () => {
     expect(said('c', WAITS)).toEqual([])
   })
 
-  test('is found to be cut off when a node that runs has the entries', async () => {
+  test('a lagging voter is diagnosed as partitioned when a running node has the committed entries', async () => {
     const { cluster, said } = await lagging()
     cluster.network.isolate('c')
     await cluster.clock.run(2_000)
@@ -192,7 +192,7 @@ describe('a voter that lacks committed entries', () => {
   })
 })
 
-test('the log tells of a vote only where one was asked for, not where a node stores its leader as its vote', async () => {
+test("'Vote granted' is logged only for a requested vote, not when a node records its leader as votedFor", async () => {
   const { cluster, said } = await watched()
   cluster.network.isLost = ({ to, message }) => to === 'c' && message.type === 'requestVote'
   const before = ['a', 'c'].map((id) => said(id, /Vote granted/).length)

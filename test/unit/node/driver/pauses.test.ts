@@ -13,8 +13,8 @@ async function started(ids = ['a', 'b', 'c']) {
   return { cluster, warnings }
 }
 
-describe('a node that stood still', () => {
-  it('says so once, and blames neither its disk nor its peers', async () => {
+describe('a node after a process pause', () => {
+  it('a paused node logs the pause once and blames neither its disk nor its peers', async () => {
     const { cluster, warnings } = await started()
     const { leader, clock, network } = cluster
     const [store, peer] = [cluster.store(leader.id), cluster.followers[0]!.id]
@@ -37,7 +37,7 @@ describe('a node that stood still', () => {
     await cluster.stop()
   })
 
-  it('still names a disk that hangs on afterwards', async () => {
+  it('a node still warns of a slow fsync if the disk remains stalled after a pause', async () => {
     const { cluster, warnings } = await started(['a'])
     cluster.store('a').isHeld = true
     cluster.leader.propose(bytes(1)).catch(() => {})
@@ -50,7 +50,7 @@ describe('a node that stood still', () => {
 })
 
 describe('a node that waits for its disk while it stops', () => {
-  it('does not take the missing turns for a pause', async () => {
+  it('a stopping node does not mistake the wait for its disk for a process pause', async () => {
     const { cluster, warnings } = await started(['a'])
     cluster.store('a').isHeld = true
     cluster.leader.propose(bytes(1)).catch(() => {})
@@ -68,7 +68,7 @@ describe('PauseWatch', () => {
     [LONG_PAUSE_MS - 1, []],
     [LONG_PAUSE_MS, [LONG_PAUSE_MS]],
     [LONG_PAUSE_MS + 1, [LONG_PAUSE_MS + 1]],
-  ])('tells of a turn that is %d ms late: %j', (lateMs, told) => {
+  ])('PauseWatch, given a turn that is %d ms late, reports the pauses %j', (lateMs, told) => {
     const pauses: number[] = []
     const watch = new PauseWatch({ electionTimeoutMs: 10_000 }, (pausedMs) => pauses.push(pausedMs))
     watch.onTurn(100_000)

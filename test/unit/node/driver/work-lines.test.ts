@@ -22,7 +22,7 @@ afterEach(async () => {
   said.length = 0
 })
 
-test('a peer that has caught up is news once, and again after it was away; what it gets meanwhile is for debugging', async () => {
+test('a peer catching up is logged at info once and again after an outage; routine replication is logged at debug', async () => {
   const { leader, followers, clock, network } = await begin()
   const caughtUp = () => linesOf('Log replication successful').filter(({ level }) => level === 'info')
   const [other] = followers
@@ -50,7 +50,7 @@ test('a peer that has caught up is news once, and again after it was away; what 
   expect(caughtUp().map(({ fields }) => fields)).toEqual([{ peer: other!.id, matchIndex: lastIndex + 2 }])
 })
 
-test('says the end of many writes, in few lines', async () => {
+test('a burst of writes produces few log lines, and the last one has the final index', async () => {
   const { leader, clock } = await begin()
   said.length = 0
   for (let write = 0; write < 200; write++) {
@@ -67,7 +67,7 @@ test('says the end of many writes, in few lines', async () => {
   expect(said.every(({ level }) => level === 'debug')).toBe(true)
 })
 
-test('speaks of heartbeats once a second, on both sides', async () => {
+test('heartbeats are logged once a second on both the leader and the followers', async () => {
   const { leader, followers, clock } = await begin()
   said.length = 0
   await clock.run(5_000)
@@ -79,7 +79,7 @@ test('speaks of heartbeats once a second, on both sides', async () => {
     expect(linesOf('Heartbeat received').filter(({ node }) => node === id)).toHaveLength(5)
 })
 
-test('an election is won with the votes that the log names, and who refuses says so', async () => {
+test('a won election is logged with its vote count, and a node that rejects a pre-vote logs it', async () => {
   const { leader, followers, clock, network } = await begin()
   expect(linesOf('Won election')).toMatchObject([{ level: 'info', node: leader.id, fields: { votes: 2, term: 1 } }])
   const [deaf] = followers
