@@ -16,7 +16,7 @@ import { resolveOptions } from '../../../examples/certificates/src/options.js'
 
 const DAY_MS = 86_400_000
 
-/** Both ends of a connection with mutual TLS: what each says of the other, or why there is none. */
+/** Runs a mutual TLS handshake. Returns the peer subject that each end saw, or its handshake error. */
 async function shakeHands(authority: KeyAndCertificate, server: KeyAndCertificate, client: KeyAndCertificate) {
   const ca = authority.cert
   const listener = createServer({ ...server, ca, requestCert: true, minVersion: 'TLSv1.3' })

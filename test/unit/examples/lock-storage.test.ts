@@ -1,4 +1,4 @@
-// What the lock of the example protects.
+// Tests for the storage that the example's lock protects with fencing tokens.
 import { describe, expect, it } from 'vitest'
 import { Storage } from '../../../examples/lock/src/storage.js'
 

@@ -1,4 +1,4 @@
-// A node that was stopped: every call is refused in the same way, and none of them waits.
+// A stopped node rejects every call immediately, with the same error.
 import { describe, expect, it } from 'vitest'
 import { bytes, errorOf, TestCluster, type TestNode } from '../../support/test-cluster.js'
 

@@ -1,4 +1,4 @@
-// Members whose states differ after the same entries are noticed, with the place in the log.
+// Divergence detection: members whose states differ after applying the same entries are reported, with the log index.
 import { afterEach, describe, expect, it } from 'vitest'
 import { consoleLogger, MemoryNetwork, type RaftNodeOptions, type RaftStatus } from '../../../src/index.js'
 import { Adder, bytes, TestCluster } from '../../support/test-cluster.js'
@@ -7,7 +7,7 @@ let cluster: TestCluster
 let network: MemoryNetwork
 afterEach(() => cluster.stop())
 
-/** Tells its state, and may add one too much from some time on. */
+/** A state machine with a digest. Setting `excess` makes it diverge by adding that much on every apply. */
 class Telling extends Adder {
   excess = 0
   override onApply = (): void => void (this.total += this.excess)
@@ -17,7 +17,7 @@ class Telling extends Adder {
 async function start(options: Partial<RaftNodeOptions<Uint8Array, number>> = {}) {
   const ids = ['a', 'b', 'c']
   const machines = ids.map(() => new Telling())
-  // Unlike that of the test cluster, these transports exchange hellos, which tell what a node understands.
+  // Unlike the test cluster's transport, these exchange hellos, which announce the features that a node supports.
   network = new MemoryNetwork()
   const perNode = Object.fromEntries(
     ids.map((id, at) => [id, { stateMachine: machines[at] as Telling, transport: network.transport(id), ...options }]),
@@ -37,7 +37,7 @@ describe('state divergence', () => {
     ;(machines.get(wrong) as Telling).excess = 1
     await cluster.settled(cluster.leader.propose(bytes(5)))
     await cluster.runUntil(() => diverged.length > 0, 10_000)
-    // Its next life has the right program, and applies the log again.
+    // Restart the node with a correct state machine, which replays the log.
     await cluster.settled(cluster.node(wrong).stop({ transferMs: 0 }))
     const mended = cluster.make(wrong, { stateMachine: new Telling(), transport: network.transport(wrong) })
     await mended.start()

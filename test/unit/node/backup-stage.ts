@@ -1,4 +1,4 @@
-// What the tests of backups share: bytes of a backup, stores that fail or note what is done to them, a node over restored ones.
+// Helpers for the backup tests: backup bytes, and stores that crash or record the calls made to them.
 import {
   MemoryLogStore,
   MemorySnapshotStore,
@@ -9,7 +9,7 @@ import {
 } from 'helios-raft'
 import { SnapshotStage } from './snapshot-stage.js'
 
-/** All that a stream gives, piece by piece. */
+/** Collects all chunks of a stream. */
 export async function collect(backup: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {
   const pieces: Uint8Array[] = []
   for await (const piece of backup) pieces.push(piece)
@@ -18,12 +18,12 @@ export async function collect(backup: AsyncIterable<Uint8Array>): Promise<Uint8A
 
 export const joined = (pieces: readonly Uint8Array[]): Uint8Array => new Uint8Array(Buffer.concat(pieces))
 
-/** The bytes, in pieces of that size. */
+/** Yields `bytes` in chunks of `pieceBytes`. */
 export async function* stream(bytes: Uint8Array, pieceBytes = 1_000): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += pieceBytes) yield bytes.subarray(at, at + pieceBytes)
 }
 
-/** A node of one that has applied these values. */
+/** Starts a single-node cluster and applies `values`. */
 export async function stageOf(...values: number[]): Promise<SnapshotStage> {
   const stage = await new SnapshotStage({
     snapshot: { everyEntries: Number.POSITIVE_INFINITY, trailingEntries: 0 },
@@ -32,7 +32,7 @@ export async function stageOf(...values: number[]): Promise<SnapshotStage> {
   return stage
 }
 
-/** A backup of a node of one with these values, in one piece. */
+/** Returns the backup, as one buffer, of a single-node cluster that has applied `values`. */
 export async function backupOf(...values: number[]): Promise<Uint8Array> {
   const stage = await stageOf(...values)
   const bytes = joined(await stage.settled(collect(stage.node.backup())))
@@ -40,10 +40,10 @@ export async function backupOf(...values: number[]): Promise<Uint8Array> {
   return bytes
 }
 
-/** Every call that changes something may be the one where the process dies: before it has an effect, or behind it. */
+/** Simulates a crash at a chosen mutating call, either before or after the call takes effect. */
 export class CrashPlan {
   readonly done: string[] = []
-  /** The step at which it dies; the even ones before the effect, the odd ones behind it. */
+  /** The step to crash at. Even steps are before a call's effect, odd steps after it. */
   diesAt = Number.POSITIVE_INFINITY
   #step = 0
 
@@ -89,7 +89,7 @@ export class CrashingSnapshotStore extends MemorySnapshotStore {
   }
 }
 
-/** Counts the reads that are open, and lets a test change what they give. */
+/** Counts open reads, and lets a test delay or fail them through `onRead`. */
 export class WatchedSnapshotStore extends MemorySnapshotStore {
   openReads = 0
   openReadsAtClose: number | null = null

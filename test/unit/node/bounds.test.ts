@@ -1,4 +1,4 @@
-// Bounds of what waits inside a node: at each of them something stated happens, and it is not that memory grows.
+// Limits on a node's internal queues: each has a defined behaviour at its limit, so memory can't grow without bound.
 import { type LogEntry, RaftError } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { forgetAnswers, MAX_FORWARD_ORIGINS } from '../../../src/core/forward-origins.js'
@@ -178,7 +178,7 @@ function rangeOf(first: number, last: number): AppendRange {
   return { type: 'appendRange', term: 5, addedAt: 0, ...place, leaderCommit: 0 }
 }
 
-/** Outbound of a leader of term 5 whose entries 1..20 are in the store, the last one in memory too. */
+/** Builds the Outbound of a term-5 leader with entries 1..20 in the store and the last of them also cached. */
 async function outboundOf20() {
   const store = new TestLogStore()
   await store.open()

@@ -1,4 +1,4 @@
-// Spans of what a node does besides proposals.
+// Tracing spans for node activity other than proposals.
 import { describe, expect, test } from 'vitest'
 import { SpanTree } from '../../support/span-tree.js'
 import { bytes, TestCluster } from '../../support/test-cluster.js'
@@ -48,7 +48,7 @@ describe('a traced node', () => {
     const taken = cluster.leader.takeSnapshot()
     await cluster.clock.run(100)
     await taken
-    // The log is kept for a while for a member that is silent.
+    // The leader retains the log for a while for an unresponsive member.
     await cluster.clock.run(60_000)
     cluster.network.heal()
     await cluster.runUntil(() => cluster.node('c').status().snapshotIndex > 0)

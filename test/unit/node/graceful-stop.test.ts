@@ -1,5 +1,5 @@
-// What became of the calls that a node had taken when it was told to stop: each gets its answer, on every kind of node, and a call that
-// can't get one in time is told why. A node without such calls stops as fast as before.
+// Calls in flight when stop() is called: on every kind of node each one completes, or fails with the reason if it can't
+// complete in time. A node without such calls stops without delay.
 import { afterEach, describe, expect, test } from 'vitest'
 import { collect } from './backup-stage.js'
 import { bytes, errorOf, TestCluster, type TestNode } from '../../support/test-cluster.js'
@@ -14,7 +14,7 @@ async function begin(ids?: readonly string[]): Promise<TestCluster> {
   return cluster.start()
 }
 
-/** The kinds of nodes that can be told to stop, each in a running cluster. */
+/** Each kind of node that can be stopped, in a running cluster. */
 const KINDS: Readonly<Record<string, () => Promise<TestNode>>> = {
   'a leader': async () => (await begin()).leader,
   'a follower': async () => (await begin()).followers[0]!,
@@ -30,7 +30,7 @@ const KINDS: Readonly<Record<string, () => Promise<TestNode>>> = {
 
 const anyNode = (): TestNode => [...cluster.nodes.values()].find((node) => node.status().role !== 'stopped')!
 
-/** How many promises came to which end. */
+/** Counts the promises by outcome. */
 async function endsOf(calls: readonly Promise<unknown>[]): Promise<Readonly<Record<string, number>>> {
   const ends: Record<string, number> = {}
   for (const settled of await cluster.settled(Promise.allSettled(calls))) {
@@ -56,7 +56,7 @@ describe.each(Object.keys(KINDS))('stopping %s', (kind) => {
   test('stop() completes in-flight reads, session commands and membership changes', async () => {
     const node = await KINDS[kind]!()
     const session = await cluster.settled(node.openSession())
-    // More than one proposal of the session can hold.
+    // More commands than fit in one session proposal.
     const commands = Array.from({ length: 600 }, () => session.propose(bytes(1)))
     const read = node.read(() => cluster.machine(node.id).total)
     const changed = node.updateMember(node.id, { metadata: { zone: 'z' } })
@@ -93,7 +93,7 @@ describe.each(Object.keys(KINDS))('stopping %s', (kind) => {
     const errors = await cluster.settled(Promise.all(producers))
     expect(errors).toMatchObject([1, 2].map(() => ({ code: 'RAFT_STOPPED', outcome: 'rejected' })))
     expect(errors[0]!.message).toContain('is stopping')
-    // The other one had a call under way.
+    // The other producer had one call in flight.
     expect(answered).toBe(11)
     await cluster.settled(stopped!)
   })
@@ -122,7 +122,7 @@ describe('stop()', () => {
     '%s without pending calls stops immediately',
     async (kind) => {
       const node = await KINDS[kind]!()
-      // Somebody who waits for what may never come is no reason to wait.
+      // A waitFor that may never resolve must not delay the stop.
       const waiting = errorOf(node.waitFor(() => false))
       const since = cluster.clock.now()
       await node.stop()
@@ -166,7 +166,7 @@ describe('stop()', () => {
     await cluster.runUntil(() => [...cluster.nodes.values()].some((node) => node.isLeader))
     network.heal()
     const ends = await endsOf(calls)
-    // Its entries were overwritten: that is an answer, too.
+    // The entries were overwritten, which is also a definite outcome.
     expect(ends).toEqual({ 'RAFT_LEADERSHIP_LOST rejected': WRITES })
     await cluster.settled(stopped)
   })

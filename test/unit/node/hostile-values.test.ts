@@ -1,5 +1,5 @@
-// Objects of the application that behave badly where the node looks at them: they end their own call, or the node with
-// the right word, and never leave anything waiting (H101, H130).
+// Application objects that throw when the node inspects them. They fail their own call, or stop the node with the right
+// error code, and never leave anything pending (H101, H130).
 import { recoverCluster, restoreBackup } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
 import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'

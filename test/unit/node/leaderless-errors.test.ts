@@ -1,4 +1,4 @@
-// What a call says that had no leader: the same as the status of the node.
+// A call that fails for lack of a leader gives the same explanation as the node's status.
 import { afterEach, expect, it } from 'vitest'
 import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 

@@ -7,7 +7,7 @@ import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
 import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-runtime.js'
 import { ManualClock } from '../../../support/test-cluster.js'
 
-/** A follower that was told `told`, of a leader that knows it at `known`. */
+/** Builds a follower that is configured with the address `told`, while the cluster has it at `known`. */
 function follower(told: string, known: string, now: () => number, change: Membership['change']): OwnAddress {
   const transport = { ...NO_TRANSPORT, answersAt: async () => true }
   const runtime = new FakeRuntime({
@@ -20,7 +20,7 @@ function follower(told: string, known: string, now: () => number, change: Member
   return new OwnAddress(runtime, { isIdle: true, change }, new PendingCalls(runtime.clock, runtime.rules))
 }
 
-/** Whether it asks for a change. */
+/** Returns whether the follower requests an address change. */
 function asks(told: string, known: string): boolean {
   let isAsked = false
   const change: Membership['change'] = async () => {
@@ -31,7 +31,7 @@ function asks(told: string, known: string): boolean {
   return isAsked
 }
 
-/** The seconds at which it asks when each request ends with that code. */
+/** Returns the times, in seconds, at which the follower requests a change when every request fails with `code`. */
 async function asksAt(code: RaftErrorCode, seconds: number): Promise<readonly number[]> {
   const times: number[] = []
   let second = 0

@@ -1,4 +1,5 @@
-// Nine clusters, each broken in its own way, and the sentence that `diagnose` gives for it. Each status comes from a node that runs, or ran.
+// Nine clusters, each with a different fault, and the cause that `diagnose` reports. Every status comes from a real
+// node.
 import { diagnose, type Finding } from 'helios-raft'
 import { afterEach, expect, test } from 'vitest'
 import { bytes, type TestNode } from '../../../support/test-cluster.js'
@@ -53,7 +54,7 @@ const BROKEN: readonly Broken[] = [
     async () => {
       const cluster = await begin()
       const sound = ['a', 'b'].map((id) => cluster.node(id).status())
-      // All nodes of the stage read one clock: it is set while 'c' is asked.
+      // All nodes of the test cluster share one clock, so shift it just before reading the status of 'c'.
       cluster.clock.wallOffset += 90_000
       return diagnose([cluster.node('c').status(), ...sound])
     },
@@ -84,7 +85,7 @@ const BROKEN: readonly Broken[] = [
       const cluster = await begin()
       const { leader, network } = cluster
       await cluster.settled(leader.demote('b'))
-      // It answers heartbeats, and no entry ever arrives.
+      // The learner responds to heartbeats but never receives an entry.
       network.isLost = ({ to, message }) => to === 'b' && message.type === 'appendEntries'
       await cluster.settled(leader.propose(bytes(1)))
       await cluster.clock.run(35_000)
@@ -123,6 +124,6 @@ const BROKEN: readonly Broken[] = [
 test.each(BROKEN)('diagnose reports %s: %s', async (_trouble, cause, kind, findings) => {
   const [finding, ...rest] = await findings()
   expect(finding).toMatchObject({ kind, cause })
-  // Nothing but advice stands beside it.
+  // Any other findings are only advice.
   expect(rest.filter(({ severity }) => severity !== 'advice')).toEqual([])
 })

@@ -1,4 +1,4 @@
-// When `diagnose` speaks up and when it keeps silent, about clusters that are really in that state.
+// When `diagnose` reports a finding and when it doesn't, tested on clusters that are really in each state.
 import { diagnose } from 'helios-raft'
 import { afterEach, expect, test } from 'vitest'
 import { bytes, type TestNode } from '../../../support/test-cluster.js'

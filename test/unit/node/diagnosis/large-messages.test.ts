@@ -1,11 +1,11 @@
-// H132: what log, status and `diagnose` say where heartbeats pass and entries don't.
+// H132: what the log, the status and `diagnose` report when heartbeats get through but entries don't.
 import { afterEach, describe, expect, it } from 'vitest'
 import type { TestCluster } from '../../../support/test-cluster.js'
 import { begin, endAll, found, nodesOf } from './stage.js'
 
 afterEach(endAll)
 
-/** Led by a. From now on large entries get lost to and from `id`, and one is on its way. */
+/** Starts a cluster led by 'a', drops large entries to and from `id`, and proposes one such entry. */
 async function narrowAt(id: string, ids = ['a', 'b', 'c']): Promise<{ cluster: TestCluster; warnings: string[] }> {
   const warnings: string[] = []
   const warn = (_: object, text: string): void => void warnings.push(text)

@@ -1,4 +1,4 @@
-// What the log, the status, the findings, the metrics and the page tell when one disk of three goes back in time.
+// What the log, status, findings, metrics and status page report when one of three disks is rolled back.
 import { diagnose, type Logger, type RaftStatus } from 'helios-raft'
 import { prometheusInstrumentation } from 'helios-raft/prometheus'
 import { Registry } from 'prom-client'
@@ -59,14 +59,14 @@ describe('a member with a rolled-back disk', () => {
   const LOSS =
     "'b' has forgotten entries 4 to 8, which it had acknowledged: its disk was put back to an earlier state or loses writes"
 
-  /** The leader has noticed the loss, and what it sends to repair it doesn't arrive. */
+  /** Returns a cluster whose leader has detected the loss, with the repair messages being dropped. */
   async function underRepair() {
     const stage = await watched()
     const { cluster } = stage
     await write(cluster, 2)
     const putBack = copyDisk(cluster)
     await write(cluster, 5)
-    // Longer than a member may lack entries before it counts as too slow.
+    // Longer than a member may lag before it is reported as too slow.
     await cluster.clock.run(31_000)
     await putBack()
     const isEntryFour = ({ message }: Sent) => message.type === 'appendEntries' && message.prevLogIndex <= 3
@@ -112,7 +112,7 @@ describe('a member with a rolled-back disk', () => {
 describe('a voter that lacks committed entries', () => {
   const WAITS = /Entries up to 6 were committed, and this node lacks some of them/
 
-  /** 'c' hears that entries 2 to 6 are committed, and gets none of them. */
+  /** 'c' learns that entries 2 to 6 are committed, but receives none of them. */
   async function lagging() {
     const stage = await watched()
     const putBack = copyDisk(stage.cluster)
@@ -121,7 +121,7 @@ describe('a voter that lacks committed entries', () => {
     return { ...stage, putBack }
   }
 
-  /** Only 'a' has them, and is down. */
+  /** Only 'a' has the committed entries, and 'a' is down. */
   async function standingStill() {
     const stage = await lagging()
     await stage.cluster.node('a').stop({ transferMs: 0 })

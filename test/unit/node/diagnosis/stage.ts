@@ -1,4 +1,4 @@
-// Clusters that a test brings into trouble, and what `diagnose` makes of what their nodes say.
+// Helpers for the diagnosis tests: start and stop clusters, and run `diagnose` on their nodes' statuses.
 import { diagnose, type Finding } from 'helios-raft'
 import { TestCluster, type TestClusterOptions, type TestNode } from '../../../support/test-cluster.js'
 
@@ -10,7 +10,7 @@ export async function begin(options: TestClusterOptions = {}): Promise<TestClust
   return cluster.start()
 }
 
-/** For afterEach. */
+/** Stops all started clusters. Call it from afterEach. */
 export async function endAll(): Promise<void> {
   for (const cluster of clusters.splice(0)) await cluster.stop()
 }

@@ -1,4 +1,4 @@
-// What a node says after its process stood still (H105).
+// What a node logs after its process was paused (H105).
 import { describe, expect, it } from 'vitest'
 import { LONG_PAUSE_MS, PauseWatch } from '../../../../src/node/driver/pause-watch.js'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'

@@ -1,4 +1,4 @@
-// What the log says of work that never ends: enough to follow it, and no more lines under load than without.
+// Logging of continuous work: enough lines to follow progress, but no more under load than without.
 import { afterEach, expect, test } from 'vitest'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'
 
