@@ -30,7 +30,7 @@ test.each<readonly [string, RegExp, (input: Uint8Array) => void | Promise<void>]
   ],
   ['a complaint of the judge', /^Fault: it lied/, () => demand(false, 'it lied')],
   ['an input that was changed', /^the parser changed its input$/, (input) => void input.fill(0x21)],
-])('finds %s, once, and the smallest input for it', async (_what, told, harm) => {
+])('the fuzzer reports %s once, with a minimal input that reproduces it', async (_what, told, harm) => {
   const { faults } = await fuzzTarget(parser(harm), run)
   expect(faults).toHaveLength(1)
   const [{ what, input, seed }] = faults as [(typeof faults)[number]]
@@ -40,7 +40,7 @@ test.each<readonly [string, RegExp, (input: Uint8Array) => void | Promise<void>]
   expect(again.faults).toEqual(faults)
 })
 
-test('finds memory that the input does not explain', async () => {
+test('the fuzzer reports an allocation that is out of proportion to the input', async () => {
   let held: unknown
   const { faults } = await fuzzTarget(
     parser(() => {
@@ -53,7 +53,7 @@ test('finds memory that the input does not explain', async () => {
   expect(faults.map(({ what }) => what)).toEqual([expect.stringMatching(/^it allocated \d+ KiB$/)])
 })
 
-test('finds nothing in a parser that only refuses', async () => {
+test('the fuzzer reports no fault for a parser that throws only its documented error', async () => {
   const { faults, inputs, taken } = await fuzzTarget(
     parser(() => undefined),
     run,

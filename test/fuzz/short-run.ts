@@ -8,7 +8,7 @@ import { tried } from './src/harness/trial.js'
 export function describeTargets(targets: readonly FuzzTarget[]): void {
   const inputCount = sized({ quick: 40, long: 150 })
   describe.each(targets.map((target) => [target.name, target] as const))('%s', (_name, target) => {
-    test('refuses mutated inputs only by its documented errors', async () => {
+    test('the parser rejects mutated inputs only with its documented errors', async () => {
       const { faults, inputs } = await fuzzTarget(target, {
         firstSeed: 1n,
         inputs: inputCount,
@@ -18,13 +18,13 @@ export function describeTargets(targets: readonly FuzzTarget[]): void {
       expect(inputs).toBe(inputCount)
     })
 
-    test('keeps inputs harmless that once showed a fault', async () => {
+    test('no input in the regression corpus causes a fault', async () => {
       for (const input of target.corpus ?? []) {
         expect({ input, ...(await tried(target, input)) }).toMatchObject({ fault: null })
       }
     })
 
-    test('takes its samples as they are', async () => {
+    test('the parser accepts its unmodified samples', async () => {
       for (const sample of await target.samples())
         expect(await tried(target, sample)).toEqual({ isTaken: true, fault: null })
     })

@@ -13,8 +13,8 @@ const examples = readdirSync(join(root, FOLDER)).flatMap((page) => examplesOf(pa
 
 afterEach(cleanUp)
 
-describe('the examples of the API reference', () => {
-  it('are there', () => {
+describe('API reference examples', () => {
+  it('the API reference has more than 30 examples', () => {
     expect(examples.length).toBeGreaterThan(30)
     // Each of them begins with it.
     noteRun(NODE_PAGE, `${IMPORT}\n`)

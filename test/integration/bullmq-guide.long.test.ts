@@ -25,7 +25,7 @@ async function startRedis(): Promise<{ readonly path: string }> {
   return { path }
 }
 
-describe.skipIf(!hasRedis)('moving the jobs of BullMQ out of Redis', () => {
+describe.skipIf(!hasRedis)('migrating BullMQ jobs from Redis', () => {
   let connection: { readonly path: string }
   let from: Queue
   let to: Queue
@@ -69,7 +69,7 @@ describe.skipIf(!hasRedis)('moving the jobs of BullMQ out of Redis', () => {
     return job
   }
 
-  it('keeps their order, data, priorities and own ids, and a pause', async () => {
+  it('moveJobs preserves job order, data, priorities, custom ids and the paused state', async () => {
     await from.add('second', { to: 'ada' }, { jobId: 'own' })
     await from.add('third', {}, { deduplication: { id: 'key' } })
     await from.removeDeduplicationKey('key')
@@ -84,7 +84,7 @@ describe.skipIf(!hasRedis)('moving the jobs of BullMQ out of Redis', () => {
     expect(await to.isPaused()).toBe(true)
   })
 
-  it('keeps the date of a retry, and the attempts that are left', async () => {
+  it('moveJobs preserves the due time of a retry and the remaining attempts', async () => {
     await from.add('retried', {}, { attempts: 3, backoff: HOUR_MS, timestamp: Date.now() - 5 * HOUR_MS })
     const before = Date.now()
     await (await taken()).moveToFailed(new Error('not yet'), 'token')
@@ -96,7 +96,7 @@ describe.skipIf(!hasRedis)('moving the jobs of BullMQ out of Redis', () => {
     expect(failedAt).toBeLessThanOrEqual(Date.now())
   })
 
-  it('keeps the rules, templates and next dates of schedulers', async () => {
+  it('moveJobs preserves the repeat options, templates and next run times of job schedulers', async () => {
     const template = { name: 'digest', data: { to: 'team' }, opts: { attempts: 2 } }
     const startDate = (Math.floor(Date.now() / HOUR_MS) + 2) * HOUR_MS
     await from.upsertJobScheduler('hourly', { every: HOUR_MS, limit: 5, startDate }, template)
@@ -115,7 +115,7 @@ describe.skipIf(!hasRedis)('moving the jobs of BullMQ out of Redis', () => {
     expect([await to.count(), await from.getJobSchedulersCount()]).toEqual([2, 0])
   })
 
-  it('leaves flows where they are, and counts them', async () => {
+  it('moveJobs leaves flows in Redis and reports their counts', async () => {
     const flows = new FlowProducer({ connection }, createRedisBackend)
     await flows.add({ name: 'ready', queueName: 'mails', children: [{ name: 'done', queueName: 'mails' }] })
     await (await taken()).moveToCompleted('needed by its parent', 'token', false)
@@ -125,7 +125,7 @@ describe.skipIf(!hasRedis)('moving the jobs of BullMQ out of Redis', () => {
     expect(await to.count()).toBe(0)
   })
 
-  it('loses and doubles no job when it is cut short and called again', async () => {
+  it('moveJobs neither loses nor duplicates a job when it is interrupted and run again', async () => {
     await from.addBulk(['one', 'two'].map((name) => ({ name, data: {} })))
     vi.spyOn(Queue.prototype, 'add').mockRejectedValueOnce(new Error('before the add'))
     await expect(move()).rejects.toThrow('before the add')

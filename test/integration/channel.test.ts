@@ -17,8 +17,8 @@ async function take<M>(deliveries: AsyncIterable<Delivery<M>>, count: number): P
   return all
 }
 
-describe('a channel', () => {
-  it('carries a burst of more than a window to each process, also between two without a vote or a disk', async () => {
+describe('channels over TCP', () => {
+  it('a channel delivers a burst larger than its window to every process, also between two diskless non-voters', async () => {
     const [a = '', b = '', c = ''] = await freeAddresses(3)
     const founders = ['a', 'b', 'c'].map((id) => start({ id, members: { a, b, c }, storage: memoryStorage() }))
     const others = await Promise.all([...founders, start({ id: 'd', join: a })])

@@ -108,8 +108,8 @@ async function listen(address = '127.0.0.1:0'): Promise<Omit<Process, 'node'>> {
   return { transport, warnings }
 }
 
-describe('a copy of a member', () => {
-  it('finds its original and ends before it sends anything, and the original goes on', async () => {
+describe('a cloned member', () => {
+  it('a clone that reaches the original fails with RAFT_IDENTITY before sending anything; the original continues', async () => {
     const machines = await Machines.found()
     const copy = await machines.elsewhere('copy')
     const send = vi.spyOn(copy.transport, 'send')
@@ -125,7 +125,7 @@ describe('a copy of a member', () => {
     expect(await machines.node('b').propose(2, PATIENT)).toMatchObject({ result: 3 })
   })
 
-  it('ends although its original answers only after the start', async () => {
+  it('a clone stops with RAFT_IDENTITY if the original responds only after start() has resolved', async () => {
     const machines = await Machines.found()
     const { node, transport } = await machines.elsewhere('copy')
     const whoIsAt = transport.whoIsAt.bind(transport)
@@ -139,7 +139,7 @@ describe('a copy of a member', () => {
     expect(await failure).toMatchObject({ code: 'RAFT_IDENTITY', message: expect.stringContaining('already runs at') })
   })
 
-  it("that can't reach its original is refused by the others, and never votes beside it", async () => {
+  it('a clone that cannot reach the original is refused by the other members and never votes', async () => {
     const machines = await Machines.found()
     // Now b is connected with both, and sends nothing to one of them unless it is asked.
     await machines.node('a').transferLeadership('b', PATIENT)
@@ -167,13 +167,13 @@ describe('a copy of a member', () => {
   })
 })
 
-describe('a member without a copy', () => {
-  it('that reaches itself under its name starts without a warning', async () => {
+describe('a member that was not cloned', () => {
+  it('a member whose host name resolves to itself starts without a warning', async () => {
     const machines = await Machines.found('localhost')
     expect(machines.members.get('b')?.warnings).toEqual([])
   })
 
-  it('starts at a new address before its old one has answered', async () => {
+  it('a member starts at a new address without waiting for a response from its old one', async () => {
     const machines = await Machines.found()
     await machines.node('b').stop()
     const sockets: Socket[] = []

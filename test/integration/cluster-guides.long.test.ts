@@ -42,9 +42,9 @@ function tryOut(page: string, program: string): Trial {
   }
 }
 
-describe('the guides to the cluster', () => {
+describe('cluster guides', () => {
   it.each(['node-cron.mjs', 'croner.mjs'])(
-    'run the job of %s once, whoever is killed',
+    'the cron example %s never runs a tick twice, even when the process that ran the job is killed',
     async (program) => {
       const trial = tryOut('docs/how-to/run-a-cron-job-once.md', program)
       const runs: string[] = []
@@ -59,7 +59,7 @@ describe('the guides to the cluster', () => {
     270_000,
   )
 
-  it('run each job of the queue in one process, and go on when that is killed', async () => {
+  it('the queue example runs each job in one process, and continues when that process is killed', async () => {
     const trial = tryOut('docs/how-to/run-jobs-in-the-background.md', 'mails.mjs')
     const said = /^(\S+) goes to /
     const [first = '', ...jobs] = await trial.next(said)
@@ -70,7 +70,7 @@ describe('the guides to the cluster', () => {
     await trial.end()
   }, 270_000)
 
-  it("run the jobs of BullMQ's scheduler, and go on when their process is killed", async () => {
+  it('the BullMQ example keeps running scheduled jobs after the process that ran them is killed', async () => {
     const trial = tryOut('docs/how-to/bullmq-without-redis.md', 'mails.mjs')
     const said = /^digest goes to team@example\.com$/
     await trial.next(said)
@@ -81,14 +81,14 @@ describe('the guides to the cluster', () => {
     await trial.end()
   }, 270_000)
 
-  it('let one process send the mail, as the README begins', async () => {
+  it('the first README example sends the mail from only one process', async () => {
     const trial = tryOut('README.md', 'app.mjs')
     const [first] = await trial.next(/this one sends the mail$/)
     expect(await trial.next(/this one sends the mail$/)).toEqual([first])
     expect(await trial.end()).toBe(0)
   }, 270_000)
 
-  it('let each process write the report, one after the other', async () => {
+  it('the lock example lets each process write the report in turn, with increasing fencing tokens', async () => {
     const trial = tryOut('docs/how-to/lock-without-redis.md', 'report.mjs')
     const said = /^([abc]) writes the report, with token (\d+)$/
     const reports = [await trial.next(said), await trial.next(said), await trial.next(said)]
@@ -98,7 +98,7 @@ describe('the guides to the cluster', () => {
     expect(await trial.end()).toBe(0)
   }, 270_000)
 
-  it('show the cluster on a page of each process', async () => {
+  it("the status page example serves the cluster's status from every process", async () => {
     const trial = tryOut('docs/how-to/see-the-cluster.md', 'web.mjs')
     const pages = [await trial.next(/^(http.+)$/), await trial.next(/^(http.+)$/), await trial.next(/^(http.+)$/)]
     for (const [id, address = ''] of pages) {

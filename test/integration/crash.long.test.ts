@@ -16,7 +16,7 @@ async function crash(...args: readonly string[]) {
 }
 
 test.each(['level', 'wal'])(
-  'a killed writer loses nothing of store %s that was acknowledged, and invents nothing',
+  'the %s store loses no acknowledged write and invents no entry when its writer is killed',
   async (store) => {
     const { code, stdout, stderr } = await crash('--store', store, '--kills', '8', '--seed', String(Date.now()))
     expect(stdout, stderr).toMatch(new RegExp(`^store=${store} kills=8 acknowledged=[1-9]\\d* lost=0 invented=0\n$`))
@@ -25,7 +25,7 @@ test.each(['level', 'wal'])(
 )
 
 test.each(['level', 'wal'])(
-  'a turned bit in the files of store %s is in no use, or reported with its place',
+  'a bit flip in the files of the %s store either hits unused bytes or is reported with its location',
   async (store) => {
     const { code, stdout, stderr } = await crash('--store', store, '--flips', '150', '--seed', String(Date.now()))
     expect(stdout, stderr).toMatch(
@@ -40,7 +40,7 @@ test.each([
   ['level', '13'],
   ['wal', '3'],
 ])(
-  'a node whose disk of store %s is put back catches up, and no write is lost',
+  'a node whose %s store is rolled back catches up, and no write is lost',
   async (store, seed) => {
     const { code, stdout, stderr } = await crash('--store', store, '--put-backs', '2', '--seed', seed)
     expect(stdout, stderr).toMatch(
@@ -52,7 +52,7 @@ test.each([
 )
 
 test.each(['level', 'wal'])(
-  'no damage to a file of store %s loses anything in silence, as the docs say',
+  'file corruption in the %s store never causes silent data loss, as documented',
   async (store) => {
     const { code, stdout, stderr } = await crash('--store', store, '--damage')
     expect(stdout, stderr).toMatch(new RegExp(`\nstore=${store} damages=[1-9]\\d* lost=0\n$`))
@@ -63,7 +63,7 @@ test.each(['level', 'wal'])(
   240_000,
 )
 
-test('a command line that makes no sense ends with 2 and says why', async () => {
+test('the crash tool exits with code 2 and an explanation on an invalid argument', async () => {
   const { code, stdout, stderr } = await crash('--store', 'paper')
   expect({ code, stdout }).toEqual({ code: 2, stdout: '' })
   expect(stderr).toContain("unknown --store 'paper': use level or wal")

@@ -77,26 +77,29 @@ async function expectHealed(cluster: Opened): Promise<void> {
   expect(cluster.map('kept').get('colour')).toBe('green')
 }
 
-describe('a process whose log is damaged', () => {
+describe('a process with a corrupt log', () => {
   it.each([
     ['cut', 'a', cut],
     ['flipped', 'b', async (folder: string) => flip(await newest(folder, 'wal'), 200)],
-  ])('(%s) sets it aside as it is, and gets its data and its vote back', async (_, id, damage) => {
-    await found()
-    await stop(id)
-    await damage(`node-${id}`)
-    const damaged = await readFile(await newest(`node-${id}`, 'wal'))
+  ])(
+    'a process with a corrupt log (%s) quarantines it unchanged, then recovers its data and its vote',
+    async (_, id, damage) => {
+      await found()
+      await stop(id)
+      await damage(`node-${id}`)
+      const damaged = await readFile(await newest(`node-${id}`, 'wal'))
 
-    await expectHealed(await start(id))
+      await expectHealed(await start(id))
 
-    expect(damaged.equals(await readFile(await newest(`node-${id}.damaged-1`, 'wal')))).toBe(true)
-    await stop(id)
-    warnings = []
-    await expectHealed(await start(id))
-    expect(warnings.join()).not.toContain('damaged')
-  })
+      expect(damaged.equals(await readFile(await newest(`node-${id}.damaged-1`, 'wal')))).toBe(true)
+      await stop(id)
+      warnings = []
+      await expectHealed(await start(id))
+      expect(warnings.join()).not.toContain('damaged')
+    },
+  )
 
-  it('founds no cluster with others that are damaged too, and says how to go back', async () => {
+  it('processes whose logs are all corrupt do not bootstrap a new cluster, and log how to undo the quarantine', async () => {
     await found()
     await stop(...IDS)
     for (const id of IDS) await cut(`node-${id}`)
@@ -122,7 +125,7 @@ describe('a process whose log is damaged', () => {
     expect(await folders()).toEqual(IDS.flatMap((id) => [`node-${id}`, `node-${id}.damaged-1`]))
   })
 
-  it('founds none with a founder whose disk is empty either, and that one says why', async () => {
+  it('an initial member with an empty disk does not bootstrap with quarantined peers, and logs why', async () => {
     await found()
     await stop(...IDS)
     await rm(join(directory, 'node-a'), { recursive: true })
@@ -136,7 +139,7 @@ describe('a process whose log is damaged', () => {
     expect(all.map(({ node }) => node.status().lastIndex)).toEqual([0, 0, 0])
   })
 
-  it('heals damage in an older segment, which the store does not look at when it opens', async () => {
+  it('a process recovers from corruption in an older segment, which the store does not check on open', async () => {
     const addresses = await freeAddresses(IDS.length)
     members = Object.fromEntries(IDS.map((id, at) => [id, addresses[at] ?? '']))
     const storage = walStorage({ directory: join(directory, 'node-b'), segmentBytes: 4_096 })
@@ -155,7 +158,7 @@ describe('a process whose log is damaged', () => {
     expect(await folders()).toContain('node-b.damaged-1')
   })
 
-  it('stops if a folder was set aside before, and names both', async () => {
+  it('openCluster fails with RAFT_CORRUPTION if a quarantined directory already exists, and names both directories', async () => {
     await found(['a', 'b'])
     await stop('a', 'b')
     await cut('node-b')
@@ -169,7 +172,7 @@ describe('a process whose log is damaged', () => {
     expect(await readdir(join(directory, 'node-b.damaged-1'))).toEqual([])
   })
 
-  it('stops if it knows nobody to ask, and founds nothing beside a folder that lies aside', async () => {
+  it('a corrupt process without peers fails to start, and does not bootstrap next to a quarantined directory', async () => {
     await (await start('a')).sync()
     await stop('a')
     await cut('node-a')
@@ -183,7 +186,7 @@ describe('a process whose log is damaged', () => {
     await (await start('a')).sync()
   })
 
-  it('renames nothing that another process has taken meanwhile', async () => {
+  it('openCluster does not quarantine a directory that another process has locked in the meantime', async () => {
     const { logStore } = walStorage({ directory: join(directory, 'node-a'), segmentBytes: 4_096 })
     await logStore.open()
     vi.spyOn(WalLogStore.prototype, 'open').mockRejectedValueOnce(new RaftError('RAFT_CORRUPTION', 'damaged'))
@@ -195,7 +198,7 @@ describe('a process whose log is damaged', () => {
   })
 })
 
-describe('a process with states of its own', () => {
+describe('a process with custom states', () => {
   const counting = () => ({ states: { sum: new Counter() } })
 
   async function stopWithSnapshot(): Promise<void> {
@@ -207,7 +210,7 @@ describe('a process with states of its own', () => {
     await stop('b')
   }
 
-  it('heals a damaged snapshot', async () => {
+  it('a process with custom states recovers from a corrupt snapshot', async () => {
     await stopWithSnapshot()
     const path = await newest('node-b', 'snapshots')
     await flip(path, (await readFile(path)).length - 1)
@@ -219,7 +222,7 @@ describe('a process with states of its own', () => {
     expect(await b.state<number, number>('sum').propose(1, PATIENT)).toBe(6)
   })
 
-  it('has to be started again if they were restored before the damage was found', async () => {
+  it('a process must be restarted if its custom states were restored before the corruption was detected', async () => {
     await stopWithSnapshot()
     await stop('a', 'c')
     vi.spyOn(WalLogStore.prototype, 'read').mockRejectedValue(new RaftError('RAFT_CORRUPTION', 'an entry is damaged'))
@@ -228,9 +231,9 @@ describe('a process with states of its own', () => {
   })
 })
 
-describe('a failure that is no damage', () => {
+describe('failures other than corruption', () => {
   it.each(['RAFT_STORAGE', 'RAFT_VERSION', 'RAFT_LOCKED', 'RAFT_IDENTITY'] as const)(
-    '(%s) renames nothing',
+    'openCluster does not quarantine the directory on %s',
     async (code) => {
       await mkdir(join(directory, 'node-b', 'wal'), { recursive: true })
       vi.spyOn(WalLogStore.prototype, 'open').mockRejectedValueOnce(new RaftError(code, 'no damage'))

@@ -57,8 +57,8 @@ const allAtOnce: Deployment = async (fleet, changes) => {
   await Promise.all(changes.map(({ old }) => fleet.close(old)))
 }
 
-describe('processes of an application', { timeout: 600_000 }, () => {
-  test('are replaced under new names ten times in a row, and no write is refused or lost', async () => {
+describe('application deployments', { timeout: 600_000 }, () => {
+  test('ten consecutive deployments with new node ids neither reject nor lose a write', async () => {
     const fleet = await founded({ aliveMs: 4_000 })
     const three = [oneMore, oneLess, allAtOnce]
     for (const [at, deploy] of [...three, ...three, ...three, oneMore].entries()) {
@@ -73,7 +73,7 @@ describe('processes of an application', { timeout: 600_000 }, () => {
     expect(voters).toEqual(['v10-0', 'v10-1', 'v10-2'])
   })
 
-  test('give the vote of a killed one to a spare', async () => {
+  test('a spare process becomes a voter when the leader is killed', async () => {
     const fleet = await founded()
     await fleet.add('spare')
     const { id: killed } = await fleet.until('a spare', ({ others }) => others.includes('spare'))
@@ -86,7 +86,7 @@ describe('processes of an application', { timeout: 600_000 }, () => {
     expect((await fleet.until('a leader')).voters).toEqual(fleet.running)
   })
 
-  test('are all stopped, and write again although the last one to stop is missing', async () => {
+  test('after a full shutdown, the cluster accepts writes again without the process that stopped last', async () => {
     const fleet = await founded()
     await fleet.add('spare')
     for (const id of fleet.running) await fleet.close(id)
@@ -98,7 +98,7 @@ describe('processes of an application', { timeout: 600_000 }, () => {
     console.log(`a stop of all: fromStartToWriteMs=${ms} longestCloseMs=${Math.round(fleet.longestCloseMs)}`)
   })
 
-  test('are restarted one by one, and the configuration stays as it is', async () => {
+  test('a rolling restart leaves the configuration unchanged', async () => {
     const fleet = await founded()
     await expectNoHarm(fleet)
     const before = fleet.configurations
@@ -112,7 +112,7 @@ describe('processes of an application', { timeout: 600_000 }, () => {
     expect(fleet.configurations).toBe(before)
   })
 
-  test('bear two kills when three founders were scaled to five', async () => {
+  test('a cluster scaled from three to five processes tolerates two kills', async () => {
     const fleet = await founded()
     await Promise.all([fleet.add('d'), fleet.add('e')])
     const { id: leader } = await fleet.until('five voters', ({ bears }) => bears === 2)

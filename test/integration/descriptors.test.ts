@@ -10,7 +10,7 @@ import { expect, it } from 'vitest'
 const PROGRAM = fileURLToPath(new URL('descriptors/node.mjs', import.meta.url))
 
 it.skipIf(process.platform === 'win32')(
-  'a node without a descriptor for its next file waits for one, and answers every write',
+  'a node that runs out of file descriptors waits for one, and acknowledges every write',
   async () => {
     const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
     try {
@@ -24,7 +24,7 @@ it.skipIf(process.platform === 'win32')(
 )
 
 it.skipIf(process.platform === 'win32')(
-  'a log in LevelDB without a descriptor for its next file waits for one, too, and keeps every entry',
+  'a LevelDB log that runs out of file descriptors waits for one, and keeps every entry',
   async () => {
     const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
     try {
@@ -39,7 +39,7 @@ it.skipIf(process.platform === 'win32')(
 )
 
 it.skipIf(process.platform === 'win32')(
-  'the owner of a directory shows that it lives also without a descriptor, so that it may go on to write',
+  'the owner of a directory lock renews its heartbeat without a free file descriptor, so it can keep writing',
   async () => {
     const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
     try {
@@ -55,7 +55,7 @@ it.skipIf(process.platform === 'win32')(
 )
 
 it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
-  'a node beside clients that take every descriptor for good writes segments and snapshots from its reserve, on %s',
+  'a node on the %s store writes segments and snapshots from its reserve while clients hold all other descriptors',
   async (store) => {
     const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
     try {

@@ -63,7 +63,7 @@ beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'helios-lock-'))
 })
 
-test('a second process is refused with the first one, suspended or not, until that is killed', async () => {
+test("a second process gets RAFT_LOCKED with the owner's pid until the owner is killed, even while it is suspended", async () => {
   const first = await owner()
   expect(first.said).toBe('open')
   const refusal = new RegExp(`^RAFT_LOCKED .* in use by process ${first.child.pid}\\.`)
@@ -74,13 +74,13 @@ test('a second process is refused with the first one, suspended or not, until th
   expect((await owner()).said).toBe('open')
 })
 
-test('a process that was refused a second time by itself still has its first log', async () => {
+test('a process keeps its lock after its own second open of the directory is refused', async () => {
   const first = await owner('level', { times: 2 })
   expect(first.said).toMatch(/^RAFT_LOCKED /)
   expect((await owner('level')).said).toMatch(new RegExp(`^RAFT_LOCKED .* in use by process ${first.child.pid}\\.`))
 })
 
-test('a worker of a cluster of processes keeps others out as any process does', async () => {
+test('a node:cluster worker locks the directory like any other process', async () => {
   expect((await owner('wal', { place: 'worker' })).said).toBe('open')
   expect((await owner('wal')).said).toMatch(/^RAFT_LOCKED /)
   expect((await owner('wal', { place: 'worker' })).said).toMatch(/^RAFT_LOCKED /)

@@ -73,10 +73,10 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true })
 })
 
-describe.each(['wal', 'level'])('a directory with a log of %sStorage that two machines share', (storage) => {
+describe.each(['wal', 'level'])('a %sStorage directory shared by two machines', (storage) => {
   beforeEach(() => writeFile(join(directory, 'node.mjs'), program(storage)))
 
-  test('belongs to the first one while it lives, and then to the other', async () => {
+  test('the first machine holds the directory lock until its process dies, then another can acquire it', async () => {
     const first = new Node()
     expect(await first.says()).toBe('open 0')
     expect(await first.write()).toBe('wrote 1')
@@ -86,7 +86,7 @@ describe.each(['wal', 'level'])('a directory with a log of %sStorage that two ma
     expect(await new Node().says()).toBe('open 2')
   })
 
-  test('knows one owner also where nobody can make sockets', async () => {
+  test('a shared directory has only one owner even if its file system does not support sockets', async () => {
     const share = { NO_SOCKETS: '1' }
     const first = new Node(share)
     expect(await first.says()).toBe('open 0')
@@ -96,7 +96,7 @@ describe.each(['wal', 'level'])('a directory with a log of %sStorage that two ma
   })
 })
 
-test('an owner that was suspended while another machine took its log writes nothing more, and says why', async () => {
+test('an owner that was suspended while another machine took over its log stops writing and reports why', async () => {
   await writeFile(join(directory, 'node.mjs'), program('wal'))
   const first = new Node()
   expect(await first.says()).toBe('open 0')

@@ -17,7 +17,7 @@ function helpOf(name: string): string {
   return spawnSync('npm', ['run', '--silent', name, '--', '--help'], { cwd: root, encoding: 'utf8' }).stdout
 }
 
-it('each npm script that a page names exists, and has the options that it names', () => {
+it('every npm script and option that the docs mention exists', () => {
   const commands = pages.flatMap((page) => {
     const found = readFileSync(join(root, page), 'utf8').matchAll(
       /\bnpm run (?!build\b)([a-z]+(?:[:-][a-z]+)*)( -- [^`|#\n]*)?/g,
