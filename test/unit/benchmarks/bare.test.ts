@@ -58,7 +58,7 @@ describe('bare-node', () => {
     [0, 1],
     [2, 0],
     [1, 2],
-  ] as const)('answers only when a majority has written: nodes %i and %i', async (first, second) => {
+  ] as const)('the bare node responds only after a majority has written: nodes %i and %i', async (first, second) => {
     const { disks, answered, send } = bareCluster()
     await send('one')
     await disks[first].finish()
@@ -67,7 +67,7 @@ describe('bare-node', () => {
     expect(answered).toEqual(['one'])
   })
 
-  it('batches the commands of one turn, and those that arrive during a write, on every node', async () => {
+  it('every bare node batches the commands of one event loop turn, and those that arrive during a write', async () => {
     const { disks, answered, send } = bareCluster()
     const [leader, follower] = disks
     await send('one', 'two')
@@ -87,7 +87,7 @@ describe('bare-node', () => {
     expect(answered).toEqual(['one', 'two', 'three', 'four'])
   })
 
-  it('recycles its file instead of growing it', async () => {
+  it('recycledFile wraps around instead of growing the file', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'helios-bare-'))
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }))
     const save = recycledFile(join(directory, 'log'), 8)

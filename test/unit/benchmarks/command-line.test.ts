@@ -8,44 +8,44 @@ import { checkDirectory, type Program, runProgram, UsageError } from '../../../b
 const HELP = { usage: 'usage: …', command: 'program --help' }
 const failing = (error: Error): Program => ({ ...HELP, run: () => Promise.reject(error) })
 
-describe('a program of the benchmarks', () => {
+describe('runProgram', () => {
   const said = vi.spyOn(console, 'error').mockImplementation(() => {})
   const printed = vi.spyOn(console, 'log').mockImplementation(() => {})
   afterEach(() => void vi.clearAllMocks())
 
-  it('ends with the status of its run', async () => {
+  it('runProgram returns the exit code of the program', async () => {
     expect(await runProgram(['a'], { ...HELP, run: (args) => Promise.resolve(args.length) })).toBe(1)
     expect(await runProgram([], { ...HELP, run: (args) => Promise.resolve(args.length) })).toBe(0)
   })
 
-  it('prints its usage and runs nothing when it is asked for help', async () => {
+  it('runProgram prints the usage and runs nothing for --help', async () => {
     expect(await runProgram(['a', '--help'], failing(new Error('ran')))).toBe(0)
     expect(printed.mock.calls).toEqual([['usage: …']])
   })
 
-  it('ends with 2 for a wrong command line and says where its options are, with 1 for any other failure', async () => {
+  it('runProgram returns 2 and points to --help on a usage error, and returns 1 on any other failure', async () => {
     expect(await runProgram([], failing(new UsageError('--x is wrong')))).toBe(2)
     expect(await runProgram([], failing(new Error('no disk')))).toBe(1)
     expect(said.mock.calls).toEqual([['--x is wrong\nall options: program --help'], [new Error('no disk')]])
   })
 
-  it('says nothing of what fails because it was told to end', async () => {
+  it('runProgram prints no error for a failure caused by an interrupt', async () => {
     expect(await runProgram([], { ...failing(new Error('killed')), isInterrupted: () => true })).toBe(1)
     expect(said).not.toHaveBeenCalled()
   })
 })
 
-describe('the directory that is measured', () => {
+describe('checkDirectory', () => {
   const root = mkdtempSync(join(tmpdir(), 'helios-bench-'))
   afterAll(() => rmSync(root, { recursive: true }))
 
-  it('is made if it is missing, and left empty', () => {
+  it('checkDirectory creates a missing directory and leaves it empty', () => {
     const path = join(root, 'a/b')
     checkDirectory(path)
     expect(readdirSync(path)).toEqual([])
   })
 
-  it('is refused before anything is measured if nothing can be written there', () => {
+  it('checkDirectory throws a UsageError for a path that is not writable', () => {
     const file = join(root, 'file')
     writeFileSync(file, '')
     expect(() => checkDirectory(file)).toThrow(UsageError)

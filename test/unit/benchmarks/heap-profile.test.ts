@@ -9,8 +9,8 @@ const made = (id: number, selfSize: number, url: string, children: readonly Heap
   children,
 })
 
-describe('a sample of the heap', () => {
-  it('counts what Node makes for the part that asked for it', () => {
+describe('heapSummary', () => {
+  it('heapSummary attributes allocations in Node built-ins to the calling component', () => {
     const node = made(2, 10, 'file:///x/dist/node/calls/pending-call.js', [made(3, 50, 'node:events')])
     const load = made(4, 40, 'file:///x/benchmarks/dist/cluster/host.js')
     expect(heapSummary(made(1, 0, '', [node, load]))).toBe(

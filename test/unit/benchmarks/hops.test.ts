@@ -12,12 +12,12 @@ const moments = (...lines: string[]): Moment[] =>
 const slower = moments('received 20 300', 'writing 21 300', 'written 500 300', 'sent 501 60')
 const faster = moments('received 5 40', 'received 30 300', 'writing 60 300', 'written 100 300', 'sent 150 60')
 
-it('follows the command through the follower that answers first, past a heartbeat', () => {
+it('hopsOf traces a command through the follower that responds first, and skips heartbeats', () => {
   const leader = moments('call 0', 'sent 2 40', 'sent 10 300', 'received 90 40', 'received 210 60', 'answer 280')
   expect(hopsOf(leader, [slower, faster], 256)).toEqual([[10, 20, 30, 40, 50, 60, 70]])
 })
 
-it('leaves out a call that was answered before its way ends, or never', () => {
+it('hopsOf omits a call that was answered before its last hop, or never answered', () => {
   const early = moments('call 0', 'sent 10 300', 'answer 120', 'received 210 60')
   expect(hopsOf(early, [slower, faster], 256)).toEqual([])
   expect(hopsOf(moments('call 0', 'sent 10 300', 'received 210 60'), [slower, faster], 256)).toEqual([])

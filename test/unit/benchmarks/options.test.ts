@@ -4,8 +4,8 @@ import { UsageError } from '../../../benchmarks/src/base/command-line.js'
 import { BENCHMARKS, helpFor, parseCommandLine } from '../../../benchmarks/src/questions/options.js'
 import { chosen } from '../../../benchmarks/src/targets-run.js'
 
-describe('the command line of the benchmarks', () => {
-  it('has a default for everything', () => {
+describe('benchmark command line', () => {
+  it('parseCommandLine has a default for every option', () => {
     expect(parseCommandLine(['propose']).options).toEqual({
       rounds: 5,
       seconds: 1,
@@ -20,7 +20,7 @@ describe('the command line of the benchmarks', () => {
     })
   })
 
-  it('runs the short set where nothing is named, and the long one when asked', () => {
+  it('parseCommandLine selects the short set of targets by default, and the long set with --long', () => {
     const options = {
       idleSeconds: 20,
       only: [],
@@ -34,7 +34,7 @@ describe('the command line of the benchmarks', () => {
     expect(parseCommandLine(['--strict'])).toEqual({ benchmark: 'targets', options: strict })
   })
 
-  it('judges the targets of some benchmarks alone, and refuses those that have none', () => {
+  it('--only selects the targets of the named benchmarks, and rejects a benchmark without targets', () => {
     const parts = (long: boolean, ...only: readonly string[]) =>
       chosen({ long, only }).map(({ benchmark }) => benchmark)
     expect(parts(false, 'soak', 'core')).toEqual(['core', 'soak'])
@@ -43,7 +43,7 @@ describe('the command line of the benchmarks', () => {
     expect(() => parts(false, 'reads')).toThrow(/--only has 'reads': there are targets only of latency/)
   })
 
-  it('takes each value that it is given', () => {
+  it('parseCommandLine parses every option of the propose benchmark', () => {
     const given = ['--rounds', '3', '--seconds=0.5', '--stores', 'level', '--proposers', '2,4', '--directory', '/d']
     const more = ['--bytes', '16', '--warm-up', '0', '--idle', '1', '--placements', 'memory', '--json', 'r.json']
     const { options } = parseCommandLine(['propose', ...given, ...more])
@@ -61,11 +61,11 @@ describe('the command line of the benchmarks', () => {
     })
   })
 
-  it('writes the result into the directory that was given', () => {
+  it('the default --json path is inside --directory', () => {
     expect(parseCommandLine(['core', '--directory', '/d']).options).toMatchObject({ json: '/d/core.json' })
   })
 
-  it('takes one value where one is assumed, of the same name', () => {
+  it('catch-up takes single values for its options, and rejects a list for --proposers', () => {
     const given = [
       '--store',
       'memory',
@@ -85,7 +85,7 @@ describe('the command line of the benchmarks', () => {
     expect(() => parseCommandLine(['catch-up', '--proposers', '8,9'])).toThrow(/--proposers is '8,9'/)
   })
 
-  it('tells of every benchmark and of every option that one of them knows', () => {
+  it('--help lists every benchmark and its options', () => {
     const { usage, command } = helpFor(['--help'])
     expect(command).toBe('npm run bench -- --help')
     for (const name of Object.keys(BENCHMARKS)) expect(usage).toContain(`\n${name}: `)
@@ -93,7 +93,7 @@ describe('the command line of the benchmarks', () => {
     expect(usage).not.toContain('undefined')
   })
 
-  it('tells of the options of one benchmark alone when that is named', () => {
+  it("--help after a benchmark name lists only that benchmark's options", () => {
     const { usage, command } = helpFor(['core', '--rounds', '2'])
     expect(command).toBe('npm run bench -- core --help')
     const flags = [...usage.matchAll(/^ {2}--(\S+)/gm)].map(([, flag]) => flag)
@@ -115,7 +115,7 @@ describe('the command line of the benchmarks', () => {
     { args: ['propose', '--stores', 'tape'], says: /--stores has 'tape'/ },
     { args: ['propose', '--proposers', ''], says: /--proposers is empty/ },
     { args: ['propose', '--bytes', ' '], says: /--bytes is ' '/ },
-  ])('refuses $args and says why', ({ args, says }) => {
+  ])('parseCommandLine rejects $args with an explanation', ({ args, says }) => {
     expect(() => parseCommandLine(args)).toThrow(UsageError)
     expect(() => parseCommandLine(args)).toThrow(says)
   })

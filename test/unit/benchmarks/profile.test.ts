@@ -15,8 +15,8 @@ const nodes = [
   { id: 8, callFrame: frame('(garbage collector)') },
 ]
 
-describe('a CPU profile', () => {
-  it('counts what Node does for the part that asked for it, and leaves out waiting and the profiler', () => {
+describe('CPU profiles', () => {
+  it('profileTables attributes Node built-ins to the calling component, and excludes idle and profiler time', () => {
     const [parts, functions] = profileTables({ nodes, samples: [2, 4, 5, 7, 8], timeDeltas: [10, 50, 999, 999, 40] })
     expect(parts?.rows).toEqual([
       ['transports/tcp', 60],
@@ -29,12 +29,12 @@ describe('a CPU profile', () => {
     ])
   })
 
-  it('says in a few words how busy the thread was, and with what', () => {
+  it("profileSummary reports thread utilization and each component's share", () => {
     const said = profileSummary({ nodes, samples: [2, 4, 5, 7, 8], timeDeltas: [10, 50, 300, 999, 40] })
     const shares = 'messages between nodes 60 %, garbage collection 40 %'
     expect(said).toBe(`the leader's thread is busy 25 % of the time, of which ${shares}`)
   })
-  it('tells the writing of a snapshot from that of the log, and what the thread waits for if that is known', () => {
+  it('profileSummary separates snapshot writes from log writes, and names what the thread waits for if known', () => {
     const own = (id: number, file: string) => ({ id, callFrame: frame('write', `file:///x/dist/stores/${file}.js`) })
     const writers = [own(1, 'files/write-behind'), own(2, 'files/snapshot-sink'), own(3, 'wal/segment')]
     const idle = { id: 4, callFrame: frame('(idle)') }

@@ -35,14 +35,14 @@ const report: Report = {
   figures: {},
 }
 
-describe('the figures of a benchmark', () => {
-  it('are medians, with the lowest and the highest round beside them', () => {
+describe('benchmark statistics', () => {
+  it('summarize returns medians, together with the lowest and highest round', () => {
     const rounds = [5, 1, 9].map((perSecond) => ({ perSecond, p50Us: perSecond * 2, p99Us: perSecond * 3 }))
     expect(summarize(rounds)).toEqual({ perSecond: 5, p50Us: 10, p99Us: 15, spread: [1, 9], rounds })
     expect(median([4, 2, 8, 6])).toBe(5)
   })
 
-  it('count what was recorded in the time that it took', () => {
+  it('Latencies computes the rate from the number of samples and the elapsed time', () => {
     const latencies = new Latencies()
     for (let count = 0; count < 10; count++) latencies.record(performance.now() - 1)
     const { perSecond, p50Us, p99Us } = latencies.measured(500)
@@ -52,16 +52,16 @@ describe('the figures of a benchmark', () => {
     expect(p99Us).toBeGreaterThanOrEqual(p50Us)
   })
 
-  it('are ratios within a round, not of two medians', () => {
+  it('medianRatio is the median of the per-round ratios, not the ratio of two medians', () => {
     expect(medianRatio([10, 40, 30], [10, 20, 10])).toBe(2)
     expect(medianRatio([1], [])).toBeNaN()
   })
 
-  it('are taken in an order that turns with each round', () => {
+  it('inTurns changes the measurement order in each round', () => {
     expect([1, 2, 3].map((round) => inTurns(['a', 'b'], round).join(''))).toEqual(['ab', 'ba', 'ab'])
   })
 
-  it('become a row for each variant, in the order of the first round', () => {
+  it('Loads produces one row per variant, in the order of the first round', () => {
     const loads = new Loads('Title', ['store', 'callers'])
     const taken = [
       { cells: ['b', 1], rates: load(5) },
@@ -78,7 +78,7 @@ describe('the figures of a benchmark', () => {
     expect(loads.of('c', 1)).toEqual([])
   })
 
-  it('of a soak are only those that it was long enough for', () => {
+  it('soakFigures reports only the figures that the run was long enough to measure', () => {
     const look = (entries: number, cpuUs: number, heapBytes: number) => ({ entries, cpuUs, heapBytes })
     const looks = [look(0.05e6, 99, 1), look(0.3e6, 10, 1), look(1.1e6, 10, 100), look(2.7e6, 11, 105)]
     expect(soakFigures(looks.slice(0, 3))).toEqual({})
@@ -87,7 +87,7 @@ describe('the figures of a benchmark', () => {
     expect(all).toEqual({ 'heap-after-soak-in-that-after-1M': 1.1, 'cost-at-3M-entries-in-that-at-0.1M': 1.1 })
   })
 
-  it('are held to targets whose names have no spaces and say the unit', () => {
+  it('libraryTarget looks up a target by a name that has no spaces and includes the unit', () => {
     expect(libraryTarget('core-alone-µs-a-proposal')).toEqual({
       name: 'core-alone-µs-a-proposal',
       floor: 7.5,
@@ -97,8 +97,8 @@ describe('the figures of a benchmark', () => {
   })
 })
 
-describe('a report', () => {
-  it('shows three digits, and a dash where there is no figure', () => {
+describe('benchmark reports', () => {
+  it('cellText shows three significant digits, and a dash for a missing value', () => {
     expect([1234.5, 99.96, 0.012345, 3, 'text', Number.NaN, null as never].map(cellText)).toEqual([
       '1,235',
       '100',
@@ -110,7 +110,7 @@ describe('a report', () => {
     ])
   })
 
-  it('is a table of Markdown below its conditions', () => {
+  it('markdown renders a report as its conditions followed by a Markdown table', () => {
     expect(markdown(report).split('\n')).toEqual([
       '2 × cpu; Node v20; commit abc; 2026-01-02; others took 50 % of the processors at the beginning  ',
       'a note  ',
@@ -125,7 +125,7 @@ describe('a report', () => {
     ])
   })
 
-  it('has a chart with a line for each series that has numbers', () => {
+  it('chartOf draws one line per series that has numeric values', () => {
     const svg = chartOf(table) ?? ''
     expect(svg.match(/<polyline/g)).toHaveLength(1)
     expect(svg.match(/<circle/g)).toHaveLength(2)
@@ -136,7 +136,7 @@ describe('a report', () => {
     expect(chartOf({ ...table, rows: table.rows.slice(0, 1) })).toBeNull()
   })
 
-  it('comes into the page between its marks, with the chart beside it', () => {
+  it("replaceResults inserts a report and its chart link between the page's markers, idempotently", () => {
     const charts = new Map<string, string>()
     const text = reportLines(report, 'benchmarks', charts).join('\n')
     expect([...charts.keys()]).toEqual(['benchmarks/propose.svg'])
@@ -149,7 +149,7 @@ describe('a report', () => {
     expect(() => replaceResults('nothing', text)).toThrow(/the page has no/)
   })
 
-  it('tells of its targets in a table of their own, with the reason where a goal is missed', () => {
+  it('targetLines lists targets in a separate table, with the reason for a missed goal', () => {
     const target = { name: 'rate', figure: 5, floor: 4, goal: 6, verdict: 'FLOOR' as const, reason: 'a busy disk' }
     const [, ...lines] = targetLines([{ ...report, targets: [target] }, report])
     const rows = lines.filter((line) => line.startsWith('| FLOOR'))
@@ -159,8 +159,8 @@ describe('a report', () => {
   })
 })
 
-describe('the machine of a report', () => {
-  it('is told with what bare operations take on it', () => {
+describe('machine description in a report', () => {
+  it("a report states the machine's baseline latencies for a durable write, a round trip and a system call", () => {
     const bareUs = { durableWrite: 162, roundTrip: 13.46, systemCall: 0.2581 }
     const text = markdown({ ...report, conditions: { ...report.conditions, bareUs } })
     const bare =

@@ -6,7 +6,7 @@ function reached(firstLine: number, loaded: number, opened: number, answered: nu
   return { firstLine, loaded, opened, answered, cpuMs: answered / 10, leader: 'a' }
 }
 
-it('splits a start into the steps of the process that was answered last', () => {
+it('startTable breaks startup down into the steps of the process whose first call completed last', () => {
   const processes = [
     reached(1_090, 1_400, 1_410, 1_500),
     reached(1_040, 1_240, 1_300, 1_700),
@@ -26,7 +26,7 @@ it('splits a start into the steps of the process that was answered last', () => 
   })
 })
 
-it('gives the median of the rounds, with the shortest and the longest', () => {
+it('startTable reports the median, shortest and longest round', () => {
   const rounds = [900, 100, 200].map((answered) => ({ spawned: 0, processes: [reached(10, 30, 60, answered)] }))
   expect(startTable(new Map([['one', rounds]])).rows).toEqual([['one', 200, 100, 900, 10, 20, 30, 140, 20]])
 })

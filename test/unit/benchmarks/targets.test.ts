@@ -5,7 +5,7 @@ import { judge, judged, statusOf, type Target, targetLine } from '../../../bench
 const rate: Target = { name: 'rate-MB/s', floor: 150, goal: 300, better: 'higher' }
 const stall: Target = { name: 'stall-ms', floor: 20, goal: 10, better: 'lower' }
 
-describe('a target of the benchmarks', () => {
+describe('benchmark targets', () => {
   it.each([
     { target: rate, figure: 300, verdict: 'GOAL' },
     { target: rate, figure: 299.9, verdict: 'FLOOR' },
@@ -17,28 +17,28 @@ describe('a target of the benchmarks', () => {
     { target: stall, figure: 20.1, verdict: 'MISS' },
     { target: stall, figure: Number.NaN, verdict: 'MISS' },
     { target: rate, figure: Number.NaN, verdict: 'MISS' },
-  ])('gives $verdict for $figure of $target.name', ({ target, figure, verdict }) => {
+  ])('the verdict is $verdict for a value of $figure against $target.name', ({ target, figure, verdict }) => {
     expect(judge(target, figure)).toBe(verdict)
   })
 
-  it('is told in one line: verdict, name, figure, floor, goal', () => {
+  it('targetLine prints verdict, name, value, floor and goal on one line', () => {
     expect(targetLine(judged(rate, 412.345))).toBe('GOAL rate-MB/s 412 150 300')
     expect(targetLine(judged(stall, 12.3456))).toBe('FLOOR stall-ms 12.3 20 10')
     expect(targetLine(judged(stall, 1234.5))).toBe('MISS stall-ms 1230 20 10')
     expect(targetLine(judged(stall, Number.NaN))).toBe('MISS stall-ms NaN 20 10')
   })
 
-  it('rounds no figure over a bound that it missed', () => {
+  it('targetLine never rounds a value up or down to a bound that it missed', () => {
     expect(targetLine(judged(stall, 20.004))).toBe('MISS stall-ms 20.004 20 10')
     expect(targetLine(judged(rate, 299.99))).toBe('FLOOR rate-MB/s 299.99 150 300')
   })
 
-  it('says behind its line why the goal is missed, and nothing when it is reached', () => {
+  it('targetLine appends the reason only when the goal is missed', () => {
     expect(targetLine(judged(stall, 12, 'a long hash'))).toBe('FLOOR stall-ms 12 20 10 # a long hash')
     expect(targetLine(judged(stall, 9, 'a long hash'))).toBe('GOAL stall-ms 9 20 10')
   })
 
-  it('adds a known reason to what the run found, while the floor holds and the figure is near the explained one', () => {
+  it('a known reason is added to the measured one only if the floor is met and the value is near the known value', () => {
     const explained: Target = { ...stall, known: { at: 15, why: 'a shared disk' } }
     const reasonAt = (figure: number) => judged(explained, figure, 'a busy thread').reason
     const both = 'a shared disk; a busy thread'
@@ -57,7 +57,7 @@ describe('a target of the benchmarks', () => {
     )
   })
 
-  it('fails a program only when that is wanted, because a machine may be slow', () => {
+  it('a missed target gives a non-zero exit code only in strict mode, because the machine may be slow', () => {
     const [missed, floor] = [judged(stall, 21), judged(stall, 20)]
     expect([statusOf([floor, missed], false), statusOf([floor, missed], true), statusOf([floor], true)]).toEqual([
       0, 1, 0,

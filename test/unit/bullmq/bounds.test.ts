@@ -34,7 +34,7 @@ function take(): void {
 }
 
 describe('full queues', () => {
-  it('refuse all that would grow them, and nothing of a flow is added', () => {
+  it('full queues reject every command that would grow them, and add no part of a flow', () => {
     replica.add({ id: 'a' })
     fill()
     const digest = replica.state.digest()
@@ -50,7 +50,7 @@ describe('full queues', () => {
     expect(replica.ask({ type: 'data', id: 'a', value: '22' })).toBe(1)
   })
 
-  it('leave out the error of a job that is tried again, and let a child complete', () => {
+  it('full queues drop the error of a retried job, but still let a child job complete', () => {
     replica.add({ id: 'p', hasChildren: true })
     replica.add({ id: 'c', parent: { queue: 'q', id: 'p', onFailure: 'waits' } })
     fill()
@@ -65,7 +65,7 @@ describe('full queues', () => {
     })
   })
 
-  it('refuse the result of a child at twice their size', () => {
+  it("a child's result is rejected once the queues reach twice their size limit", () => {
     replica.add({ id: 'p', hasChildren: true })
     let answer: unknown = 0
     for (let child = 0; answer === 0; child++) {
@@ -79,14 +79,14 @@ describe('full queues', () => {
     expect(BULL_LIMITS.openSizeWithResults - replica.store.open.size).toBeLessThan(MIB.length)
   })
 
-  it('count jobs, too', () => {
+  it('add is rejected once the number of open jobs reaches its limit', () => {
     replica.store.open.jobs = BULL_LIMITS.openJobs - 1
     expect([replica.add(), replica.add()]).toEqual([['1'], { refused: 'openJobs' }])
   })
 })
 
-describe('the number', () => {
-  it('of queues is bounded until one is obliterated', () => {
+describe('count limits', () => {
+  it('new queues are rejected at the queue limit until one is obliterated', () => {
     for (let at = 0; at < BULL_LIMITS.queues; at++) replica.ask({ type: 'pause', isPaused: true }, `q${at}`)
     const more = () => [replica.add(), replica.ask({ ...PLAN, client: 1 }), replica.ask({ type: 'limit', forMs: 1 })]
     expect(more()).toEqual(Array.from({ length: 3 }, () => ({ refused: 'queues' })))
@@ -94,7 +94,7 @@ describe('the number', () => {
     expect(more()).toEqual([['1'], 1, 0])
   })
 
-  it('of schedulers and of clients is bounded', () => {
+  it('new schedulers and clients are rejected at their limits', () => {
     for (let at = 0; at < BULL_LIMITS.schedulers; at++) replica.ask({ ...SCHEDULE, id: `s${at}`, everyMs: 5 })
     expect(replica.ask({ ...SCHEDULE, id: 'more', everyMs: 5 })).toEqual({ refused: 'schedulers' })
     expect(replica.ask({ ...SCHEDULE, id: 's9999', everyMs: 6 })).toHaveLength(2)
@@ -102,7 +102,7 @@ describe('the number', () => {
     expect([0, 1e6].map((client) => replica.ask({ ...PLAN, client }))).toEqual([1, { refused: 'clients' }])
   })
 
-  it('of jobs that one entry promotes or obliterates is bounded', () => {
+  it('one log entry promotes or obliterates only a bounded number of jobs', () => {
     replica.ask({ type: 'add', jobs: Array.from({ length: BULL_LIMITS.atOnce + 1 }, () => jobOf({ delay: 1 })) })
     replica.ask({ type: 'pause', isPaused: true })
     replica.now += 1
@@ -112,8 +112,8 @@ describe('the number', () => {
   })
 })
 
-describe('the oldest go', () => {
-  it('of finished jobs, of the kind that takes more', () => {
+describe('eviction', () => {
+  it('the oldest finished jobs are evicted, from the state (completed or failed) that uses more space', () => {
     for (let at = 1; at <= 70; at++) {
       replica.add()
       take()
@@ -123,7 +123,7 @@ describe('the oldest go', () => {
     expect([...replica.store.tables.get('q')!.jobs.keys()].slice(0, 2)).toEqual(['1', '9'])
   })
 
-  it('also of failed children, whose parents go on waiting', () => {
+  it('failed child jobs are evicted too, and their parents keep waiting', () => {
     replica.add({ id: 'p', hasChildren: true })
     for (let at = 0; at < 70; at++) {
       replica.add({ id: `c${at}`, ...(at === 0 && { parent: { queue: 'q', id: 'p', onFailure: 'waits' } }) })
@@ -133,7 +133,7 @@ describe('the oldest go', () => {
     expect([replica.job('c0'), replica.job('p')?.stage]).toEqual([undefined, 'waiting-children'])
   })
 
-  it('of the rows of a log, by their number and their size', () => {
+  it("the oldest rows of a job's log are evicted at the row limit and at the size limit", () => {
     replica.add()
     const log = (row: string): number => replica.ask({ type: 'log', id: '1', row, keep: 1e6 })
     for (let at = 0; at < BULL_LIMITS.logRows; at++) log(String(at))
@@ -141,7 +141,7 @@ describe('the oldest go', () => {
     expect(log('x'.repeat(BULL_LIMITS.logSize - 20))).toBe(2)
   })
 
-  it('of events, in each queue and in all together', () => {
+  it('the oldest events are evicted at the per-queue limit and at the global limit', () => {
     replica.ask({ type: 'meta', set: [['opts.maxLenEvents', '200']], unset: [] })
     for (let at = 0; at < 300; at++) replica.ask({ type: 'publish', fields: [['at', String(at)]] })
     expect(replica.store.events.after('q', 0, 1)[0]?.fields).toEqual(['at', '100'])
@@ -150,14 +150,14 @@ describe('the oldest go', () => {
   })
 })
 
-it('keeps the settings of a queue small, which can be paused all the same', () => {
+it('queue metadata is limited to metaSize, and a queue at that limit can still be paused', () => {
   const set = (size: number) => replica.ask({ type: 'meta', set: [['', 'x'.repeat(size - 8)]], unset: [] })
   expect([set(BULL_LIMITS.metaSize + 1), set(BULL_LIMITS.metaSize)]).toEqual([{ refused: 'metaSize' }, 1])
   replica.ask({ type: 'pause', isPaused: true })
   expect(replica.store.tables.get('q')?.isPaused).toBe(true)
 })
 
-it('removes a flow that is deeper than a stack', () => {
+it('remove handles a flow that is nested deeper than the call stack allows', () => {
   const parentOf = (at: number) =>
     at === 0 ? undefined : ({ queue: 'q', id: `j${at - 1}`, onFailure: 'waits' } as const)
   const jobs = Array.from({ length: 15_000 }, (_, at) =>
@@ -168,7 +168,7 @@ it('removes a flow that is deeper than a stack', () => {
   expect(replica.store.open).toEqual({ jobs: 0, size: 0, schedulers: 0 })
 })
 
-describe('a command', () => {
+describe('command validation', () => {
   const propose = (state: ClusterState, asked: object) => () =>
     state.beforePropose(['bullmq', 1, { queue: 'q', now: 1, ...asked }] as never)
 
@@ -186,11 +186,11 @@ describe('a command', () => {
     { type: 'drop', ids: Array.from({ length: 1_001 }, String), places: [] },
     { type: 'pause', isPaused: true, now: -1 },
     { type: 'toString' },
-  ])('is refused if it is malformed: %#', (asked) => {
+  ])('a malformed BullMQ command is rejected: %#', (asked) => {
     expect(propose(replica.state, asked)).toThrow('is not a command of the cluster')
   })
 
-  it('is refused before version 3', () => {
+  it('a BullMQ command is rejected below state version 3', () => {
     const [older, pause] = [new ClusterState(), { type: 'pause', isPaused: true }]
     older.apply(['tick'], { index: 1, term: 1, timestamp: 1, version: 2 })
     expect(propose(older, pause)).toThrow('is not a command of the cluster')

@@ -34,10 +34,10 @@ function commands(): string[] {
   return types
 }
 
-describe('a job', () => {
+describe('BullMQ jobs', () => {
   beforeEach(() => produceIn(a))
 
-  it('runs in another process, and a third one hears of it', async () => {
+  it('a job runs in a second process, and a third process receives its events', async () => {
     const events = new QueueEvents('mails', OPTIONS, factoryOf(c))
     const heard: string[] = []
     for (const name of ['added', 'active', 'progress', 'completed'] as const)
@@ -55,7 +55,7 @@ describe('a job', () => {
     expect(new Set([a, b, c].map(({ state }) => state.parts.bullmq.digest)).size).toBe(1)
   })
 
-  it('costs two entries, however many workers are idle and however long it runs', async () => {
+  it('a job costs two log entries, regardless of its duration and the number of idle workers', async () => {
     for (const process of [a, b, c]) {
       for (const concurrency of [1, 10])
         work(process, () => sleep(600), { concurrency, lockDuration: 400, stalledInterval: 300, drainDelay: 1 })
@@ -70,7 +70,7 @@ describe('a job', () => {
     expect(types).toEqual(Array.from({ length: 7 }, () => ['add', 'finish']).flat())
   })
 
-  it('that is delayed costs one more, and begins on time', async () => {
+  it('a delayed job costs three log entries and starts on time', async () => {
     const began: number[] = []
     for (const process of [a, b, c]) work(process, async () => void began.push(Date.now()))
     await stage.run(1_000)
@@ -81,7 +81,7 @@ describe('a job', () => {
     expect(began[0]! - timestamp).toSatisfy((ms: number) => ms >= 2_500 && ms < 2_600)
   })
 
-  it('is found by a process that lags', async () => {
+  it('getJob finds a newly added job on a lagging follower', async () => {
     const [slow] = stage.followers as [Process]
     const [here, there] = [queueIn(stage.leader), queueIn(slow)]
     await stage.settled(Promise.all([here.waitUntilReady(), there.waitUntilReady()]))
@@ -90,7 +90,7 @@ describe('a job', () => {
     expect(await stage.settled(there.getJob(id!))).toMatchObject({ data: 1 })
   })
 
-  it('is heard of once by a process that gets a snapshot in place of its end', async () => {
+  it("QueueEvents emits each job's outcome exactly once on a follower that catches up from a snapshot", async () => {
     const [slow] = stage.followers as [Process]
     produceIn(stage.leader)
     const events = new QueueEvents('mails', OPTIONS, factoryOf(slow))
@@ -118,7 +118,7 @@ describe('a job', () => {
     expect(heard).toEqual(['1 gave before', '2 threw no', '3 gave good', '4 gave after'])
   })
 
-  it('runs by priority, and is tried again after its pause', async () => {
+  it('jobs run in priority order, and a failed job is retried after its backoff', async () => {
     await stage.settled(queue.addBulk([2, 1, 0].map((priority) => ({ name: 'n', data: priority, opts: { priority } }))))
     await add('bad', { lifo: true, attempts: 2, backoff: 500 })
     const ran: unknown[] = []
@@ -128,7 +128,7 @@ describe('a job', () => {
     expect(await stage.settled(queue.getFailed())).toMatchObject([{ failedReason: 'no', stacktrace: { length: 2 } }])
   })
 
-  it('fails if its result or its error is too large for a command', async () => {
+  it('a job fails if its result or error is too large for a command', async () => {
     const large = 'x'.repeat(2 ** 21)
     work(b, async ({ data }) => (data === 'result' ? large : Promise.reject(new Error(large))))
     const jobs = [await add('result'), await add('error')]
@@ -138,7 +138,7 @@ describe('a job', () => {
     await expect(add(large)).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })
   })
 
-  it('is one of many that take several entries, and drain removes them all', async () => {
+  it('addBulk splits many jobs over several log entries, and drain removes them all', async () => {
     const jobs = await stage.settled(
       queue.addBulk(Array.from({ length: 1_200 }, () => ({ name: 'n', data: 'x'.repeat(900) }))),
     )
@@ -148,7 +148,7 @@ describe('a job', () => {
     expect(await stage.settled(queue.count())).toBe(0)
   })
 
-  it('of many is reported when it is stored, even if another one is refused', async () => {
+  it('addJobs reports each stored job even if other jobs of the batch are rejected', async () => {
     const entryOf = (data: string, parent?: object) => ({ job: { name: 'n', data, opts: {}, parent }, jobId: '' })
     const entries = [entryOf('1'), entryOf('2', { id: 'none', queueKey: 'bull:mails' }), entryOf('3')]
     const onJobAdded = vi.fn()
@@ -157,14 +157,14 @@ describe('a job', () => {
     expect(onJobAdded.mock.calls.map(String)).toEqual(['0,1', '2,2'])
   })
 
-  it('with a key of deduplication is added once in its time', async () => {
+  it('a job with a deduplication id is added only once within its ttl', async () => {
     const options = { deduplication: { id: 'k', ttl: 1_000 } }
     const ids = [await add(1, options), await stage.settled(queueIn(b).add('mail', 2, options))].map(({ id }) => id)
     await stage.run(1_100)
     expect([...ids, (await add(3, options)).id]).toEqual(['1', '1', '3'])
   })
 
-  it('that deduplication replaces leaves its parent waiting, as on Redis', async () => {
+  it('a child job replaced by deduplication leaves its parent waiting, as on Redis', async () => {
     const options = { delay: 300, deduplication: { id: 'k', replace: true } }
     await add(1, { ...options, jobId: 'child' })
     const children = [{ name: 'n', queueName: 'mails', opts: { jobId: 'child' } }]
@@ -175,7 +175,7 @@ describe('a job', () => {
     expect(await stage.settled(states)).toEqual(['unknown', 'waiting-children'])
   })
 
-  it('keeps to a rate limit over all processes', async () => {
+  it('a rate limit applies across all processes', async () => {
     const began: number[] = []
     for (const process of [b, c])
       work(process, async () => void began.push(Date.now()), { limiter: { max: 2, duration: 1_000 } })
@@ -184,7 +184,7 @@ describe('a job', () => {
     expect(began.map((at) => Math.round((at - began[0]!) / 1_000))).toEqual([0, 0, 1, 1, 2])
   })
 
-  it('of a scheduler runs once at each date, however many processes say so', async () => {
+  it("a scheduler's job runs once per due time, however many processes upsert the scheduler", async () => {
     const dates: number[] = []
     const upserts = [a, b, c].map((each) => queueIn(each).upsertJobScheduler('report', { every: 1_000 }))
     await stage.settled(Promise.all(upserts))
@@ -193,7 +193,7 @@ describe('a job', () => {
     expect(dates.map((at) => at - dates[0]!)).toEqual([0, 1_000, 2_000, 3_000])
   })
 
-  it('of a scheduler that was promoted by hand goes on running when the scheduler is said again', async () => {
+  it('a manually promoted scheduler job keeps running when the scheduler is upserted again', async () => {
     const upsert = () => queue.upsertJobScheduler('report', { pattern: '0 0 1 1 *' })
     work(b, async () => (await sleep(500), 'ran'))
     const early = await stage.settled(upsert())
@@ -205,7 +205,7 @@ describe('a job', () => {
     expect(await stage.settled(queue.getDelayed())).toMatchObject([{ id: next.id }])
   })
 
-  it('of a flow runs after its children in other queues, with their results', async () => {
+  it("a flow's parent job runs after its children in other queues, and receives their results", async () => {
     work(b, async ({ data }) => (data === 0 ? Promise.reject(new Error('none')) : data * 2), {}, 'parts')
     work(c, async (job) => [
       Object.values(await job.getChildrenValues()),
@@ -226,7 +226,7 @@ describe('a job', () => {
 })
 
 describe('versions', () => {
-  it('stay as they are until BullMQ is used, and a worker waits until every member knows version 3', async () => {
+  it('the state version is raised only when BullMQ is used, and a worker waits until all members support version 3', async () => {
     factoryOf(a)
     await stage.run(2_000)
     expect([a.state.wantedVersion, a.state.parts.bullmq.digest]).toEqual([1, ''])
@@ -242,7 +242,7 @@ describe('versions', () => {
     expect(await jobOf(job)).toMatchObject({ id: '1', returnvalue: 'ran' })
   })
 
-  it('of BullMQ are named when it calls a method that is missing', async () => {
+  it('calling an unimplemented backend method throws RAFT_VERSION, naming the BullMQ version', async () => {
     produceIn(a)
     await stage.settled(queue.getVersion())
     const backend = queue.getBackend()
@@ -257,12 +257,12 @@ describe('versions', () => {
     expect(WRITTEN_FOR).toBe(devDependencies.bullmq)
   })
 
-  it('refuse options, which belong to a Queue or a Worker', () => {
+  it('bullmqBackend rejects options, which belong on a Queue or Worker', () => {
     expect(() => Reflect.apply(bullmqBackend, null, [a.cluster, { prefix: 'app' }])).toThrow('takes no options')
     expect([a.cluster].map(bullmqBackend)).toHaveLength(1)
   })
 
-  it('refuse what is no cluster', () => {
+  it('bullmqBackend rejects an argument that is not a cluster, such as an unawaited promise', () => {
     expect(() => bullmqBackend(Promise.resolve(a.cluster) as never)).toThrow('await openCluster')
   })
 })

@@ -125,9 +125,9 @@ function contentOf({ state }: Replica): string {
   return JSON.stringify([...state.parts.bullmq.save()])
 }
 
-describe("the state of BullMQ's queues", () => {
+describe('BullMQ queue state', () => {
   it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
-    'goes on alike from any snapshot, seed %i',
+    'a replica restored from any snapshot stays identical to one that never restarts, seed %i',
     async (seed) => {
       const [dice, steady, restarted] = [new Dice(seed), new Replica(), new Replica()]
       for (let step = 0; step < STEPS; step++) {

@@ -6,10 +6,10 @@ import { a, add, b, c, errors, jobOf, never, produceIn, queue, sleep, stage, use
 
 useStage()
 
-describe('the job of a worker', () => {
+describe('jobs of a BullMQ worker', () => {
   beforeEach(() => produceIn(a))
 
-  it('that is killed goes to another one as a stall, and fails at the second', async () => {
+  it("a killed worker's job stalls and moves to another worker, and fails on the second stall", async () => {
     work(b, never)
     const job = await add(1)
     await stage.run(500)
@@ -25,7 +25,7 @@ describe('the job of a worker', () => {
     expect((await jobOf(job)).failedReason).toBe('job stalled more than allowable limit')
   })
 
-  it('stalls once when all processes are killed together', async () => {
+  it('active jobs stall once when all processes are killed together', async () => {
     for (const process of [a, b, c]) work(process, never, { concurrency: 3 })
     await stage.run(1_000)
     const jobs = [await add(1), await add(2), await add(3)]
@@ -39,7 +39,7 @@ describe('the job of a worker', () => {
       expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: 1, attemptsStarted: 2 })
   })
 
-  it.each([0, 1])('that was dead before it came runs all the same, with maxStalledCount %i', async (allowed) => {
+  it.each([0, 1])('a job dispatched to an already dead worker still runs, with maxStalledCount %i', async (allowed) => {
     const [dead, other] = stage.followers as [Process, Process]
     produceIn(stage.leader)
     work(dead, never, { maxStalledCount: allowed })
@@ -52,7 +52,7 @@ describe('the job of a worker', () => {
     expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: allowed })
   })
 
-  it('that is cut off runs elsewhere, its late result counts for nothing, and it works on', async () => {
+  it("a partitioned worker's job runs elsewhere, its late result is ignored, and the worker resumes after healing", async () => {
     const [cut, other] = stage.followers as [Process, Process]
     produceIn(stage.leader)
     work(cut, async ({ data }) => (await sleep(data), 'cut off'), { lockDuration: 1_000 })
@@ -70,7 +70,7 @@ describe('the job of a worker', () => {
     expect(errors).toContain('Missing lock for job 1. moveToFinished')
   })
 
-  it('that renews no lock is stalled, although its process lives', async () => {
+  it('a job stalls if its worker does not renew the lock, even though the process is alive', async () => {
     work(b, never, { skipLockRenewal: true, lockDuration: 1_000 })
     const job = await add(1)
     await stage.run(300)
@@ -81,7 +81,7 @@ describe('the job of a worker', () => {
     expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: 1 })
   })
 
-  it('whose cluster closes may end, or else goes on elsewhere without a stall', async () => {
+  it('on cluster.close() an active job either finishes or moves to another worker without counting as stalled', async () => {
     const closing = work(b, async ({ data }) => (await sleep(data), 'b'), { concurrency: 3 })
     const jobs = [await add(2_000), await add(60_000)]
     await stage.run(300)
@@ -100,7 +100,7 @@ describe('the job of a worker', () => {
     expect(errors).toEqual([])
   })
 
-  it('that has less room than it said goes back as if it had never left', async () => {
+  it("jobs beyond a worker's reduced concurrency return to the queue without counting as an attempt", async () => {
     const worker = work(b, never, { concurrency: 3 })
     await stage.run(1_000)
     worker.concurrency = 1
@@ -109,7 +109,7 @@ describe('the job of a worker', () => {
     expect(await stage.settled(queue.getWaiting())).toMatchObject([2, 3].map((data) => ({ data, attemptsStarted: 0 })))
   })
 
-  it('that pauses after a run stays in the queue', async () => {
+  it('a job stays waiting if the only worker paused after its previous job', async () => {
     const worker = work(a, async () => {})
     await stage.run(1_000)
     const added = new Promise((resolve) =>
@@ -120,7 +120,7 @@ describe('the job of a worker', () => {
     expect(await stage.settled(job.getState())).toBe('waiting')
   })
 
-  it('ends although it was given values that no command can hold', async () => {
+  it('a job can leave the active state even if given values that a command cannot encode', async () => {
     await add(1)
     const worker = work(b, null)
     const job = await stage.settled(worker.getNextJob('mine'))
@@ -132,7 +132,7 @@ describe('the job of a worker', () => {
     expect(await stage.settled(job.getState())).toBe('waiting')
   })
 
-  it('that takes it by hand ends only with its token', async () => {
+  it('a job fetched with getNextJob can be completed only with its token', async () => {
     await add(1)
     const job = await stage.settled(work(b, null).getNextJob('mine'))
     await expect(stage.settled(job.moveToCompleted(1, 'yours'))).rejects.toMatchObject({ code: -6 })
@@ -141,14 +141,14 @@ describe('the job of a worker', () => {
   })
 })
 
-it('closes a worker that has never reached a majority', async () => {
+it('worker.close() resolves for a worker that never reached a majority', async () => {
   stage.cutOff(b)
   const worker = work(b, never)
   await stage.run(100)
   await expect(stage.settled(worker.close(), 3_000)).resolves.toBeUndefined()
 })
 
-describe('a worker that is closed with a job, but without a majority,', () => {
+describe('closing a busy worker without a majority', () => {
   async function closeAlone() {
     produceIn(stage.leader)
     const [cut] = stage.followers as [Process]
@@ -159,13 +159,13 @@ describe('a worker that is closed with a job, but without a majority,', () => {
     return { cut, job, closed: worker.close() }
   }
 
-  it('ends once the others may take it for dead', async () => {
+  it('close() of a partitioned busy worker resolves once the other nodes may consider it dead', async () => {
     const { closed } = await closeAlone()
     await expect(stage.settled(closed, 6_000)).resolves.toBeUndefined()
     expect(errors).toEqual([])
   })
 
-  it('waits for one that comes back in time', async () => {
+  it('close() of a partitioned busy worker waits for the job to complete if the partition heals in time', async () => {
     const { cut, job, closed } = await closeAlone()
     const completed = closed.then(() => cut.state.parts.bullmq.store.job({ queue: 'bull:mails', id: job.id! })?.stage)
     await stage.run(600)

@@ -39,14 +39,14 @@ function costing(cpuUs: number, of: Taken): Taken {
   return { ...of, rounds: of.rounds.map((round) => ({ ...round, used: { ...round.used, cpuUs } })) }
 }
 
-describe('a comparison', () => {
-  it('is the median of the ratios within a round, because the machine drifts', () => {
+describe('compare', () => {
+  it('compare takes the median of the per-round ratios, because machine speed drifts', () => {
     // The ratio of the medians would be 200 / 100.
     const [compared] = compare([comparison], [taken('atlas', 100, 200, 900), taken('etcd', 100, 40, 300)])
     expect(compared?.throughput).toEqual({ median: 3, lowest: 1, highest: 5 })
   })
 
-  it('gives a line for its target of processor time, with the reason when the goal is missed', () => {
+  it('a comparison prints a line for its CPU time target, with a reason when the goal is missed', () => {
     const lines = (cpuUs: number) =>
       verdicts(compare([comparison], [costing(cpuUs, taken('atlas', 10)), taken('etcd', 10)])).map(targetLine)
     expect(lines(24)).toEqual(['GOAL processor-time-atlas-in-etcd-set-at-64 1.2 1.5 1.2'])
@@ -58,29 +58,29 @@ describe('a comparison', () => {
     ])
   })
 
-  it('without bounds is reported and not judged', () => {
+  it('a comparison without bounds is reported but gets no verdict', () => {
     const told = compare([{ ours: 'atlas', theirs: 'etcd', workload }], [taken('atlas', 1), taken('etcd', 10)])
     expect(told).toHaveLength(1)
     expect(verdicts(told)).toEqual([])
   })
 
-  it('that was not measured misses its floor', () => {
+  it('a comparison with a missing measurement gets the verdict MISS', () => {
     expect(verdicts(compare([comparison], [taken('atlas', 1)]))).toMatchObject([{ verdict: 'MISS' }])
   })
 })
 
-describe('what is compared', () => {
-  it('has a name of its own each', () => {
+describe('COMPARISONS', () => {
+  it('every comparison has a unique name', () => {
     expect(new Set(COMPARISONS.map(comparisonName)).size).toBe(COMPARISONS.length)
   })
 
-  it('is what a named system is part of, on either side', () => {
+  it('naming a system selects the comparisons that have it on either side', () => {
     expect(systemsOf(selected(['redis'], []))).toEqual(['atlas', 'redis'])
     expect(systemsOf(selected(['atlas'], []))).toEqual(['etcd', 'atlas', 'bare-server', 'redis'])
     expect(selected([], [])).toEqual(COMPARISONS)
   })
 
-  it('leaves out what a missing system would have been compared with', () => {
+  it('comparisons with an unavailable system are skipped', () => {
     expect(systemsOf(selected(['etcd', 'redis'], ['etcd']))).toEqual(['atlas', 'redis'])
     expect(systemsOf(selected(['helios-wal'], ['hashicorp-boltdb', 'hashicorp-wal']))).toEqual([
       'bare-node',
@@ -88,12 +88,12 @@ describe('what is compared', () => {
     ])
   })
 
-  it('includes the bare program for every load of ours', () => {
+  it('every helios workload is also compared with a bare baseline program', () => {
     const bare = COMPARISONS.map((each) => comparisonName({ ...each, theirs: bareFor(each.workload) }))
     expect(COMPARISONS.map(comparisonName)).toEqual(expect.arrayContaining(bare))
   })
 
-  it('has targets only against the bare programs', () => {
+  it('only the comparisons with the bare baseline programs have targets', () => {
     expect(COMPARISONS.flatMap((each) => targetOf(each) ?? []).map(({ name, goal }) => [name, goal])).toEqual([
       ['processor-time-helios-wal-in-bare-node-propose-at-64', 1.2],
       ['processor-time-helios-wal-in-bare-node-propose-at-256', 1.2],
@@ -101,14 +101,14 @@ describe('what is compared', () => {
     ])
   })
 
-  it('measures a workload once, however many systems it is compared with', () => {
+  it('workloadsOf lists each workload once, however many comparisons use it', () => {
     const names = workloadsOf('atlas', COMPARISONS).map(workloadName)
     expect(names.toSorted()).toEqual(['get-at-64', 'set-at-64', 'set-at-64x16'])
   })
 })
 
-describe('the tables of a comparison', () => {
-  it('show conditions, versions, every system and every ratio', () => {
+describe('peersReport', () => {
+  it('the peers report shows conditions, versions, every system and every ratio', () => {
     const conditions = { machine: 'm', node: 'v20', commit: 'abc', date: '2026-01-02', busyRatio: 0 }
     const options = {
       rounds: 3,

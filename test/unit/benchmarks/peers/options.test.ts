@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { UsageError } from '../../../../benchmarks/src/base/command-line.js'
 import { parsePeersOptions } from '../../../../benchmarks/src/peers/options.js'
 
-describe('the command line of the comparison with other systems', () => {
-  it('has a default for everything', () => {
+describe('parsePeersOptions', () => {
+  it('parsePeersOptions has a default for every option', () => {
     const lengths = { rounds: 5, seconds: 1.5, warmUpSeconds: 25, idleSeconds: 20 }
     expect(parsePeersOptions([])).toEqual({
       ...lengths,
@@ -15,7 +15,7 @@ describe('the command line of the comparison with other systems', () => {
     })
   })
 
-  it('takes each value that it is given, and names with commas or one by one', () => {
+  it('parsePeersOptions parses every option, and accepts --only both comma-separated and repeated', () => {
     const given = ['--rounds', '3', '--seconds=0.5', '--warm-up', '1', '--idle', '0', '--directory', '/d']
     const named = ['--only', 'etcd,redis', '--only', 'hashicorp-wal', '--strict']
     expect(parsePeersOptions([...given, ...named])).toEqual({
@@ -37,7 +37,7 @@ describe('the command line of the comparison with other systems', () => {
     { args: ['--only', ''], says: /--only has ''/ },
     { args: ['--round', '3'], says: /--round/ },
     { args: ['etcd'], says: /etcd/ },
-  ])('refuses $args and says why', ({ args, says }) => {
+  ])('parsePeersOptions rejects $args with an explanation', ({ args, says }) => {
     expect(() => parsePeersOptions(args)).toThrow(UsageError)
     expect(() => parsePeersOptions(args)).toThrow(says)
   })

@@ -15,7 +15,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-it('tells with a failed load what the servers printed last', async () => {
+it("the error of a failed measurement includes the servers' last lines of output", async () => {
   const text =
     "console.log('ready'); for (const n of [1, 2, 3, 4, 5, 6, 7]) console.error('line', n); setInterval(() => {}, 1e3)"
   await using system = await startPrograms({ directory }, async (group) => {

@@ -28,7 +28,7 @@ class FakeSystem implements System {
   }
 }
 
-describe.runIf(CAN_PAUSE)('the systems that are compared', () => {
+describe.runIf(CAN_PAUSE)('Systems', () => {
   const place = { directory: '' }
 
   function fakes() {
@@ -41,7 +41,7 @@ describe.runIf(CAN_PAUSE)('the systems that are compared', () => {
     return { started, systems, running }
   }
 
-  it('run one at a time, from their start on', async () => {
+  it('only one benchmarked system runs at a time, including during startup', async () => {
     const { systems, running } = fakes()
     const seen: (readonly SystemName[])[] = []
     const look = () => Promise.resolve(void seen.push(running()))
@@ -53,7 +53,7 @@ describe.runIf(CAN_PAUSE)('the systems that are compared', () => {
     expect(running()).toEqual([])
   })
 
-  it('stand still after a failure, too', async () => {
+  it('a benchmarked system is also paused after a failure', async () => {
     const { systems, running } = fakes()
     const fail = () => Promise.reject(new Error('no leader'))
     await expect(systems.start('etcd', place, fail)).rejects.toThrow('no leader')
@@ -61,7 +61,7 @@ describe.runIf(CAN_PAUSE)('the systems that are compared', () => {
     expect(running()).toEqual([])
   })
 
-  it('go on before they are told to end, or they would not hear it', async () => {
+  it('a paused system is resumed before it is stopped, so that it can handle the signal', async () => {
     const { started, systems } = fakes()
     await systems.start('etcd', place, () => Promise.resolve())
     await systems[Symbol.asyncDispose]()

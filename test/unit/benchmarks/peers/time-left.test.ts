@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest'
 import { TimeLeft } from '../../../../benchmarks/src/peers/time-left.js'
 
-describe('the time that is left', () => {
+describe('TimeLeft', () => {
   const plan = { start: { parts: 3, seconds: 10 }, round: { parts: 5, seconds: 60 }, last: { parts: 1, seconds: 20 } }
 
-  it('is the plan at first, and a slow start says nothing of the rounds', () => {
+  it('TimeLeft begins with the planned time, and a slow startup does not change the estimate for the rounds', () => {
     const left = new TimeLeft(plan, 0)
     expect(left.text()).toBe('6 minutes left')
     left.pass('start', 40_000)
@@ -13,7 +13,7 @@ describe('the time that is left', () => {
     expect(left.text()).toBe('7 minutes left')
   })
 
-  it('follows from what parts of the same kind took', () => {
+  it('TimeLeft estimates the remaining steps from the durations of completed steps of the same kind', () => {
     const left = new TimeLeft(plan, 0)
     for (const now of [10_000, 20_000, 30_000]) left.pass('start', now)
     left.pass('round', 130_000)
