@@ -1,4 +1,4 @@
-// The parsers of the library, with damaged inputs.
+// Fuzzes the library's parsers with corrupt inputs.
 import { describeTargets } from './short-run.js'
 import { TARGETS } from './src/targets.js'
 

@@ -1,11 +1,14 @@
-// The fuzzer notices what it is for, and names an input that shows it.
+// Tests of the fuzzer itself: it detects each kind of fault, and reports an input that reproduces it.
 import { expect, test } from 'vitest'
 import { fuzzTarget } from './src/harness/fuzz-target.js'
 import { expect as demand, type FuzzTarget } from './src/harness/target.js'
 
 class Refusal extends Error {}
 
-/** A parser of texts that refuses digits by its documented error, and does `harm` at an exclamation mark. */
+/**
+ * Returns a text parser that rejects digits with its documented error, and calls `harm` if the input contains an
+ * exclamation mark.
+ */
 function parser(harm: (input: Uint8Array) => void | Promise<void>): FuzzTarget {
   return {
     name: 'broken',

@@ -1,4 +1,4 @@
-// A short run of each fuzz target, always with the same inputs, and every input that once showed a fault.
+// Runs each fuzz target briefly on a fixed set of inputs, and on every input that once exposed a fault.
 import { describe, expect, test } from 'vitest'
 import { sized } from '../support/sized.js'
 import { fuzzTarget } from './src/harness/fuzz-target.js'

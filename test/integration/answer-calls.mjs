@@ -1,6 +1,9 @@
-// The other end of a NodeProcess: a program in a process of its own answers what its parent asks.
+// The child side of a NodeProcess: handles IPC calls from the parent process.
 
-/** Ends with its parent. @param handlers - by the type of the call; each returns a promise */
+/**
+ * Serves the parent's calls, and exits when the parent disconnects.
+ * @param handlers - keyed by call type; each returns a promise
+ */
 export function answerCalls(handlers) {
   process.on('message', ({ call, type, ...args }) => {
     const answer = (message) => process.connected && process.send({ call, ...message })

@@ -1,4 +1,4 @@
-// The examples of the API reference run as they stand, and print what they say.
+// The examples in the API reference run unmodified and print the output shown in their comments.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import { cleanUp, root, run, samplesOf } from './docs-samples.js'
 
 const FOLDER = 'docs/reference/api'
 const NODE_PAGE = `${FOLDER}/raft-node.md`
-/** What the page tells its readers to put before each example. */
+/** The import that the page tells readers to put before each example. */
 const IMPORT = /^import .* from '\.\/cluster\.mjs'$/m.exec(readFileSync(join(root, NODE_PAGE), 'utf8'))?.[0] ?? ''
 const examples = readdirSync(join(root, FOLDER)).flatMap((page) => examplesOf(page))
 
@@ -16,7 +16,7 @@ afterEach(cleanUp)
 describe('API reference examples', () => {
   it('the API reference has more than 30 examples', () => {
     expect(examples.length).toBeGreaterThan(30)
-    // Each of them begins with it.
+    // Every example starts with this import.
     noteRun(NODE_PAGE, `${IMPORT}\n`)
   })
 
@@ -35,7 +35,7 @@ function examplesOf(page: string): readonly { readonly name: string; readonly pa
   let heading = ''
   return [...blocks].flatMap(([, title, code]) => {
     heading = title ?? heading
-    // Above the first heading are the cluster and the import.
+    // The blocks above the first heading are the cluster setup and the import, not examples.
     return code === undefined || heading === '' ? [] : [{ name: `${page}: ${heading}`, page: join(FOLDER, page), code }]
   })
 }

@@ -1,4 +1,4 @@
-// A small state that is overwritten for ever, with default settings on real files: the directory stops growing.
+// Disk usage stays bounded when a small state is overwritten continuously, with default settings and real files.
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,5 @@
-// The system's Chromium without a window, for tests that look at pages. It reaches nothing but this machine, and everything that it
-// complains about is kept.
+// Runs the system's Chromium headless for tests of web pages. It can only reach localhost, and its errors and warnings
+// are collected.
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type Browser, type BrowserContext, type BrowserContextOptions, chromium, type Page } from 'playwright-core'
@@ -7,7 +7,7 @@ import { type Browser, type BrowserContext, type BrowserContextOptions, chromium
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome']
 const FLAGS = ['--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1', '--disable-quic', '--no-pings']
 
-/** Null where there is none: `apt-get install chromium`. */
+/** Path of Chromium, or null if it isn't installed (`apt-get install chromium`). */
 export const CHROMIUM: string | null =
   (process.env['PATH'] ?? '')
     .split(delimiter)
@@ -17,7 +17,7 @@ export const CHROMIUM: string | null =
 let browser: Browser | undefined
 const contexts: BrowserContext[] = []
 
-/** A page, and what its console says of errors: a violation of the content security policy is one. */
+/** A page with its console errors and warnings, which include content security policy violations. */
 export interface OpenPage {
   readonly page: Page
   readonly complaints: readonly string[]
@@ -33,7 +33,7 @@ export async function open(url: string, options: BrowserContextOptions = {}): Pr
   page.on('console', (message) => {
     if (message.type() === 'error' || message.type() === 'warning') complaints.push(message.text())
   })
-  // The test's own deadline ends it.
+  // The test's own timeout applies instead.
   page.setDefaultTimeout(0)
   await page.goto(url)
   return { page, complaints }

@@ -1,4 +1,4 @@
-// The program of the guide to BullMQ that moves jobs over, from a real redis-server into a cluster.
+// Tests the migration script of the BullMQ guide, which moves jobs from a real redis-server into a cluster.
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync } from 'node:fs'
@@ -60,7 +60,7 @@ describe.skipIf(!hasRedis)('migrating BullMQ jobs from Redis', () => {
   const namesIn = async (queue: Queue) =>
     (await queue.getJobs(['waiting', 'prioritized'], 0, -1, true)).map(({ name }) => name)
 
-  /** Begins the next job in Redis. */
+  /** Fetches the next job from Redis, which makes it active. */
   async function taken() {
     const worker = new Worker('mails', null, { connection, lockDuration: HOUR_MS }, createRedisBackend)
     onTestFinished(() => worker.close())

@@ -25,7 +25,8 @@ describe('channels over TCP', () => {
     await Promise.all(others.map((cluster) => cluster.map('here').set(cluster.node.id, true)))
     const numbers = Array.from({ length: 130 }, (_, at) => at)
     const heard = others.map((cluster) => take(cluster.channel<[number, string]>('news').listen(), numbers.length))
-    // It comes after the others have begun to listen, so its first message has to open the way to 'd'.
+    // This process joins after the others have started listening, so its first message has to open the connection to
+    // 'd'.
     const late = await start({ id: 'e', join: a })
     await late.node.waitFor(({ configuration }) => configuration.members.length === 5)
     for (const number of numbers) late.channel('news').send([number, 'x'.repeat(10_000)])

@@ -15,15 +15,18 @@ const TIMINGS = { electionTimeoutMs: 2_000, heartbeatIntervalMs: 50 }
 const PATIENT = { timeoutMs: 20_000 }
 const secret = 'known to the nodes of these tests'
 
-/** A node that is made, and not started yet. */
+/** A node that has been created but not started. */
 interface Process {
   readonly node: RaftNode<number, number>
   readonly transport: TcpTransport
-  /** Of the node and of its transport. */
+  /** Warnings of the node and its transport. */
   readonly warnings: string[]
 }
 
-/** Members a, b and c, and the folder `copy` of b. Each start is a minute later by the wall clock than the one before. */
+/**
+ * Members a, b and c, plus a clone of b's directory in `copy`. Each later start has a wall clock one minute ahead of
+ * the previous one.
+ */
 class Machines {
   readonly #directory: string
   readonly #made: Process[] = []
@@ -34,7 +37,7 @@ class Machines {
     this.#directory = directory
   }
 
-  /** @param host - by which the members know each other */
+  /** @param host - the host name in the members' addresses */
   static async found(host = '127.0.0.1'): Promise<Machines> {
     const machines = new Machines(await mkdtemp(join(tmpdir(), 'helios-clone-')))
     onTestFinished(() => machines.#end())
@@ -55,7 +58,7 @@ class Machines {
     return this.members.get(id)!.node
   }
 
-  /** b on another port. */
+  /** Creates b on a different port. */
   async elsewhere(folder: 'b' | 'copy'): Promise<Process> {
     return this.#make('b', folder, await listen())
   }
@@ -90,7 +93,7 @@ function clockAhead(aheadMs: number): Clock {
     now: () => performance.now(),
     wallTime: () => Date.now() + aheadMs,
     schedule: (atMs, fire) => {
-      // A timer of Node may fire a little early, which a clock must not.
+      // A Node.js timer may fire slightly early, which a Clock must not do.
       const check = (): void => {
         if (performance.now() >= atMs) fire()
         else timer = setTimeout(check, 1)
@@ -141,7 +144,7 @@ describe('a cloned member', () => {
 
   it('a clone that cannot reach the original is refused by the other members and never votes', async () => {
     const machines = await Machines.found()
-    // Now b is connected with both, and sends nothing to one of them unless it is asked.
+    // Now b is connected to both peers, and sends to one of them only in reply to a request.
     await machines.node('a').transferLeadership('b', PATIENT)
     await machines.node('b').transferLeadership('a', PATIENT)
     const copy = await machines.elsewhere('copy')
@@ -152,7 +155,7 @@ describe('a cloned member', () => {
     const knock = async (id: string): Promise<boolean> => copy.transport.answersAt(id, machines.addresses.get(id)!)
 
     let sum = 1
-    // For longer than an original that is silent would be waited for.
+    // Keep trying for longer than the peers would wait for an unresponsive original.
     while (performance.now() < until) {
       expect(await Promise.all(['a', 'c'].map(knock))).toEqual([false, false])
       expect(await machines.node('b').propose(1, PATIENT)).toMatchObject({ result: ++sum })

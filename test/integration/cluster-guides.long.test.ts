@@ -1,4 +1,5 @@
-// The programs of the guides to helios-raft/cluster, as their readers run them: `helios-raft try`, and kill one.
+// Runs the programs of the helios-raft/cluster guides as a reader would: start them with `helios-raft try`, then kill
+// one process.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -9,7 +10,7 @@ import { cleanUp, follow, root, samplesOf } from './docs-samples.js'
 afterEach(cleanUp)
 
 interface Trial {
-  /** The next line of a copy on which it says that, as the id of the copy and what was found. */
+  /** Resolves with the process id and the captured groups of the next output line that matches `text`. */
   next(text: RegExp): Promise<readonly string[]>
   type(line: string): void
   /** Resolves with the exit code. */

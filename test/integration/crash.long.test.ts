@@ -1,6 +1,5 @@
-// `npm run crash`, shortly: processes that write to a log store and are killed for real, and bits that turn in the files of a
-// closed one, and other damage (H1, H79, H80, H81, H84); and disks of a cluster that go back in time (H131). The programs run on the
-// built package.
+// A short run of `npm run crash` on the built package: real kills of processes that write to a log store, bit flips and
+// other corruption in the files of a closed store (H1, H79, H80, H81, H84), and rolled-back disks in a cluster (H131).
 import { spawn } from 'node:child_process'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
@@ -35,7 +34,8 @@ test.each(['level', 'wal'])(
   },
 )
 
-// Together the seeds put back a follower and a leader, with and without restarts, and kill a follower and a leader as well.
+// Together, the seeds roll back a follower and a leader, with and without restarts, and also kill a follower and a
+// leader.
 test.each([
   ['level', '13'],
   ['wal', '3'],
@@ -59,7 +59,7 @@ test.each(['level', 'wal'])(
     expect(code).toBe(0)
     expect(new Set(stdout.match(/RAFT_[A-Z_]+/g))).toEqual(new Set(['RAFT_CORRUPTION']))
   },
-  // A process for each of some fifty damages.
+  // Each of about fifty kinds of corruption needs its own process.
   240_000,
 )
 

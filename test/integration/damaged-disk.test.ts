@@ -1,4 +1,4 @@
-// What `openCluster` does with a folder that is damaged (H88), over TCP and with real files.
+// How `openCluster` handles a corrupt data directory (H88), over TCP and with real files.
 import { mkdir, mkdtemp, open, readdir, readFile, rename, rm, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -44,7 +44,7 @@ async function stop(...ids: string[]): Promise<void> {
   for (const id of ids) running.delete(id)
 }
 
-/** Starts the members, on free ports of loopback, and gives them something to keep. */
+/** Starts the members on free loopback ports and writes one value. */
 async function found(ids = IDS, options: () => Partial<ClusterOptions> = () => ({})): Promise<void> {
   const addresses = await freeAddresses(ids.length)
   members = Object.fromEntries(ids.map((id, at) => [id, addresses[at] ?? '']))
@@ -55,7 +55,7 @@ async function found(ids = IDS, options: () => Partial<ClusterOptions> = () => (
 
 async function newest(folder: string, kind: 'wal' | 'snapshots'): Promise<string> {
   const names = await readdir(join(directory, folder, kind))
-  // A segment that was made in advance may follow the one that is written.
+  // A preallocated segment may follow the active one.
   const name = kind === 'wal' ? names.filter((each) => each.endsWith('.wal')).sort()[0] : names.sort().at(-1)
   return join(directory, folder, kind, name ?? '')
 }
@@ -107,7 +107,7 @@ describe('a process with a corrupt log', () => {
     for (const round of ['damaged', 'started again']) {
       warnings = []
       const all = await Promise.all(IDS.map((id) => start(id)))
-      // They have found each other, which is all that founders wait for.
+      // Wait until they have reached each other, which is all that initial members need in order to bootstrap.
       const hasAsked = ({ explanation }: { explanation: string | null }) => /'[abc]' /.test(explanation ?? '')
       await vi.waitFor(
         () =>

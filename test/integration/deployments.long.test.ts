@@ -1,5 +1,5 @@
-// An application on `openCluster` is deployed, restarted and killed, with real processes, sockets and disks, while clients write. Times are
-// printed, and never judged.
+// Deploys, restarts and kills an `openCluster` application while clients write, with real processes, sockets and disks.
+// Timings are printed but never asserted.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -44,7 +44,7 @@ const oneMore: Deployment = async (fleet, changes) => {
   }
 }
 
-/** Each new process gets the address of the one before it, as on a machine with a fixed port. */
+/** Each new process reuses its predecessor's address, as on a machine with a fixed port. */
 const oneLess: Deployment = async (fleet, changes) => {
   for (const { old, fresh } of changes) {
     await fleet.close(old)

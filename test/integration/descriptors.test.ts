@@ -1,4 +1,4 @@
-// A process that has no file left for a moment, in earnest: under a low limit, on the built package.
+// Real file descriptor exhaustion: runs the built package under a low ulimit.
 import { execFile } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,5 @@
-// Two processes and one directory of a log, on the built package: the second is refused, and whoever is killed leaves no
-// lock behind (H85).
+// Two processes open the same log directory, on the built package: the second is refused, and a killed process leaves
+// no stale lock (H85).
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -13,7 +13,10 @@ type Storage = 'wal' | 'level'
 const built = (storage: Storage): string =>
   JSON.stringify(new URL(`../../dist/stores/${storage}/index.js`, import.meta.url).href)
 
-/** Opens the log `times` times and says how the last one went; keeps what it got for as long as it lives. */
+/**
+ * Returns a program that opens the log `times` times, prints the result of the last attempt, and keeps the log open
+ * until it exits.
+ */
 const program = (storage: Storage, times: number): string => `
   import cluster from 'node:cluster'
   const { ${storage}Storage: storage } = await import(${built(storage)})

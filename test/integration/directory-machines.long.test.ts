@@ -1,4 +1,4 @@
-// Two machines that share the directory of a log: one process of each, and neither sees the other's sockets (H85).
+// Two machines share a log directory. Each runs one process, and neither can see the other's sockets (H85).
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -11,7 +11,10 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 const OTHER_MACHINE = fileURLToPath(new URL('other-machine.mjs', import.meta.url))
 const built = (path: string): string => JSON.stringify(new URL(`../../dist/${path}`, import.meta.url).href)
 
-/** Opens the log, and writes an entry for each line that it gets. Says how each went, and when it hears that it lost the log. */
+/**
+ * Returns a program that opens the log and writes one entry per input line. It prints each result, and a line when it
+ * loses the lock.
+ */
 const program = (storage: string): string => `
   import { createInterface } from 'node:readline'
   const { ${storage}Storage: storage } = await import(${built(`stores/${storage}/index.js`)})

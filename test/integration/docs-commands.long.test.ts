@@ -1,4 +1,4 @@
-// The commands of the project that the documentation names, held against the programs: each script exists, and has each option.
+// Checks the project commands in the documentation against the programs: every script and every option exists.
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,11 +8,11 @@ import { pages, placeOf } from '../unit/docs/pages.js'
 import { root } from './docs-samples.js'
 
 const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: Record<string, string> }
-/** They answer `--help`. Others may take it for an order. */
+/** Scripts that support `--help`. Others might ignore the flag and run. */
 const TALKATIVE = ['sim', 'bugs', 'modelcheck', 'crash', 'fuzz', 'chaos', 'bench', 'bench:peers', 'replay', 'demo']
 const helps = new Map(TALKATIVE.map((name) => [name, helpOf(name)]))
 
-/** By npm, which builds what is missing: the benchmarks aren't there on a new clone. */
+/** Runs through npm, which builds anything missing: a fresh clone has no compiled benchmarks. */
 function helpOf(name: string): string {
   return spawnSync('npm', ['run', '--silent', name, '--', '--help'], { cwd: root, encoding: 'utf8' }).stdout
 }

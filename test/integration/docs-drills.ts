@@ -1,6 +1,6 @@
 // Programs that put the samples of the guide to locks and schedulers through failures on three nodes.
 
-/** The holder of a lock oversleeps while the leader leaves. */
+/** The lock holder sleeps past its TTL while the leader stops. */
 export const LOCK_DRILL = `
 import { setTimeout as wait } from 'node:timers/promises'
 import { MemoryNetwork, memoryStorage, presets, RaftNode } from 'helios-raft'
@@ -52,7 +52,7 @@ ann wakes up and writes: false
 her lock is lost, and the storage holds 'by bob'
 `
 
-/** Each leader is cut off while it works, until the next one has done some runs. */
+/** Each leader is partitioned while it runs jobs, until the next leader has completed a few runs. */
 export const SCHEDULER_DRILL = `
 import { setTimeout as wait } from 'node:timers/promises'
 import { MemoryNetwork, memoryStorage, presets, RaftNode } from 'helios-raft'

@@ -1,6 +1,6 @@
 /** The cluster as its leader sees it. */
 export interface View {
-  /** Of the leader. */
+  /** The leader's id. */
   readonly id: string
   readonly voters: readonly string[]
   /** Members without a vote. */

@@ -1,5 +1,6 @@
-// Processes of an application on `openCluster`, each of any release and with a directory of its own, which come and go. Each one that is
-// ready has a client that writes new keys through it, and never tries again: so a refusal shows, and so does a lost write.
+// Manages the processes of an `openCluster` application as they start and stop. Each can run any release and has its
+// own directory. Every ready process has a client that writes new keys through it and never retries, so rejected and
+// lost writes both show up.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -8,17 +9,20 @@ import { NodeProcess } from '../node-process.mjs'
 import { ROOT } from '../upgrade/release.mjs'
 
 const PROGRAM = fileURLToPath(new URL('./program.mjs', import.meta.url))
-/** Between two writes of a client, and between two looks. */
+/** Interval between a client's writes, and between polls. */
 const PACE_MS = 50
-/** Only a cluster that stands still takes so long, also on a slow machine. A silent voter is replaced after half of it. */
+/**
+ * Only a stalled cluster takes this long, even on a slow machine. An unresponsive voter is replaced after half this
+ * time.
+ */
 const PATIENCE_MS = 60_000
 
 export class Fleet {
-  /** Why writes failed in processes that nobody had told to end. */
+  /** Errors of writes that failed in processes that were not being stopped. */
   refusals = []
-  /** Between two acknowledged writes, of whichever clients. */
+  /** Longest gap between two acknowledged writes, across all clients. */
   longestPauseMs = 0
-  /** From the call of `close` to the end of the process. */
+  /** Longest time from calling `close` until the process exited. */
   longestCloseMs = 0
   #processes = new Map()
   #acknowledged = []
@@ -29,7 +33,7 @@ export class Fleet {
   #log
   #options
 
-  /** @param options - of `openCluster`, for all */
+  /** @param options - `openCluster` options for all processes */
   constructor(directory, options = {}) {
     this.#directory = directory
     this.#log = join(directory, 'log')
@@ -51,12 +55,12 @@ export class Fleet {
     return readFileSync(this.#log, 'utf8').match(/(?<=^\S+ )(warn|error) .*/gm) ?? []
   }
 
-  /** How many entries have changed the configuration. */
+  /** Number of committed configuration entries. */
   get configurations() {
     return new Set(readFileSync(this.#log, 'utf8').match(/(?<=Configuration committed .*"index":)\d+/g)).size
   }
 
-  /** Resolves when all are ready, as the next two do. */
+  /** Bootstraps the cluster. Like `add` and `start`, it resolves when the processes are ready. */
   async found(ids, { release = ROOT } = {}) {
     const founders = ids.map((id) => this.#make(id))
     await Promise.all(founders.map((each) => this.#listen(each, release)))
@@ -64,7 +68,7 @@ export class Fleet {
     await Promise.all(founders.map((each) => this.#run(Object.assign(each, { place: { members, hasDisk: true } }))))
   }
 
-  /** Under a new name. It asks the youngest process, which a deployment stops last. */
+  /** Adds a process with a new id. It joins through the newest process, which a deployment stops last. */
   async add(id, { release = ROOT, hasDisk = true, address, through = this.running.at(-1) } = {}) {
     const process = this.#make(id)
     process.address = address ?? process.address
@@ -74,8 +78,8 @@ export class Fleet {
   }
 
   /**
-   * Again, with its address, its options and what its directory holds.
-   * @param until - `isServed` where it won't be ready, because the cluster bears no loss
+   * Restarts a process with the same address, options and directory.
+   * @param until - `isServed` if the process won't become ready because the cluster has no fault tolerance
    */
   async start(id, { release, until } = {}) {
     const process = this.#processes.get(id)
@@ -83,7 +87,7 @@ export class Fleet {
     await this.#run(process, until)
   }
 
-  /** Resolves when the process has ended by itself. */
+  /** Closes a process, and resolves when it has exited on its own. */
   async close(id) {
     const began = performance.now()
     const late = new AbortController()
@@ -110,7 +114,7 @@ export class Fleet {
     return this.#processes.get(id).address
   }
 
-  /** Resolves with what the leader sees, once no change is under way and that is as `isReached` wants it. */
+  /** Resolves with the leader's view once no membership change is in progress and `isReached` accepts the view. */
   async until(what, isReached = () => true) {
     let last
     const find = async () => {
@@ -124,21 +128,24 @@ export class Fleet {
   async makeLeader(id) {
     const find = async () => {
       const leader = this.#processes.get((await this.until('a leader')).id)
-      // An election may get in the way. Then the next leader is asked.
+      // An election may interfere; then retry with the next leader.
       if (leader.id !== id) await leader.ask('transfer', { to: id }).catch(() => {})
       return leader.id === id
     }
     await this.#until(() => `${id} to lead`, find)
   }
 
-  /** Resolves when a write that began after this call is acknowledged: each client has only one under way. */
+  /**
+   * Resolves when a write that started after this call is acknowledged. Relies on each client having only one write in
+   * flight.
+   */
   async newWrite() {
     const goal = this.writes + this.#processes.size + 1
     const isReached = () => this.writes >= goal
     await this.#until(() => 'a write', isReached)
   }
 
-  /** Of the acknowledged writes, the most that some running process lacks. */
+  /** Returns the largest number of acknowledged writes that any running process is missing. */
   async lost() {
     await this.newWrite()
     const acknowledged = [...this.#acknowledged]
@@ -149,7 +156,7 @@ export class Fleet {
     return Math.max(...(await Promise.all(this.running.map(lostIn))))
   }
 
-  /** For good, in whatever state it is. */
+  /** Terminates all processes permanently, whatever their state. */
   end() {
     this.#hasEnded = true
     for (const process of this.#processes.values()) process.end()

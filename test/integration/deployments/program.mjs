@@ -1,5 +1,6 @@
-// An application on `openCluster` in a process of its own, on the release in the folder that its first argument names. It does what it is
-// told by IPC. Once it has closed nothing ends it: whatever the library leaves open keeps it alive, and its parent waiting.
+// An `openCluster` application that runs in a child process and is controlled over IPC. Its first argument is the
+// directory of the release to use. Nothing forces it to exit after close, so any handle that the library leaks keeps it
+// alive and the parent waiting.
 import { once } from 'node:events'
 import { appendFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -12,11 +13,11 @@ import { answerCalls } from '../answer-calls.mjs'
 const release = createRequire(join(process.argv[2], 'package.json'))
 const { openCluster } = await import(pathToFileURL(release.resolve('helios-raft/cluster')))
 
-/** Holds the port from when the others are told of it until the cluster listens there. */
+/** Reserves the port from the time it is announced to the others until the cluster listens on it. */
 const placeholder = createServer((socket) => socket.destroy())
 let cluster
 
-/** Into a file, so that the last words of a process are not lost with it. */
+/** Logs to a file, so that the last lines of a process survive its exit. */
 function loggerTo(file, id) {
   const writer = (level) => (fields, text) => {
     appendFileSync(file, `${new Date().toISOString()} ${level} ${id}: ${text} ${JSON.stringify(fields)}\n`)
@@ -46,7 +47,7 @@ answerCalls({
     await cluster.sync({ timeoutMs })
     return [...cluster.map('writes')].map(([key]) => key)
   },
-  /** Each run leaves a line in the file when it begins, and one when it has done its work. */
+  /** Starts a worker. Each job appends one line to the file when it starts and another when it finishes. */
   async work({ file, jobMs }) {
     const note = (what, id) => appendFileSync(file, `${what} ${id} ${cluster.node.id} ${Date.now()}\n`)
     cluster.queue('jobs').work(async ({ id }) => {

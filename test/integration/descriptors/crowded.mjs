@@ -1,5 +1,5 @@
-// A node beside a server whose clients take every descriptor that becomes free, and never leave. Says how many writes were answered,
-// and what a restart finds afterwards.
+// A node next to a server whose clients take every free file descriptor and never release it. Prints the number of
+// acknowledged writes and the state after a restart.
 import { closeSync, openSync } from 'node:fs'
 import { bytesCodec, MemoryNetwork, RaftNode } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
@@ -40,7 +40,7 @@ async function start() {
 
 const { node } = await start()
 takeAll()
-// LevelDB is only safe from the clients that are there already.
+// LevelDB is only protected against clients that already hold their descriptors.
 const clients = isLevel ? undefined : setInterval(takeAll, 1)
 let answered = 0
 // Many more segments and snapshots than the reserve has descriptors.

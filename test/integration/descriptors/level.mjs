@@ -1,5 +1,5 @@
-// A log in LevelDB whose process runs out of files again and again while it writes and reads, and has them again after some were asked
-// for in vain. Says how many entries were written and read, and how often LevelDB was opened.
+// A LevelDB log whose process repeatedly runs out of file descriptors while it writes and reads. The descriptors are
+// freed after a few failed opens. Prints how many entries were written and read, and how often LevelDB was opened.
 import fs, { closeSync, openSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
@@ -17,7 +17,8 @@ fs.promises.open = async (...args) => {
   try {
     return await open(...args)
   } catch (error) {
-    // Others look for files, too. Only the store looks for as many as it takes to open LevelDB, and asks for its folder.
+    // Other code opens files too. Only the store probes for enough descriptors to open LevelDB, which it does by
+    // opening its directory.
     if (error.code === 'EMFILE' && args[0] === folder && ++missed % 5 === 0)
       for (const file of held.splice(0)) closeSync(file)
     throw error
@@ -44,7 +45,7 @@ for (let round = 0; round < ROUNDS; round++) {
   const missedBefore = missed
   // More than LevelDB keeps in memory, so that it needs new files.
   for (let left = ENTRIES; left > 0; left--) {
-    // Again and again, because LevelDB closes files in the background, and one is enough for it.
+    // Repeated, because LevelDB closes files in the background and needs only one free descriptor.
     if (missed === missedBefore) takeAll()
     const data = new Uint8Array(256 * 1024).fill(written)
     await logStore.write({ entries: [{ index: ++written, term: 1, type: 'command', timestamp: 0, data }] })

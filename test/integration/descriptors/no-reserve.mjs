@@ -1,4 +1,4 @@
-// Whoever imports this may not open the null device, and so has no descriptors in reserve.
+// Importing this module makes opening the null device fail, so the process has no descriptor reserve.
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { devNull } from 'node:os'

@@ -1,5 +1,5 @@
-// A node alone, whose process runs out of files while it writes, and has them again after some were asked for in vain. Says how many
-// writes were answered, and what else it could do afterwards.
+// A single node whose process runs out of file descriptors while it writes. The descriptors are freed after a few
+// failed opens. Prints the number of acknowledged writes, and whether a snapshot works afterwards.
 import fs, { closeSync, openSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import './no-reserve.mjs'
@@ -9,7 +9,7 @@ const WRITES = 200
 const held = []
 let missed = 0
 
-/** Everybody who opens a file is watched: the last of a few who get none finds the files free again. */
+/** Wraps an open function so that the fifth EMFILE frees the held descriptors. */
 function watched(open) {
   return async (...args) => {
     try {

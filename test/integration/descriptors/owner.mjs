@@ -1,4 +1,4 @@
-// Renews the sign of life of a directory while the process has no file left, and says what became of it.
+// Renews the heartbeat of a directory lock while the process has no free file descriptor, and prints the results.
 import { closeSync, openSync } from 'node:fs'
 import { OwnerFiles } from '../../../dist/stores/files/owner-files.js'
 
