@@ -1,4 +1,4 @@
-// The bare programs must really do what the library is compared with. Nothing is timed.
+// Checks that the bare baseline programs really do the work that the library is compared with. Nothing is timed.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,7 +18,7 @@ function socketTo(receive: (chunk: Buffer) => void): Duplex {
   })
 }
 
-/** A disk whose writes end when the test says so. */
+/** A fake disk whose writes complete when the test calls `finish()`. */
 function heldDisk() {
   const writes: Buffer[] = []
   const pending: (() => void)[] = []

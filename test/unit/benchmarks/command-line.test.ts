@@ -1,4 +1,4 @@
-// How the programs of the benchmarks end: what they print, and the status.
+// Output and exit codes of the benchmark programs.
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// The tables and the target of a fresh cluster, from given measurements.
+// The tables and the target for a freshly started cluster, computed from fixed measurements.
 import { describe, expect, it } from 'vitest'
 import {
   earlySpeed,

@@ -1,4 +1,4 @@
-// Which part of the library the objects in a sampled heap belong to.
+// Attribution of the objects in a heap profile to the library's components.
 import { describe, expect, it } from 'vitest'
 import { type HeapNode, heapSummary } from '../../../benchmarks/src/measure/heap-profile.js'
 

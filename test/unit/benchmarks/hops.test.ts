@@ -1,8 +1,8 @@
-// How the moments of three processes become the hops of a write. No process is started.
+// Deriving the hops of a write from the timestamped events of three processes. No process is started.
 import { expect, it } from 'vitest'
 import { hopsOf, type Moment } from '../../../benchmarks/src/measure/hops.js'
 
-/** Such as 'sent 10 300': what, when, and how many bytes. */
+/** Parses lines such as 'sent 10 300': event kind, time in µs, and size in bytes. */
 const moments = (...lines: string[]): Moment[] =>
   lines.map((line) => {
     const [kind, atUs, bytes = 0] = line.split(' ')

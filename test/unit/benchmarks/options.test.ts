@@ -1,4 +1,4 @@
-// How the benchmarks read their command line. No figure is tested.
+// Command-line parsing of the benchmarks. No measurement is tested.
 import { describe, expect, it } from 'vitest'
 import { UsageError } from '../../../benchmarks/src/base/command-line.js'
 import { BENCHMARKS, helpFor, parseCommandLine } from '../../../benchmarks/src/questions/options.js'

@@ -1,4 +1,4 @@
-// Which part of the library the time in a profile belongs to.
+// Attribution of the samples in a CPU profile to the library's components.
 import { describe, expect, it } from 'vitest'
 import { profileSummary, profileTables } from '../../../benchmarks/src/measure/profile.js'
 

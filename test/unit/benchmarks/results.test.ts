@@ -1,5 +1,4 @@
-// How the rounds of a benchmark become tables, charts and the page of the documentation. No figure of the library is
-// tested.
+// Turning benchmark rounds into tables, charts and the documentation page. The library's performance is not tested.
 import { describe, expect, it } from 'vitest'
 import { chartOf } from '../../../benchmarks/src/report/chart.js'
 import type { Load } from '../../../benchmarks/src/measure/load.js'

@@ -1,4 +1,4 @@
-// How the times of a start become a row. No process is started.
+// Turning startup timings into a table row. No process is started.
 import { expect, it } from 'vitest'
 import { startTable } from '../../../benchmarks/src/questions/start.js'
 

@@ -1,4 +1,4 @@
-// How a figure is judged. No figure of the library is tested.
+// Verdicts for measurements against their targets. The library's performance is not tested.
 import { describe, expect, it } from 'vitest'
 import { judge, judged, statusOf, type Target, targetLine } from '../../../benchmarks/src/report/targets.js'
 
@@ -51,7 +51,7 @@ describe('benchmark targets', () => {
       'a busy thread',
     ])
     expect(judged(explained, 15).reason).toBe('a shared disk')
-    // The floor is missed, and the explained figure is close.
+    // The floor is missed, although the value matches the one that the known reason explains.
     expect(judged({ ...stall, known: { at: 21, why: 'a shared disk' } }, 21, 'a busy thread').reason).toBe(
       'a busy thread',
     )

@@ -1,4 +1,4 @@
-// The bounds of BullMQ's queues, and the commands that are refused before they reach the log.
+// Limits of the BullMQ queues, and commands that are rejected before they reach the log.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
 import { BULL_LIMITS } from '../../../src/cluster/state/bullmq/limits.js'
@@ -20,7 +20,7 @@ const done = { type: 'finish', stage: 'completed', attempts: 1 } as const
 let replica: Replica
 beforeEach(() => void (replica = new Replica()))
 
-/** Up to the last character. */
+/** Fills the queues to exactly the `openSize` limit. */
 function fill(): void {
   const full = { queue: 'full', name: '', opts: '' }
   while (replica.add({ ...full, data: MIB }).refused === undefined);

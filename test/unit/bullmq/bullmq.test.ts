@@ -1,4 +1,4 @@
-// What BullMQ's jobs do on a cluster, and the versions that they need.
+// BullMQ jobs on a cluster, and the versions that they require.
 import { readFileSync } from 'node:fs'
 import { FlowProducer, type Job, QueueEvents } from 'bullmq'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
@@ -25,7 +25,7 @@ import {
 
 useStage()
 
-/** The types of the commands for BullMQ from now on. */
+/** Returns a live list of the types of all BullMQ commands applied from now on. */
 function commands(): string[] {
   const types: string[] = []
   const { bullmq } = stage.leader.state.parts

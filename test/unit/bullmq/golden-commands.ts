@@ -1,4 +1,4 @@
-// Each kind of command of BullMQ's queues, and each field that one can have, for test/unit/cluster/golden.test.ts.
+// Every BullMQ command type with every field it can have, for test/unit/cluster/golden.test.ts.
 import { type ClusterCommand, THIRD_WANTED } from '../../../src/cluster/state/cluster-state.js'
 import type { BullRequest } from '../../../src/cluster/state/bullmq/commands.js'
 import { jobOf, PLAN, STARTED } from './state.js'

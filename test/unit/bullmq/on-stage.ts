@@ -1,4 +1,4 @@
-// The real BullMQ on whole clusters, in virtual time: its dates and timers are those of the stage.
+// Runs the real BullMQ on full clusters in virtual time: `Date.now` and `setTimeout` use the test cluster's clock.
 import { type Processor, Queue, Worker, type WorkerOptions } from 'bullmq'
 import { afterEach, beforeEach, vi } from 'vitest'
 import { bullmqBackend } from '../../../src/bullmq/index.js'
@@ -11,7 +11,7 @@ export let a: Process, b: Process, c: Process
 export let queue: Queue<any, any, string, any, any, string, any>
 export let errors: string[]
 
-/** Each test of the file gets a cluster of three. */
+/** Starts a three-node cluster for each test in the file. */
 export function useStage(): void {
   beforeEach(async () => {
     errors = []
@@ -32,7 +32,7 @@ export function useStage(): void {
 
 export const factoryOf = ({ cluster }: Process) => bullmqBackend(cluster)
 export const queueIn = (process: Process, name = 'mails'): typeof queue => new Queue(name, OPTIONS, factoryOf(process))
-/** `queue`, `add` and `jobOf` are of that process from now on. */
+/** Makes `queue`, `add` and `jobOf` use the given process. */
 export const produceIn = (process: Process): void => void (queue = queueIn(process))
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 export const never = (): Promise<never> => new Promise(() => {})

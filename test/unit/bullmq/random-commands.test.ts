@@ -1,4 +1,4 @@
-// Random commands for BullMQ's queues, on two replicas of which one often begins again from its snapshot.
+// Applies random BullMQ commands to two replicas, one of which frequently restarts from its snapshot.
 import { describe, expect, it } from 'vitest'
 import type { ClusterCommand } from '../../../src/cluster/state/cluster-state.js'
 import { type BullRequest, type NewJob, ON_FAILURE } from '../../../src/cluster/state/bullmq/commands.js'
@@ -99,7 +99,7 @@ function commandOf(dice: Dice, replica: Replica): ClusterCommand {
   return ['bullmq', process, { ...requestOf(dice, replica, queue), queue, now: replica.now }]
 }
 
-/** What must hold after each entry. */
+/** Returns the violated invariants. Called after every entry. */
 function faultsOf({ store, state }: Replica): string[] {
   const faults: string[] = []
   const check = (isSo: unknown, text: string): void => void (isSo || faults.push(text))

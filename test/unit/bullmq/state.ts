@@ -1,4 +1,4 @@
-// The state of BullMQ's queues without a node: processes 1 and 2 are alive, and each command is an entry.
+// The BullMQ queue state without a node. Processes 1 and 2 are registered, and each command is applied as one entry.
 import { msgpackCodec } from 'helios-raft'
 import { type ClusterCommand, ClusterState } from '../../../src/cluster/state/cluster-state.js'
 import type { BullAnswer, BullRequest, NewJob } from '../../../src/cluster/state/bullmq/commands.js'
@@ -22,7 +22,9 @@ export class Replica {
     return this.state.parts.bullmq.store
   }
 
-  /** @param asWritten - through the check of its form and the codec, as in a node. That copies all texts */
+  /**
+   * @param asWritten - passes the command through validation and the codec, as a node does, which copies all strings
+   */
   apply(command: ClusterCommand, asWritten = false): unknown {
     const read = asWritten ? msgpackCodec.decode(msgpackCodec.encode(this.state.beforePropose(command))) : command
     return this.state.apply(read as ClusterCommand, { index: 1, term: 1, timestamp: this.now, version: 3 })
@@ -40,7 +42,7 @@ export class Replica {
     return this.store.job({ queue, id })
   }
 
-  /** Goes on from its own snapshot. @param meanwhile - runs after the snapshot has begun, and before it is encoded */
+  /** Restarts from its own snapshot. @param meanwhile - runs after the snapshot has begun and before it is encoded */
   async restart(meanwhile = (): void => {}): Promise<void> {
     const chunks = this.state.snapshot()
     meanwhile()

@@ -1,4 +1,4 @@
-// BullMQ's workers when they are killed, cut off, paused or closed.
+// BullMQ workers that are killed, partitioned, paused or closed.
 import type { Job } from 'bullmq'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Process } from '../cluster/stage.js'

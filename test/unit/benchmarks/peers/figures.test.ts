@@ -1,4 +1,4 @@
-// Ratios and verdicts of given rounds. No system is started.
+// Ratios and verdicts computed from fixed measurements. No system is started.
 import { describe, expect, it } from 'vitest'
 import {
   bareFor,

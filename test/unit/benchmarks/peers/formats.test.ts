@@ -1,4 +1,4 @@
-// How the output of other programs is read.
+// Parsers for the output of external programs.
 import { describe, expect, it } from 'vitest'
 import { directModules } from '../../../../benchmarks/src/peers/go-programs.js'
 import { parseIo, parseStat, usedBy, usedFor } from '../../../../benchmarks/src/measure/processes.js'

@@ -1,4 +1,4 @@
-// How the comparison with other systems reads its command line.
+// Command-line parsing of the benchmark that compares helios with other systems.
 import { describe, expect, it } from 'vitest'
 import { UsageError } from '../../../../benchmarks/src/base/command-line.js'
 import { parsePeersOptions } from '../../../../benchmarks/src/peers/options.js'

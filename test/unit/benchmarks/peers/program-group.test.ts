@@ -1,4 +1,4 @@
-// The programs of a measured system, as real processes.
+// Runs the programs of a benchmarked system as real processes.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,10 +1,10 @@
-// Which of the measured systems run, and when. No system is started.
+// Pausing and resuming the benchmarked systems. No real system is started.
 import { describe, expect, it } from 'vitest'
 import type { SystemName } from '../../../../benchmarks/src/peers/comparisons.js'
 import type { System } from '../../../../benchmarks/src/peers/system.js'
 import { CAN_PAUSE, Systems } from '../../../../benchmarks/src/peers/systems.js'
 
-/** Begins running, like a system that was just started. */
+/** Initially running, like a system that was just started. */
 class FakeSystem implements System {
   readonly pids = []
   isRunning = true

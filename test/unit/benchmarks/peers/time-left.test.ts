@@ -1,4 +1,4 @@
-// What the comparison with other systems says about the time that it still takes.
+// The estimate of remaining time that the peers benchmark prints.
 import { describe, expect, it } from 'vitest'
 import { TimeLeft } from '../../../../benchmarks/src/peers/time-left.js'
 
