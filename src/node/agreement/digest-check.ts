@@ -1,6 +1,7 @@
-// The entry point of this room. Checks that all members have the same state, as they should after applying the same entries. The leader
-// periodically asks each member for a digest of its state at one index: the end of the log, which no member can have passed under load, and which
-// every member has reached when the cluster is idle. A member that is past that index, or doesn't reach it soon, is asked again later.
+// Entry point of this component. Checks that all members have the same state, as they should after applying the same
+// entries. The leader periodically asks each member for a digest of its state at the log's last index: under load no
+// member can have passed that index, and in an idle cluster every member has reached it. A member that is past the
+// index, or doesn't reach it soon, is asked again later.
 import type { Message } from '../../core/messages.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import type { ResolvedReadOptions } from '../options/call-options.js'
@@ -8,12 +9,12 @@ import { type Divergence, divergenceOf, holdsMajority } from './divergence.js'
 import { divergedError } from '../rules/failures.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
-/** Election timeouts between two comparisons. */
+/** Interval between two comparisons, in election timeouts. */
 const PAUSE_TIMEOUTS = 20
-/** Maximum length of a valid digest. In characters. */
+/** Maximum length of a valid digest, in characters. */
 const MAX_DIGEST_LENGTH = 256
 
-/** What `agreement` needs besides the wire. */
+/** The node runtime, plus the callback that `DigestCheck` uses to report a divergence. */
 export interface DigestCheckRuntime extends NodeRuntime {
   onDiverged(divergence: Divergence): void
 }
@@ -35,11 +36,14 @@ export class DigestCheck {
   #agreedIndex: LogIndex = 0
   /** The result of the last comparison, among the members that answered. */
   #verdict: Divergence | null = null
-  /** The last index for which this run of the node reported its digest: a verdict on any other index is about a state that is gone. */
+  /**
+   * Last index for which this node has reported a digest since it started. A verdict on any other index refers to a
+   * state that no longer exists.
+   */
   #answeredIndex: LogIndex = 0
   #nextAt = 0
   #isClosed = false
-  /** What this leader found last, if the members differ. */
+  /** The latest divergence that this leader detected; null if the members agree. */
   divergence: Divergence | null = null
   /** The index at which a leader found that a majority's state differs from this node's; 0 if none. */
   outvotedAt: LogIndex = 0
@@ -50,7 +54,7 @@ export class DigestCheck {
     this.#digest = runtime.options.stateMachine.stateDigest
   }
 
-  /** At the end of a turn: a leader starts a comparison if one is due. */
+  /** Starts a comparison if this node is the leader and one is due. Called at the end of each turn. */
   compareIfDue(): void {
     const { state, settings } = this.#runtime
     if (state.now < this.#nextAt || this.#digest === undefined || this.#isClosed) return
@@ -66,7 +70,7 @@ export class DigestCheck {
     void this.#compare()
   }
 
-  /** Whether the message was for this room. */
+  /** Handles digest requests and responses. Returns false for any other message. */
   intercepts(from: NodeId, message: Message): boolean {
     if (message.type === 'digestRequest') void this.#answer(from, message.term, message.index, message.outvotedAt)
     else if (message.type === 'digestResponse') this.#hear(from, message)
@@ -95,7 +99,7 @@ export class DigestCheck {
     if (own !== null) comparison.digests.set(options.id, own)
   }
 
-  /** The index at which that member was found to be outvoted; 0 if it wasn't. */
+  /** Returns the index at which the member's state differed from the majority's, or 0 if it didn't. */
   #outvoted(member: NodeId): LogIndex {
     const verdict = this.#verdict
     if (verdict === null || !holdsMajority(verdict, this.#runtime.state.quorum.incoming)) return 0
@@ -117,7 +121,9 @@ export class DigestCheck {
     if (comparison?.term === term && comparison.index === index) comparison.digests.set(from, digest)
   }
 
-  /** Null when the state is already past that index, or doesn't reach it soon. */
+  /**
+   * Resolves with the digest at `minIndex`, or null if the state is already past that index or doesn't reach it soon.
+   */
   async #digestAt(minIndex: LogIndex): Promise<string | null> {
     if (this.#digest === undefined || this.#isClosed) return null
     const common = { signal: undefined, timeoutMs: 2 * this.#runtime.settings.electionTimeoutMs, isOfNode: true }
@@ -138,7 +144,7 @@ export class DigestCheck {
     const own = this.#runtime.options.id
     const isMissing = (id: NodeId): boolean => (id === own || state.progress.has(id)) && !digests.has(id)
     if (found === null) {
-      // Those that differed may not have answered. Former members don't need to.
+      // Keep the divergence until every member involved has responded again. Removed members don't count.
       if (before?.groups.flat().some(isMissing) !== true) this.divergence = null
       if (![own, ...state.progress.keys()].some(isMissing)) this.#agreedIndex = index
     } else {

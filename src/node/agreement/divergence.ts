@@ -11,7 +11,7 @@ export interface Divergence {
   readonly groups: readonly (readonly NodeId[])[]
 }
 
-/** Null if all digests are the same. */
+/** Groups the members by digest. Returns null if all digests are equal. */
 export function divergenceOf(
   digests: ReadonlyMap<NodeId, string>,
   at: Pick<Divergence, 'index' | 'agreedIndex'>,
@@ -26,7 +26,10 @@ export function divergenceOf(
   }
 }
 
-/** Whether the largest group has more than half of the voters. If not, nobody can say who is wrong. */
+/**
+ * Whether the largest group contains more than half of the voters. Otherwise there is no way to tell which state is
+ * wrong.
+ */
 export function holdsMajority({ groups }: Divergence, voters: readonly NodeId[]): boolean {
   const [largest = []] = groups
   return voters.filter((id) => largest.includes(id)).length > voters.length / 2

@@ -61,7 +61,7 @@ export interface Commands<Command, Result> {
    * Compared with `propose`, each command takes about 30 more bytes, plus the length of the id. The cluster keeps each result until it is
    * acknowledged, which the session does automatically. After a call whose outcome is unknown, the session waits for your retry, and the
    * cluster keeps all later results, up to 1,024. If you never retry, pass `forgetAbandonedCalls: true`.
-   * @throws RaftError as `propose`; RAFT_OVERLOADED also when the cluster has no room for another session; RAFT_SESSION_EXPIRED when the
+   * @throws RaftError as `propose`; RAFT_OVERLOADED also when the cluster has reached its session limit; RAFT_SESSION_EXPIRED when the
    *   session identified by `openedAt` has ended
    * @example
    * const session = await node.openSession()
@@ -72,7 +72,7 @@ export interface Commands<Command, Result> {
   openSession(options?: SessionOptions): Promise<Session<Command, Result>>
 
   /**
-   * Resolves when this node has room for more commands: less than half of `limits.uncommittedBytes` is in use. Await it between calls to
+   * Resolves when this node has capacity for more commands: less than half of `limits.uncommittedBytes` is in use. Await it between calls to
    * `propose` when you produce commands faster than the cluster can commit them. Without `timeoutMs` it waits indefinitely.
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED
    * @example

@@ -7,7 +7,7 @@ import type { MemberUpdate } from '../options/member-spec.js'
  * Change the members
  *
  * These calls work on any node; only `transferLeadership` needs the leader. The cluster makes one change at a time. Each call resolves with the
- * new configuration once that is committed, or at once if there is nothing to change. They have no deadline unless you set one.
+ * new configuration once that is committed, or immediately if there is nothing to change. They have no deadline unless you set one.
  */
 export interface Members {
   /**
@@ -15,9 +15,9 @@ export interface Members {
    * without `bootstrap`, before this call or soon after it. If it never responds or is too slow, or if the call ends first, it stays a
    * learner: `promote` it later.
    * @param member - its id, the address at which the others reach it, and `suffrage: 'learner'` if it should never vote
-   * @throws RaftError RAFT_CONFIGURATION_PENDING (another change is under way), RAFT_INVALID_CONFIGURATION (no voter would be left, an id
+   * @throws RaftError RAFT_CONFIGURATION_PENDING (another change is in progress), RAFT_INVALID_CONFIGURATION (no voter would be left, an id
    *   is listed twice, an address is wrong, or too few voters could be reached), RAFT_IDENTITY (the id is a member with a different store),
-   *   RAFT_TIMEOUT (the deadline passed, or the member didn't catch up), RAFT_ABORTED (also when somebody removed the member meanwhile),
+   *   RAFT_TIMEOUT (the deadline passed, or the member didn't catch up), RAFT_ABORTED (also if the member was removed in the meantime),
    *   RAFT_TRANSFERRING, RAFT_INVALID_OPTION, RAFT_NOT_MEMBER, RAFT_STOPPED
    * @example
    * await newNode('d').start()
@@ -76,9 +76,10 @@ export interface Members {
   changeMembership(members: readonly MemberSpec[], options?: MembershipOptions): Promise<Configuration>
 
   /**
-   * Asks to be added to the cluster again, as `join` does on first start. Use it on a node that was removed, or may have been while it was
-   * away. It keeps its data. Until it is a member, it contacts the addresses in `join` and those of the members that it knows, and requests the
-   * settings in `joinAs`. Returns immediately, and does nothing on a member that hears from its leader.
+   * Asks to be added to the cluster again, as `join` does on first start. Use it on a node that was removed, or may
+   * have been removed while it was offline. The node keeps its data. Until it is a member, it contacts the addresses in
+   * `join` and those of the members it knows, and requests the settings in `joinAs`. Returns immediately, and is a
+   * no-op on a member that is in contact with its leader.
    * @throws RaftError RAFT_STOPPED
    * @example
    * const d = newNode('d')

@@ -10,7 +10,7 @@ import type { SettingChanges } from '../options/settings.js'
 export interface Leadership {
   /** The term in which this node leads: pass it to `propose` as `ifTerm`. */
   readonly term: Term
-  /** Aborts when this node no longer leads in that term, or is stopped. */
+  /** Aborted when this node loses leadership of that term, or is stopped. */
   readonly signal: AbortSignal
 }
 
@@ -19,13 +19,13 @@ export type LeadershipTask = (leadership: Leadership) => void | Promise<void>
 
 /** Start, watch and stop */
 export interface Running {
-  /** The id that the node was given. */
+  /** This node's id, as set in its options. */
   readonly id: NodeId
 
   /** Whether this node believes that it is the leader. Another node may already be the leader of a later term, so don't rely on it for safety. */
   readonly isLeader: boolean
 
-  /** The leader that this node knows, possibly itself; null if it knows none. */
+  /** The current leader as far as this node knows (possibly itself); null if unknown. */
   readonly leader: Member | null
 
   /**

@@ -1,5 +1,5 @@
-// Calls that wait for a condition: `ready`, `writable` and `waitFor`. Each is checked after every change, in the order of the
-// calls. While nobody waits, a change costs nothing.
+// Calls that wait for a condition: `ready`, `writable` and `waitFor`. The conditions are checked after every state
+// change, in call order. There is no overhead while no call is waiting.
 import { RaftError } from '../../errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
@@ -8,11 +8,11 @@ import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-cal
 /** Maximum number of pending conditions. */
 const MAX_CONDITIONS = 16_384
 
-/** What a call waits for. */
+/** The condition that a call waits for. */
 export interface Condition<T> {
-  /** Returns a value when the condition holds, undefined before. An exception rejects the call. */
+  /** Returns a value once the condition holds, and undefined until then. If it throws, the call is rejected. */
   readonly check: () => T | undefined
-  /** For errors: what the call waited for, and why that didn't happen. */
+  /** Describes the condition and why it isn't met, for error messages. */
   readonly describe: () => string
 }
 
@@ -52,7 +52,7 @@ export class Conditions {
     this.#calls = calls
   }
 
-  /** Whether nobody waits, so that a change needs no check. */
+  /** Whether no call is waiting, so that state changes need no check. */
   get isEmpty(): boolean {
     return this.#waiting.length === 0
   }
@@ -71,7 +71,7 @@ export class Conditions {
     return call.promise
   }
 
-  /** Something changed. */
+  /** Re-evaluates all conditions after a state change, and settles the calls whose condition holds. */
   settleMet(): void {
     const calls = this.#waiting
     if (calls.length === 0) return

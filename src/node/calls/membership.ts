@@ -1,6 +1,7 @@
-// Calls that change the membership: each waits until its configuration is committed, or learns why it can't be. The core makes one change
-// at a time and forwards it to the leader; here its outcomes become promises. A call that loses its leader is retried: it asks for a state,
-// not for a step, so asking twice does no harm.
+// Membership change calls. Each resolves when its configuration is committed, or rejects with the reason why it can't
+// be. The core processes one change at a time and forwards it to the leader; this file turns the outcomes into
+// promises. A call is retried after a leader change, which is safe because it specifies a target state and is therefore
+// idempotent.
 import { CATCH_UP_ROUNDS, SILENT_TIMEOUTS } from '../../core/membership.js'
 import { LAST_JOIN_NUMBER } from '../../core/membership-calls.js'
 import type { MembershipChange } from '../../core/membership-change.js'
@@ -31,7 +32,7 @@ interface CallParts {
 
 class ChangeCall extends PendingCall<Configuration> {
   readonly parts: CallParts
-  /** Id of the event that was last handed to the core. */
+  /** Id of the last event submitted to the core for this call. */
   id = 0
   retry: Timer | undefined
 
@@ -62,11 +63,11 @@ export class Membership {
   constructor(runtime: CallsRuntime, calls: PendingCalls) {
     this.#runtime = runtime
     this.#calls = calls
-    // A node that joins numbers its own requests up to there.
+    // A joining node uses the ids up to `LAST_JOIN_NUMBER` for its join requests.
     this.#lastId = runtime.options.join.length === 0 ? 0 : LAST_JOIN_NUMBER
   }
 
-  /** No call is pending, not even one that is waiting for the next leader. */
+  /** Whether no call is pending, including calls waiting to be retried with the next leader. */
   get isIdle(): boolean {
     return this.#open.size + this.#waiting === 0
   }
@@ -87,7 +88,7 @@ export class Membership {
     return call.promise
   }
 
-  /** For a request of this node to the leader. */
+  /** Returns a fresh id for a request from this node to the leader. */
   nextNumber(): number {
     this.#lastId += 1
     return this.#lastId
@@ -118,8 +119,8 @@ export class Membership {
   }
 
   /**
-   * A member that lost its disk and starts from scratch no longer has the store that it was added with. If we answered "already a member",
-   * its operator would wait forever.
+   * Rejects adding or promoting a member that now has a different store, as happens when it loses its disk and starts
+   * from scratch. If we answered "already a member", its operator would wait forever.
    */
   #checkStores({ type, members }: MembershipChange): void {
     const { state, configuration } = this.#runtime
@@ -128,7 +129,7 @@ export class Membership {
       const storeId = findMember(configuration, id)?.storeId
       const refusal = this.#refusalOf(id)
       if (storeId === undefined || refusal === null || refusal.storeId === storeId) continue
-      // The member itself answers: the refused node is another one that was given its id.
+      // The real member is responding, so the refused node is a different one configured with the same id.
       if (this.#isHeard(id)) continue
       throw new RaftError(
         'RAFT_IDENTITY',
@@ -140,8 +141,9 @@ export class Membership {
   }
 
   /**
-   * Adding a member at the address of one that is responding is a mistake: we would wait for it there in vain. A silent one may be gone for
-   * good, and the new one may have taken its place.
+   * Rejects adding a member at the address of a responsive member, where the new one would never be reached. The
+   * address of an unresponsive member is allowed: that member may be gone permanently, and the new one may be its
+   * replacement.
    */
   #checkAddresses({ type, members }: MembershipChange): void {
     const { configuration, options } = this.#runtime
@@ -159,7 +161,7 @@ export class Membership {
     }
   }
 
-  /** Whether that member is known to be alive. Only the leader hears from all of them. */
+  /** Whether the member is known to be alive. Only the leader is in contact with every member. */
   #isHeard(id: NodeId): boolean {
     const { options, state, settings } = this.#runtime
     if (id === options.id) return true
@@ -172,7 +174,7 @@ export class Membership {
     return this.#runtime.refusalOf(id, SILENT_TIMEOUTS * this.#runtime.settings.electionTimeoutMs)
   }
 
-  /** Asks again in a moment: there is no leader, or it is about to change. */
+  /** Retries after a short delay, because there is no leader or the leader is about to change. */
   #askLater(call: ChangeCall): void {
     const { clock, settings } = this.#runtime
     this.#waiting += 1
@@ -183,7 +185,10 @@ export class Membership {
     })
   }
 
-  /** Removing a member twice is harmless, but a misspelt id looks the same, so this is only a warning. */
+  /**
+   * Warns if a removal matched no member. It isn't an error, because a misspelled id can't be distinguished from a
+   * harmless repeated removal.
+   */
   #warnIfNoneRemoved(
     { change, madeAt }: CallParts,
     { index, configuration }: Extract<ChangeOutcome, { type: 'done' }>,

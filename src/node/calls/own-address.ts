@@ -12,9 +12,11 @@ import type { PendingCalls } from './pending-call.js'
 const LOCAL = /^(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\]):/
 const LITERAL = /^([\d.]+|\[.*\]):/
 
-/** How long the leader may take: it waits a few seconds for an old address that doesn't answer. */
+/** Timeout of the request. The leader itself waits a few seconds for an unresponsive old address. */
 const TIMEOUT_MS = 20_000
-/** Pauses between two requests. They double if the leader refuses, because a list that is out of date may stay so. */
+/**
+ * Delay between requests. It doubles each time the leader refuses, because an outdated address list may never be fixed.
+ */
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 300_000
 
@@ -25,7 +27,7 @@ export class OwnAddress {
   readonly #membership: Changes
   readonly #calls: PendingCalls
   #configuration: Configuration | null = null
-  /** This node as listed in the configuration; null if that is correct. */
+  /** This node's entry in the configuration, if its address is outdated; otherwise null. */
   #wrong: Member | null = null
   #request: AbortController | null = null
   #nextAtMs = Number.NEGATIVE_INFINITY
@@ -37,7 +39,7 @@ export class OwnAddress {
     this.#calls = calls
   }
 
-  /** At the end of a turn. */
+  /** Requests an address update if one is needed. Called at the end of each turn. */
   askIfMoved(): void {
     const { state, options } = this.#runtime
     const { id, ownAddress, transport, clock } = options
@@ -55,7 +57,10 @@ export class OwnAddress {
       void this.#ask(this.#wrong, ownAddress)
   }
 
-  /** A client of this node wants to change the membership, and only one such request can be in progress. Or the node is stopping. */
+  /**
+   * Cancels the address update in progress. Called when the node stops, or when a client requests a membership change,
+   * since only one can be in progress.
+   */
   giveWay(): void {
     this.#request?.abort()
   }
@@ -65,7 +70,8 @@ export class OwnAddress {
     const request = new AbortController()
     this.#request = request
     try {
-      // No leader adds a member at two addresses, so this can't re-add the node by mistake if it was removed and doesn't know yet.
+      // A leader never adds a member with two addresses, so this can't accidentally re-add a node that was removed and
+      // doesn't know it yet.
       const change: MembershipChange = {
         type: 'add',
         members: [address, old].map((at) => ({ id, address: at, suffrage })),
@@ -80,8 +86,9 @@ export class OwnAddress {
       this.#pauseMs = FIRST_PAUSE_MS
     } catch (error) {
       this.#nextAtMs = options.clock.now() + this.#pauseMs
-      // The old address still answers, the leader can't find this node at the new one, or the leader doesn't support this request. Any
-      // other failure is temporary, especially a conflict with another member's request when all have moved at once.
+      // The old address still responds, the leader can't reach this node at the new one, or the leader doesn't support
+      // this request. Any other failure is transient, such as a conflict with another member's request when all members
+      // have moved at the same time.
       if (isRaftError(error, 'RAFT_INVALID_CONFIGURATION')) {
         this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS)
       }
@@ -92,8 +99,9 @@ export class OwnAddress {
 }
 
 /**
- * Whether the address that this node was given may replace the one that the others know. A host name outlives the machine that it points to
- * today, so an IP address never replaces it, even while it can't be resolved.
+ * Whether this node's configured address (`told`) should replace the one in the cluster configuration (`known`). A host
+ * name outlives the machine it currently points to, so an IP address never replaces it, even while it can't be
+ * resolved.
  */
 function isBetter(told: string, known: string): boolean {
   if (told === known) return false

@@ -9,19 +9,19 @@ import { unwatchAbort, watchAbort } from '../platform/abort-watch.js'
 import { ignore } from '../platform/promises.js'
 import type { ReentrantCalls } from './reentrant-calls.js'
 
-/** How late a deadline may be noticed, ms. Calls that end at about the same time share a timer. */
+/** Deadline resolution, in ms. Calls that expire within the same interval share a timer. */
 const RESOLUTION_MS = 10
 
-/** The part of a call that its deadline and the end of the node use. */
+/** The subset of a call needed to end it on timeout or shutdown. */
 interface EndedCall extends Pick<PendingCall<unknown>, 'end' | 'endError' | 'isAwaited' | 'isSettled'> {
-  /** Its neighbours in the bucket. */
+  /** Links to the neighboring calls in the bucket. */
   earlier: EndedCall | null
   later: EndedCall | null
 }
 
 /**
- * Calls whose deadlines fall in the interval that ends at `endsAt`, which is Infinity for calls without a deadline. They form a linked
- * list, in order: a set would cost more than everything else that is done to a call here.
+ * Calls whose deadlines fall in the interval ending at `endsAt` (Infinity for calls without a deadline). They are kept
+ * in a linked list, in insertion order, because a Set would cost more than all the other per-call bookkeeping here.
  */
 class Bucket {
   readonly endsAt: number
@@ -53,7 +53,7 @@ class Bucket {
     call.later = null
   }
 
-  /** The calls that are in it now. */
+  /** Returns a copy of the bucket's current calls. */
   toArray(): readonly EndedCall[] {
     const calls: EndedCall[] = []
     for (let call = this.#first; call !== null; call = call.later) calls.push(call)
@@ -66,10 +66,10 @@ class Bucket {
   }
 }
 
-/** One promise that a node returned. Subclasses know what can be said about its outcome when it ends early. */
+/** A promise returned by the node. Subclasses determine which outcome to report if the call ends early. */
 export abstract class PendingCall<T> {
   readonly promise: Promise<T>
-  /** Covers the whole call; null if tracing is off. */
+  /** Span covering the whole call; null if tracing is off. */
   readonly span: Span | null
   readonly #calls: PendingCalls
   readonly #signal: AbortSignal | undefined
@@ -99,18 +99,18 @@ export abstract class PendingCall<T> {
     return this.#isSettled
   }
 
-  /** Whether a stop waits for the answer, if there is time. Not for answers that may never come. */
+  /** Whether a graceful stop waits for this call, time permitting. False for calls that may never settle. */
   get isAwaited(): boolean {
     return true
   }
 
-  /** The error for a call that ends early: its code and outcome depend on how far the call got. */
+  /** Builds the error for a call that ends early. Its code and outcome depend on how far the call got. */
   abstract endError(reason: EndReason, cause: unknown): RaftError
 
-  /** Called once, when the call has settled: frees what it held. */
+  /** Releases the call's resources. Called once, when the call settles. */
   protected onSettled(): void {}
 
-  /** Ends the call without a result of its own. */
+  /** Ends the call early, before it has a result. */
   end(reason: EndReason, cause: unknown): void {
     this.reject(this.endError(reason, cause))
   }
@@ -138,8 +138,8 @@ export abstract class PendingCall<T> {
 }
 
 /**
- * The error code of a call that ended early, and how the message begins. `isLeaderless`: the call needed a leader, and none was
- * known.
+ * Returns the error code and message prefix for a call that ended early. `isLeaderless` means that the call needed a
+ * leader and none was known.
  */
 export function earlyEnd(
   reason: EndReason,
@@ -161,7 +161,10 @@ export function earlyEnd(
   }
 }
 
-/** The message of a call that ended early. If a node failure ended it, `cause` is that failure and the message includes it. */
+/**
+ * Builds the message for a call that ended early. If a node failure ended it, `cause` is that failure and the message
+ * includes it.
+ */
 export function endText(text: string, reason: EndReason, cause: unknown): string {
   if (reason !== 'stopped' || cause === undefined) return text
   const failure = textOf(cause)
@@ -169,25 +172,28 @@ export function endText(text: string, reason: EndReason, cause: unknown): string
   return text.includes(failure) ? text : `${text.replace(/\.$/, '')}. Why the node stopped: ${failure}`
 }
 
-/** Every unsettled call of a node, by deadline. One timer for all of them. */
+/** Tracks all unsettled calls of a node by deadline, using a single timer. */
 export class PendingCalls {
   readonly #clock: Clock
   readonly #rules: NodeRules
   readonly #inner: ReentrantCalls | null
   readonly #explain: () => string | null
   readonly #isLeaderSilent: () => boolean
-  /** Keyed by `endsAt`. Empty ones are dropped, except `#latest`: most calls have the same timeout, and join the bucket of the last. */
+  /**
+   * Buckets keyed by `endsAt`. Empty ones are dropped, except `#latest`: most calls have the same timeout and go into
+   * the previous call's bucket.
+   */
   readonly #buckets = new Map<number, Bucket>()
   #latest = new Bucket(Number.NaN)
   #armedFor = Number.POSITIVE_INFINITY
   #timer: Timer | undefined
   #isOver = false
-  /** Set while the node waits for its last answers. */
+  /** Set while a stopping node drains its pending calls. */
   #onRemoved: (() => void) | null = null
 
   /**
-   * @param explain - what the node waits for, as worded in its status
-   * @param isLeaderSilent - whether it knows a leader but hasn't heard from it for an election timeout
+   * @param explain - returns what the node is waiting for, as worded in its status
+   * @param isLeaderSilent - whether the node knows a leader but hasn't heard from it for an election timeout
    */
   constructor(
     clock: Clock,
@@ -203,32 +209,38 @@ export class PendingCalls {
     this.#isLeaderSilent = isLeaderSilent
   }
 
-  /** What to append to the error of a call that no leader has answered; empty while a leader is responding. */
+  /**
+   * Returns the explanation to append to the error of a call that no leader answered; empty while a leader is
+   * responding.
+   */
   whyUnanswered(isLeaderless: boolean): string {
     return isLeaderless || this.#isLeaderSilent() ? `. ${this.#explain() ?? 'No leader is known.'}` : ''
   }
 
-  /** The node has stopped and ended every call. */
+  /** Whether the node has stopped and ended all calls. */
   get isOver(): boolean {
     return this.#isOver
   }
 
-  /** The node is stopping or has stopped: no client may begin another call. */
+  /** Whether new calls are rejected because the node is stopping or has stopped. */
   get refusesNew(): boolean {
     return this.#isOver || this.#onRemoved !== null
   }
 
-  /** The node is starting to stop. From now on, `onRemoved` is called for each awaited call that settles. */
+  /** Starts draining for shutdown. From now on, `onRemoved` is called for each awaited call that settles. */
   refuseNew(onRemoved: () => void): void {
     this.#onRemoved = onRemoved
   }
 
-  /** Whether a stop is still waiting for a call. */
+  /** Whether a graceful stop still has a call to wait for. */
   get hasAwaited(): boolean {
     return this.#firstAwaited() !== null
   }
 
-  /** The message that one of the awaited calls will get if the node stops without an answer; null if there is no such call. */
+  /**
+   * Returns the error message that one of the awaited calls would get if the node stopped now; null if there is no such
+   * call.
+   */
   describeAwaited(): string | null {
     return this.#firstAwaited()?.endError('stopped', undefined).message ?? null
   }
@@ -241,7 +253,7 @@ export class PendingCalls {
     return null
   }
 
-  /** Returns the bucket that the call is in. */
+  /** Registers a call and returns its bucket. */
   add(call: EndedCall, timeoutMs: number): Bucket {
     const endsAt = Math.ceil((this.#clock.now() + timeoutMs) / RESOLUTION_MS) * RESOLUTION_MS
     const bucket = endsAt === this.#latest.endsAt ? this.#latest : this.#bucketOf(endsAt)
@@ -257,7 +269,7 @@ export class PendingCalls {
     if (call.isAwaited) this.#onRemoved?.()
   }
 
-  /** Ends every call: the node stops or has failed. */
+  /** Ends all calls when the node stops or fails. */
   endAll(cause: unknown): void {
     this.#isOver = true
     this.#onRemoved = null
@@ -294,7 +306,7 @@ export class PendingCalls {
     let next = Number.POSITIVE_INFINITY
     const due: EndedCall[] = []
     for (const bucket of this.#buckets.values()) {
-      // One by one: all calls of a node may be due together, too many for the arguments of one `push`.
+      // Push one at a time: all calls may expire together, which would exceed the argument limit of a single `push`.
       if (bucket.endsAt <= now) for (const call of bucket.toArray()) due.push(call)
       else if (!bucket.isEmpty) next = Math.min(next, bucket.endsAt)
     }

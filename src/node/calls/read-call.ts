@@ -1,5 +1,5 @@
-// One call to `read`: its query, the index that must be applied before it runs, and how it ends. A read never applies anything, so the
-// outcome of a failed one is always `rejected`.
+// A single `read` call: its query, the index that must be applied before it runs, and its errors. A read never modifies
+// the state, so the outcome of a failed read is always `rejected`.
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { ReadResult, ResolvedReadOptions } from '../options/call-options.js'
@@ -7,15 +7,15 @@ import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
 import { isThenable } from '../platform/promises.js'
 
-/** What a read asks of its owner. */
+/** The operations that a `ReadCall` needs from its owner, `Reads`. */
 export interface ReadOwner {
   readonly calls: PendingCalls
   hasLeader(): boolean
-  /** Whether this node has a lease at this moment. */
+  /** Whether this node currently holds the leader lease. */
   holdsLease(): boolean
-  /** The call needs another read index. */
+  /** Requests a new read index for the call. */
   askAgain(call: ReadCall): void
-  /** A description of what reads are waiting for. */
+  /** Describes what reads are waiting for. */
   describeWait(): string
   released(call: ReadCall): void
 }
@@ -24,13 +24,16 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
   readonly options: ResolvedReadOptions
   readonly #owner: ReadOwner
   readonly #query: () => unknown
-  /** The query runs when this index is applied here. */
+  /** Index that must be applied locally before the query runs. */
   needsIndex: LogIndex
-  /** When `needsIndex` is applied, the state holds all that was committed at this time, ms; -Infinity when unknown. */
+  /**
+   * Freshness timestamp, in ms: once `needsIndex` is applied, the state includes everything committed at this time.
+   * -Infinity if unknown.
+   */
   freshAt: number = Number.NEGATIVE_INFINITY
-  /** A lease is enough, unless one has already expired during the query. */
+  /** Whether the read may be served from a lease. Cleared if a lease expires during the query. */
   takesLease: boolean
-  /** Its read index came from this node's own lease, without a round. */
+  /** Whether the read index came from this node's own lease, without a heartbeat round. */
   isByOwnLease: boolean = false
   #isRunning = false
   #onEnd: (() => void) | undefined
@@ -55,7 +58,7 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
     let pending: Promise<unknown> | undefined
     try {
       value = this.#query()
-      // A promise of our own: the application's `then` may throw, never call back, or call back twice.
+      // Wrap it in a native promise: the application's `then` may throw, never call back, or call back twice.
       if (isThenable(value)) pending = Promise.resolve(value)
     } catch (error) {
       this.reject(error)
@@ -69,13 +72,16 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
       (settled) => this.#answer({ value: settled, index }),
       (error) => this.reject(error),
     )
-    // The next apply waits no longer than this call, which ends at its deadline even if the query never does.
+    // Block the next apply only until this call settles, which happens by its deadline even if the query hangs.
     return new Promise((resolve) => {
       this.#onEnd = resolve
     })
   }
 
-  /** If the lease ended before the query did, the query runs again, confirmed by a round instead of a lease (H68). */
+  /**
+   * Resolves the call. If the lease expired during the query, reruns the query instead, confirmed by a heartbeat round
+   * (H68).
+   */
   #answer(result: ReadResult<unknown>): void {
     if (this.isSettled || !this.isByOwnLease || this.#owner.holdsLease()) {
       this.resolve(result)

@@ -1,12 +1,13 @@
-// Whether this node would serve a linearizable read without catching up: it is a member, knows a leader, and has applied what was committed
-// when it first heard from that leader. A read of its own proves it, once per leadership.
+// Tracks whether this node could serve a linearizable read without catching up: it is a member, knows a leader, and has
+// applied everything that was committed when it first heard from that leader. An internal probe read verifies this once
+// per leader and term.
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId, Term } from '../../core/types.js'
 import type { ReadCall } from './read-call.js'
 import type { Reads } from './reads.js'
 import type { CallsRuntime } from '../runtime/runtime.js'
 
-/** One leader of one term. */
+/** A leader and its term. */
 interface Leadership {
   readonly term: Term
   readonly leaderId: NodeId
@@ -23,13 +24,13 @@ const PROBE_OPTIONS = {
 export class Readiness {
   readonly #runtime: CallsRuntime
   readonly #reads: Reads
-  /** The configuration that was last looked at, and whether this node is in it. */
+  /** The last configuration checked, and whether this node is a member of it. */
   #configuration: Configuration | null = null
   #isMember = false
   /** The leadership that was last probed. */
   #probed: Leadership | null = null
   #probe: ReadCall | undefined
-  /** The leadership in which the probe was answered. */
+  /** The leadership under which the probe succeeded. */
   #proven: Leadership | null = null
 
   constructor(runtime: CallsRuntime, reads: Reads) {
@@ -41,9 +42,9 @@ export class Readiness {
     return this.#proven !== null && this.#isOf(this.#proven)
   }
 
-  /** The leader may have changed. */
+  /** Starts a new probe if the leader or term has changed. */
   probeLeader(): void {
-    // Every turn calls this: it must cost nothing while nothing has changed.
+    // This runs on every turn, so it must be cheap when nothing has changed.
     if (this.#isOf(this.#probed)) return
     const leadership = this.#leadership()
     this.#probe?.reject(undefined)
@@ -56,12 +57,12 @@ export class Readiness {
       }, PROBE_OPTIONS)
       this.#probe.promise.catch(() => undefined)
     } catch {
-      // Too many reads wait. The next turn tries again.
+      // Too many reads are pending. Retry on the next turn.
       this.#probed = null
     }
   }
 
-  /** The leadership that this node follows as a member; null for none. */
+  /** Returns the current leader and term; null if there is no leader or this node isn't a member. */
   #leadership(): Leadership | null {
     const { leaderId, currentTerm: term } = this.#runtime.state
     return leaderId === null || !this.#isServed() ? null : { term, leaderId }

@@ -1,5 +1,6 @@
-// Reads of this node's clients. All linearizable reads of a turn share one read index, which is requested with a fresh id for each attempt
-// (H65). Then each read waits until that index is applied, and runs between two applies, never in the middle of one (H67, H130).
+// Serves client reads on this node. All linearizable reads in a turn share one read index, which is requested with a
+// fresh id for each attempt (H65). Each read then waits until that index is applied, and runs between two applies,
+// never during one (H67, H130).
 import { hasJumped } from '../../core/clocks.js'
 import { leaseEnd } from '../../core/lease.js'
 import { freshness } from '../../core/read-index.js'
@@ -26,16 +27,16 @@ export class Reads implements ReadOwner {
   readonly #runtime: CallsRuntime
   /** Reads that need a read index. */
   #asking: ReadCall[] = []
-  /** Reads that have asked for one, by the id of the attempt. */
+  /** Reads whose read index request is in flight, by attempt id. */
   readonly #attempts = new Map<number, Attempt>()
   #lastId = 0
-  /** Reads that know which index must be applied first; unordered. */
+  /** Reads waiting for their index to be applied, in no particular order. */
   #waiting: ReadCall[] = []
   /** Smallest index that a read in `#waiting` needs. */
   #dueAt: LogIndex = Number.POSITIVE_INFINITY
   #retryTimer: Timer | undefined
   #pendingCount = 0
-  /** The commit index recorded in the stores: no read sees less. */
+  /** The commit index recovered from the stores at startup. No read sees an older state. */
   readonly #knownAtStart: LogIndex
 
   constructor(runtime: CallsRuntime, calls: PendingCalls) {
@@ -61,7 +62,10 @@ export class Reads implements ReadOwner {
     return call
   }
 
-  /** One attempt for all reads that need a round, and one for all that a lease is enough for; none while no leader is known. */
+  /**
+   * Returns the read index requests to make: one for all reads that need a heartbeat round, and one for all lease
+   * reads. Empty while no leader is known.
+   */
   next(): readonly { readonly id: number; readonly byLease: boolean }[] {
     const { state } = this.#runtime
     if (state.leaderId === null) return []
@@ -76,7 +80,7 @@ export class Reads implements ReadOwner {
     })
   }
 
-  /** Handles the core's answer to an attempt. */
+  /** Handles the core's response to a read index request. */
   onOutcome(outcome: ReadOutcome): void {
     const attempt = this.#attempts.get(outcome.id)
     if (attempt === undefined) return
@@ -89,12 +93,12 @@ export class Reads implements ReadOwner {
       return
     }
     for (const call of attempt.calls) if (!call.isSettled) this.#asking.push(call)
-    // In a new term the answer may be different. Within the same term asking at once would be a busy loop.
+    // Retry immediately in a new term, where the result may differ. Within the same term, that would be a busy loop.
     if (attempt.term < this.#runtime.state.currentTerm) this.#runtime.push({ type: 'reads' })
     else this.#retryLater()
   }
 
-  /** A leader is known now. */
+  /** Resumes queued reads once a leader is known. */
   onLeader(): void {
     if (this.#asking.length > 0) this.#runtime.push({ type: 'reads' })
   }
@@ -134,7 +138,7 @@ export class Reads implements ReadOwner {
     return state.leaderId === null ? 'no leader is known' : `the leader is '${state.leaderId}'`
   }
 
-  /** Whether this node still has its lease. An answer read by a lease counts only if the lease outlasted the query (H68). */
+  /** Whether this node still holds its lease. A lease read is valid only if the lease outlasted the query (H68). */
   holdsLease(): boolean {
     const { clock, state } = this.#runtime
     return clock.now() < leaseEnd(state)
@@ -168,8 +172,9 @@ export class Reads implements ReadOwner {
   }
 
   /**
-   * Index that a local read waits for: what the node knew at its start. A leader is always slightly behind in applying, so a read with a staleness limit first
-   * waits for all that is committed now. Entries committed meanwhile don't count: the read is fresh enough without them.
+   * Returns the index that a local read waits for, normally the commit index known at startup. A leader's applied index
+   * always lags slightly, so there a read with a staleness limit waits for the current commit index. Entries committed
+   * in the meantime aren't needed to meet the limit.
    */
   #localIndex(call: ReadCall): LogIndex {
     const { state } = this.#runtime
@@ -195,13 +200,16 @@ export class Reads implements ReadOwner {
     return true
   }
 
-  /** Age of a state that holds everything up to `lastApplied`, and everything that was committed at `freshAt`. */
+  /**
+   * Returns the staleness of a state that includes everything up to `lastApplied` and everything committed at
+   * `freshAt`.
+   */
   #ageOf(lastApplied: LogIndex, freshAt = Number.NEGATIVE_INFINITY): { readonly now: number; readonly ageMs: number } {
     const { state, clock } = this.#runtime
     const clocks = { now: clock.now(), wallTime: clock.wallTime() }
     const { now } = clocks
     if (hasJumped(state, clocks)) return { now, ageMs: Number.POSITIVE_INFINITY }
-    // The core learns of an apply a moment after it happens.
+    // The core's own `lastApplied` lags slightly behind the actual applies.
     const ageMs = freshness({ ...state, lastApplied }, now)
     return { now, ageMs: freshAt > state.clockJumpedAt ? Math.min(ageMs, now - freshAt) : ageMs }
   }
@@ -233,7 +241,7 @@ export class ReadTally {
     this.#counts[consistency] += 1
   }
 
-  /** At the end of a turn. */
+  /** Reports and resets the counts. Called at the end of each turn. */
   tell(): void {
     for (const consistency of KINDS) {
       const count = this.#counts[consistency]

@@ -1,6 +1,7 @@
-// Calls that an `apply` on this node made before its first `await`. A call that it doesn't await finishes later, like any other. A call
-// that it awaits can never finish: a command, for example, is only applied after the entry that is waiting for it. The two cases can't be
-// told apart, so both are ended when the apply takes too long.
+// Tracks calls that an `apply` makes on its own node before its first `await`. A call that `apply` doesn't await
+// completes later, like any other. An awaited call deadlocks: a command, for example, can only be applied after the
+// entry that is waiting for it. The two cases can't be distinguished, so both are rejected when the apply takes too
+// long.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { EndReason } from '../rules/node-rules.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -13,7 +14,7 @@ interface InnerCall {
 export class ReentrantCalls {
   readonly #runtime: NodeRuntime
   readonly #calls = new Set<InnerCall>()
-  /** The entry whose apply made them. */
+  /** Index of the entry whose `apply` made the calls. */
   #index: LogIndex = 0
   #isOpen = false
 
@@ -21,7 +22,7 @@ export class ReentrantCalls {
     this.#runtime = runtime
   }
 
-  /** Applies the entry to the state machine, and notes the calls that it makes. */
+  /** Applies the entry to the state machine, and records the calls made from `apply`. */
   apply(entry: LogEntry): unknown {
     if (this.#calls.size > 0) this.#calls.clear()
     this.#index = entry.index
@@ -33,7 +34,7 @@ export class ReentrantCalls {
     }
   }
 
-  /** A call was made. */
+  /** Records a new call if it was made from inside `apply`. */
   note(call: InnerCall): void {
     if (this.#isOpen) this.#calls.add(call)
   }
@@ -43,7 +44,7 @@ export class ReentrantCalls {
     return this.#calls.has(call) && this.#runtime.appliedIndex < this.#index
   }
 
-  /** The apply is taking too long. */
+  /** Rejects the reentrant calls. Called when the apply takes too long. */
   endAll(): void {
     for (const call of [...this.#calls]) if (!call.isSettled && this.has(call)) call.end('innerCall', undefined)
   }

@@ -1,5 +1,6 @@
-// Calls that wait until enough voters hold an entry durably. Only the leader knows, so it is asked repeatedly until the count is high
-// enough: an answer may be lost, and is always slightly out of date. A call whose time is up resolves with the last answer.
+// Calls that wait until enough voters have persisted an entry. Only the leader knows the count, and its response may be
+// lost and is always slightly stale, so it is polled until the count is high enough. A call that times out resolves
+// with the last count.
 import type { ReplicaCount } from '../../core/output.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -19,7 +20,7 @@ interface Wanted {
 
 class CountCall extends PendingCall<number> {
   readonly wanted: Wanted
-  /** How many voters held the entry according to the last answer. */
+  /** Number of voters that had the entry, according to the last response. */
   count = 0
   readonly #release: (call: CountCall) => void
 
@@ -33,7 +34,7 @@ class CountCall extends PendingCall<number> {
     this.#release = parts.release
   }
 
-  /** Reaching the deadline isn't a failure: the last answer is the result. */
+  /** Resolves with the last count on timeout, which isn't a failure for this call. */
   override end(reason: EndReason, cause: unknown): void {
     if (reason === 'timeout') this.resolve(this.count)
     else super.end(reason, cause)
@@ -63,7 +64,10 @@ export class ReplicaCounts {
     this.#calls = calls
   }
 
-  /** Resolves with how many voters hold the entry: `count` or more, or fewer when the time is up. @throws RaftError RAFT_OVERLOADED */
+  /**
+   * Resolves with the number of voters that have the entry: at least `count`, or fewer on timeout. @throws RaftError
+   * RAFT_OVERLOADED
+   */
   wait(index: LogIndex, count: number, options: ResolvedCallOptions): Promise<number> {
     if (this.#waiting.size >= MAX_PENDING_COUNTS) {
       throw new RaftError(
@@ -93,7 +97,7 @@ export class ReplicaCounts {
     this.#timer = null
   }
 
-  /** The leader is asked four times per heartbeat interval. */
+  /** Schedules the next poll of the leader, four times per heartbeat interval. */
   #arm(): void {
     const { clock, settings } = this.#runtime
     this.#timer ??= clock.schedule(clock.now() + settings.heartbeatIntervalMs / 4, () => {

@@ -1,5 +1,6 @@
-// Calls to `transferLeadership`: each waits until another node leads, or learns why none does. The core decides when a transfer begins and
-// ends; here its outcomes become promises. Holds no timer: each call has its own deadline.
+// Calls to `transferLeadership`. Each resolves when another node becomes the leader, or rejects with the reason why
+// none did. The core decides when a transfer begins and ends; this file turns the outcomes into promises. It needs no
+// timer, because each call has its own deadline.
 import type { Output, TransferOutcome, TransferRefusal } from '../../core/output.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -13,9 +14,9 @@ const MAX_PENDING_TRANSFERS = 1_024
 
 class TransferCall extends PendingCall<void> {
   readonly to: NodeId | null
-  /** The node that the core chose; null before the transfer began. */
+  /** The target chosen by the core; null until the transfer begins. */
   target: NodeId | null = null
-  /** This node stepped down, and the new leader isn't known yet. */
+  /** Whether this node has stepped down and the call is waiting to learn the new leader. */
   isOver = false
   readonly #release: () => void
 
@@ -51,7 +52,9 @@ export class Transfers {
     this.#calls = calls
   }
 
-  /** Resolves when another node leads: `to`, or any node for null. @throws RaftError when the transfer can't begin */
+  /**
+   * Resolves when `to` (or any other node, if null) becomes the leader. @throws RaftError when the transfer can't begin
+   */
   transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
     if (this.#runtime.state.role !== 'leader') throw this.#refusal('notLeader', to)
     if (this.#open.size >= MAX_PENDING_TRANSFERS) throw this.#refusal('transferring', to)
@@ -67,7 +70,7 @@ export class Transfers {
     for (const outcome of transfers) this.#onOutcome(outcome)
   }
 
-  /** At the end of a turn: settles the calls whose transfer is over, once the new leader is known. */
+  /** Settles the calls whose transfer has finished, once the new leader is known. Called at the end of each turn. */
   settleFinished(): void {
     if (this.#open.size === 0) return
     const { options, state } = this.#runtime
