@@ -1,12 +1,13 @@
-// The message that brings entries and its answer, nearly all that nodes say to each other, written and read field by field: going
-// through the table of the layouts costs several times as much. The bytes are the same. Only what is usual and in order is taken.
-// Anything else gives null, and then the table finds out what is wrong, if anything is. Runs in a browser.
+// Fast path for encoding and decoding AppendEntries and its response, which make up nearly all traffic between nodes.
+// It produces the same bytes as the generic layout table, which is several times slower. Only common, valid messages
+// are handled. For anything else these functions return null, and the generic codec handles the message or reports the
+// error. Browser-compatible.
 import type { AppendEntries, AppendEntriesResponse } from '../core/messages.js'
 import type { LogEntry } from '../core/types.js'
 import { ENTRY_TYPES, entryOverheadBytes, MAX_ENTRIES_PER_MESSAGE, putEntry } from './entries-field.js'
 import { float64At, integerAt, isCount, putInteger, putUint32, uint32At } from './integers.js'
 
-/** Returns memory of that size. What it holds doesn't matter: the caller writes all of it. */
+/** Returns a buffer of `size` bytes. It may be uninitialized, because the caller overwrites all of it. */
 export type Allocate = (size: number) => Uint8Array<ArrayBuffer>
 
 /** Version, type, flags and the reserved byte. The group id follows, which is 0. */
@@ -17,7 +18,7 @@ const ENTRIES_OFFSET = 52
 const ANSWER_BYTES = 49
 const OUTCOMES = ['success', 'mismatch', 'busy'] as const
 
-/** Null unless its entries follow each other, without a configuration among them. */
+/** Encodes an AppendEntries. Returns null unless its entries are contiguous and none is a configuration entry. */
 export function encodeAppend(
   message: AppendEntries,
   prefixBytes: number,
@@ -41,8 +42,9 @@ export function encodeAppend(
 }
 
 /**
- * Null unless its entries are as for `encodeAppend` and take all of `bytes`.
- * @param mayKeep - nobody changes `bytes` afterwards, so the payloads needn't be copied
+ * Decodes an AppendEntries. Returns null unless its entries meet the conditions of `encodeAppend` and fill all of
+ * `bytes`.
+ * @param mayKeep - true if `bytes` is never modified afterwards, so the payloads need not be copied
  */
 export function decodeAppend(bytes: Uint8Array, mayKeep = false): AppendEntries | null {
   const size = bytes.length
@@ -62,7 +64,7 @@ export function decodeAppend(bytes: Uint8Array, mayKeep = false): AppendEntries 
   return isWhole ? message : null
 }
 
-/** Null when a field has an impossible value. */
+/** Encodes an AppendEntriesResponse. Returns null if a field has an invalid value. */
 export function encodeAnswer(
   { term, addedAt, outcome, index, hintIndex, hintTerm }: AppendEntriesResponse,
   prefixBytes: number,
@@ -83,7 +85,7 @@ export function encodeAnswer(
   return bytes
 }
 
-/** Null when anything is wrong with it. */
+/** Decodes an AppendEntriesResponse. Returns null if `bytes` is not a valid one. */
 export function decodeAnswer(bytes: Uint8Array): AppendEntriesResponse | null {
   if (bytes.length !== ANSWER_BYTES || uint32At(bytes, 0) !== ANSWER_HEAD || uint32At(bytes, 4) !== 0) return null
   const term = integerAt(bytes, 8)
@@ -96,7 +98,10 @@ export function decodeAnswer(bytes: Uint8Array): AppendEntriesResponse | null {
   return { type: 'appendEntriesResponse', term, addedAt, outcome, index, hintIndex, hintTerm }
 }
 
-/** Bytes of all payloads; -1 unless all fields are possible and the entries follow each other, without a configuration. */
+/**
+ * Returns the total payload size, or -1 if a field is invalid, the entries are not contiguous, or one is a
+ * configuration entry.
+ */
 function payloadBytesOf({ term, addedAt, prevLogIndex, prevLogTerm, leaderCommit, entries }: AppendEntries): number {
   const areCounts = isCount(term) && isCount(addedAt) && isCount(prevLogIndex) && isCount(prevLogTerm)
   if (!areCounts || !isCount(leaderCommit) || !isCount(prevLogIndex + entries.length)) return -1
@@ -109,21 +114,24 @@ function payloadBytesOf({ term, addedAt, prevLogIndex, prevLogTerm, leaderCommit
     if ((type !== 'command' && type !== 'session' && type !== 'noop') || entry.index !== index) return -1
     if (entry.term !== lastTerm && !(Number.isInteger(entry.term) && entry.term > lastTerm)) return -1
     lastTerm = entry.term
-    // Zero has two forms, one of which is refused.
+    // Zero is left to the generic codec, which accepts +0 and rejects -0.
     if (!(entry.timestamp > 0 && entry.timestamp < Number.POSITIVE_INFINITY)) return -1
     size += entry.data.length
   }
   return entries.length > 0 && lastTerm > term ? -1 : size
 }
 
-/** Null when they don't fit, or have no known type. What else they say about themselves is checked by `payloadBytesOf`. */
+/**
+ * Decodes the entries. Returns null if they overrun the buffer or have an unknown type. `payloadBytesOf` validates the
+ * other fields.
+ */
 function entriesIn(bytes: Uint8Array, count: number, mayKeep: boolean): LogEntry[] | null {
   const entries: LogEntry[] = []
   const size = bytes.length
   if (count > MAX_ENTRIES_PER_MESSAGE || count * entryOverheadBytes > size - ENTRIES_OFFSET) return null
   if (count === 0) return entries
-  // All payloads share their memory: an allocation for each would cost more than everything else here. A view keeps its whole buffer
-  // alive, so a message that is a small part of one is copied anyway (H96).
+  // All payloads share one buffer, because an allocation per entry would dominate the cost of decoding. A view keeps
+  // its whole buffer alive, so a message that is a small part of a larger buffer is always copied (H96).
   const isKept = mayKeep && bytes.buffer.byteLength <= 2 * size
   const { buffer } = isKept ? bytes : new Uint8Array(bytes.subarray(ENTRIES_OFFSET))
   const shift = isKept ? bytes.byteOffset : -ENTRIES_OFFSET

@@ -1,7 +1,7 @@
-// The format of a backup: magic and version, then records: one header, chunks of the state, one trailer. Each record
-// has a number, a length and a CRC, so that an error names the place of damage, of a lost piece or of a wrong order.
-// The trailer has a digest of all bytes before it. The size isn't known in advance. Pure: it reads and writes no
-// stream. Sources: H60, H89.
+// The backup file format: magic and version, followed by records (one header, chunks of the state, one trailer). Each
+// record has a sequence number, a length and a CRC, so an error can give the position of a corrupt, missing or
+// reordered record. The trailer holds a digest of all preceding bytes. The total size is not known in advance. Does no
+// I/O. Sources: H60, H89.
 import type { SnapshotMeta } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import { ByteReader, ByteWriter } from './binary.js'
@@ -13,34 +13,39 @@ import { digest, DIGEST_BYTES, snapshotMeta } from './snapshot-field.js'
 /** 'HRBK', the first four bytes. */
 const MAGIC = 0x4852424b
 const VERSION = 1
-/** Magic 4, version 1. */
+/** Size of the preamble: magic (4 bytes), version (1). */
 export const PREAMBLE_BYTES = 5
-/** CRC-32 of what follows 4, type 1, number 4, length of the payload 4. */
+/**
+ * Size of a record header: CRC-32 of the rest of the record (4 bytes), type (1), sequence number (4), payload length
+ * (4).
+ */
 export const RECORD_HEAD_BYTES = 13
-/** Largest payload of a record. */
+/** Maximum payload size of a record. */
 export const MAX_RECORD_BYTES: number = 1024 * 1024
 const MAX_NUMBER = 0xffff_ffff
-/** Chunk count 8, size of the state 8, digest. */
+/** Size of the trailer payload: chunk count (8 bytes), state size (8), digest. */
 const TRAILER_BYTES = 16 + DIGEST_BYTES
 
 const TYPES = ['header', 'chunk', 'trailer'] as const
 export type BackupRecordType = (typeof TYPES)[number]
 
-/** What a backup says about itself. */
+/** Metadata stored at the start of a backup. */
 export interface BackupHeader {
   /** Id of the cluster that the backup was taken from; '' if it has none. */
   readonly clusterId: string
-  /** Position, log time and configuration of the state. */
+  /** Log position, log time and configuration of the backed-up state. */
   readonly meta: SnapshotMeta
 }
 
-/** What the first bytes of a record say, to be checked before waiting for its payload. */
+/** The header fields of a record that are checked before waiting for its payload. */
 interface RecordHead {
   readonly type: BackupRecordType
   readonly payloadBytes: number
 }
 
-/** Writes one backup: `begin`, any number of chunks, `end`. Each call returns the bytes that come next. */
+/**
+ * Encodes one backup: call `begin`, `chunk` any number of times, then `end`. Each call returns the next bytes to write.
+ */
 export class BackupEncoder {
   readonly #digest: Sha256 = new Sha256()
   #number = 0
@@ -59,7 +64,7 @@ export class BackupEncoder {
     return bytes.bytes
   }
 
-  /** The next piece of the state, at most MAX_RECORD_BYTES. Keeps no reference to it. */
+  /** Encodes the next chunk of the state, at most MAX_RECORD_BYTES. Keeps no reference to `content`. */
   chunk(content: Uint8Array): Uint8Array<ArrayBuffer> {
     this.#sizeBytes += content.byteLength
     const record = this.#record('chunk', content)
@@ -95,8 +100,8 @@ export class BackupEncoder {
 }
 
 /**
- * Checks one backup piece by piece, in order. Throws RAFT_CORRUPTION with the place of the damage, or RAFT_VERSION for
- * the format of a newer release.
+ * Validates one backup incrementally, in order. Throws RAFT_CORRUPTION with the position of the damage, or RAFT_VERSION
+ * if a newer release wrote the backup in a newer format.
  */
 export class BackupDecoder {
   readonly #digest: Sha256 = new Sha256()
@@ -109,7 +114,7 @@ export class BackupDecoder {
     return this.#offset
   }
 
-  /** The first PREAMBLE_BYTES. */
+  /** Validates the first PREAMBLE_BYTES of the backup. */
   preamble(bytes: Uint8Array): void {
     const view = viewOf(bytes)
     if (view.getUint32(0) !== MAGIC) throw this.damage('it does not begin as a backup does')
@@ -126,7 +131,7 @@ export class BackupDecoder {
   }
 
   /**
-   * Reads the first RECORD_HEAD_BYTES of a record. Nothing in them is verified until `record` has checked the whole
+   * Parses the first RECORD_HEAD_BYTES of a record. The result is unverified until `record` has checked the whole
    * record.
    */
   head(bytes: Uint8Array): RecordHead {
@@ -156,7 +161,10 @@ export class BackupDecoder {
     return payload
   }
 
-  /** Decodes the payload of the header, after `record` has checked it. Copies. */
+  /**
+   * Decodes the payload of the header record, after `record` has checked it. The result shares no memory with
+   * `payload`.
+   */
   header(payload: Uint8Array): BackupHeader {
     const reader = new ByteReader(payload, 'the header of the backup')
     const header = { clusterId: text.read(reader, 'clusterId'), meta: snapshotMeta.read(reader, 'meta') }
@@ -170,7 +178,7 @@ export class BackupDecoder {
     return header
   }
 
-  /** The error of damage in the record that comes next. */
+  /** Builds the corruption error for the next record. */
   damage(reason: string): RaftError {
     const place = `byte ${this.#offset}, record ${this.#number}`
     return new RaftError(

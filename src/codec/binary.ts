@@ -1,13 +1,13 @@
-// Fixed fields in a byte array, big-endian: the one place that knows offsets. The writer fills memory of exactly the
-// size that was computed before. The reader checks every length against what remains before it allocates anything
-// (H91). Integers travel as two 32-bit halves, because bitwise operators would cut them (H102).
+// Reads and writes fixed-size big-endian fields in a byte array, and tracks the offset. The writer fills a buffer of an
+// exact, precomputed size. The reader checks every length against the remaining bytes before it allocates (H91).
+// Integers are encoded as two 32-bit halves, because bitwise operators would truncate them (H102).
 import { RaftError } from '../errors.js'
 
 const HALF = 0x1_0000_0000
 const NONE = 0xffff_ffff
 const MAX_HIGH_HALF = 0x1f_ffff
 
-/** Fills `bytes` from `offset` on. Writing past the end is a programmer's error: RangeError. */
+/** Writes into `bytes`, starting at `offset`. Writing past the end is a programming error and throws a RangeError. */
 export class ByteWriter {
   readonly bytes: Uint8Array<ArrayBuffer>
   readonly #view: DataView
@@ -40,9 +40,9 @@ export class ByteWriter {
     this.uint32(NONE)
   }
 
-  /** A safe integer, not negative: 8 bytes. */
+  /** Writes a non-negative safe integer as 8 bytes. */
   integer(value: number): void {
-    // Nearly all values are small, and a floating-point remainder costs more than everything else here.
+    // Nearly all values fit in 32 bits, and a floating-point remainder would dominate the cost of this method.
     const high = value < HALF ? 0 : Math.floor(value / HALF)
     this.#view.setUint32(this.offset, high)
     this.#view.setUint32(this.offset + 4, high === 0 ? value : value - high * HALF)
@@ -60,14 +60,14 @@ export class ByteWriter {
   }
 }
 
-/** Reads untrusted input. Everything it throws is RAFT_CORRUPTION and says where. */
+/** Reads untrusted input. Throws only RAFT_CORRUPTION errors, which name the failing field. */
 export class ByteReader {
   readonly #bytes: Uint8Array
   readonly #view: DataView
-  /** What is being read, for the message of an error. */
+  /** Description of the input, used in error messages. */
   readonly #subject: string
   #offset = 0
-  /** A copy of what remained when the first payload was read, and where it began. */
+  /** Copy of the input from the first payload onwards. `#payloadsOffset` is its offset in the input. */
   #payloads: Uint8Array<ArrayBuffer> | null = null
   #payloadsOffset = 0
 
@@ -108,7 +108,7 @@ export class ByteReader {
     return high === 0 ? low : high * HALF + low
   }
 
-  /** Whether the next eight bytes are all ones: there is no integer in their place. */
+  /** Returns whether the next eight bytes are all ones, the encoding of "none" in an integer field. */
   startsWithNone(): boolean {
     if (this.remaining < 8) return false
     return this.#view.getUint32(this.#offset) === NONE && this.#view.getUint32(this.#offset + 4) === NONE
@@ -130,8 +130,8 @@ export class ByteReader {
   }
 
   /**
-   * Like `copy`, but all payloads of a message share one copy: an allocation for each costs more than everything else
-   * that is done to a small entry. Entries that arrive together also leave the log together.
+   * Like `copy`, but all payloads of a message share one buffer, because an allocation per entry would dominate the
+   * cost of a small entry. Entries that arrive together are also evicted from the log together.
    */
   payload(length: number, name: string): Uint8Array<ArrayBuffer> {
     this.need(length, name)
@@ -145,14 +145,14 @@ export class ByteReader {
     return this.#payloads.subarray(start, start + length)
   }
 
-  /** Everything that is left, as a view: only for input that nobody changes. */
+  /** Returns a view of the remaining bytes. Use only if the input is never modified. */
   rest(): Uint8Array {
     const rest = this.#bytes.subarray(this.#offset)
     this.#offset = this.#bytes.byteLength
     return rest
   }
 
-  /** Refuses what follows the last field. */
+  /** Throws if any bytes follow the last field. */
   end(): void {
     if (this.remaining > 0) this.fail(`${this.remaining} bytes follow its last field`)
   }

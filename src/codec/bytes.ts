@@ -1,10 +1,10 @@
-// Commands that are bytes already.
+// Pass-through codec for commands that are already bytes.
 import { RaftError } from '../errors.js'
 import type { Codec } from '../interfaces/codec.js'
 import { isBytes, kindOf } from '../values.js'
 
 /**
- * Raw bytes. What `decode` returns is a copy: a state machine may keep and change it without touching the log.
+ * Codec for raw bytes. `decode` returns a copy, so a state machine may keep and modify it without affecting the log.
  * @throws RaftError RAFT_INVALID_OPTION from `encode` when the value is not a Uint8Array
  */
 export const bytesCodec: Codec<Uint8Array> = Object.freeze({

@@ -1,8 +1,8 @@
-// CRC-32 (the polynomial of zlib) for data on disk and in frames. Node only: it is zlib's native code, so no module
-// that the public root imports may import this file.
+// CRC-32 (zlib polynomial) for on-disk data and frames. Node only: it uses zlib's native code, so this file must not be
+// reachable from the package's root entry point.
 import { crc32 as zlibCrc32 } from 'node:zlib'
 
-/** CRC-32 of `bytes`; `seed` is the CRC of what came before them. An unsigned 32-bit integer. */
+/** Returns the CRC-32 of `bytes` as an unsigned 32-bit integer. `seed` is the CRC of the preceding data. */
 export function crc32(bytes: Uint8Array, seed: number = 0): number {
   return zlibCrc32(bytes, seed)
 }

@@ -1,6 +1,6 @@
-// The entries of an AppendEntries on the wire: a count, then a fixed header and the payload of each (§5.3). Payloads
-// are copied when they are read here, because a log keeps them longer than the buffer that they came in. `checkEntries`
-// checks on both ends that the entries fit their message.
+// Wire format of the entries in an AppendEntries (§5.3): a count, then a fixed header and the payload of each entry.
+// Payloads are copied on read, because the log outlives the receive buffer. Both sender and receiver call
+// `checkEntries` to verify that the entries are consistent with their message.
 import { readConfiguration } from '../core/configuration-codec.js'
 import type { AppendEntries } from '../core/messages.js'
 import type { LogEntry } from '../core/types.js'
@@ -8,12 +8,12 @@ import type { ByteReader, ByteWriter } from './binary.js'
 import { AN_INTEGER, type Field, isMilliseconds, MILLISECONDS, milliseconds, oneOf, refuse } from './field.js'
 import { isCount, putFloat64, putInteger, putUint32 } from './integers.js'
 
-/** index 8, term 8, timestamp 8, type 1, reserved 3, length 4. */
+/** Size of an entry header: index (8 bytes), term (8), timestamp (8), type (1), reserved (3), length (4). */
 export const entryOverheadBytes = 32
 /** Maximum number of entries in one message; a longer list is refused before anything is allocated for it. */
 export const MAX_ENTRIES_PER_MESSAGE = 65_536
 
-// A number on the wire never changes its meaning.
+// The array position is the type's number on the wire, so never reorder this list.
 export const ENTRY_TYPES: readonly LogEntry['type'][] = ['command', 'noop', 'configuration', 'session']
 const entryType = oneOf(ENTRY_TYPES)
 
@@ -38,7 +38,10 @@ export const entryList: Field<readonly LogEntry[]> = {
   },
 }
 
-/** Writes one entry: `entryOverheadBytes` and its payload. The append-only log has the same bytes on disk. */
+/**
+ * Writes one entry: a header of `entryOverheadBytes`, then the payload. The append-only log uses the same format on
+ * disk.
+ */
 export function writeEntry(writer: ByteWriter, entry: LogEntry): void {
   const { index, term, timestamp, type } = entry
   if (!isCount(index)) refuse('the index of an entry', index, AN_INTEGER)
@@ -49,7 +52,7 @@ export function writeEntry(writer: ByteWriter, entry: LogEntry): void {
   writer.offset = putEntry(writer.bytes, writer.offset, entry)
 }
 
-/** The same for an entry that was checked. Returns where it ends. */
+/** Like `writeEntry`, for an entry that is already validated. Returns the offset after the entry. */
 export function putEntry(bytes: Uint8Array, at: number, { index, term, timestamp, type, data }: LogEntry): number {
   putInteger(bytes, at, index)
   putInteger(bytes, at + 8, term)
@@ -74,8 +77,8 @@ export function readEntry(reader: ByteReader): LogEntry {
 }
 
 /**
- * What is wrong with the entries of a message, or null. Indexes must follow prevLogIndex. Terms must not fall, nor
- * exceed the message's.
+ * Returns a description of the first invalid entry in a message, or null. Indexes must be contiguous after
+ * prevLogIndex. Terms must not decrease or exceed the message's term.
  */
 export function checkEntries(message: AppendEntries): string | null {
   let index = message.prevLogIndex
@@ -85,7 +88,7 @@ export function checkEntries(message: AppendEntries): string | null {
     if (entry.index !== index) return `the entry at place ${index} says that its index is ${entry.index}`
     if (entry.term < term) return `entry ${index} has term ${entry.term} after an entry of term ${term}`
     if (entry.term > message.term) return `entry ${index} has term ${entry.term} in a message of term ${message.term}`
-    // Checked before the core sees it, so that an entry from a stranger can't stop the node.
+    // Validated before it reaches the core, so that a malformed entry from a peer can't stop the node.
     if (entry.type === 'configuration' && 'problem' in readConfiguration(entry.data)) {
       return `entry ${index} is not a configuration`
     }

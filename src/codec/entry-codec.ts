@@ -1,21 +1,24 @@
-// The record of a log entry on disk: a fixed header and the payload. Stores decide where it is. One CRC covers the
-// whole header and the payload, so that a record of another index, term or type never passes for this one (H82).
-// Numbers are big-endian. Indexes and terms are two 32-bit halves: nothing above 2^53 - 1 is ever written, and bitwise
-// operators would cut them (H102).
+// On-disk record of a log entry: a fixed header and the payload. The store decides where to put it. One CRC covers the
+// whole header and the payload, so a record with another index, term or type is never mistaken for this one (H82).
+// Numbers are big-endian. Indexes and terms never exceed 2^53 - 1 and are written as two 32-bit halves, because bitwise
+// operators would truncate them (H102).
 import type { LogEntry, LogIndex } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import { crc32 } from './crc32.js'
 
-/** Byte 0 of each record. */
+/** Format version, stored in byte 0 of each record. */
 const ENTRY_VERSION = 1
-/** version 1, type 1, reserved 2, index 8, term 8, timestamp 8 (binary64), length 4, CRC-32 4. */
+/**
+ * Header size: version (1 byte), type (1), reserved (2), index (8), term (8), timestamp (8, binary64), length (4),
+ * CRC-32 (4).
+ */
 export const ENTRY_HEADER_BYTES = 36
 const CRC_OFFSET = 32
-/** Largest payload of one entry, bytes; far above any limit that a node accepts. */
+/** Maximum payload size of one entry, in bytes. Far above any limit that a node accepts. */
 const MAX_ENTRY_BYTES = 0x3fff_ffff
 const HALF = 0x1_0000_0000
 
-// The numbers are on disk: never change or reuse one.
+// These numbers are stored on disk: never change or reuse one.
 const TYPE_NUMBERS: ReadonlyMap<string, number> = new Map([
   ['command', 1],
   ['noop', 2],
@@ -27,8 +30,8 @@ const TYPE_NAMES: ReadonlyMap<number, LogEntry['type']> = new Map(
 )
 
 /**
- * The record of an entry, in its own memory. Index, term and timestamp must have been checked (`log-shape.ts`). Throws
- * RAFT_INVARIANT for a type that the format doesn't know and RAFT_TOO_LARGE above MAX_ENTRY_BYTES.
+ * Encodes an entry into a new buffer. Index, term and timestamp must already be validated (`log-shape.ts`). Throws
+ * RAFT_INVARIANT for an unknown entry type and RAFT_TOO_LARGE for a payload above MAX_ENTRY_BYTES.
  */
 export function encodeEntry(entry: LogEntry): Uint8Array<ArrayBuffer> {
   const { data } = entry
@@ -56,10 +59,10 @@ export function encodeEntry(entry: LogEntry): Uint8Array<ArrayBuffer> {
   return record
 }
 
-/** Makes the error for a record that fails a check. The store knows where the record is. */
+/** Builds the error for a record that fails validation. Supplied by the store, which knows the record's location. */
 type EntryDamage = (reason: string, index: LogIndex) => Error
 
-/** The entry of a record that was found under `index`. Copies the payload; keeps no view of `record` (H96). */
+/** Decodes the record stored under `index`. Copies the payload and keeps no view of `record` (H96). */
 export function decodeEntry(record: Uint8Array, index: LogIndex, damage: EntryDamage): LogEntry {
   const { byteLength } = record
   if (byteLength < ENTRY_HEADER_BYTES) {

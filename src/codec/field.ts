@@ -1,17 +1,17 @@
-// The kinds of fields that a message is made of: how many bytes a value takes, how it is written, and what is checked
-// when it is read. Nothing here knows a message. A value that the kind can't carry is refused when it is written, too:
-// a wrong number must not leave the node that made it.
+// Field types that messages are built from. Each defines its encoded size, how it is written, and how it is validated
+// on read. This file knows nothing about specific messages. Out-of-range values are also rejected on write, so that an
+// invalid number never leaves the node that produced it.
 import { RaftError } from '../errors.js'
 import type { ByteReader, ByteWriter } from './binary.js'
 import { isCount } from './integers.js'
 
 const MAX_UINT32 = 2 ** 32 - 1
 
-/** What `refuse` says was expected. */
+/** Descriptions of the expected value, for the error message of `refuse`. */
 export const AN_INTEGER = 'a whole number from 0 to 2^53 - 1'
 export const MILLISECONDS = 'a finite number of milliseconds that is not negative'
 
-/** One field on the wire. */
+/** Codec for one message field. */
 export interface Field<T> {
   sizeOf(value: T): number
   write(writer: ByteWriter, value: T, name: string): void
@@ -21,20 +21,20 @@ export interface Field<T> {
 
 /** Maximum number of commands in one message; a longer list is refused before anything is allocated for it. */
 export const MAX_COMMANDS_PER_MESSAGE = 65_536
-/** What a command costs on the wire besides its payload, bytes. */
+/** Encoded size of a command, excluding its payload, in bytes. */
 export const commandOverheadBytes = 4
 
-/** Throws RAFT_INVARIANT: this node was about to send something that no node may say. */
+/** Throws RAFT_INVARIANT because this node was about to send an invalid field value. */
 export function refuse(name: string, value: unknown, expected: string): never {
   unencodable(`${name} is ${String(value)}, not ${expected}`)
 }
 
-/** Like `refuse`, for what no single value shows. */
+/** Like `refuse`, for a problem that involves more than one value. */
 export function unencodable(problem: string): never {
   throw new RaftError('RAFT_INVARIANT', `A message can't be encoded: ${problem}.`)
 }
 
-/** 0 to 2^53 - 1. */
+/** An integer from 0 to 2^53 - 1. */
 export const integer: Field<number> = {
   sizeOf: () => 8,
   write(writer, value, name) {
@@ -44,7 +44,7 @@ export const integer: Field<number> = {
   read: (reader, name) => reader.integer(name),
 }
 
-/** -1 for "none", else like `integer`. */
+/** Like `integer`, but also allows -1 for "none". */
 export const integerOrNone: Field<number> = {
   sizeOf: () => 8,
   write(writer, value, name) {
@@ -59,7 +59,7 @@ export const integerOrNone: Field<number> = {
   },
 }
 
-/** A clock or a duration: finite, not negative, with fractions. */
+/** A clock reading or a duration: finite, non-negative, and possibly fractional. */
 export const milliseconds: Field<number> = {
   sizeOf: () => 8,
   write(writer, value, name) {
@@ -73,7 +73,7 @@ export const milliseconds: Field<number> = {
   },
 }
 
-/** -1 for "none", else like `milliseconds`. */
+/** Like `milliseconds`, but also allows -1 for "none". */
 export const millisecondsOrNone: Field<number> = {
   sizeOf: () => 8,
   write(writer, value, name) {
@@ -87,7 +87,7 @@ export const millisecondsOrNone: Field<number> = {
   },
 }
 
-/** One byte: 0 or 1, nothing else. */
+/** A boolean, encoded as one byte that must be 0 or 1. */
 export const boolean: Field<boolean> = {
   sizeOf: () => 1,
   write: (writer, value) => writer.uint8(value ? 1 : 0),
@@ -98,7 +98,7 @@ export const boolean: Field<boolean> = {
   },
 }
 
-/** One byte: the position in `values`, which must never be reordered. */
+/** Returns an enum field, encoded in one byte as the index into `values`, which must never be reordered. */
 export function oneOf<T extends string | null>(values: readonly T[]): Field<T> {
   return {
     sizeOf: () => 1,
@@ -115,7 +115,7 @@ export function oneOf<T extends string | null>(values: readonly T[]): Field<T> {
   }
 }
 
-/** 0 to 2^32 - 1. */
+/** An integer from 0 to 2^32 - 1. */
 export const uint32: Field<number> = {
   sizeOf: () => 4,
   write(writer, value, name) {
@@ -125,7 +125,7 @@ export const uint32: Field<number> = {
   read: (reader, name) => reader.uint32(name),
 }
 
-/** A length, then that many bytes. */
+/** A length-prefixed byte array. */
 export const bytes: Field<Uint8Array> = {
   sizeOf: (value) => 4 + value.byteLength,
   write(writer, value) {
@@ -135,7 +135,7 @@ export const bytes: Field<Uint8Array> = {
   read: (reader, name) => reader.copy(reader.uint32(name), name),
 }
 
-/** A count, then length and bytes of each. */
+/** A list of byte arrays: a count, then each array with a length prefix. */
 export const byteList: Field<readonly Uint8Array[]> = {
   sizeOf: (list) => list.reduce((size, bytes) => size + commandOverheadBytes + bytes.byteLength, 4),
   write(writer, list, name) {

@@ -1,34 +1,34 @@
-// The first bytes on a connection, from both ends: who a node is, its cluster and store, and the largest message that
-// it takes. At most 512 bytes, because nothing else is known of the peer yet. The node decides by them who may speak,
-// not by its configuration, which may be old. This file only writes and reads them.
+// Encodes and decodes the hello, the handshake message that each side sends first on a connection. It carries the
+// node's identity, cluster, store and maximum message size. It is limited to 512 bytes, because the peer is still
+// unknown. A node accepts or rejects a peer based on its hello, not on the local configuration, which may be stale.
 import type { NodeId } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import { ByteReader, ByteWriter } from './binary.js'
 
-/** What a node says about itself. */
+/** The handshake message in which a node identifies itself. */
 export interface Hello {
-  /** Versions of the wire format that it speaks, 1 to 65535. */
+  /** Range of wire format versions that the node supports, 1 to 65535. */
   readonly minVersion: number
   readonly maxVersion: number
-  /** Empty when it is not known yet. At most 128 bytes of UTF-8. */
+  /** Id of the cluster, at most 128 bytes of UTF-8. Empty if not yet known. */
   readonly clusterId: string
-  /** Random, chosen when the cluster was created or recovered; empty when it is not known yet. */
+  /** Random value chosen when the cluster was created or recovered. Empty if not yet known. */
   readonly nonce: string
   readonly nodeId: NodeId
   readonly storeId: string
   readonly bootCount: number
-  /** Empty for a node without a bootstrap list. */
+  /** Digest of the node's bootstrap list. Empty if it has none. */
   readonly bootstrapDigest: string
-  /** Largest encoded message that it takes, bytes. */
+  /** Maximum size of an encoded message that the node accepts, in bytes. */
   readonly maxMessageBytes: number
   /**
-   * Distinguishes this start of the node from any other; at most 96 bytes. Older releases ignore it, and send none.
+   * Value that identifies this run of the node; at most 96 bytes. Older releases ignore it and do not send it.
    * @defaultValue empty
    */
   readonly auth?: Uint8Array | undefined
 }
 
-/** Largest hello, bytes: the most that a peer may send before it is known. */
+/** Maximum size of a hello, in bytes. A peer may send no more than this before it is identified. */
 export const MAX_HELLO_BYTES = 512
 
 /** "HELR" in ASCII. */
@@ -45,7 +45,10 @@ const FIXED_BYTES = 4 + 1 + 2 + 2 + 8 + 8 + 2
 type TextName = 'clusterId' | 'nonce' | 'nodeId' | 'storeId' | 'bootstrapDigest'
 const TEXTS: readonly TextName[] = ['clusterId', 'nonce', 'nodeId', 'storeId', 'bootstrapDigest']
 
-/** @throws RaftError RAFT_INVALID_OPTION when a value doesn't fit a hello */
+/**
+ * Encodes a hello.
+ * @throws RaftError RAFT_INVALID_OPTION when a field is invalid or too long
+ */
 export function encodeHello(hello: Hello): Uint8Array<ArrayBuffer> {
   const auth = hello.auth ?? new Uint8Array(0)
   const problem = wrongNumber(hello) ?? (auth.byteLength > MAX_AUTH_BYTES ? `auth has ${auth.byteLength} bytes` : null)
@@ -74,7 +77,7 @@ export function encodeHello(hello: Hello): Uint8Array<ArrayBuffer> {
 }
 
 /**
- * Checks every field and copies.
+ * Decodes a hello and validates every field. The result shares no memory with `bytes`.
  * @throws RaftError RAFT_CORRUPTION when `bytes` aren't a hello, RAFT_VERSION when its format is newer than this
  * release
  */
@@ -131,7 +134,7 @@ function readText(reader: ByteReader, name: TextName): string {
 }
 
 function wrongText(name: TextName, text: string, sizeBytes: number): string | null {
-  // The value is not shown: it may be anything.
+  // The value is untrusted, so it is left out of the error message.
   if (name === 'nodeId') return NODE_ID.test(text) ? null : 'nodeId is not 1 to 64 of A-Z a-z 0-9 . _ -'
   if (name === 'storeId' && text === '') return 'storeId is empty'
   const limit = name === 'clusterId' ? MAX_CLUSTER_ID_BYTES : MAX_TEXT_BYTES

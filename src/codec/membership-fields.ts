@@ -1,5 +1,5 @@
-// Membership changes on the wire (§6): configurations as they are in the log, the members that a change names, and
-// texts as UTF-16 code units.
+// Wire format of membership changes (§6): configurations (encoded as in the log), the members that a change affects,
+// and strings (as UTF-16 code units).
 import { configurationProblem } from '../core/configuration.js'
 import { decodeConfiguration, encodeConfiguration } from '../core/configuration-codec.js'
 import type { MembershipChange } from '../core/membership-change.js'
@@ -26,7 +26,7 @@ export const text: Field<string> = {
   },
 }
 
-/** Lists of members, whatever they represent. */
+/** A member list, encoded like a configuration but not validated as one. */
 const members: Field<Configuration | null> = {
   sizeOf: (value) => bytes.sizeOf(encoded(value)),
   write: (writer, value, name) => bytes.write(writer, encoded(value), name),
@@ -37,7 +37,7 @@ const members: Field<Configuration | null> = {
   },
 }
 
-/** No bytes for null. Both ends refuse a configuration that could never be in force. */
+/** A configuration, or null (encoded as zero bytes). Both sender and receiver reject an invalid configuration. */
 export const configurationOrNone: Field<Configuration | null> = {
   sizeOf: (value) => members.sizeOf(value),
   write(writer, value, name) {
@@ -61,7 +61,7 @@ export const configuration: Field<Configuration> = {
 
 const changeType = oneOf<MembershipChange['type'] | null>([null, 'add', 'update', 'promote', 'demote', 'remove', 'set'])
 
-/** The change that a client asks for. The leader decides whether it makes sense. */
+/** A requested membership change, or null. The leader validates the change itself. */
 export const changeOrNone: Field<MembershipChange | null> = {
   sizeOf: (value) => 1 + members.sizeOf(asConfiguration(value)),
   write(writer, value, name) {

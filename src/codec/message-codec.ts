@@ -1,6 +1,7 @@
-// Messages as bytes: [version 1, type 1, flags 1, reserved 1, group id 4], then the fields of the type. No general
-// decoder touches what a peer sent: every field is checked, and nothing is allocated for a length that the bytes at
-// hand don't cover (H91). Keeps no view of its input (H96). Runs in a browser.
+// Encodes and decodes messages. The header is version (1 byte), type (1), flags (1), reserved (1) and group id (4),
+// followed by the fields of the type. Peer input never goes through a general-purpose decoder: every field is
+// validated, and nothing is allocated for a length that exceeds the received bytes (H91). Keeps no view of its input
+// (H96). Browser-compatible.
 import type { Message } from '../core/messages.js'
 import { type Allocate, decodeAnswer, decodeAppend, encodeAnswer, encodeAppend } from './append-codec.js'
 import { ByteReader, ByteWriter } from './binary.js'
@@ -15,19 +16,19 @@ const NO_FLAGS = 0
 const ONLY_GROUP = 0
 
 /**
- * Maximum bytes that a message takes besides its entries, commands, members and texts with their overhead. Only an
- * InstallSnapshot may take more.
+ * Maximum size of a message in bytes, excluding its entries, commands, members and strings and their per-item overhead.
+ * Only an InstallSnapshot may exceed it.
  */
 export const messageOverheadBytes = 96
 
-/** Encodes a message into new memory. @throws RaftError RAFT_INVARIANT when a field has an impossible value */
+/** Encodes a message into a new buffer. @throws RaftError RAFT_INVARIANT when a field has an invalid value */
 export function encodeMessage(message: Message): Uint8Array<ArrayBuffer> {
   return encodeMessageAfter(message, 0)
 }
 
 /**
- * Like `encodeMessage`, with room for `prefixBytes` in front: a transport's own header goes there, so that a message
- * costs one allocation. What `allocate` returns may hold anything, and the room in front still does when this returns.
+ * Like `encodeMessage`, but reserves `prefixBytes` at the start for a transport's own header, so that a message needs
+ * only one allocation. `allocate` may return uninitialized memory, and the prefix is left uninitialized.
  */
 export function encodeMessageAfter(
   message: Message,
@@ -49,22 +50,22 @@ export function encodeMessageAfter(
   return writer.bytes
 }
 
-/** Size of what `encodeMessage` would return, bytes. */
+/** Returns the encoded size of a message, in bytes. */
 export function encodedSize(message: Message): number {
   return sizeBy(layoutOf(message), message)
 }
 
 /**
- * Decodes one message, which must take all of `bytes`. Copies payloads and checks every field.
- * @throws RaftError RAFT_CORRUPTION that says what is wrong and where; never anything else
+ * Decodes one message, which must fill all of `bytes`. Copies payloads and validates every field.
+ * @throws RaftError RAFT_CORRUPTION, with the problem and its location; never any other error
  */
 export function decodeMessage(bytes: Uint8Array): Message {
   return decodeAppend(bytes) ?? decodeAnswer(bytes) ?? decodeByTable(bytes)
 }
 
 /**
- * The same for bytes that nobody changes afterwards, of which entries may keep views. A copy would add to the memory outside the heap,
- * and V8 starts a full garbage collection each time that has grown by some tens of MiB.
+ * Like `decodeMessage`, for bytes that are never modified afterwards, so entries may keep views of them. Copying would
+ * add to off-heap memory, and V8 starts a full garbage collection each time that grows by a few tens of MiB.
  */
 export function decodeReceived(bytes: Uint8Array): Message {
   return decodeAppend(bytes, true) ?? decodeAnswer(bytes) ?? decodeByTable(bytes)
@@ -84,21 +85,24 @@ function decodeByTable(bytes: Uint8Array): Message {
   const message: Record<string, unknown> = { type: layout.type }
   for (const [name, field] of layout.fields) message[name] = field.read(reader, name)
   reader.end()
-  // Every field that the type has was read by the layout of that type.
+  // The cast is safe: the layout of this type has read all of its fields.
   const decoded = message as unknown as Message
   const problem = layout.check(decoded)
   if (problem !== null) reader.fail(problem)
   return decoded
 }
 
-/** `control` must never wait behind `bulk`, which carries entries, commands, snapshots and channel messages (H94). */
+/**
+ * Returns the lane of a message. `bulk` carries entries, commands, snapshots and channel messages, and must never delay
+ * `control` (H94).
+ */
 export function messageLane(message: Message): 'control' | 'bulk' {
   const { type } = message
   const isOfLog = type === 'appendEntries' || type === 'proposeRequest' || type === 'installSnapshot'
   return isOfLog || type === 'channelBatch' ? 'bulk' : 'control'
 }
 
-/** The lowest version of the protocol that a peer must speak to understand the message. */
+/** Returns the lowest protocol version that a peer must support to decode the message. */
 export function protocolOf(message: Message): number {
   return layoutOf(message).since
 }
@@ -107,7 +111,7 @@ function zeros(size: number): Uint8Array<ArrayBuffer> {
   return new Uint8Array(size)
 }
 
-/** Null for a message that goes by the table of the layouts. */
+/** Encodes a message with the fast path. Returns null if it needs the generic layout table. */
 function encodeUsual(message: Message, prefixBytes: number, allocate: Allocate): Uint8Array<ArrayBuffer> | null {
   if (message.type === 'appendEntries') return encodeAppend(message, prefixBytes, allocate)
   return message.type === 'appendEntriesResponse' ? encodeAnswer(message, prefixBytes, allocate) : null

@@ -1,5 +1,5 @@
-// Which fields each message has on the wire, in their order (figure 2, thesis §6.4 and §9.6). Size, writing and reading
-// all follow from this one table, so that they can't disagree. A type number never changes its meaning.
+// The wire fields of each message type, in order (figure 2, thesis §6.4 and §9.6). Sizing, encoding and decoding are
+// all driven by this one table, so they can't disagree. A type number never changes its meaning.
 import type { ChannelBatch } from '../core/channel-messages.js'
 import type { Message } from '../core/messages.js'
 import { checkEntries, entryList } from './entries-field.js'
@@ -24,10 +24,10 @@ type Fields<M extends Message> = { readonly [Name in Exclude<keyof M, 'type'>]: 
 export interface MessageLayout {
   readonly type: Message['type']
   readonly number: number
-  /** The version of the protocol that introduced it: a peer that speaks only earlier ones would end the connection. */
+  /** Protocol version that introduced this message type. An older peer would close the connection on receiving it. */
   readonly since: number
   readonly fields: readonly (readonly [name: string, field: Field<unknown>])[]
-  /** What is wrong with the fields taken together, or null. */
+  /** Cross-field validation. Returns a description of the problem, or null. */
   readonly check: (message: Message) => string | null
 }
 
@@ -183,7 +183,7 @@ function checkBatch({ confirmed, first, items }: ChannelBatch): string | null {
   return first - 1 > Number.MAX_SAFE_INTEGER - items.length ? 'its numbers go beyond 2^53 - 1' : null
 }
 
-/** By the name of the type. */
+/** Message layouts, keyed by type name. */
 export const layoutsByType: ReadonlyMap<string, MessageLayout> = new Map(
   Object.entries(LAYOUTS).map(([type, { number, since = 1, fields }]) => [
     type,
@@ -197,7 +197,7 @@ export const layoutsByType: ReadonlyMap<string, MessageLayout> = new Map(
   ]),
 )
 
-/** By the number on the wire. */
+/** Message layouts, keyed by the type number on the wire. */
 export const layoutsByNumber: ReadonlyMap<number, MessageLayout> = new Map(
   [...layoutsByType.values()].map((layout) => [layout.number, layout]),
 )

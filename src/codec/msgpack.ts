@@ -1,31 +1,34 @@
-// The default codec of commands: MessagePack by msgpackr, in the build that never generates code from data, and without
-// its native part, so that every platform decodes alike (H96, H97, H102).
+// The default command codec: MessagePack via msgpackr. It uses the build that never generates code from data and has no
+// native addon, so that decoding is identical on every platform (H96, H97, H102).
 import { Packr } from 'msgpackr/index-no-eval'
 import type { Codec } from '../interfaces/codec.js'
 import { type PlainValueRules, plainValue, undecodable } from './plain-value.js'
 
 export const MSGPACK_RULES = { codec: 'msgpackCodec', bytes: true, nonFinite: true } as const
 
-// Records would make the meaning of one command depend on the commands before it. Bytes are copied out of the input,
-// which is an entry of the log.
+// msgpackr's record extension would make decoding a command depend on earlier commands. Binary values are copied,
+// because the input is a log entry.
 const packr = new Packr({ useRecords: false, copyBuffers: true, mapsAsObjects: true })
 
-/** Like `msgpackCodec.encode`, but with different rules for its errors. */
+/** Like `msgpackCodec.encode`, but `rules` controls validation and the error text. */
 export function encodePlain(value: unknown, rules: PlainValueRules): Uint8Array {
   return packr.pack(plainValue(value, rules))
 }
 
 /**
- * MessagePack: null, booleans, numbers, strings, Uint8Array, arrays and plain objects. Leaves out fields that are undefined.
- * @throws RaftError RAFT_INVALID_OPTION from `encode` for anything else; RAFT_CORRUPTION from `decode` for bytes that aren't MessagePack
+ * MessagePack codec. Supports null, booleans, numbers, strings, Uint8Array, arrays and plain objects. Omits undefined
+ * fields.
+ * @throws RaftError RAFT_INVALID_OPTION from `encode` for anything else; RAFT_CORRUPTION from `decode` for bytes that
+ * aren't MessagePack
  */
-// The contract leaves the type of the value to the caller.
+// `any`, because the caller chooses the value type.
 export const msgpackCodec: Codec<any> = Object.freeze({
   encode(value: unknown): Uint8Array {
     return encodePlain(value, MSGPACK_RULES)
   },
   decode(data: Uint8Array): unknown {
-    // Given a Buffer, msgpackr would return Buffers: the same command would have other types on another platform.
+    // Given a Buffer, msgpackr would return Buffers, so the same command would decode to different types on different
+    // platforms.
     try {
       return packr.unpack(new Uint8Array(data.buffer, data.byteOffset, data.byteLength))
     } catch {

@@ -1,15 +1,18 @@
-// What a session keeps of a result. The command has run, so nothing can be refused any more: what has no plain form
-// becomes what `JSON.stringify` would make of it, or more. The same on every node, because the answers travel in
-// snapshots.
+// Converts a command's result to a plain value that a session can cache. The command has already been applied, so the
+// result can't be rejected: a non-plain value is converted much as `JSON.stringify` would, losing no more information.
+// The conversion is identical on every node, because cached results are stored in snapshots.
 import { isBytes, isError, isMap, isSet } from '../values.js'
 import { MAX_DEPTH, type PlainValueRules, toWellFormed } from './plain-value.js'
 
-/** Returns a plain value, whatever it is given. Dates become text; maps, sets and typed arrays become arrays; errors, objects. */
+/**
+ * Converts any value to a plain value. Dates become strings; maps, sets and typed arrays become arrays; errors become
+ * objects.
+ */
 export function plainResult(value: unknown, rules: PlainValueRules): unknown {
   return converted(value, rules, []) ?? null
 }
 
-/** @param parents - the values that contain it, to detect cycles. */
+/** @param parents - the ancestors of `value`, used to detect cycles. */
 function converted(value: unknown, rules: PlainValueRules, parents: readonly unknown[]): unknown {
   switch (typeof value) {
     case 'string':

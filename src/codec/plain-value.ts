@@ -1,42 +1,42 @@
-// The values that a general codec may carry: those that come back from the log as they went in, on every node. Anything
-// else (a class instance, a function, a hole) is refused when it is proposed, because decoding would silently turn it
-// into something else (H103, H104). Fields that are undefined are left out, as in JSON.
+// Validates the values that the general-purpose codecs accept: those that round-trip through the log unchanged on every
+// node. Anything else (a class instance, a function, an array hole) is rejected when it is proposed, because decoding
+// would silently turn it into something else (H103, H104). Undefined fields are omitted, as in JSON.
 import { RaftError } from '../errors.js'
 import { isBytes, isForeign, isPlainObject, withArticle } from '../values.js'
 
-/** Deepest nesting that a plain value may have; also what ends a cycle. */
+/** Maximum nesting depth of a plain value. Also stops the recursion on a cycle. */
 export const MAX_DEPTH = 64
 
 export interface PlainValueRules {
-  /** Names the codec in the message. */
+  /** Codec name, used in error messages. */
   readonly codec: string
-  /** Whether a Uint8Array may occur. */
+  /** Whether Uint8Array values are allowed. */
   readonly bytes: boolean
-  /** Whether NaN and the infinities may occur. */
+  /** Whether NaN and ±Infinity are allowed. */
   readonly nonFinite: boolean
-  /** What to do about a value that it can't carry. @defaultValue for the codec of a node */
+  /** Advice appended to the error for an unsupported value. @defaultValue the advice for a node's codec */
   readonly wayOut?: string
 }
 
 /**
- * Returns the value as it is carried: itself, or a copy without its undefined fields.
- * @throws RaftError RAFT_INVALID_OPTION that names the place of the first part that the codec can't carry.
+ * Returns the value to encode: `value` itself, or a copy without its undefined fields.
+ * @throws RaftError RAFT_INVALID_OPTION with the path of the first part that the codec doesn't support.
  */
 export function plainValue(value: unknown, rules: PlainValueRules): unknown {
   return check(value, rules, '', 0) ? value : cleaned(value)
 }
 
-/** False for text with half of a surrogate pair. UTF-8 has no bytes for that, so that two such keys would become one. */
+/** Returns false if `text` has a lone surrogate. UTF-8 can't encode one, so two distinct keys could collide. */
 export function isWellFormed(text: string): boolean {
   return (text as { isWellFormed?: () => boolean }).isWellFormed?.() ?? !/\p{Surrogate}/u.test(text)
 }
 
-/** Replaces each half of a surrogate pair with U+FFFD. */
+/** Replaces each lone surrogate with U+FFFD. */
 export function toWellFormed(text: string): string {
   return isWellFormed(text) ? text : text.replace(/\p{Surrogate}/gu, '\ufffd')
 }
 
-/** Returns whether the value can be carried without a copy. */
+/** Validates a value. Returns whether it can be encoded without making a cleaned copy. */
 function check(value: unknown, rules: PlainValueRules, path: string, depth: number): boolean {
   switch (typeof value) {
     case 'string':
@@ -79,7 +79,7 @@ function checkObject(value: object, rules: PlainValueRules, path: string, depth:
   return isClean
 }
 
-/** A copy of a checked value, without undefined fields, and with bytes of this realm. */
+/** Copies a validated value, dropping undefined fields and converting byte arrays from other realms. */
 function cleaned(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(cleaned)
@@ -93,8 +93,8 @@ function cleaned(value: unknown): unknown {
 }
 
 /**
- * The error for bytes that the codec didn't write. It shows nothing of them, nor does it have the cause, whose message may: errors are
- * logged, payloads never (H110).
+ * Builds the error for bytes that the codec can't decode. It omits the bytes and also the cause, whose message may
+ * quote them, because errors are logged and payloads must never be (H110).
  */
 export function undecodable(codec: string, data: Uint8Array): RaftError {
   return new RaftError(

@@ -1,11 +1,11 @@
-// CRC-32 (the polynomial of zlib) for modules that also run in a browser. It shows at once that a chunk of a snapshot
-// was damaged on its way, whatever carried it. zlib's own where there is one, which is seven times as fast; otherwise
-// plain JavaScript with four tables, because a single table takes three times as long.
+// CRC-32 (zlib polynomial) for modules that also run in a browser. It detects a snapshot chunk that was corrupted in
+// transit as soon as it arrives, on any transport. Uses zlib where available, which is seven times as fast. The
+// JavaScript fallback uses four lookup tables, because a single table is three times as slow.
 
-/** CRC-32 of `bytes`, an unsigned 32-bit integer. */
+/** Returns the CRC-32 of `bytes` as an unsigned 32-bit integer. */
 export const portableCrc32: (bytes: Uint8Array) => number = ofPlatform() ?? plainCrc32
 
-/** zlib's, looked up without an import that a browser's bundler would stumble over; null where there is none. */
+/** Returns zlib's CRC-32, or null if unavailable. Avoids an import, which would break browser bundlers. */
 function ofPlatform(): ((bytes: Uint8Array) => number) | null {
   const zlib = globalThis.process?.getBuiltinModule?.('node:zlib')
   return typeof zlib?.crc32 === 'function' ? (bytes) => zlib.crc32(bytes) : null
@@ -14,7 +14,7 @@ function ofPlatform(): ((bytes: Uint8Array) => number) | null {
 const POLYNOMIAL = 0xedb8_8320
 const TABLES: readonly Uint32Array[] = makeTables()
 
-/** The same number without zlib. */
+/** Computes the same CRC-32 in plain JavaScript. */
 export function plainCrc32(bytes: Uint8Array): number {
   const [table0, table1, table2, table3] = TABLES as [Uint32Array, Uint32Array, Uint32Array, Uint32Array]
   const length = bytes.byteLength
@@ -37,7 +37,7 @@ export function plainCrc32(bytes: Uint8Array): number {
   return ~crc >>> 0
 }
 
-/** The first table is the usual one. The others apply it once, twice and three times more. */
+/** Builds the slicing-by-4 tables: the standard CRC table, then that table applied one, two and three more times. */
 function makeTables(): readonly Uint32Array[] {
   const first = new Uint32Array(256).map((_, byte) => {
     let value = byte

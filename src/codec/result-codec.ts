@@ -1,10 +1,14 @@
-// The codec that keeps results in sessions. A command is checked before it is proposed; a result comes when it has run.
+// The codec for results cached in sessions. A command can be validated before it is proposed, but a result exists only
+// after the command has been applied, when it is too late to reject it.
 import type { Codec } from '../interfaces/codec.js'
 import { JSON_RULES, jsonCodec } from './json.js'
 import { MSGPACK_RULES, msgpackCodec } from './msgpack.js'
 import { plainResult } from './plain-result.js'
 
-/** The given codec; one of ours takes any result, in a plain form. */
+/**
+ * Wraps a built-in codec so that it accepts any result by converting it to a plain value. Returns a custom codec
+ * unchanged.
+ */
 export function resultCodecOf<Result>(codec: Codec<Result>): Codec<Result> {
   const given: Codec<unknown> = codec as Codec<unknown>
   if (given === msgpackCodec) return taking(given, MSGPACK_RULES) as Codec<Result>

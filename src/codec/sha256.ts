@@ -1,10 +1,10 @@
-// SHA-256 (FIPS 180-4) for modules that also run in a browser, to detect damage, not to protect secrets. Node's own
-// where there is one, which is many times as fast; otherwise plain JavaScript, because a browser's only answers
-// asynchronously.
+// SHA-256 (FIPS 180-4) for modules that also run in a browser. Used to detect corruption, not to protect secrets. Uses
+// Node's much faster implementation where available. The fallback is plain JavaScript, because the browser's API is
+// asynchronous.
 
 /** The first 32 bits of the fractional parts of the cube roots of the first 64 primes. */
 const ROUND_CONSTANTS: Uint32Array = fractions(64, 1 / 3)
-/** The same of the square roots of the first 8 primes. */
+/** The first 32 bits of the fractional parts of the square roots of the first 8 primes. */
 const INITIAL_STATE: Uint32Array = fractions(8, 1 / 2)
 const BLOCK_BYTES = 64
 const LENGTH_BYTES = 8
@@ -20,24 +20,26 @@ const createPlatformHash: (() => Hash) | null = ofPlatform()
 export class Sha256 {
   readonly #hash: Hash = createPlatformHash?.() ?? new PlainSha256()
 
-  /** Takes more of the content. Keeps no reference to `bytes`. */
+  /** Adds `bytes` to the hash. Keeps no reference to them. */
   update(bytes: Uint8Array): this {
     this.#hash.update(bytes)
     return this
   }
 
-  /** The 32 bytes of the digest. The object can't be used afterwards. */
+  /** Returns the 32-byte digest. The object can't be used afterwards. */
   digest(): Uint8Array<ArrayBuffer> {
     return new Uint8Array(this.#hash.digest())
   }
 }
 
-/** SHA-256 of one piece of content, 32 bytes. */
+/** Returns the 32-byte SHA-256 digest of `bytes`. */
 export function sha256(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return new Sha256().update(bytes).digest()
 }
 
-/** Node's SHA-256, looked up without an import that a browser's bundler would stumble over; null where there is none. */
+/**
+ * Returns a factory for Node's SHA-256, or null if unavailable. Avoids an import, which would break browser bundlers.
+ */
 function ofPlatform(): (() => Hash) | null {
   try {
     const crypto = globalThis.process?.getBuiltinModule?.('node:crypto')
@@ -49,7 +51,7 @@ function ofPlatform(): (() => Hash) | null {
   }
 }
 
-/** The same digest without Node. */
+/** SHA-256 in plain JavaScript, for platforms without `node:crypto`. */
 export class PlainSha256 implements Hash {
   readonly #state: Uint32Array<ArrayBuffer> = INITIAL_STATE.slice()
   readonly #words: Uint32Array<ArrayBuffer> = new Uint32Array(64)
@@ -58,7 +60,7 @@ export class PlainSha256 implements Hash {
   #length = 0
   #filled = 0
 
-  /** Takes more of the content. Keeps no reference to `bytes`. */
+  /** Adds `bytes` to the hash. Keeps no reference to them. */
   update(bytes: Uint8Array): this {
     this.#length += bytes.byteLength
     let offset = 0
@@ -72,7 +74,7 @@ export class PlainSha256 implements Hash {
     return this
   }
 
-  /** The 32 bytes of the digest. The object is spent afterwards. */
+  /** Returns the 32-byte digest. The object can't be used afterwards. */
   digest(): Uint8Array<ArrayBuffer> {
     const bits = this.#length * 8
     this.#block[this.#filled++] = 0x80
@@ -107,7 +109,7 @@ export class PlainSha256 implements Hash {
   }
 }
 
-/** The 64 rounds over one block (FIPS 180-4 §6.2.2, steps 2 to 4, in the standard's letters). */
+/** Runs the 64 rounds over one block (FIPS 180-4 §6.2.2, steps 2 to 4, with the standard's variable names). */
 function mix(state: Uint32Array, words: Uint32Array): void {
   let [a = 0, b = 0, c = 0, d = 0, e = 0, f = 0, g = 0, h = 0] = state
   for (let i = 0; i < 64; i++) {

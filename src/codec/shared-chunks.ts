@@ -1,21 +1,22 @@
-// Cheap copies of bytes: small ones share chunks, because separate memory for each would cost more than all other work on it.
+// A slab allocator for copying bytes. Small copies share a chunk, because a separate allocation would dominate their
+// cost.
 
-/** Size of a chunk, which copies that are made at about the same time share, bytes. */
+/** Size of a chunk shared by consecutive copies, in bytes. */
 export const CHUNK_BYTES = 65_536
-/** Smaller copies don't share a chunk: V8 keeps their bytes in its own heap, which costs next to nothing. */
+/** Smaller copies don't share a chunk, because V8 allocates them on its own heap at almost no cost. */
 const LEAST_SHARED_BYTES = 65
-/** Larger copies don't share a chunk: they would waste too much of one that has no room for them. */
+/** Larger copies don't share a chunk, because they would waste too much of a chunk that they don't fit into. */
 const MOST_SHARED_BYTES: number = CHUNK_BYTES / 16
 
 /**
- * For the commands that a node appends, and the records of a snapshot. Those that are copied together are also dropped together, so
- * a chunk is not kept for the sake of one.
+ * Copies the commands that a node appends and the records of a snapshot. Data that is copied together is also released
+ * together, so a single small copy doesn't keep a whole chunk alive.
  */
 export class SharedChunks {
   #chunk = new Uint8Array(0)
   #usedBytes = 0
 
-  /** Returns the same bytes in memory that nobody else changes. */
+  /** Returns a copy of `bytes` that no other code modifies. */
   copy(bytes: Uint8Array): Uint8Array {
     const { length } = bytes
     if (length < LEAST_SHARED_BYTES || length > MOST_SHARED_BYTES) return new Uint8Array(bytes)

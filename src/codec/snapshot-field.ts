@@ -1,15 +1,15 @@
-// The meta of a snapshot on the wire (§7): position, time and configuration, in fixed fields. `checkSnapshot` checks on
-// both ends that the fields of an InstallSnapshot fit each other.
+// Wire format of snapshot metadata (§7): log position, log time and configuration. Both sender and receiver call
+// `checkSnapshot` to verify that the fields of an InstallSnapshot are consistent.
 import type { InstallSnapshot } from '../core/messages.js'
 import type { SnapshotMeta } from '../core/types.js'
 import type { ByteReader, ByteWriter } from './binary.js'
 import { type Field, integer, milliseconds, refuse } from './field.js'
 import { configuration } from './membership-fields.js'
 
-/** Bytes of a SHA-256. */
+/** Size of a SHA-256 digest, in bytes. */
 export const DIGEST_BYTES = 32
 
-/** A SHA-256. */
+/** Field codec for a SHA-256 digest. */
 export const digest: Field<Uint8Array> = {
   sizeOf: () => DIGEST_BYTES,
   write(writer, value, name) {
@@ -28,7 +28,7 @@ const META: { readonly [Name in keyof SnapshotMeta]: Field<SnapshotMeta[Name]> }
 }
 const META_FIELDS = Object.entries(META) as readonly (readonly [keyof SnapshotMeta, Field<unknown>])[]
 
-/** The meta of a snapshot. */
+/** Field codec for snapshot metadata. */
 export const snapshotMeta: Field<SnapshotMeta> = {
   sizeOf: (meta) => META_FIELDS.reduce((size, [name, field]) => size + field.sizeOf(meta[name]), 0),
   write(writer: ByteWriter, meta: SnapshotMeta) {
@@ -38,7 +38,7 @@ export const snapshotMeta: Field<SnapshotMeta> = {
     Object.fromEntries(META_FIELDS.map(([name, field]) => [name, field.read(reader, name)])) as unknown as SnapshotMeta,
 }
 
-/** What is wrong with an InstallSnapshot taken as a whole, or null. */
+/** Validates the fields of an InstallSnapshot against each other. Returns a description of the problem, or null. */
 export function checkSnapshot({ term, meta, sizeBytes, offset, chunk }: InstallSnapshot): string | null {
   const { lastIncludedIndex, lastIncludedTerm, configurationIndex } = meta
   if (lastIncludedIndex < 1 || lastIncludedTerm < 1) return 'its snapshot holds no entry'
