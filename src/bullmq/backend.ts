@@ -1,4 +1,5 @@
-// A backend for BullMQ on a cluster: what producers and dashboards change, on top of what workers call and what is read.
+// The BullMQ backend for a cluster. This class adds the write operations of producers and dashboards to the worker
+// operations (`Runs`) and the reads (`Getters`).
 import type {
   IQueueBackend,
   JobJson,
@@ -23,9 +24,12 @@ import { newJobOf, priorityOf, templateOf, textOf, whole } from './job-json.js'
 import { Link } from './link.js'
 import { Runs } from './runs.js'
 
-/** Characters of the jobs of one entry, unless a single one has more. Each may take three bytes of the 1 MiB of a command. */
+/**
+ * Maximum characters of job data per log entry, unless a single job is larger. A character can take 3 bytes of the 1
+ * MiB command limit.
+ */
 const BATCH_SIZE = 300_000
-/** What a job takes in a command besides its strings. */
+/** Per-job overhead in a command, excluding the job's strings. */
 const JOB_SIZE = 100
 
 const links = new WeakMap<object, Link>()
@@ -35,11 +39,11 @@ const links = new WeakMap<object, Link>()
  * the first Queue, Worker, QueueEvents or FlowProducer is created. Their `connection` option is then ignored. Closing
  * them leaves the cluster open, and closing the cluster gives the jobs running here five seconds to finish.
  *
- * The first use puts version 3 of the cluster's state in force, after which no older release of helios-raft can be a
+ * The first use activates version 3 of the cluster's state, after which no older release of helios-raft can be a
  * member. Besides BullMQ's own errors, calls reject with a RaftError: RAFT_OVERLOADED when the queues are full,
  * RAFT_TOO_LARGE for a job or a flow that doesn't fit one command, RAFT_TIMEOUT after ten seconds without a majority,
  * and RAFT_VERSION while a member is too old or if BullMQ is too new.
- * @throws RaftError RAFT_INVALID_OPTION: `cluster` isn't what `openCluster` resolves with, or options are given
+ * @throws RaftError RAFT_INVALID_OPTION: `cluster` isn't the result of `openCluster`, or options are passed
  * @example
  * import { Queue, QueueEvents, setDefaultBackendFactory, Worker } from 'bullmq'
  * import { MemoryNetwork, memoryStorage } from 'helios-raft'
@@ -60,7 +64,7 @@ export function bullmqBackend(
   cluster: Cluster,
 ): (name: string, options: object, kind?: { readonly withBlockingConnection?: boolean }) => IQueueBackend
 export function bullmqBackend(cluster: Cluster, extra?: unknown): ReturnType<typeof bullmqBackend> {
-  // A number is the index of `clusters.map(bullmqBackend)`.
+  // Ignore a number: `clusters.map(bullmqBackend)` passes the array index as the second argument.
   if (extra !== undefined && typeof extra !== 'number') {
     refuse(`bullmqBackend takes no options, but got ${show(extra)}: give prefix and the like to each Queue and Worker`)
   }
@@ -94,8 +98,8 @@ class Backend extends Runs implements IQueueBackend {
   }
 
   /**
-   * A large batch takes several entries, just as it takes several commands in Redis. `onJobAdded` is called for each
-   * stored job, even if this rejects.
+   * Adds the jobs. A large batch is split across several log entries, just as it takes several commands in Redis.
+   * `onJobAdded` is called for each stored job, even if the call rejects.
    */
   async addJobs(entries: readonly Entry[], onJobAdded?: (index: number, id: string) => void): Promise<string[]> {
     const jobs = entries.map(({ job, jobId, parentKeyOpts }) => newJobOf(this.qualifiedName, job, jobId, parentKeyOpts))
@@ -111,7 +115,7 @@ class Backend extends Runs implements IQueueBackend {
     return ids.map((id, at) => accepted(id, { call: 'addJob', parentKey: entries[at]?.job.parentKey }))
   }
 
-  /** One entry: all of it, or nothing. */
+  /** Adds the whole flow atomically, in one log entry. */
   async addFlow(entries: readonly FlowEntry[]): Promise<[Error | null, string | number][]> {
     const jobs = entries.map(({ prefix, queueName, jobData, jobId, parentKeyOpts }) => {
       const queue = checkName('the name of the queue with its prefix', `${prefix}:${queueName}`)
@@ -149,7 +153,9 @@ class Backend extends Runs implements IQueueBackend {
     return [...(await this.ask(request, { call: 'addJobScheduler' }))]
   }
 
-  /** Retried until it succeeds: without its next job the scheduler would end. */
+  /**
+   * Schedules a job scheduler's next job. Retried until it succeeds, because the scheduler would stop without that job.
+   */
   async updateJobSchedulerNextMillis(
     id: string,
     dueAt: number,
@@ -209,7 +215,7 @@ class Backend extends Runs implements IQueueBackend {
       resetsStarted: false,
     } as const
     const outcome = await this.link.ask(this.qualifiedName, request)
-    // BullMQ says the same of a job that is gone.
+    // BullMQ reports the same error for a job that no longer exists.
     if (isRefused(outcome)) throw errorOf('otherStage', { id, call: 'promote', stage: 'delayed' })
   }
 
@@ -224,7 +230,7 @@ class Backend extends Runs implements IQueueBackend {
     )
   }
 
-  /** BullMQ's `count` is only the size of a batch, and each batch would be an entry. */
+  /** Ignores `count`: in BullMQ it is only a batch size, and each batch would cost a log entry. */
   async retryFinishedJobs(stage: EndStage = 'failed', _count?: number, until = Date.now()): Promise<number> {
     return this.ask({ type: 'reviveAll', stage: checked(stage), until: whole(until) })
   }
@@ -295,12 +301,12 @@ class Backend extends Runs implements IQueueBackend {
     return this.ask({ type: 'free', key: String(key) })
   }
 
-  /** Every job is in a stage here. */
+  /** No-op: in this backend every job is in a stage, so none can be orphaned. */
   async removeOrphanedJobs(): Promise<number> {
     return 0
   }
 
-  /** Only older releases of BullMQ wrote one. */
+  /** No-op: only older BullMQ releases wrote a priority key. */
   async removeDeprecatedPriorityKey(): Promise<number> {
     return 0
   }
@@ -309,7 +315,10 @@ class Backend extends Runs implements IQueueBackend {
     return (await this.ask({ type: 'add', jobs })).map((id, at) => id ?? jobs[at]?.id ?? '')
   }
 
-  /** They are chosen here, so that no entry has to search. Resolves with the ids of those that hadn't moved meanwhile. */
+  /**
+   * Removes the given jobs. The caller selects them locally, so that applying the entry needs no search. Resolves with
+   * the ids of the removed jobs; a job that moved in the meantime is kept.
+   */
   async #drop(jobs: readonly BullJob[]): Promise<string[]> {
     const dropped: string[] = []
     for (const batch of batchesOf(jobs, ({ id }) => id.length)) {
@@ -334,7 +343,7 @@ function* batchesOf<Item>(items: readonly Item[], sizeOf: (item: Item) => number
   if (batch.length > 0) yield batch
 }
 
-/** The time from which `clean` measures its age. */
+/** Returns the timestamp from which `clean` measures the job's age. */
 function dateOf(job: BullJob): number {
   if (hasEnded(job) || job.stage === 'waiting-children') return job.rank
   return job.stage === 'prioritized' ? job.timestamp : (job.processedOn ?? job.timestamp)

@@ -1,6 +1,7 @@
-// A worker or a reader of events, as the cluster knows it. BullMQ's worker asks for one job after the other, and each
-// request would be an entry. So a worker that waits says once how much room it has, the entry that adds a job assigns
-// it, and the job is held here until BullMQ asks. What BullMQ doesn't ask for is given back.
+// The local side of a BullMQ Worker or QueueEvents that is registered with the cluster. A BullMQ worker fetches jobs
+// one by one, and each fetch would cost a log entry. Instead, an idle worker advertises its capacity once, the entry
+// that adds a job also assigns it, and the job is buffered here until BullMQ fetches it. Jobs that BullMQ doesn't fetch
+// are returned to the queue.
 import type { Incarnation } from '../cluster/state/part.js'
 import type { ClientPlan } from '../cluster/state/bullmq/commands.js'
 import type { BullJob } from '../cluster/state/bullmq/job.js'
@@ -10,20 +11,23 @@ import type { Timer } from '../interfaces/clock.js'
 import { accepted } from './errors.js'
 import { dateNow, type Link, type Listener } from './link.js'
 
-/** A job that is held here this long is returned, ms: the worker is paused, or has less room than it had. */
+/**
+ * How long a job stays buffered before it is returned to the queue, in ms. By then the worker is paused or its capacity
+ * has shrunk.
+ */
 const UNASKED_MS = 250
-/** The worker that is next asks for a delayed job when it is due, and the others that much later, ms. */
+/** The next worker in line requests a delayed job when it is due; the other workers wait this much longer, in ms. */
 const SECOND_MS = 250
-/** While a job is delayed the date is read this often, because the clock may be changed, ms. */
+/** How often the wall clock is polled while a job is delayed, in ms, because the clock may be adjusted. */
 const DATE_LOOK_MS = 1_000
 const RETRY_MS = 1_000
-/** How long a pause or a close of a worker waits for the cluster to hear of it, ms. */
+/** How long pausing or closing a worker waits for the cluster to acknowledge it, in ms. */
 const TELL_MS = 2_000
 
 export interface ClientOptions extends Omit<ClientPlan, 'client'> {
   readonly queue: string
   readonly concurrency: number
-  /** Why it hasn't reached the cluster yet. */
+  /** Called with the error each time that registering with the cluster fails. */
   readonly onError: (error: unknown) => void
 }
 
@@ -31,23 +35,23 @@ export class LocalClient implements Listener {
   readonly number: number
   readonly #link: Link
   readonly #options: ClientOptions
-  /** Given and not begun, by the numbers of their runs. */
+  /** Jobs assigned to this client but not yet started, keyed by run number. */
   readonly #inbox = new Map<number, { readonly job: BullJob; readonly since: number }>()
   #timer: Timer | null = null
   #life: Incarnation | null = null
   #opening: Promise<void> | null = null
-  /** The greatest number of a run that it was given. */
+  /** Highest run number assigned to this client. */
   #lastRun = 0
   /**
-   * BullMQ doesn't notify a backend when `concurrency` changes: this falls when jobs are left over, and grows when the
-   * worker asks for more.
+   * Estimated capacity of the worker. BullMQ doesn't notify a backend when `concurrency` changes, so the estimate drops
+   * when jobs go unfetched and grows when the worker requests more.
    */
   #room: number
   #offering: Promise<void> | null = null
-  /** What the next `take` answers without asking: the time until a job may start, ms. */
+  /** Cached result for the next `take`, which then skips the cluster: the time until a job may start, in ms. */
   #held: number | null = null
   #waits = 0
-  /** Each ends a call of `take`. */
+  /** Resolvers of the pending `take` calls. */
   readonly #takes = new Set<(limitedMs: number) => void>()
   #isStopping = false
   #interruptions = 0
@@ -66,12 +70,15 @@ export class LocalClient implements Listener {
     return !this.#isClosed && (this.#own?.runs.size ?? 0) > this.#inbox.size
   }
 
-  /** Whether the cluster has ever known it. */
+  /** Whether this client has ever been registered with the cluster. */
   get wasOpen(): boolean {
     return this.#life !== null && (this.#opening === null || this.#lastRun > 0)
   }
 
-  /** Resolves when the cluster knows it in this life of the process, or when either is closed. */
+  /**
+   * Resolves when this client is registered in the current incarnation of the process, or when the client or the
+   * cluster closes.
+   */
   async opened(): Promise<void> {
     if (this.#own !== undefined) return
     this.#opening ??= this.#open().finally(() => (this.#opening = null))
@@ -95,7 +102,7 @@ export class LocalClient implements Listener {
     }
   }
 
-  /** A job that was given to it, as it is now. */
+  /** Removes the next assigned job from the buffer and returns its current state. */
   pick(): BullJob | undefined {
     if (!this.#mayBegin) return undefined
     for (const [number, { job }] of this.#inbox) {
@@ -106,10 +113,7 @@ export class LocalClient implements Listener {
     return undefined
   }
 
-  /**
-   * Ensures that `pick` finds a job if one may begin. Resolves with the time for which the rate limit holds jobs back,
-   * ms.
-   */
+  /** Ensures that `pick` finds a job if one can start. Resolves with the remaining rate-limit delay, in ms. */
   async take(): Promise<number> {
     const held = this.#held
     this.#held = null
@@ -124,7 +128,10 @@ export class LocalClient implements Listener {
     })
   }
 
-  /** A run has ended and left room. A worker asks for more in the same turn, unless it was paused, or is driven by hand. */
+  /**
+   * Called when a finished run frees a slot. A worker normally fetches again in the same event-loop turn. If it doesn't
+   * (it is paused or processes jobs manually), its capacity is withdrawn.
+   */
   expectQuestion(): void {
     this.#link.first(() => {
       const own = this.#own
@@ -133,7 +140,7 @@ export class LocalClient implements Listener {
     })
   }
 
-  /** Resolves with true when `take` has news, and with false after that time. */
+  /** Resolves with true when `take` has something to return, or with false after `timeoutMs`. */
   async wait(timeoutMs: number): Promise<boolean> {
     const { clock } = this.#link.engine
     const [until, interruptions] = [clock.now() + timeoutMs, this.#interruptions]
@@ -154,41 +161,41 @@ export class LocalClient implements Listener {
     }
   }
 
-  /** The worker has said that it wants no further job in place of one that ends. */
+  /** Lowers the estimated capacity: the worker has declined a replacement for a finished job. */
   hasLessRoom(): void {
     this.#room = 1
   }
 
-  /** Ends `wait`. BullMQ asks for a job after each wait, which it then must not get. */
+  /** Aborts `wait`. BullMQ fetches a job after every wait, and that fetch must then return nothing. */
   async interrupt(): Promise<void> {
     if (this.#waits > 0 && !this.#isClosed && (this.#offering !== null || this.#inbox.size > 0)) await this.#lastJob()
     this.#interruptions += 1
     if (this.#waits > 0) this.#held = 0
     this.#link.wake(this.#options.queue)
-    // BullMQ waits for them before it closes a worker, and without a majority they would never end.
+    // BullMQ awaits pending `take` calls before it closes a worker, and without a quorum they would never settle.
     for (const end of this.#takes) void this.#link.engine.liveness.waiters.pause(TELL_MS).then(() => end(0))
     await this.withdraw()
   }
 
-  /** It is given no more jobs until it asks, and gives back those that haven't begun. */
+  /** Stops job assignment until the worker fetches again, and returns the jobs that haven't started to the queue. */
   async withdraw(): Promise<void> {
     await this.#link.engine.liveness.waiters.settled(this.#rest(), { timeoutMs: TELL_MS })
   }
 
-  /** The jobs that have begun stay its own until their locks end. */
+  /** Closes the client. Jobs that have started stay assigned to it until their locks expire. */
   async close(): Promise<void> {
     this.#isClosed = true
     await this.interrupt()
   }
 
   /**
-   * A job that is on its way to a wait still runs, as with Redis. If returned, a scheduler's job would lack its
-   * successor.
+   * Lets a job that is already in flight to a waiting worker run, as with Redis. If a scheduler's job were returned
+   * instead, it would have no successor.
    */
   async #lastJob(): Promise<void> {
     this.#isStopping = true
     await this.#link.engine.liveness.waiters.settled(Promise.resolve(this.#offering), { timeoutMs: TELL_MS })
-    // One turn ends the wait, and by the next one the worker has picked the job.
+    // The first turn ends the wait; by the second, the worker has picked the job.
     await this.#link.turn()
     await this.#link.turn()
     this.#isStopping = false
@@ -198,7 +205,10 @@ export class LocalClient implements Listener {
     return this.#life === null ? undefined : this.#link.store.clients.get(this.#life, this.number)
   }
 
-  /** Not while nobody answers this process: the others may declare it dead. */
+  /**
+   * Whether a job may start. False while closing, and without a valid lease, because the cluster may then declare this
+   * process dead.
+   */
   get #mayBegin(): boolean {
     return !this.#link.isClosing && this.#link.engine.liveness.lease.isValid
   }
@@ -208,10 +218,10 @@ export class LocalClient implements Listener {
     const own = this.#own
     if (own === undefined) return this.#ask()
     const { size } = own.runs
-    // A worker that runs several jobs at a time is about to ask for each of them.
+    // A worker with concurrency above 1 is about to fetch a job for each slot, so advertise its full capacity now.
     if (size >= own.room) return this.#ask(this.#room > Math.max(1, size) ? this.#room : undefined)
     if (this.#dueInMs(own) <= 0) return this.#ask(own.room)
-    // It has room, so whatever may begin is given to it anyway.
+    // The worker has spare capacity, so any runnable job is assigned to it without a request.
     await this.#link.turn()
     return 0
   }
@@ -240,7 +250,10 @@ export class LocalClient implements Listener {
     return typeof outcome === 'number' ? outcome : 0
   }
 
-  /** Says that it has room, or that a delayed job is due, if need be. Returns when to check again, ms. */
+  /**
+   * If necessary, advertises spare capacity or requests a delayed job that is due. Returns the delay until the next
+   * check, in ms.
+   */
   #offer(): number {
     const own = this.#own
     const isOccupied = this.#offering !== null || this.#inbox.size > 0 || this.#isStopping
@@ -271,7 +284,7 @@ export class LocalClient implements Listener {
   }
 
   async #giveBackIfUnasked({ run }: BullJob): Promise<void> {
-    // After the event loop was blocked, the worker gets its turn first.
+    // If the event loop was blocked, give the worker a chance to fetch the job first.
     await this.#link.turn()
     this.#timer = null
     if (!this.#inbox.has(run?.number ?? 0)) return this.#watchInbox()
@@ -279,7 +292,10 @@ export class LocalClient implements Listener {
     await this.#rest()
   }
 
-  /** More jobs may be given to it until the cluster has heard that, so it may take two entries. */
+  /**
+   * Sends a `rest` command, which withdraws the capacity and returns the buffered jobs. More jobs may be assigned
+   * before the command is applied, so this can take two log entries.
+   */
   async #rest(): Promise<void> {
     const life = this.#life
     const closes = this.#isClosed
@@ -288,7 +304,7 @@ export class LocalClient implements Listener {
       const runs = [...this.#inbox.keys()]
       this.#inbox.clear()
       await this.#link.tell(life, this.#options.queue, { type: 'rest', client: this.number, runs, closes })
-      // The worker asks again: it will take them.
+      // The worker is waiting for jobs again, so it will fetch the buffered ones.
       if (this.#waits > 0 && !this.#isClosed && !this.#link.isClosing) break
     }
     if (closes) this.#link.clients.delete(this.number)

@@ -1,5 +1,5 @@
-// The part of a backend that represents BullMQ's connection: the names of its queue, readiness, the stream of events,
-// and the close.
+// The part of the backend that stands in for BullMQ's connection: queue key names, readiness, the event stream and
+// closing.
 import { EventEmitter } from 'node:events'
 import type { StreamReadRaw, WorkerOptions } from 'bullmq'
 import { checkName } from '../cluster/engine/check-name.js'
@@ -14,9 +14,9 @@ import { textOf, whole } from './job-json.js'
 import type { Link, OutcomeOf } from './link.js'
 import { guarded } from './newer-bullmq.js'
 
-/** Events that a reader gets at once. */
+/** Maximum number of events returned by one read. */
 const EVENTS_AT_ONCE = 1_000
-/** How often a stopping worker checks whether an answer may still come, ms. */
+/** How often a stopping worker checks whether a response can still arrive, in ms. */
 const POLL_MS = 1_000
 
 // biome-ignore format: a list of names
@@ -42,13 +42,13 @@ export class Connection extends EventEmitter {
   protected readonly prefix: string
   readonly #name: string
   #client: LocalClient | null = null
-  /** The number of the event after which `$` reads. */
+  /** Number of the last event before the stream position `$`. */
   #readsAfter: number | null = null
   #disconnections = 0
   #hasSaidReady = false
-  /** BullMQ waits for the jobs of this worker, to close or to pause it. */
+  /** True while BullMQ is waiting for this worker's jobs in order to close or pause it. */
   #isStopping = false
-  /** The calls of `unlessCutOff` that wait, and how each is ended. */
+  /** Pending `unlessCutOff` calls, each with its reject function. */
   readonly #unanswered = new Map<Promise<unknown>, (error: RaftError) => void>()
 
   /** @throws RaftError RAFT_INVALID_OPTION */
@@ -70,7 +70,10 @@ export class Connection extends EventEmitter {
     return `${this.qualifiedName}:${type}`
   }
 
-  /** Both a prefix and an id may have colons: where the queue ends shows only in the state. */
+  /**
+   * Splits a job key. Both the prefix and the id may contain colons, so only a lookup in the state shows where the
+   * queue name ends.
+   */
   parseNodeKey(key: string): { prefix: string; queueName: string; id: string } {
     const colons = [...key.matchAll(/:/g)].map(({ index }) => index)
     const found = colons.find((at) => this.link.store.job({ queue: key.slice(0, at), id: key.slice(at + 1) }))
@@ -83,7 +86,10 @@ export class Connection extends EventEmitter {
     return `${this.prefix}:${Buffer.from(this.#name).toString('base64')}${suffix}`
   }
 
-  /** A Worker and a QueueEvents wait for as long as it takes, and emit `error` meanwhile. */
+  /**
+   * Resolves when the backend is ready. A Worker or QueueEvents waits indefinitely and emits `error` for each failed
+   * attempt.
+   */
   async waitUntilReady(): Promise<void> {
     if (this.#client === null) await this.link.ready()
     else if (!this.link.isReady || !this.#client.wasOpen) await this.#client.opened()
@@ -93,7 +99,10 @@ export class Connection extends EventEmitter {
     this.emit('ready')
   }
 
-  /** QueueEvents calls it before it reads. It gets all events from here on, also those that come before its first read. */
+  /**
+   * Called by QueueEvents before it starts reading. The reader receives every event from this point on, including those
+   * before its first read.
+   */
   async setName(name: string): Promise<void> {
     const note = (): void => void (this.#readsAfter ??= this.link.store.lastNumber)
     if (this.link.isReady) note()
@@ -141,12 +150,12 @@ export class Connection extends EventEmitter {
     await this.#client?.interrupt()
   }
 
-  /** There is nothing to connect to: the next wait is enough. */
+  /** Only clears the stopping flag: there is no connection to reopen, and the next wait resumes the worker. */
   async reconnectBlocking(): Promise<void> {
     this.#isStopping = false
   }
 
-  /** The cluster stays open. */
+  /** Closes this backend. The cluster stays open. */
   close(): Promise<void> {
     this.closing ??= (async () => {
       this.link.wake(this.qualifiedName)
@@ -160,7 +169,7 @@ export class Connection extends EventEmitter {
     return this.link.table(this.qualifiedName)
   }
 
-  /** Made at the first call: a Queue needs one only if somebody takes a job through it. */
+  /** Returns the client, creating it on first use: a Queue needs one only if a job is fetched through it. */
   protected openClient(name = ''): LocalClient {
     const { name: workerName = '', limiter, maxStalledCount = 1, concurrency } = this.options
     const cut = (text: string): string => textOf(text, BULL_LIMITS.nameLength)
@@ -177,15 +186,19 @@ export class Connection extends EventEmitter {
     return this.#client
   }
 
-  /** @throws Error in BullMQ's form, RaftError */
+  /**
+   * Proposes a request for this queue and resolves with its outcome.
+   * @throws Error in BullMQ's format, or RaftError
+   */
   protected async ask<Request extends BullRequest>(request: Request, call?: Call): Promise<OutcomeOf<Request>> {
     const id = 'id' in request ? request.id : undefined
     return accepted(await this.link.ask(this.qualifiedName, request), { id, call: request.type, ...call })
   }
 
   /**
-   * For commands that are retried until they succeed. Without a majority that would keep a worker from closing, so a
-   * stopping worker waits only while its process has its lease. The command is still retried after that.
+   * Awaits a command that is retried until it succeeds. Without a quorum such a command would block a worker from
+   * closing, so a stopping worker waits only while its process holds a valid lease. The retries continue in the
+   * background.
    * @throws RaftError RAFT_TIMEOUT
    */
   protected unlessCutOff<T>(told: Promise<T>): Promise<T> {
@@ -198,7 +211,8 @@ export class Connection extends EventEmitter {
 
   async #giveUpWhenCutOff(told: Promise<unknown>): Promise<void> {
     const { waiters, lease } = this.link.engine.liveness
-    // At least once: after a job that blocked the event loop the lease may be over although the cluster answers.
+    // Wait at least once: after a job blocked the event loop, the lease may have expired even though the cluster is
+    // reachable.
     do await waiters.settled(told, { timeoutMs: POLL_MS })
     while (this.#unanswered.has(told) && lease.isValid)
     const text = 'the worker stops without an answer from the cluster: its job may run again'
@@ -210,7 +224,7 @@ export function textsOf(fields: Record<string, string | number>): readonly (read
   return Object.entries(fields).map(([name, value]) => [textOf(name), textOf(value ?? '')])
 }
 
-/** In Redis's format: ms, and a count within that ms. */
+/** Formats an event number as a Redis stream id: milliseconds, then a sequence number within that millisecond. */
 function idOfEvent(number: number): string {
   return `${Math.floor(number / NUMBERS_PER_MS)}-${number % NUMBERS_PER_MS}`
 }

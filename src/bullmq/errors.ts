@@ -1,19 +1,22 @@
-// Errors in the form that BullMQ programs expect. BullMQ's classes aren't imported: it goes by names, codes and
-// messages, and so do its users.
+// Errors in the format that BullMQ applications expect. BullMQ's error classes aren't imported: BullMQ and its users
+// match on names, codes and messages.
 import { isRefused, type Refusal, type Refused } from '../cluster/state/bullmq/commands.js'
 import { BULL_LIMITS } from '../cluster/state/bullmq/limits.js'
 import { RaftError } from '../errors.js'
 
 export interface Call {
-  /** As BullMQ names it. */
+  /** BullMQ's name for the operation. */
   readonly call: string
   readonly id?: string | undefined
-  /** The state that the job had to be in. */
+  /** The state that the job was required to be in. */
   readonly stage?: string | undefined
   readonly parentKey?: string | undefined
 }
 
-/** @throws Error, with BullMQ's code. RaftError RAFT_OVERLOADED for a bound */
+/**
+ * Returns the outcome, or throws if it is a refusal.
+ * @throws Error with BullMQ's code, or RaftError RAFT_OVERLOADED if a limit was reached
+ */
 export function accepted<T>(outcome: T | Refused, call: Call): T {
   if (isRefused(outcome)) throw errorOf(outcome.refused, call)
   return outcome

@@ -1,4 +1,5 @@
-// All that a backend reads. It comes from the state of this process's own node, so a dashboard costs the cluster nothing.
+// The backend's read operations. They are served from the local node's state, so a dashboard puts no load on the
+// cluster.
 import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq'
 import { type EndStage, type Stage, STAGES } from '../cluster/state/bullmq/commands.js'
 import { keyIn } from '../cluster/state/bullmq/deduplication.js'
@@ -8,7 +9,7 @@ import { ignore } from '../node/platform/promises.js'
 import { Connection } from './connection.js'
 import { jsonOf } from './job-json.js'
 
-/** How long a lookup of a job that isn't here waits for the leader, ms. */
+/** How long a lookup waits for the leader when the job isn't in the local state, in ms. */
 const MISSING = { timeoutMs: 1_000 }
 const CHILDREN_ON_A_PAGE = 20
 
@@ -79,7 +80,7 @@ export class Getters extends Connection {
       types.map((type) => {
         const stage = stageOf(type)
         const jobs = stage === undefined ? [] : pageOf(table.stages[stage], { start, end, asc })
-        // These two are lists in Redis, which BullMQ reverses.
+        // In Redis these two states are lists, and BullMQ reverses the result itself.
         if (asc && (stage === 'wait' || stage === 'active')) jobs.reverse()
         return jobs.map(({ id }) => id) as [string]
       }),
@@ -110,7 +111,7 @@ export class Getters extends Connection {
     })
   }
 
-  /** In Redis's format, with the id of the member as the address. */
+  /** Lists the clients in the format of Redis's CLIENT LIST, with the member id as the address. */
   getClientList(): Promise<string[]> {
     return this.#read(({ clients }) => {
       const word = (text = ''): string => text.replace(/\s/g, '_')
@@ -170,7 +171,7 @@ export class Getters extends Connection {
     return this.#read(({ families }) => kinds.map((kind) => families.get(String(id))?.[kind as Kind]?.size ?? 0))
   }
 
-  /** Without options, all of them. */
+  /** Returns a job's children, grouped by kind. Without options, returns all children. */
   getDependencies(id: string, options: DependenciesOpts = {}): Promise<Returned<'getDependencies'>> {
     return this.#read((table) => {
       const asked = KINDS.filter((kind) => options[kind])
@@ -198,7 +199,7 @@ export class Getters extends Connection {
     return this.#read((table) => valuesOf(childrenOf(table, id, 'ignored'), String))
   }
 
-  /** @param key - of the open or the processed children of a job of this queue */
+  /** @param key - the key of the unprocessed or processed children of a job in this queue */
   paginate(key: string, range: { start: number; end: number; fetchJobs?: boolean }): Promise<Returned<'paginate'>> {
     return this.#read((table) => {
       const id = key.slice(this.toKey('').length, key.lastIndexOf(':'))
@@ -217,7 +218,10 @@ export class Getters extends Connection {
     return read(this.table)
   }
 
-  /** Another process may have added the job a moment ago, and told this one its id. */
+  /**
+   * Syncs with the leader if the job is unknown locally: another process may have just added it and passed its id to
+   * this one.
+   */
   async #catchUpFor(id: string): Promise<void> {
     const isHere = this.link.store.job({ queue: this.qualifiedName, id: String(id) }) !== undefined
     if (!isHere && this.link.isReady) await this.link.sync(MISSING).catch(ignore)
@@ -234,7 +238,7 @@ function listOf<Item>(items: readonly Item[]): List<Item> {
   return { size: items.length, slice: (start, end) => items.slice(start, end) }
 }
 
-/** A range as in Redis: both ends are inclusive, and negative values count from the last item. */
+/** Returns a range with Redis semantics: both ends are inclusive, and negative values count from the last item. */
 function pageOf<Item>(list: List<Item>, range: { start: number; end: number; asc: boolean }): Item[] {
   const { size } = list
   const [start, end] = [Number(range.start), Number(range.end)]

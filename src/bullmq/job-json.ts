@@ -1,5 +1,5 @@
-// Jobs as BullMQ gives and takes them, and as the state keeps them. BullMQ checks few of its options, so numbers are brought into range
-// here, much as Redis would read them.
+// Converts jobs between BullMQ's JSON format and the replicated state. BullMQ validates few of its options, so numbers
+// are coerced and clamped here, much as Redis would parse them.
 import type { JobJson, JobsOptions, ParentKeyOpts } from 'bullmq'
 import { checkName } from '../cluster/engine/check-name.js'
 import { MAX_SPAN_MS } from '../cluster/state/command-schema.js'
@@ -12,12 +12,15 @@ const FAILURE_LENGTH = 65_536
 
 const FLAGS = { fails: 'fpof', continues: 'cpof', ignores: 'idof', forgets: 'rdof' } as const
 
-/** A whole number from 0 to three thousand years; 0 for anything that isn't a number. */
+/** Coerces a value to an integer from 0 to 3,000 years in ms. Returns 0 for anything that isn't a number. */
 export function whole(value: unknown): number {
   return Math.max(0, Math.min(Math.trunc(Number(value)) || 0, MAX_SPAN_MS))
 }
 
-/** Without half characters, which decoders read differently: the states of the nodes would differ. */
+/**
+ * Converts a value to a string and replaces lone surrogates. Decoders treat them differently, so the replicas would
+ * diverge.
+ */
 export function textOf(value: unknown, maxLength?: number): string {
   return String(value)
     .slice(0, maxLength)
@@ -89,11 +92,11 @@ export function jsonOf(job: BullJob): JobJson {
     parent: parent === null ? undefined : { id: parent.id, queueKey: parent.queue },
   }
   if (onFailure !== 'waits') Object.assign(json.parent ?? {}, { [FLAGS[onFailure]]: true })
-  // Its own backends leave those out, too, which its type demands.
+  // The type requires these fields, but BullMQ's own backends omit them too.
   return json as JobJson
 }
 
-/** An error that is too long for a command would keep its job from failing. */
+/** Truncates a failure reason. If it exceeded the command size limit, the job could never be marked as failed. */
 export function reasonOf(reason: unknown): string {
   return textOf(reason ?? 'null', FAILURE_LENGTH)
 }

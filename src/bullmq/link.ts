@@ -1,5 +1,5 @@
-// What all backends of one cluster share in a process: the link to the replicated state, notifications of its changes,
-// and the locks.
+// Per-process state shared by all backends of one cluster: access to the replicated state, change notifications and job
+// locks.
 import type { Engine } from '../cluster/engine/engine.js'
 import { THIRD_VERSION } from '../cluster/state/command-schema.js'
 import { THIRD_WANTED } from '../cluster/state/cluster-state.js'
@@ -15,21 +15,21 @@ import { LogClock } from '../state-machines/log-clock.js'
 import { whole } from './job-json.js'
 import { Locks } from './locks.js'
 
-/** Deadline of the calls of producers and dashboards, ms: about as long as ioredis tries. */
+/** Timeout for producer and dashboard calls, in ms. About as long as ioredis keeps retrying. */
 const CALL = { timeoutMs: 10_000 }
-/** How long a close of the cluster waits for jobs that run, ms: as for those of `cluster.queue`. */
+/** How long closing the cluster waits for running jobs, in ms. Same as for `cluster.queue`. */
 const CLOSE_MS = 5_000
 
 export type OutcomeOf<Request extends BullRequest> = Request['type'] extends keyof Outcomes
   ? Outcomes[Request['type']]
   : number
 
-/** What the link asks of a client of this process. */
+/** The interface through which the link notifies a local client. */
 export interface Listener {
-  /** Whether it has a job that has begun. */
+  /** Whether the client has a running job. */
   readonly isBusy: boolean
   given(job: BullJob): void
-  /** The life of the process has ended, or a snapshot replaced entries. */
+  /** Called when a process incarnation has ended or a snapshot was restored, so that the client rereads the state. */
   lookAgain(): void
   withdraw(): Promise<void>
 }
@@ -37,14 +37,14 @@ export interface Listener {
 export class Link {
   readonly engine: Engine
   readonly locks: Locks = new Locks(this)
-  /** By their numbers. */
+  /** Local clients, keyed by client number. */
   readonly clients: Map<number, Listener> = new Map()
   /** BullMQ's version, once a Queue has reported it. */
   version: string | null = null
   readonly #gate: VersionGate
   readonly #logClock: LogClock
   readonly #inTurn: (run: () => void) => void
-  /** By queue; those under null wait for any. */
+  /** Wake-up callbacks by queue name. Those under null wait for a change in any queue. */
   readonly #waiters = new Map<string | null, Set<() => void>>()
   #ready: Promise<void> | null = null
   #isReady = false
@@ -68,7 +68,7 @@ export class Link {
     state.events.on('ended', () => this.#lookAgain())
     let before = this.store
     state.events.on('restored', () => {
-      // `waitUntilFinished` would wait forever for an event that the snapshot has skipped.
+      // Otherwise `waitUntilFinished` would wait forever for an event that the snapshot skipped.
       this.store.recallEnds(before.lastNumber)
       before = this.store
       this.#lookAgain()
@@ -83,12 +83,12 @@ export class Link {
     return this.engine.state.parts.bullmq.store
   }
 
-  /** Whether this node has caught up with what the cluster had when the process joined. */
+  /** Whether this node has caught up to the cluster's state as of the time the process joined. */
   get isReady(): boolean {
     return this.#isReady
   }
 
-  /** No job begins any more. */
+  /** Whether the cluster is closing or closed, in which case no new job starts. */
   get isClosing(): boolean {
     return this.#isClosing || this.engine.liveness.isClosed
   }
@@ -97,7 +97,7 @@ export class Link {
     return this.#logClock.now()
   }
 
-  /** An empty one if there is none. */
+  /** Returns the queue's table, or an empty table if the queue doesn't exist. */
   table(queue: string): BullTable {
     return this.store.tables.get(queue) ?? new BullTable(queue)
   }
@@ -106,7 +106,10 @@ export class Link {
     return ++this.#lastClient
   }
 
-  /** One promise for all who wait, so that their commands keep their order. @throws RaftError RAFT_VERSION, RAFT_TIMEOUT, RAFT_STOPPED */
+  /**
+   * Resolves when the link is ready. All callers share one promise, so that their commands stay in order.
+   * @throws RaftError RAFT_VERSION, RAFT_TIMEOUT, RAFT_STOPPED
+   */
   ready(): Promise<void> {
     this.#ready ??= this.#becomeReady().catch((error: unknown) => {
       this.#ready = null
@@ -115,7 +118,10 @@ export class Link {
     return this.#ready
   }
 
-  /** BullMQ programs rely on answers that come in a later turn of the event loop, as those of a server do. */
+  /**
+   * Resolves in the next event-loop turn. BullMQ applications rely on responses arriving in a later turn, as they do
+   * from a server.
+   */
   turn(): Promise<void> {
     this.#turn ??= new Promise((resolve) =>
       this.#inTurn(() => {
@@ -126,18 +132,27 @@ export class Link {
     return this.#turn
   }
 
-  /** Runs it in the next turn, and lets no command of `ask` overtake one that it sends. */
+  /**
+   * Runs the callback in the next turn. Commands from `ask` wait for it, so they can't overtake a command that it
+   * sends.
+   */
   first(run: () => void): void {
     this.#before = this.turn().then(run)
   }
 
-  /** Resolves when this node has all that was committed before. @throws RaftError as `sync` of the cluster */
+  /**
+   * Resolves when this node has applied everything committed before the call.
+   * @throws RaftError, the same as `Cluster.sync`
+   */
   async sync(options: CallOptions = CALL): Promise<void> {
     await this.ready()
     await this.engine.node.read(() => undefined, options)
   }
 
-  /** Applied once. @throws RaftError RAFT_VERSION, and as `propose` of the engine */
+  /**
+   * Proposes a request, which is applied only once, and resolves with its outcome.
+   * @throws RaftError RAFT_VERSION, and the errors of `Engine.propose`
+   */
   async ask<Request extends BullRequest>(queue: string, request: Request): Promise<OutcomeOf<Request> | Refused> {
     const command = commandOf(queue, request)
     await this.ready()
@@ -146,8 +161,8 @@ export class Link {
   }
 
   /**
-   * For workers: retried until it succeeds, which for a malformed command means forever. So user input goes through
-   * `textOf` or `whole` first. Null when that life of the process is over.
+   * Proposes a worker's request and retries until it is applied. A malformed command would be retried forever, so user
+   * input must pass through `textOf` or `whole` first. Resolves with null if the incarnation has ended.
    * @throws RaftError RAFT_TOO_LARGE
    */
   async tell(life: Incarnation, queue: string, request: BullRequest): Promise<Outcome> {
@@ -155,7 +170,7 @@ export class Link {
     return answer?.outcome ?? null
   }
 
-  /** Resolves in a turn after the queue has changed, the time is over, or somebody calls `wake`. */
+  /** Resolves one turn after the queue changes, the timeout elapses or `wake` is called. */
   async changed(queue: string | null, timeoutMs: number): Promise<void> {
     const { clock, liveness } = this.engine
     await new Promise<void>((resolve) => {
@@ -178,8 +193,8 @@ export class Link {
   }
 
   /**
-   * The first step of a close of the cluster: no job begins any more, and running jobs get time to finish. Null if none
-   * is running.
+   * Stops starting jobs and gives running jobs time to finish. This is the first step of closing the cluster. Returns
+   * null if no job is running.
    */
   drain(): Promise<void> | null {
     this.#isClosing = true
@@ -210,12 +225,15 @@ export class Link {
   }
 }
 
-/** BullMQ stamps jobs with `Date.now()`, so all that is compared with those stamps has to come from there, too. */
+/**
+ * Returns the wall-clock time. BullMQ timestamps jobs with `Date.now()`, so values compared with those timestamps must
+ * use it too.
+ */
 export function dateNow(): number {
   return whole(Date.now())
 }
 
-/** A request may bring its own `now`. */
+/** Builds the command for a request. A `now` in the request overrides the current time. */
 function commandOf(queue: string, request: BullRequest): BullCommand {
   return { now: dateNow(), ...request, queue }
 }

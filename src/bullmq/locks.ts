@@ -1,5 +1,5 @@
-// BullMQ's locks on the jobs that this process has. They are counted here, by this process's clock, so renewing one costs no entry. Only
-// when nobody has renewed a lock in time does the cluster hear of it.
+// BullMQ's locks on the jobs assigned to this process. They are tracked locally against this process's clock, so a
+// renewal costs no log entry. The cluster is notified only when a lock expires.
 import type { Engine } from '../cluster/engine/engine.js'
 import type { Incarnation } from '../cluster/state/part.js'
 import type { BullRequest, JobName } from '../cluster/state/bullmq/commands.js'
@@ -8,19 +8,22 @@ import type { Store } from '../cluster/state/bullmq/store.js'
 import type { Timer } from '../interfaces/clock.js'
 
 /**
- * A renewal may be late by this fraction of its lock's duration: timers are late in a busy process, and a stall runs
- * the job twice.
+ * Grace period for a late renewal, as a fraction of the lock duration. Timers fire late in a busy process, and a job
+ * marked as stalled runs twice.
  */
 const GRACE = 0.1
 
 interface Lock {
-  /** BullMQ's. The state can't have it: a worker that waits doesn't know its next token yet. */
+  /**
+   * BullMQ's lock token. It can't be kept in the replicated state, because a waiting worker doesn't know its next token
+   * yet.
+   */
   readonly token: string
   readonly run: BullRun
   readonly timer: Timer
 }
 
-/** What locks need of the link that owns them. */
+/** The subset of `Link` that the locks depend on. */
 interface Link {
   readonly engine: Engine
   readonly store: Store
@@ -35,7 +38,7 @@ export class Locks {
     this.#link = link
   }
 
-  /** The run that this token is for; undefined if there is none. */
+  /** Returns the run that this token locks, or undefined if there is none. */
   runOf(job: JobName, token: string): BullRun | undefined {
     const lock = this.#all.get(keyOf(job))
     return lock?.token === token ? lock.run : undefined
@@ -53,7 +56,10 @@ export class Locks {
     this.#all.set(key, { token, run, timer })
   }
 
-  /** False if the job isn't this process's any more, or if the others may have declared the process dead by now. */
+  /**
+   * Renews a lock. Returns false if this process no longer owns the job, or if the cluster may have declared the
+   * process dead.
+   */
   renew(job: JobName, token: string, durationMs: number): boolean {
     const run = this.runOf(job, token)
     if (run === undefined || !this.#isCurrent(job, run)) return false
@@ -61,7 +67,7 @@ export class Locks {
     return this.#link.engine.liveness.lease.isValid
   }
 
-  /** Not a later lock on the same job. */
+  /** Releases the lock of this run. A lock from a later run of the same job is kept. */
   release(job: JobName, run: BullRun): void {
     const key = keyOf(job)
     const lock = this.#all.get(key)

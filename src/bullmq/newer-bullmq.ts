@@ -1,10 +1,10 @@
-// A later release of BullMQ may call a method that the backend doesn't have. It gets an error with both versions,
-// instead of "x is not a function".
+// A later BullMQ release may call a method that the backend doesn't implement. Such a call throws an error that names
+// both versions, instead of "x is not a function".
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { RaftError } from '../errors.js'
 
-/** The newest release whose interface the backend has. A test compares it with the one that is installed. */
+/** The latest BullMQ release whose interface the backend implements. A test compares it with the installed version. */
 export const WRITTEN_FOR = '6.7.12'
 
 /**
@@ -14,7 +14,10 @@ export const WRITTEN_FOR = '6.7.12'
 const METHOD =
   /^(?!isCluster$)(add|cancel|change|check|clean|clear|count|create|delete|drain|extend|fetch|find|get|has|is|list|mark|move|promote|publish|read|release|remove|reset|retry|set|take|trim|update|upsert|wait)([A-Z]|$)/
 
-/** A prototype that is asked only for what no class before it has, so known methods cost nothing more. */
+/**
+ * Returns a proxy prototype whose unknown methods throw RAFT_VERSION. It comes after the backend's classes in the
+ * prototype chain, so implemented methods have no overhead.
+ */
 export function guarded<Base extends object>(base: Base, versionOf: (backend: unknown) => string | null): Base {
   return new Proxy(Object.create(base) as Base, {
     get(target, name, backend: unknown) {
@@ -28,7 +31,10 @@ export function guarded<Base extends object>(base: Base, versionOf: (backend: un
   })
 }
 
-/** Only a Queue tells its backend the version. In a process with workers alone, the stack shows where BullMQ is, unless it was bundled. */
+/**
+ * Finds BullMQ's version through the stack trace, which shows its install path unless it was bundled. Needed in
+ * worker-only processes, because only a Queue reports the version to its backend.
+ */
 function versionOfCaller(): string | null {
   const folder = /(?:\(|at (?:async )?)([^()\n]*[\\/]node_modules[\\/]bullmq)[\\/]/.exec(new Error().stack ?? '')?.[1]
   if (folder === undefined) return null

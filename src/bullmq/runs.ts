@@ -1,4 +1,4 @@
-// The part of a backend that workers call: to get a job, to keep its lock, and to say how its run ended.
+// The part of the backend that workers call: fetching a job, renewing its lock and reporting the result of its run.
 import type { JobJson, KeepJobs, MinimalJob, MoveToDelayedOpts, MoveToWaitingChildrenOpts, RetryJobOpts } from 'bullmq'
 import type { BullRequest, EndStage, Finish, OfRun } from '../cluster/state/bullmq/commands.js'
 import { isRaftError } from '../errors.js'
@@ -9,14 +9,17 @@ import { dateNow } from './link.js'
 
 /** BullMQ's token for a caller that ends a run regardless of who holds its lock. */
 const ANY_TOKEN = '0'
-/** BullMQ's default. */
+/** BullMQ's default lock duration. */
 const LOCK_MS = 30_000
-/** Stalls that a worker remembers until its next check. Further ones are only in the stream of events. */
+/**
+ * Maximum number of stalled jobs that a worker remembers until its next stall check. Any others appear only in the
+ * event stream.
+ */
 const MAX_ORPHANS = 10_000
 
 /**
- * The job, its id, for how long the rate limit holds jobs back, and when a delayed one is due: the backend handles that
- * itself.
+ * The job, its id, the remaining rate-limit delay, and the due time of the next delayed job. The due time is always 0,
+ * because the backend handles delayed jobs itself.
  */
 type NextJob = [job: JobJson | null, id: string | 0, limitedMs: number, dueAt: 0]
 type Keep = boolean | number | KeepJobs | undefined
@@ -25,17 +28,17 @@ type Failure = Record<string, unknown>
 
 interface Ending {
   readonly token: string
-  /** As BullMQ names it. */
+  /** BullMQ's name for the operation. */
   readonly call: string
   /**
-   * The worker takes the next job, has room for one as soon as this call returns, or continues with this job's
-   * function.
+   * The worker's next step: fetch the next job (`takes`), have a free slot as soon as this call returns (`waits`), or
+   * keep running this job's processor (`rests`).
    */
   readonly then: 'takes' | 'waits' | 'rests'
 }
 
 export class Runs extends Getters {
-  /** Ids of jobs that this worker received after their process had ended. */
+  /** Ids of jobs that were reassigned to this worker because their previous process exited. */
   #orphans: string[] = []
 
   async moveToActive(token: string): Promise<NextJob> {
@@ -56,7 +59,7 @@ export class Runs extends Getters {
     return ids.filter((id, at) => !this.link.locks.renew({ queue, id }, tokens[at] ?? '', whole(durationMs)))
   }
 
-  /** Costs an entry only if a lock has ended. */
+  /** Recovers stalled jobs. Costs a log entry only if a lock has expired. */
   async moveStalledJobsToWait(): Promise<string[]> {
     const orphans = this.#orphans.splice(0)
     if (!this.link.isReady || this.link.isClosing || this.table.unlocked.size === 0) return orphans
@@ -132,7 +135,10 @@ export class Runs extends Getters {
     return takes && this.closing === undefined && !this.link.isClosing ? 'takes' : 'rests'
   }
 
-  /** With the lock it is retried until the cluster has heard it: the job would run again otherwise. */
+  /**
+   * Ends a run. If this process holds the lock, the command is retried until it is applied, because the job would
+   * otherwise run again.
+   */
   async #end(request: BullRequest & OfRun, { token, call, then }: Ending, now = dateNow()): Promise<number> {
     const job = { queue: this.qualifiedName, id: String(request.id) }
     const run = this.link.locks.runOf(job, token)
@@ -146,7 +152,8 @@ export class Runs extends Getters {
     }
     const told = run === undefined ? this.link.ask(job.queue, command) : this.link.tell(run.process, job.queue, command)
     const answer = await this.unlessCutOff(told).catch((error: unknown) => {
-      // BullMQ now fails the job with this error. Without the lock that can't take the place of the result, which is still on its way.
+      // BullMQ now fails the job with this error. Release the lock, so that the failure can't override the result that
+      // is still in flight.
       if (run !== undefined && isRaftError(error, 'RAFT_TIMEOUT')) this.link.locks.release(job, run)
       throw error
     })
@@ -163,7 +170,7 @@ export class Runs extends Getters {
     return [jsonOf(job), job.id, 0, 0]
   }
 
-  /** The option of the job, or else that of the worker. */
+  /** Returns the retention settings from the job's option, falling back to the worker's. */
   #keep(stage: EndStage, ofJob: Keep): Pick<Finish, 'keepCount' | 'keepMs' | 'keepLimit'> {
     const keep = ofJob ?? (stage === 'completed' ? this.options.removeOnComplete : this.options.removeOnFail) ?? false
     if (typeof keep === 'boolean') return keep ? { keepCount: 0 } : {}

@@ -1,21 +1,21 @@
-// Whether a store continues without the cluster. The first calls wait for as long as an election may take. If those get
-// no answer, later ones don't wait at all until the cluster answers again: otherwise every request of a site would
-// hang.
+// Decides when a store falls back to local data. The first calls wait as long as an election may take. If they time
+// out, later calls skip the cluster until it responds again; otherwise every request to the site would hang.
 import { isRaftError, type RaftError } from '../../errors.js'
 import { checkBoolean, refuse, show } from '../../option-checks.js'
 
-/** What a store does when the cluster doesn't answer. */
+/** Controls how a store behaves when the cluster is unavailable. */
 export interface OutageOptions {
-  /** How long it waits for an answer, ms. Keep it longer than an election takes. @defaultValue 3_000 */
+  /** How long the store waits for a response, in ms. Keep it longer than an election takes. @defaultValue 3_000 */
   readonly waitMs?: number | undefined
   /**
-   * Whether it then continues with this process's local data until the cluster answers again. If false, the call fails.
+   * Whether, after a timeout, the store falls back to this process's local data until the cluster responds again. If
+   * false, the call fails.
    * @defaultValue true
    */
   readonly alone?: boolean | undefined
 }
 
-/** Three elections with the default timeout, if each takes the longest time. */
+/** Enough for three worst-case elections at the default election timeout. */
 const WAIT_MS = 3_000
 const MAX_WAIT_MS = 600_000
 
@@ -26,7 +26,10 @@ export class CircuitBreaker {
   readonly #onBegin: ((reason: RaftError) => void) | undefined
   #isOn = false
 
-  /** @param probe - resolves when the cluster answers. @throws RaftError RAFT_INVALID_OPTION */
+  /**
+   * @param probe - resolves when the cluster responds
+   * @throws RaftError RAFT_INVALID_OPTION
+   */
   constructor(options: OutageOptions, probe: () => Promise<unknown>, onBegin?: (reason: RaftError) => void) {
     const { waitMs = WAIT_MS, alone = true } = options
     if (!(typeof waitMs === 'number' && waitMs >= 1 && waitMs <= MAX_WAIT_MS))
@@ -43,8 +46,8 @@ export class CircuitBreaker {
   }
 
   /**
-   * Null if the store has to do without an answer.
-   * @throws what the call throws, if the store may not work alone or the cluster is closed
+   * Runs the call. Resolves with null if the store must fall back to local data.
+   * @throws the call's error, if `failOpen` is false or the cluster is closed
    */
   async attempt<T>(call: () => Promise<T>): Promise<T | null> {
     if (this.#isOn) return null
@@ -61,7 +64,8 @@ export class CircuitBreaker {
     if (this.#isOn) return
     this.#isOn = true
     this.#onBegin?.(reason)
-    // Only these two take time to happen. After any other error, the next call finds out how things are.
+    // Only these two errors take time to occur, so only they are retried. After any other error, the next call tries
+    // the cluster itself.
     const isSilence = (error: unknown): boolean =>
       isRaftError(error, 'RAFT_TIMEOUT') || isRaftError(error, 'RAFT_NO_LEADER')
     while (this.#isOn) this.#isOn = await this.#probe().then(() => false, isSilence)

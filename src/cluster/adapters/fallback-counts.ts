@@ -1,28 +1,30 @@
-// What a limiter counts while the cluster doesn't answer. Each request counts once for every member, as if all of them got as many: so a
-// process lets its share of what is left pass, without knowing the limit.
+// Local rate-limit counters for use while the cluster is unavailable. Each request is counted once per member, as if
+// all members had the same traffic. A process thus admits its share of the remaining quota without knowing the limit.
 import type { Engine } from '../engine/engine.js'
 import { RATE_LIMITS } from '../state/rates.js'
 
 export interface Count {
   readonly count: number
-  /** Until the window ends. */
+  /** Time until the window ends. */
   readonly leftMs: number
 }
 
 interface Lone {
   used: number
-  /** By the clock of this process. */
+  /** End of the window, on this process's clock. */
   readonly endsAt: number
 }
 
-/** When there are as many as the cluster would keep, the oldest tenth goes. */
+/** Number of counters evicted, oldest first, when the cluster's counter limit is reached: one tenth. */
 const FORGOTTEN_AT_ONCE = RATE_LIMITS.counters / 10
 /** How long the number of members is cached, ms. */
 const MEMBERS_MS = 1_000
 
 export class FallbackCounts {
   readonly #engine: Engine
-  /** They outlast an outage, so that a second one in the same window brings no second share. */
+  /**
+   * Counters by key. They outlive an outage, so that a second outage in the same window doesn't grant a second share.
+   */
   readonly #counts = new Map<string, Lone>()
   #lastEnd = 0
   #members = { count: 1, until: Number.NEGATIVE_INFINITY }
@@ -31,7 +33,7 @@ export class FallbackCounts {
     this.#engine = engine
   }
 
-  /** @param known - what this process last heard of the cluster's counter */
+  /** @param known - the cluster's counter as last seen by this process */
   hit(key: string, windowMs: number, known: Count | null): Count {
     const now = this.#engine.clock.now()
     const lone = this.#current(key) ?? this.#add(key, now + (known?.leftMs ?? windowMs))
@@ -47,7 +49,7 @@ export class FallbackCounts {
     return { count: (known?.count ?? 0) + lone.used * this.#memberCount(now), leftMs: lone.endsAt - now }
   }
 
-  /** Returns whether there was a request to take back. */
+  /** Refunds one request. Returns false if there was none to refund. */
   refund(key: string): boolean {
     const lone = this.#current(key)
     if (lone === undefined || lone.used === 0) return false
@@ -79,7 +81,7 @@ export class FallbackCounts {
     return lone
   }
 
-  /** Those that are listed, since without the cluster nobody knows which of them are alive. */
+  /** Returns the number of configured members. During an outage there is no way to know which of them are alive. */
   #memberCount(now: number): number {
     if (now >= this.#members.until) {
       const count = Math.max(1, this.#engine.node.status().configuration.members.length)

@@ -9,7 +9,7 @@ export interface KeyvStore {
   readonly opts: Record<string, unknown>
   /** Set by Keyv 5. It prefixes each key and determines which keys `clear` deletes. */
   namespace?: string | undefined
-  // Keyv names the type of the value at each call.
+  // Keyv supplies the value's type on each call.
   get<Value>(key: string): Promise<Value | undefined>
   set(key: string, value: unknown, ttlMs?: number): Promise<boolean>
   delete(key: string): Promise<boolean>
@@ -49,9 +49,9 @@ const CLEARED_AT_ONCE = 256
  */
 export function keyvStore(map: ReplicatedMap<unknown>, options: KeyvStoreOptions = {}): KeyvStore {
   const sync = syncFor(map, options)
-  // Without a `namespace` of its own: Keyv 6 would leave it to a store that has one to tell the keys of several apart.
+  // Leave `namespace` undefined: if a store has one, Keyv 6 expects the store to keep the namespaces' keys apart.
   return {
-    // Keyv 5 offers its iterator for the databases that it knows, and reads nothing else of this.
+    // Keyv 5 enables its iterator only for dialects that it knows. It reads nothing else from `opts`.
     opts: { dialect: 'etcd' },
     async get<Value>(key: string) {
       await sync?.()
@@ -85,7 +85,7 @@ export function keyvStore(map: ReplicatedMap<unknown>, options: KeyvStoreOptions
 
 /** @throws RaftError RAFT_INVALID_OPTION */
 function syncFor(map: ReplicatedMap<unknown>, options: KeyvStoreOptions): (() => Promise<void>) | null {
-  // As a callback of `Array.map` it is given an index.
+  // `Array.map` passes an index here when `keyvStore` is used as its callback.
   if (typeof options === 'number') return null
   checkGivenKeys(checkObject('the second argument', options, 'options'), ['fresh'], 'option of keyvStore')
   const { fresh = false } = options
@@ -94,7 +94,10 @@ function syncFor(map: ReplicatedMap<unknown>, options: KeyvStoreOptions): (() =>
   return map instanceof ClusterMap ? () => map.sync() : refuse('fresh needs the map as cluster.map(name) gives it')
 }
 
-/** Keyv keeps the exact time in the value. It allows times in the past, and no expiry. */
+/**
+ * Converts Keyv's TTL, which may be negative or infinite, to `SetOptions`. Keyv stores the exact expiry in the value
+ * itself.
+ */
 function endOf(ttlMs: number | undefined): SetOptions {
   return ttlMs === undefined || !Number.isFinite(ttlMs) ? {} : { ttlMs: Math.max(1, ttlMs) }
 }

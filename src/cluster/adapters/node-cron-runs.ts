@@ -1,21 +1,27 @@
-// What the processes remember about the runs of one node-cron task, as pure functions over one map value. The process
-// that writes a run into that value owns the run, and reports the runs that the same write found to be lost. So a run
-// is never taken without a trace, or reported twice.
+// The shared run history of one node-cron task, as pure functions over one map value. The process that writes a run
+// into the value owns that run, and reports any lost runs that the same write detected. So every claimed run is
+// recorded, and none is reported twice.
 
-/** Number of due times remembered. A run that arrives after that many later ones is left to the `forMs` of `once`. */
+/**
+ * Number of due times remembered. A run that arrives after this many later runs is deduplicated only by the `forMs`
+ * option of `once`.
+ */
 const MAX_PAST = 64
-/** After the name of the task and a colon. */
+/** Length of the ISO date that follows the task name and a colon in a run's key. */
 const DATE_LENGTH = '2026-01-01T00:00:00.000Z'.length
 
-/** Processes of earlier releases write only `open` and `nextAt`, and drop the rest. */
+/**
+ * The stored run history of a task. Processes on earlier releases write only `open` and `nextAt`, and drop the other
+ * fields.
+ */
 export interface Runs {
-  /** Keys of those that were taken and have not ended. */
+  /** Keys of the runs that have been claimed and have not finished. */
   readonly open: readonly string[]
-  /** When the next one is due, ms since 1970; null when nobody knows. */
+  /** Due time of the next run, in ms since the epoch, or null if unknown. */
   readonly nextAt: number | null
-  /** By key: the lock that the process of an open run holds as long as it is running. */
+  /** The lock that each open run's process holds while the run is in progress, by run key. */
   readonly locks?: Readonly<Record<string, string>>
-  /** Due times of the latest runs that were taken, skipped or reported as missed. */
+  /** Due times of the latest runs that were claimed, skipped or reported as missed. */
   readonly past?: readonly number[]
 }
 
@@ -27,14 +33,14 @@ export interface Run {
   readonly dueAt: number
 }
 
-/** What a process knows in addition to `Runs` when it asks for a run. */
+/** The local context, in addition to `Runs`, that a process supplies when it tries to claim a run. */
 export interface Asking {
   readonly lock: string | undefined
   readonly noOverlap: boolean
   readonly nextAt: number | null
-  /** Of an open run. */
+  /** Returns the state of an open run. */
   stateOf(key: string, lock: string | undefined): 'running' | 'ended' | 'broken'
-  /** Whether a run was due at that time that no process is known to own or wait for. */
+  /** Returns whether this run was due but no process is known to own it or to be waiting for it. */
   isMissed(run: Run): boolean
 }
 
@@ -52,12 +58,12 @@ export function runOfKey(key: string): Run {
   return { key, name: key.slice(0, -DATE_LENGTH - 1), dueAt: Date.parse(key.slice(-DATE_LENGTH)) }
 }
 
-/** Whether some process has decided what becomes of the run. */
+/** Returns whether some process has already claimed or skipped the run, or reported it as missed. */
 export function isDecided({ open, past = [] }: Runs, { key, dueAt }: Run): boolean {
   return open.includes(key) || past.includes(dueAt)
 }
 
-/** Takes or skips a run that isn't decided yet. */
+/** Claims or skips a run that is still undecided. */
 export function decide(before: Runs, run: Run, asking: Asking): Decision {
   const inState = (state: string): readonly string[] =>
     before.open.filter((key) => asking.stateOf(key, before.locks?.[key]) === state)
@@ -69,13 +75,13 @@ export function decide(before: Runs, run: Run, asking: Asking): Decision {
     open,
     nextAt: asking.nextAt === null ? null : Math.max(asking.nextAt, before.nextAt ?? 0),
     locks: locksOf(open, { ...before.locks, ...(asking.lock !== undefined && { [run.key]: asking.lock }) }),
-    // A run reported as missed must not run late after all: the application may have made up for it.
+    // A run reported as missed must never run later, because the application may have compensated for it.
     past: [...(before.past ?? []), ...(missed === null ? [] : [missed.dueAt]), run.dueAt].slice(-MAX_PAST),
   }
   return { runs, skippedFor, broken: inState('broken').map(runOfKey), missed }
 }
 
-/** @param skippedUntil - the runs that were due before it were left out on purpose */
+/** @param skippedUntil - runs due before this time were skipped deliberately */
 export function withoutRun(before: Runs, { key }: Run, skippedUntil: number | null): Runs {
   const open = before.open.filter((each) => each !== key)
   const nextAt = skippedUntil === null ? before.nextAt : Math.max(skippedUntil, before.nextAt ?? 0)
