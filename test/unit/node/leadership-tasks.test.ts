@@ -25,7 +25,7 @@ function watch(): string[] {
 }
 
 describe('onLeadership', () => {
-  it('begins on the leader, whose state holds everything committed before, and ends when it leads no more', async () => {
+  it('a leadership task starts once all earlier commits are applied, and ends when leadership is lost', async () => {
     cluster = new TestCluster()
     const seen = watch()
     await cluster.start()
@@ -39,7 +39,7 @@ describe('onLeadership', () => {
     expect(seen.slice(1).sort()).toEqual([`${heir!.id} begins ${term + 1} at 7`, `${leader.id} ends ${term}`].sort())
   })
 
-  it('begins at once where the node leads already, and not again after it was ended', async () => {
+  it('onLeadership on the current leader starts the task once, and unregistering does not abort a finished task', async () => {
     cluster = await new TestCluster().start()
     const seen: Leadership[] = []
     const end = cluster.leader.onLeadership((leadership) => void seen.push(leadership))
@@ -52,7 +52,7 @@ describe('onLeadership', () => {
     expect(seen[0]?.signal.aborted).toBe(false)
   })
 
-  it('aborts the signal of what runs when it is ended, and when the node stops', async () => {
+  it('a running leadership task is aborted when it is unregistered or the node stops', async () => {
     cluster = await new TestCluster().start()
     const signals: AbortSignal[] = []
     const wait = ({ signal }: Leadership): Promise<void> => {
@@ -68,7 +68,7 @@ describe('onLeadership', () => {
     expect(signals.map(({ aborted }) => aborted)).toEqual([true, true])
   })
 
-  it('lets one leadership of a task end before the next begins', async () => {
+  it('a leadership task does not start for a new term until its previous run has finished', async () => {
     const { node, clock, network } = single()
     cluster = { stop: () => node.stop() } as unknown as TestCluster
     let release = (): void => undefined
@@ -100,7 +100,7 @@ describe('onLeadership', () => {
     release()
   })
 
-  it('logs what a task throws, and goes on', async () => {
+  it('an error from a leadership task is logged and the node keeps running', async () => {
     const lines: unknown[] = []
     const silent = () => undefined
     const error = (fields: object, message: string): void => void lines.push({ ...fields, message })
@@ -122,7 +122,7 @@ describe('onLeadership', () => {
 })
 
 describe('ifTerm', () => {
-  it('appends in that term only, on the leader and through a follower', async () => {
+  it('a proposal with ifTerm is appended only in that term, on the leader or forwarded by a follower', async () => {
     cluster = await new TestCluster().start()
     const { leader } = cluster
     const term = leader.status().currentTerm

@@ -37,8 +37,8 @@ async function start(): Promise<{ cluster: TestCluster; leader: TestNode; asking
 const isLearner = (node: TestNode): boolean =>
   node.status().configuration.members.some(({ id, suffrage }) => id === 'd' && suffrage === 'learner')
 
-describe('a member that is added and does not catch up', () => {
-  it('blocks nothing when the node that was asked for it has stopped', async () => {
+describe('a new member that does not catch up', () => {
+  it('a stuck addMember no longer blocks other changes once the requesting node has stopped', async () => {
     const { cluster, leader, asking } = await start()
     const added = errorOf(asking.addMember({ id: 'd', address: 'd:1' }))
     await cluster.runUntil(() => isLearner(leader))
@@ -54,7 +54,7 @@ describe('a member that is added and does not catch up', () => {
     expect(leader.isLeader).toBe(true)
   })
 
-  it('can be removed while somebody waits for it, who is told', async () => {
+  it('removing a member that is still catching up fails its pending addMember with RAFT_ABORTED', async () => {
     const { cluster, leader, asking } = await start()
     const added = errorOf(asking.addMember({ id: 'd', address: 'd:1' }))
     await cluster.runUntil(() => isLearner(leader))
@@ -69,8 +69,8 @@ describe('a member that is added and does not catch up', () => {
   })
 })
 
-describe('a member that is there and is refused', () => {
-  it('is not told to be started: the refusal is named', async () => {
+describe('errors of membership changes', () => {
+  it('addMember for a running node of another cluster reports the refusal instead of advising to start it', async () => {
     const cluster = new TestCluster()
     await cluster.start()
     const { network, clock, leader } = cluster
@@ -105,7 +105,7 @@ describe('a member that is there and is refused', () => {
     })
   })
 
-  it('says which voter is the last one', async () => {
+  it('removeMember and demote reject the last voter and name it', async () => {
     const cluster = new TestCluster({ ids: ['a'] })
     await cluster.start()
     open.push(cluster)

@@ -12,8 +12,8 @@ function listener(): { readonly told: Told[]; readonly instrumentation: readonly
   return { told, instrumentation: [{ name: 'listener', count: take, observe: take }] }
 }
 
-describe('a node that is measured', () => {
-  test('times the stages of a proposal, on the leader and on a follower', async () => {
+describe('node metrics', () => {
+  test('a node times each stage of a proposal, on the leader and on a follower', async () => {
     const { told, instrumentation } = listener()
     const cluster = await new TestCluster({ options: { instrumentation } }).start()
     // Each message takes a millisecond, and a write none.
@@ -36,7 +36,7 @@ describe('a node that is measured', () => {
     await cluster.stop()
   })
 
-  test('times its writes, a proposal that waits for one, and then the next that is made', async () => {
+  test('a node times each log write, and samples one of several concurrent proposals', async () => {
     const { told, instrumentation } = listener()
     const { node, clock, logStore } = single({ instrumentation })
     await node.start()
@@ -56,7 +56,7 @@ describe('a node that is measured', () => {
     await node.stop()
   })
 
-  test('times how long a proposal waits for a leader, and the winner how long the election took', async () => {
+  test("a proposal's wait for a leader is timed, and the winner reports the election's duration", async () => {
     const { told, instrumentation } = listener()
     const cluster = await new TestCluster({ options: { instrumentation } }).start()
     // The first leader since the start isn't measured: the members may have been started one after the other.
@@ -79,7 +79,7 @@ describe('a node that is measured', () => {
     await cluster.stop()
   })
 
-  test('counts proposals that fail, by their code', async () => {
+  test('a node counts failed proposals by error code', async () => {
     const { told, instrumentation } = listener()
     const { node, clock, logStore } = single({ instrumentation, limits: { commandBytes: 10 } })
     await node.start()
@@ -98,7 +98,7 @@ describe('a node that is measured', () => {
     await node.stop()
   })
 
-  test('counts the reads of a turn at once, by their consistency', async () => {
+  test('a node reports the reads of one turn as one count per consistency level', async () => {
     const { told, instrumentation } = listener()
     const { node, clock } = single({ instrumentation })
     await node.start()
@@ -117,7 +117,7 @@ describe('a node that is measured', () => {
     await node.stop()
   })
 
-  test('leaves alone what else an instrument calls count', async () => {
+  test("an instrumentation's `count` property is ignored if it is not a function", async () => {
     const old = { name: 'old', count: 0, attach: () => void (old.count += 1) }
     const { node, clock } = single({ instrumentation: [old as unknown as Instrumentation] })
     await node.start()
@@ -129,7 +129,7 @@ describe('a node that is measured', () => {
     await node.stop()
   })
 
-  test('goes on when an instrument throws, and tells it nothing more', async () => {
+  test('a node keeps running when an instrumentation throws, and stops calling it', async () => {
     const lines: unknown[] = []
     const nothing = (): void => {}
     const logger = {

@@ -13,8 +13,8 @@ class MinimalStore extends MemoryLogStore {
 const bootstrap = ['a', 'b', 'c'].map((id) => ({ id, address: id }))
 const stateMachine = { apply: (value: number) => value, async *snapshot() {}, async restore() {} }
 
-describe('a store that keeps no more than it must', () => {
-  test('bears nodes that are stopped before the cluster is founded, and restarts afterwards', async () => {
+describe('a log store that persists only the required identity fields', () => {
+  test('nodes on a minimal log store can be restarted both before and after the cluster bootstraps', async () => {
     const network = new MemoryNetwork()
     const stores = bootstrap.map(() => ({ logStore: new MinimalStore(), snapshotStore: new MemorySnapshotStore() }))
     const start = async (at: number): Promise<RaftNode<number, number>> => {

@@ -6,9 +6,9 @@ import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 let cluster: TestCluster
 afterEach(async () => cluster?.stop())
 
-describe('calls that wait together', () => {
+describe('mixed concurrent proposals', () => {
   it.each(['leader', 'follower'])(
-    'of clients and of sessions are all appended, each kind in its order: on a %s',
+    'interleaved plain and session proposals on a %s are all applied, the plain ones in call order',
     async (on) => {
       cluster = await new TestCluster().start()
       const node = on === 'leader' ? cluster.leader : cluster.followers[0]!
@@ -27,7 +27,7 @@ describe('calls that wait together', () => {
     },
   )
 
-  it('are not disturbed by many that may not go in this term', async () => {
+  it('proposals succeed when interleaved with many that are rejected by ifTerm', async () => {
     cluster = await new TestCluster().start()
     const calls = Array.from({ length: 4_000 }, (_, at) => {
       const call = cluster.leader.propose(bytes(1), at % 2 === 0 ? {} : { ifTerm: 99 })

@@ -25,8 +25,8 @@ async function start(places: string[]): Promise<{ leader: TestNode; asked: strin
   return { leader: cluster.leader, asked }
 }
 
-describe('a member that has moved', () => {
-  it('says where it is, and where the members know it', async () => {
+describe('a member whose address has changed', () => {
+  it('a moved member logs both its new address and the address in the configuration', async () => {
     const lines: string[] = []
     const ignore = () => undefined
     const logger = {
@@ -40,7 +40,7 @@ describe('a member that has moved', () => {
     expect(lines).toContain('Node b started on b:2, and the members know it at b:1')
   })
 
-  it('is found at its new address when the leader has reached it there, and no longer at the old one', async () => {
+  it("the leader updates a member's address once it responds at the new address and not at the old one", async () => {
     const { leader, asked } = await start(['b:2'])
     await cluster.runUntil(() => [...cluster.nodes.values()].every((node) => addressOf(node, 'b') === 'b:2'))
     expect(asked).toEqual(['b b:2', 'b b:1'])
@@ -52,7 +52,7 @@ describe('a member that has moved', () => {
   it.each([
     ['still answers at the old address', ['b:1', 'b:2']],
     ['does not answer at the new one', []],
-  ])('stays where it is in the configuration while it %s', async (_, places) => {
+  ])("a moved member's address is not updated while it %s", async (_, places) => {
     const { leader, asked } = await start(places)
     await cluster.clock.run(60_000)
     expect(addressOf(leader, 'b')).toBe('b:1')
@@ -63,20 +63,20 @@ describe('a member that has moved', () => {
     await cluster.runUntil(() => addressOf(leader, 'b') === 'b:2', 120_000)
   })
 
-  it('keeps nobody waiting who changes the members by way of it', async () => {
+  it('a pending address update does not block a membership change made through the moved member', async () => {
     const { leader, asked } = await start(['silence'])
     await cluster.runUntil(() => asked.length > 0)
     await cluster.settled(cluster.node('b').updateMember('c', { address: 'c:2' }))
     expect(addressOf(leader, 'c')).toBe('c:2')
   })
 
-  it('does not hold up its own stop', async () => {
+  it("a pending address update does not delay the moved member's stop()", async () => {
     const { asked } = await start(['silence'])
     await cluster.runUntil(() => asked.length > 0)
     await cluster.settled(cluster.node('b').stop({ transferMs: 10_000 }), 100)
   })
 
-  it('does not take the place of a client that waits for the next leader', async () => {
+  it("a moved member's address update does not displace a client's change that is waiting for a leader", async () => {
     await start(['silence'])
     const { network, clock } = cluster
     network.isolate('a', 'b', 'c')
@@ -89,8 +89,8 @@ describe('a member that has moved', () => {
   })
 })
 
-describe('members that have all moved', () => {
-  it('find each other also by transports that try one address, and never answer on the connection of the other', async () => {
+describe('all members change their addresses', () => {
+  it('members that have all moved reconnect even if the transport tries one address and never replies on an inbound connection', async () => {
     const ids = ['a', 'b', 'c']
     const addresses = Object.fromEntries(ids.map((id) => [id, `${id}:2`]))
     const connected = new Set<string>()
@@ -113,8 +113,8 @@ describe('members that have all moved', () => {
   })
 })
 
-describe('a member that has moved and is removed before it knows', () => {
-  it('is not added again by its own request', async () => {
+describe('a moved member that is removed without knowing it', () => {
+  it('an address update from a removed member does not add it again', async () => {
     const answersAt = async (_: string, address: string): Promise<boolean> => address === 'b:2'
     cluster = new TestCluster({ perNode: { b: { addresses: { b: 'b:2' } } }, transport: { answersAt } })
     const { network } = cluster
@@ -138,8 +138,8 @@ describe('a member that has moved and is removed before it knows', () => {
   })
 })
 
-describe('a new member at the address of another', () => {
-  it('is refused by both names while the other answers', async () => {
+describe('a new member at the address of an existing one', () => {
+  it('addMember at the address of a responsive member is rejected with both ids in the error', async () => {
     cluster = new TestCluster({ transport: { addressProblem: () => null } })
     await cluster.start()
     const { leader, network, clock } = cluster

@@ -40,7 +40,7 @@ const propose = (node: TestNode, value: number): Promise<unknown> =>
   )
 
 describe('a leader whose apply hangs', () => {
-  test('is replaced, and says why it is not ready, until the apply ends', async () => {
+  test('a leader whose apply hangs is replaced, and explains why it is not ready until the apply finishes', async () => {
     const { leader, clock } = await begin()
     const release = hang(leader)
     void propose(leader, SLOW)
@@ -62,7 +62,7 @@ describe('a leader whose apply hangs', () => {
     expect(cluster.machine(leader.id).calls.map(({ value }) => value)).toEqual([SLOW, 2])
   })
 
-  test('goes on where the same entry hangs on each node, and takes commands meanwhile', async () => {
+  test('a leader stays in office and accepts commands when the same entry hangs on every node', async () => {
     const { leader, clock } = await begin()
     const release = hang(...cluster.nodes.values())
     const slow = propose(leader, SLOW)
@@ -77,7 +77,7 @@ describe('a leader whose apply hangs', () => {
     expect(await cluster.settled(next)).toBeNull()
   })
 
-  test('stays when each entry takes long, and none too long', async () => {
+  test('a leader is not replaced when every apply is slow but within the limit', async () => {
     const { leader } = await begin()
     cluster.machine(leader.id).onApply = () =>
       new Promise((resolve) => void cluster.clock.schedule(cluster.clock.now() + LIMIT_MS - 20, resolve))
@@ -87,7 +87,7 @@ describe('a leader whose apply hangs', () => {
     expect(warnings).toEqual([])
   })
 
-  test('is not taken for stuck because its process stood still (H105)', async () => {
+  test('a process pause during an apply is not reported as a stuck apply (H105)', async () => {
     const { leader, clock } = await begin({ ids: ['a'] })
     const release = hang(leader)
     const slow = propose(leader, SLOW)
@@ -100,7 +100,7 @@ describe('a leader whose apply hangs', () => {
 })
 
 describe('calls that wait for an apply', () => {
-  test('say so when they end before it counts as stuck', async () => {
+  test('a call that times out before the stall limit names the running apply in its error', async () => {
     const { leader, clock } = await begin()
     hang(leader)
     const proposed = errorOf(leader.propose(bytes(SLOW), { timeoutMs: LIMIT_MS - 100 }))
@@ -112,7 +112,7 @@ describe('calls that wait for an apply', () => {
       expect(message).toMatch(/the state machine has been applying entry 2 for 1[34]\d\d ms/)
   })
 
-  test('are told of in the log when their node stops', async () => {
+  test('stop() logs a warning about calls that are still waiting for an apply', async () => {
     const reasons: unknown[] = []
     const warn = (fields: { readonly reason?: string }, message: string) => {
       if (message === 'Stopping with calls unanswered') reasons.push(fields.reason)
@@ -129,8 +129,8 @@ describe('calls that wait for an apply', () => {
   })
 })
 
-describe('a call that an apply makes', () => {
-  test('ends with an error that says so when the apply waits for it', async () => {
+describe('a call made from inside apply', () => {
+  test('a proposal awaited inside apply fails with a RAFT_TIMEOUT that explains the deadlock', async () => {
     const { leader } = await begin({ ids: ['a'] })
     let inner: Promise<unknown> = Promise.resolve()
     cluster.machine('a').onApply = async (value) => {
@@ -143,7 +143,7 @@ describe('a call that an apply makes', () => {
     })
   })
 
-  test('is like any other when the apply does not wait for it', async () => {
+  test('a proposal made inside apply succeeds if apply does not await it', async () => {
     const { leader } = await begin()
     let inner: Promise<unknown> = Promise.resolve()
     cluster.machine(leader.id).onApply = (value) => {
@@ -153,7 +153,7 @@ describe('a call that an apply makes', () => {
     expect(await cluster.settled(inner)).toBeNull()
   })
 
-  test('leaves the calls of others alone', async () => {
+  test('a proposal made outside a hanging apply is not failed as reentrant', async () => {
     const { leader, clock } = await begin({ ids: ['a'] })
     const release = hang(leader)
     const slow = propose(leader, SLOW)

@@ -41,8 +41,8 @@ async function alone(logStore: MemoryLogStore, internals: object = {}): Promise<
   return stage
 }
 
-describe('a node that starts alone', () => {
-  test('answers its first local read with all that it had applied at its stop', async () => {
+describe('a node that restarts without its peers', () => {
+  test('after a restart without peers, the first local read sees everything applied before the stop', async () => {
     const { stage, logStore } = await written()
     await stage.node.stop()
     const next = await alone(logStore)
@@ -56,7 +56,7 @@ describe('a node that starts alone', () => {
     ['an entry beyond its log', { index: 5, term: 1 }, []],
     ['another entry at that index', { index: 4, term: 2 }, []],
     ['no whole number', { index: 2.5, term: 1 }, []],
-  ])('with a note of %s, %o, applies %o', async (_, claims, values) => {
+  ])('a restarted node whose stored commit position is %s (%o) applies %o', async (_, claims, values) => {
     const { stage, logStore } = await written()
     await stage.node.stop()
     logStore.claims = claims
@@ -65,7 +65,7 @@ describe('a node that starts alone', () => {
     expect(next.machine.values).toEqual(values)
   })
 
-  test('waits for a leader on a store that takes no notes', async () => {
+  test('a restarted node applies nothing without a leader if its store has no noteCommitted', async () => {
     const { stage, logStore } = await written()
     await stage.node.stop()
     const next = await alone(Object.assign(logStore, { noteCommitted: undefined }))
@@ -73,7 +73,7 @@ describe('a node that starts alone', () => {
     expect(next.machine.values).toEqual([])
   })
 
-  test('takes its note back before it tells of a broken invariant, so that the next start believes the leader', async () => {
+  test('a node clears its stored commit position before it emits RAFT_INVARIANT, so the next start trusts the leader', async () => {
     const { stage, logStore } = await written()
     await stage.node.stop()
     const observe = (_: unknown, event: unknown): void => {
@@ -85,8 +85,8 @@ describe('a node that starts alone', () => {
   })
 })
 
-describe('a node that comes back to a cluster which has lost what it noted', () => {
-  test('stops at a snapshot that contradicts its log, and takes that snapshot after the next start', async () => {
+describe('a node that rejoins a cluster that has lost committed entries', () => {
+  test('a node stops at a snapshot that contradicts its committed log, and installs it after the next restart', async () => {
     const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
     onTestFinished(() => cluster.stop())
     const disks = { a: memoryStorage(), b: memoryStorage(), c: memoryStorage() }
@@ -112,8 +112,8 @@ describe('a node that comes back to a cluster which has lost what it noted', () 
   })
 })
 
-describe('the note of what is committed', () => {
-  test('is renewed at most once a second, also after the last write, and not while nothing changes', async () => {
+describe('the stored commit position', () => {
+  test('the commit position is stored at most once a second, including after the last write, and only if it changed', async () => {
     const { stage, logStore } = await written()
     await stage.clock.run(COMMIT_NOTE_MS / 2)
     expect(logStore.notes).toEqual([{ index: 1, term: 1 }])
@@ -124,7 +124,7 @@ describe('the note of what is committed', () => {
     expect(logStore.notes).toHaveLength(2)
   })
 
-  test('ends the node when the store fails to take it (H78)', async () => {
+  test('the node fails when the store cannot persist the commit position (H78)', async () => {
     const { stage, logStore } = await written()
     logStore.failure = new Error('EIO')
     await stage.clock.run(2 * COMMIT_NOTE_MS)

@@ -10,7 +10,7 @@ const run = (first: number, last: number, term = 1) =>
   Array.from({ length: last - first + 1 }, (_, at) => entry(first + at, term))
 
 describe('EntryCache', () => {
-  test('drops the suffix that an append replaces', () => {
+  test('EntryCache drops the suffix that a conflicting append replaces', () => {
     const cache = new EntryCache()
     cache.append(run(1, 5))
     cache.append(run(3, 4, 2))
@@ -18,7 +18,7 @@ describe('EntryCache', () => {
     expect(cache.lastIndex).toBe(4)
   })
 
-  test('holds nothing of a log that a snapshot replaced', () => {
+  test('EntryCache.reset discards all entries when a snapshot replaces the log', () => {
     const cache = new EntryCache()
     cache.append(run(1, 12))
     cache.reset(9)
@@ -27,7 +27,7 @@ describe('EntryCache', () => {
     expect(cache.get(10)?.term).toBe(2)
   })
 
-  test('keeps what is not durable, whatever the bound, and forgets the oldest of the rest', () => {
+  test('EntryCache.trim keeps unpersisted entries regardless of the limit, and evicts the oldest durable ones', () => {
     const cache = new EntryCache(138 * 3)
     cache.append(run(1, 10))
     cache.trim(5, 0)
@@ -36,7 +36,7 @@ describe('EntryCache', () => {
     expect([cache.firstIndex, cache.lastIndex, cache.sizeBytes]).toEqual([8, 10, 138 * 3])
   })
 
-  test('keeps few of the durable entries that nobody waits for', () => {
+  test('EntryCache.trim applies a lower limit to durable entries that are no longer needed', () => {
     const cache = new EntryCache(138 * 8, 138 * 2)
     cache.append(run(1, 8))
     cache.trim(8, 3)
@@ -47,7 +47,7 @@ describe('EntryCache', () => {
     expect([cache.firstIndex, cache.sizeBytes]).toEqual([7, 138 * 2])
   })
 
-  test('gives a run up to a number of bytes, but at least one entry', () => {
+  test('EntryCache.slice returns entries up to a byte limit, but at least one', () => {
     const cache = new EntryCache()
     cache.append(run(1, 10))
     expect(cache.slice({ first: 3, last: 9 }, 29).map(({ index }) => index)).toEqual([3, 4])
@@ -56,7 +56,7 @@ describe('EntryCache', () => {
     expect(cache.slice({ first: 11, last: 12 }, 100)).toEqual([])
   })
 
-  test('agrees with a plain map under any appends, truncations and trims', () => {
+  test('EntryCache matches a simple model under random appends, truncations and trims', () => {
     const step = fc.record({
       back: fc.nat(6),
       count: fc.integer({ min: 1, max: 8 }),

@@ -8,7 +8,7 @@ const run = (first: number, last: number, sizeBytes: number) =>
   })
 
 describe('LogBudget', () => {
-  test('counts what waits and, on a leader, what is not applied; takes anything when nothing is under way (H34)', () => {
+  test('LogBudget counts queued bytes, plus unapplied bytes on a leader, and has no limit when empty (H34)', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     expect(budget.proposableBytes(true)).toBe(Number.POSITIVE_INFINITY)
     budget.addWaiting(30)
@@ -24,7 +24,7 @@ describe('LogBudget', () => {
     expect(budget.usedBytes(true)).toBe(0)
   })
 
-  test('counts nothing of a run whose unapplied part was cut off', () => {
+  test('LogBudget stops counting a batch whose unapplied part was truncated', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 256 } })
     budget.append(run(23, 31, 26))
     budget.persisted(31)
@@ -38,7 +38,7 @@ describe('LogBudget', () => {
     expect(budget.usedBytes(true)).toBe(0)
   })
 
-  test('counts nothing of a log that a snapshot replaced', () => {
+  test('LogBudget.reset clears all counts when a snapshot replaces the log', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     budget.append(run(1, 9, 10))
     budget.persisted(4)
@@ -51,7 +51,7 @@ describe('LogBudget', () => {
     expect(budget.usedBytes(true)).toBe(0)
   })
 
-  test('lets a follower receive whatever is durable and not committed: it may need the next entries for that', () => {
+  test("LogBudget excludes a follower's durable but uncommitted entries, since committing them may need more entries", () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     budget.append(run(1, 9, 10))
     expect(budget.receivableBytes()).toBe(10)
@@ -67,7 +67,7 @@ describe('LogBudget', () => {
     expect(budget.receivableBytes()).toBe(Number.POSITIVE_INFINITY)
   })
 
-  test('forgets what a truncation dropped', () => {
+  test('LogBudget stops counting truncated entries', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     budget.append(run(1, 2, 10))
     budget.append(run(3, 4, 10))
@@ -80,7 +80,7 @@ describe('LogBudget', () => {
     expect([budget.usedBytes(true), budget.receivableBytes()]).toEqual([0, Number.POSITIVE_INFINITY])
   })
 
-  test('never forgets a byte, nor counts one for ever, whatever comes', () => {
+  test('LogBudget never undercounts or leaks bytes under random appends, truncations and commits', () => {
     const step = fc.record({
       back: fc.nat(4),
       count: fc.integer({ min: 1, max: 4 }),

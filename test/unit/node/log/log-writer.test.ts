@@ -39,7 +39,7 @@ async function makeWriter(answersWait?: ConstructorParameters<typeof LogWriter>[
 }
 
 describe('LogWriter', () => {
-  test('has one write in flight and merges what comes meanwhile into the next', async () => {
+  test('LogWriter keeps one write in flight and batches later outputs into the next write', async () => {
     const { store, writer, durable } = await makeWriter()
     writer.write(output({ append: { entries: run(1, 1), epoch: 0 } }))
     writer.write(output({ append: { entries: run(2, 3), epoch: 0 } }))
@@ -59,7 +59,7 @@ describe('LogWriter', () => {
     ])
   })
 
-  test('merges no more than 1 MiB into a write, in the order in which it came, and answers with the last of it (H16)', async () => {
+  test('LogWriter splits batches at 1 MiB, keeps their order, and releases responses with their batch (H16)', async () => {
     const { store, writer, durable, released } = await makeWriter()
     const large = (first: number, last: number) => {
       return run(first, last).map((entry) => ({ ...entry, data: new Uint8Array(300 * 1024) }))
@@ -92,7 +92,7 @@ describe('LogWriter', () => {
     ])
   })
 
-  test('divides small entries too, since each of them costs its store something', async () => {
+  test('LogWriter also splits batches of tiny entries, because each entry has a fixed cost in the store', async () => {
     const { store, writer } = await makeWriter()
     writer.write(output({ vote: 'b' }))
     for (let first = 1; first < 10_000; first += 100) {
@@ -104,7 +104,7 @@ describe('LogWriter', () => {
     expect(store.writes.map(({ entries = [] }) => entries.length)).toEqual([0, 4_100, 4_100, 1_800])
   })
 
-  test('resets the log behind the write under way, and drops entries that were to come before it', async () => {
+  test('LogWriter.reset runs after the write in flight and drops the entries queued before it', async () => {
     const { store, writer, durable } = await makeWriter()
     writer.write(output({ append: { entries: run(1, 1), epoch: 0 } }))
     writer.write(output({ append: { entries: run(2, 3), epoch: 0 }, vote: 'b' }))
@@ -119,7 +119,7 @@ describe('LogWriter', () => {
     expect(durable.at(-1)).toMatchObject({ index: 0, hardState: { votedFor: 'b' } })
   })
 
-  test('ends the wait for a reset when the write fails, and takes none after it', async () => {
+  test('LogWriter.reset resolves when its write fails, and later resets write nothing', async () => {
     const { store, writer, failures } = await makeWriter()
     store.failure = new Error('no disk')
     const reset = writer.reset({ index: 9, term: 1 })
@@ -130,7 +130,7 @@ describe('LogWriter', () => {
     expect(store.writes).toHaveLength(1)
   })
 
-  test('releases answers when their own write is durable', async () => {
+  test('LogWriter releases responses only when their write is durable', async () => {
     const { store, writer, released } = await makeWriter()
     writer.write(output({ vote: 'b', answers: ['b'] }))
     await settle()
@@ -140,7 +140,7 @@ describe('LogWriter', () => {
     expect(released).toEqual(['b'])
   })
 
-  test('holds the answers of an Output that writes nothing behind every write before it (H111)', async () => {
+  test('LogWriter holds the responses of an Output that writes nothing until all earlier writes are durable (H111)', async () => {
     const { store, writer, released } = await makeWriter()
     writer.write(output({ vote: 'b' }))
     writer.write(output({ answers: ['repeated grant'] }))
@@ -158,14 +158,14 @@ describe('LogWriter', () => {
     expect(released.at(-1)).toBe('nothing under way')
   })
 
-  test('lets a harness replace that rule', async () => {
+  test("a test harness can override LogWriter's rule for holding responses", async () => {
     const { writer, released } = await makeWriter(({ writes }) => writes)
     writer.write(output({ vote: 'b' }))
     writer.write(output({ answers: ['too early'] }))
     expect(released).toEqual(['too early'])
   })
 
-  test('writes nothing more after a failed write, and releases nothing (H78)', async () => {
+  test('LogWriter writes nothing and releases no responses after a failed write (H78)', async () => {
     const { store, writer, released, durable, failures } = await makeWriter()
     store.failure = new Error('EIO')
     writer.write(output({ vote: 'b', answers: ['b'] }))
@@ -178,7 +178,7 @@ describe('LogWriter', () => {
     expect([store.writes.length, released, durable]).toEqual([1, [], []])
   })
 
-  test('is idle as soon as a write has failed, and stays so', async () => {
+  test('LogWriter.idle resolves as soon as a write has failed, and on every later call', async () => {
     const { store, writer, failures } = await makeWriter()
     store.failure = new Error('EIO')
     writer.write(output({ vote: 'b' }))
@@ -190,7 +190,7 @@ describe('LogWriter', () => {
     expect([store.writes.length, failures.length]).toEqual([1, 1])
   })
 
-  test('begins the next write once the one before was reported, with all that came of the reports', async () => {
+  test('LogWriter starts the next write after reporting the previous one, batching the outputs that the report causes', async () => {
     const { store, runtime, writer } = await makeWriter()
     runtime.push = (item) => {
       if (item.type !== 'persisted' || item.index !== 1) return
@@ -206,7 +206,7 @@ describe('LogWriter', () => {
     expect(store.entries.map(({ index }) => index)).toEqual([1, 2, 3])
   })
 
-  test('releases nothing after it was closed, though the running write ends', async () => {
+  test('LogWriter releases no responses after close(), although the write in flight completes', async () => {
     const { store, writer, released, durable } = await makeWriter()
     writer.write(output({ vote: 'b', answers: ['b'] }))
     writer.close()
@@ -216,7 +216,7 @@ describe('LogWriter', () => {
     expect(store.hardState.votedFor).toBe('b')
   })
 
-  test('leaves in the store what the appends mean in order, whatever merges (H22, H26)', async () => {
+  test('the store ends up with the result of applying all appends in order, however LogWriter batches them (H22, H26)', async () => {
     const step = fc.record({ back: fc.nat(5), count: fc.integer({ min: 1, max: 4 }), release: fc.boolean() })
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 25 }), async (steps) => {

@@ -17,19 +17,19 @@ function cacheOf(first: number, last: number): EntryCache {
 describe('payloadFrom', () => {
   const log = { firstIndex: 1, lastIndex: 10, sizeBytes: null }
 
-  test('is exact for few entries in memory', () => {
+  test('payloadFrom is exact for a few cached entries', () => {
     const cache = cacheOf(1, 10)
     expect([8, 10, 11].map((first) => payloadFrom(first, cache, log))).toEqual([27, 10, 0])
   })
 
-  test('is near for many', () => {
+  test('payloadFrom estimates within 2% for many cached entries', () => {
     const last = 10_000
     const bytes = payloadFrom(1, cacheOf(1, last), { ...log, lastIndex: last })
     const exact = (last * (last + 1)) / 2
     expect(Math.abs(bytes - exact)).toBeLessThan(exact / 50)
   })
 
-  test('takes the average of the disk for what is only there', () => {
+  test('payloadFrom uses the average entry size on disk for entries that are not cached', () => {
     const cache = cacheOf(10, 10)
     expect(payloadFrom(8, cache, { ...log, sizeBytes: 1_000 })).toBe(210)
     expect(payloadFrom(8, cache, log)).toBe(30)

@@ -10,21 +10,24 @@ function withPeers(role: string, mode: string, matches: readonly number[]): Core
 }
 
 describe('settledIndex', () => {
-  test('is what is applied here where nobody is sent entries', () => {
+  test('settledIndex is the applied index on a node that replicates to no peer', () => {
     expect(settledIndex(state('follower', 3), 9, 1)).toBe(9)
   })
 
-  test('waits for the peer that is furthest behind', () => {
+  test('settledIndex on a leader is capped by the matchIndex of the slowest peer', () => {
     expect(settledIndex(state('leader', 8, 5, 20), 9, 3)).toBe(5)
     expect(settledIndex(state('leader', 8, 12), 7, 3)).toBe(7)
   })
 
-  test('keeps everything while a peer catches up with entries from the store, so that it meets those in memory', () => {
+  test('settledIndex is 0 while a peer catches up from the store, so that the peer can reach the cached entries', () => {
     expect(settledIndex(state('leader', 8, 5), 9, 6)).toBe(5)
     expect(settledIndex(state('leader', 8, 5), 9, 7)).toBe(0)
   })
 
-  test.each(['probe', 'snapshot'])('does not wait for a peer that needs older entries, in state %s', (mode) => {
-    expect(settledIndex(withPeers('leader', mode, [8, 5]), 9, 7)).toBe(8)
-  })
+  test.each(['probe', 'snapshot'])(
+    'settledIndex ignores a peer in state %s that needs entries older than the cache',
+    (mode) => {
+      expect(settledIndex(withPeers('leader', mode, [8, 5]), 9, 7)).toBe(8)
+    },
+  )
 })

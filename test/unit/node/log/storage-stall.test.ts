@@ -38,7 +38,7 @@ function hang(node: TestNode): Promise<unknown> {
 const stalls = (): Line[] => lines.filter(({ message }) => message.startsWith('Slow fsync, still under way'))
 
 describe('a leader whose disk hangs', () => {
-  test('is replaced after 2 × electionTimeoutMs and what an election takes, and says so', async () => {
+  test('a leader whose disk hangs logs a warning and is replaced after 2 × electionTimeoutMs plus one election', async () => {
     const { leader, clock } = await begin()
     const proposed = hang(leader)
     await clock.run(299)
@@ -56,7 +56,7 @@ describe('a leader whose disk hangs', () => {
     expect(await errorOf(proposed)).toMatchObject({ outcome: 'unknown' })
   })
 
-  test('hands over at once, although the voters promised to elect nobody else', async () => {
+  test('a leader whose disk hangs transfers leadership immediately, despite holding a lease', async () => {
     const { leader, clock } = await begin({ options: { storageStallMs: 60 } })
     await cluster.settled(leader.read(() => 1, { consistency: 'lease' }))
     await cluster.runUntil(() => leader.status().leaseRemainingMs > 100)
@@ -65,7 +65,7 @@ describe('a leader whose disk hangs', () => {
     expect(cluster.leader.id).not.toBe(leader.id)
   })
 
-  test('takes its part again when the disk answers: nothing is lost, and nothing applied twice', async () => {
+  test('a node recovers when its disk responds again, with no entry lost or applied twice', async () => {
     const { leader, clock } = await begin()
     const proposed = hang(leader)
     await clock.run(400)
@@ -85,16 +85,19 @@ describe('a leader whose disk hangs', () => {
       ['a', 'b'],
       /remains the leader, because nobody can take over: it hears no voter .*, or no quorum without itself\.$/,
     ],
-  ])('goes on, warns and explains where the voters are %j', async (ids, explanation) => {
-    const { leader, clock } = await begin({ ids })
-    void hang(leader)
-    await clock.run(1_000)
-    expect(leader.status().role).toBe('leader')
-    expect(leader.status().explanation).toMatch(explanation)
-    expect(stalls()).toMatchObject([{ message: /nobody can take over from this leader$/ }])
-  })
+  ])(
+    'a leader with a hung disk stays leader, warns and explains why when the voters are %j',
+    async (ids, explanation) => {
+      const { leader, clock } = await begin({ ids })
+      void hang(leader)
+      await clock.run(1_000)
+      expect(leader.status().role).toBe('leader')
+      expect(leader.status().explanation).toMatch(explanation)
+      expect(stalls()).toMatchObject([{ message: /nobody can take over from this leader$/ }])
+    },
+  )
 
-  test('stops within its bound where nobody can take over', async () => {
+  test('a leader with a hung disk and no possible successor still stops within the time limit', async () => {
     const { leader, clock } = await begin({ ids: ['a', 'b'] })
     void hang(leader)
     await clock.run(400)
@@ -115,26 +118,26 @@ describe('storageStallMs', () => {
     return cluster.clock.now() - since
   }
 
-  test('follows the election timeout where it is not given', async () => {
+  test('storageStallMs defaults to twice the current electionTimeoutMs', async () => {
     const { leader } = await begin({ ids: ['a'] })
     expect(await warnsAfter(leader, () => leader.reconfigure({ electionTimeoutMs: 200 }))).toBe(400)
   })
 
-  test('stands for itself where it is given, and may be changed during a write', async () => {
+  test('an explicit storageStallMs is independent of electionTimeoutMs and can be changed during a write', async () => {
     const { leader } = await begin({ ids: ['a'], options: { storageStallMs: 1_000 } })
     leader.reconfigure({ electionTimeoutMs: 200 })
     expect(await warnsAfter(leader, () => leader.reconfigure({ storageStallMs: 70 }))).toBe(70)
   })
 })
 
-describe('the watch over writes', () => {
+describe('StorageWatch', () => {
   function watched() {
     const clock = new ManualClock()
     const runtime = new FakeRuntime({ clock, storageStallMs: 100, heartbeatIntervalMs: 50 })
     return { clock, watch: new StorageWatch(runtime), stalled: runtime.pushed }
   }
 
-  test('tells of each write that takes too long once, and keeps one timer for all of them', async () => {
+  test('StorageWatch reports each stalled write once, and uses one timer for all writes', async () => {
     const { clock, watch, stalled } = watched()
     for (let write = 0; write < 50; write++) {
       watch.began(clock.now())
@@ -150,7 +153,7 @@ describe('the watch over writes', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  test('hears first that a write ended while the process stood still (H105)', async () => {
+  test('StorageWatch reports no stall for a write that completed during a process pause (H105)', async () => {
     const { clock, watch, stalled } = watched()
     watch.began(clock.now())
     clock.jump(3_000)

@@ -24,7 +24,7 @@ const MIB = 1024 * 1024
 const OVERHEAD = 96 + 32
 
 describe('resolveOptions', () => {
-  test('fills in the defaults and freezes', () => {
+  test('resolveOptions fills in the defaults and freezes the result', () => {
     const resolved = resolveOptions(base())
     expect(resolved).toMatchObject({
       electionTimeoutMs: 500,
@@ -38,18 +38,18 @@ describe('resolveOptions', () => {
     expect(resolved.bootstrap?.members).toEqual([{ id: 'a', address: 'a:1', suffrage: 'voter' }])
   })
 
-  test('takes undefined for an option that is not given', () => {
+  test('resolveOptions treats undefined as an omitted option', () => {
     expect(
       messageOf({ clock: undefined, seed: undefined, limits: { appendBytes: undefined }, bootstrap: undefined }),
     ).toBe('accepted')
   })
 
-  test('accepts both presets', () => {
+  test('resolveOptions accepts the lan and wan presets', () => {
     expect(messageOf(presets.lan)).toBe('accepted')
     expect(messageOf(presets.wan)).toBe('accepted')
   })
 
-  test('is not touched by later changes of the list that it was given', () => {
+  test('resolveOptions copies the bootstrap list, so later mutations have no effect', () => {
     const bootstrap = [{ id: 'a', address: 'a:1', metadata: { zone: 'x' } }]
     const resolved = resolveOptions({ ...base(), bootstrap })
     bootstrap[0]!.metadata.zone = 'y'
@@ -140,18 +140,18 @@ describe('resolveOptions', () => {
     ['commands larger than all that may wait', { limits: { uncommittedBytes: 100 } }, /limits.uncommittedBytes is 100/],
     ['more entries than a message holds', { limits: { appendEntries: 65_537 } }, /65537.*65536/],
     ['forwardProposals that is no boolean', { forwardProposals: 'no' }, /'no'/],
-  ])('refuses %s, naming it and its value', (_what, changes, message) => {
+  ])('resolveOptions rejects %s with a descriptive error', (_what, changes, message) => {
     expect(messageOf(changes)).toMatch(message)
   })
 
-  test('demands three heartbeats in an election timeout: at the bound, and below it', () => {
+  test('resolveOptions requires electionTimeoutMs to be at least 3 × heartbeatIntervalMs', () => {
     expect(messageOf({ electionTimeoutMs: 300, heartbeatIntervalMs: 100 })).toBe('accepted')
     expect(messageOf({ electionTimeoutMs: 301, heartbeatIntervalMs: 100 })).toBe('accepted')
     expect(messageOf({ electionTimeoutMs: 299, heartbeatIntervalMs: 100 })).toMatch(/299.*100.*300/)
   })
 
   test.each(['commandBytes', 'appendBytes'])(
-    'demands that limits.%s and headers fit a message: at the bound, and beyond it (H124)',
+    'resolveOptions requires limits.%s plus headers to fit in one message (H124)',
     (name) => {
       const largest = 8 * MIB - OVERHEAD
       expect(messageOf({ limits: { [name]: largest - 1 } })).toBe('accepted')

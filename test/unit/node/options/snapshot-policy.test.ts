@@ -6,7 +6,7 @@ import { SnapshotStage } from '../snapshot-stage.js'
 
 const MIB = 1024 * 1024
 
-describe('a snapshot by entries and bytes', () => {
+describe('isDueBySize', () => {
   it.each([
     { what: 'a small state, after 10,000 entries', since: { entries: 10_000, bytes: 0, snapshotBytes: 0 }, due: true },
     { what: 'and not before', since: { entries: 9_999, bytes: 0, snapshotBytes: 0 }, due: false },
@@ -32,7 +32,7 @@ describe('a snapshot by entries and bytes', () => {
       since: { entries: 1, bytes: 64 * MIB, snapshotBytes: 0, ms: 1_000 },
       due: true,
     },
-  ])('of what is assumed: $what: $due', ({ since, due }) => {
+  ])('with the default policy, isDueBySize is $due for $what', ({ since, due }) => {
     expect(isDueBySize(resolveSnapshotPolicy({}), { ms: Number.POSITIVE_INFINITY, ...since })).toBe(due)
   })
 
@@ -41,9 +41,12 @@ describe('a snapshot by entries and bytes', () => {
     { policy: { everyEntries: 10 }, since: { entries: 9, bytes: 64 * MIB }, due: false },
     { policy: { everyBytes: 100 }, since: { entries: 1, bytes: 100 }, due: true },
     { policy: { everyBytes: 100 }, since: { entries: 10_000, bytes: 99 }, due: false },
-  ])('of what is given, whatever the size of the state: $policy after $since: $due', ({ policy, since, due }) => {
-    expect(isDueBySize(resolveSnapshotPolicy(policy), { ...since, snapshotBytes: 1024 * MIB, ms: 0 })).toBe(due)
-  })
+  ])(
+    'with the explicit policy $policy, isDueBySize is $due after $since, regardless of state size',
+    ({ policy, since, due }) => {
+      expect(isDueBySize(resolveSnapshotPolicy(policy), { ...since, snapshotBytes: 1024 * MIB, ms: 0 })).toBe(due)
+    },
+  )
 })
 
 describe('a node with a large state', () => {
@@ -65,7 +68,7 @@ describe('a node with a large state', () => {
     return stage.propose(...Array.from({ length: count }, () => 1))
   }
 
-  it('takes no second snapshot before its log is as large as the first, across a restart too', async () => {
+  it('a node takes no second snapshot until its log is as large as the first, even across a restart', async () => {
     const stage = await large()
     await propose(stage, 9_999)
     expect(stage.node.status().snapshotIndex).toBe(10_000)
