@@ -1,4 +1,4 @@
-// What runs while a node leads.
+// Leadership tasks, which run while a node is the leader.
 import type { Leadership } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { bytes, errorOf, settle, TestCluster } from '../../support/test-cluster.js'
@@ -7,7 +7,7 @@ import { single } from './single-voter.js'
 let cluster: TestCluster
 afterEach(async () => cluster?.stop())
 
-/** Notes what begins and ends on each node; a task lasts until its signal. */
+/** Records when a leadership task starts and ends on each node. Each task runs until its signal aborts. */
 function watch(): string[] {
   const seen: string[] = []
   for (const [id, node] of cluster.nodes) {
@@ -83,7 +83,7 @@ describe('onLeadership', () => {
     await clock.run(2_000)
     expect(begun).toHaveLength(1)
     const { currentTerm } = node.status()
-    // A later term deposes it; alone as it is, it leads again at once.
+    // A higher term deposes the node. As the only voter, it is re-elected immediately.
     network.inject('x', 'a', {
       type: 'requestVote',
       term: currentTerm + 5,

@@ -1,5 +1,5 @@
-// Changes of the membership for a new member that does not catch up: they must not block the others, not when whoever asked
-// is gone, and not when whoever operates the cluster takes that member out.
+// Adding a member that never catches up must not block other membership changes, either when the requesting node is
+// gone or when an operator removes the new member.
 import { bytesCodec, memoryStorage, RaftNode } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Adder, errorOf, TestCluster, type TestNode } from '../../support/test-cluster.js'
@@ -9,7 +9,9 @@ afterEach(async () => {
   await Promise.all(open.splice(0).map((each) => each.stop()))
 })
 
-/** Three nodes, and d: it answers heartbeats and never says that it has an entry, like one whose disk is full. */
+/**
+ * Starts three nodes plus 'd', which responds to heartbeats but never acknowledges an entry, as if its disk were full.
+ */
 async function start(): Promise<{ cluster: TestCluster; leader: TestNode; asking: TestNode }> {
   const cluster = new TestCluster()
   await cluster.start()
@@ -42,7 +44,7 @@ describe('a new member that does not catch up', () => {
     const { cluster, leader, asking } = await start()
     const added = errorOf(asking.addMember({ id: 'd', address: 'd:1' }))
     await cluster.runUntil(() => isLearner(leader))
-    // Longer than a node is waited for that says nothing.
+    // Longer than the timeout for an unresponsive node.
     await cluster.clock.run(2_000)
     await asking.stop({ transferMs: 0 })
     expect(await added).toMatchObject({ code: 'RAFT_STOPPED', outcome: 'unknown' })
@@ -89,7 +91,7 @@ describe('errors of membership changes', () => {
     })
     await stranger.start()
     open.push(stranger, cluster)
-    // What a transport does after a refusal.
+    // A transport delivers nothing after a refused handshake.
     network.isolate('d', 'e')
     const unheard = await cluster.settled(errorOf(leader.addMember({ id: 'e', address: 'e:1' })))
     expect(unheard.message).toMatch(/'e' was not heard from for 1500 ms: .* start it, check its address/)

@@ -1,4 +1,4 @@
-// What a node counts and measures for its instruments.
+// The counters and timings that a node reports to its instrumentation.
 import type { Instrumentation } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { bytes, TestCluster } from '../../support/test-cluster.js'
@@ -16,7 +16,7 @@ describe('node metrics', () => {
   test('a node times each stage of a proposal, on the leader and on a follower', async () => {
     const { told, instrumentation } = listener()
     const cluster = await new TestCluster({ options: { instrumentation } }).start()
-    // Each message takes a millisecond, and a write none.
+    // Each message takes 1 ms, and writes take no time.
     const ways = [
       [cluster.leader, { queue: 0, append: 0, write: 0, commit: 0.002, apply: 0 }],
       [cluster.followers[0], { queue: 0, append: 0.002, write: 0, commit: 0.002, apply: 0 }],
@@ -59,7 +59,7 @@ describe('node metrics', () => {
   test("a proposal's wait for a leader is timed, and the winner reports the election's duration", async () => {
     const { told, instrumentation } = listener()
     const cluster = await new TestCluster({ options: { instrumentation } }).start()
-    // The first leader since the start isn't measured: the members may have been started one after the other.
+    // The first election after startup isn't measured, because the members may have been started at different times.
     expect(told.filter(([name]) => name === 'raft_election_seconds')).toEqual([])
     const [old, caller] = [cluster.leader.id, cluster.followers[0]]
     cluster.network.isolate(old)
@@ -72,7 +72,7 @@ describe('node metrics', () => {
     const elections = told.filter(([name]) => name === 'raft_election_seconds')
     const winner = [...cluster.nodes.values()].find(({ id, isLeader }) => id !== old && isLeader)
     expect(elections.map(([, , labels]) => labels)).toEqual([{ node: winner?.id }])
-    // A round of pre-votes and one of votes take two milliseconds each, at least.
+    // The pre-vote round and the vote round take at least 2 ms each.
     expect(elections[0]?.[1]).toBeGreaterThanOrEqual(0.004)
     const queued = told.find(([, , labels]) => 'stage' in labels && labels.stage === 'queue')
     expect(queued?.[1]).toBeGreaterThan(0)

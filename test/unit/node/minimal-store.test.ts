@@ -1,4 +1,4 @@
-// A log store that keeps of an identity only what every store must: a cluster is founded on it all the same.
+// A cluster can bootstrap on a log store that persists only the required identity fields.
 import { type LogWrite, MemoryLogStore, MemoryNetwork, MemorySnapshotStore, RaftNode } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 

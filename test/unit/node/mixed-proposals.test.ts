@@ -1,4 +1,4 @@
-// Proposals of several kinds at once: each kind in the order of its calls, and none forgotten.
+// Concurrent proposals of different kinds: each kind keeps its call order, and none is lost.
 import type { Session } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'

@@ -1,4 +1,4 @@
-// A member that knows that it has moved, and a leader that writes that down when it is sure.
+// A member whose address has changed reports it, and the leader updates the configuration after verifying it.
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Transport } from 'helios-raft'
 import { type Sent, TestCluster, type TestNode } from '../../support/test-cluster.js'
@@ -9,7 +9,9 @@ afterEach(() => cluster.stop())
 const addressOf = (node: TestNode, id: string): string | undefined =>
   node.status().configuration.members.find((member) => member.id === id)?.address
 
-/** Three nodes, and b was told that it is at b:2 now. `places` are those at which b answers. */
+/**
+ * Starts three nodes, with 'b' configured at the new address b:2. `places` lists the addresses at which 'b' responds.
+ */
 async function start(places: string[]): Promise<{ leader: TestNode; asked: string[] }> {
   const asked: string[] = []
   const answersAt = async (id: string, address: string): Promise<boolean> => {
@@ -56,7 +58,7 @@ describe('a member whose address has changed', () => {
     const { leader, asked } = await start(places)
     await cluster.clock.run(60_000)
     expect(addressOf(leader, 'b')).toBe('b:1')
-    // Asked again and again, ever more rarely.
+    // The leader keeps probing, with backoff.
     expect(asked.length).toBeGreaterThan(4)
     expect(asked.length).toBeLessThan(16)
     places.splice(0, places.length, 'b:2')
@@ -83,7 +85,7 @@ describe('a member whose address has changed', () => {
     await cluster.runUntil(() => cluster.node('b').status().leader === null)
     const change = cluster.node('b').updateMember('c', { metadata: { zone: 'z' } })
     await clock.run(3_000)
-    // The others elect one of them.
+    // Only 'a' or 'c' can win the election.
     network.isLost = ({ from, message }) => from === 'b' && message.type === 'preVote'
     await cluster.settled(change)
   })
@@ -148,7 +150,7 @@ describe('a new member at the address of an existing one', () => {
     await expect(add()).rejects.toThrow(new RegExp(`'d' is to be added at ${gone}:1, .* of '${gone}', which answers`))
     network.isolate(gone)
     await clock.run(200)
-    // Its machine may be the new one's by now, which isn't there yet.
+    // The address may now belong to the new member, which hasn't started yet.
     await expect(cluster.settled(add())).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
   })
 })

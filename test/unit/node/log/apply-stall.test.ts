@@ -1,10 +1,11 @@
-// Whole nodes whose state machine hangs: who leads then, what the node says of it, and what becomes of calls that an apply waits for.
+// Nodes whose state machine hangs: which node leads, what the node reports, and what happens to calls that an apply
+// waits for.
 import { afterEach, describe, expect, test } from 'vitest'
 import { bytes, errorOf, TestCluster, type TestClusterOptions, type TestNode } from '../../../support/test-cluster.js'
 
-/** Ten times the election timeout of test clusters: how long an entry may take. */
+/** How long one apply may take: ten times the election timeout of test clusters. */
 const LIMIT_MS = 1_500
-/** Applied by the nodes that a test names only when it says so. */
+/** The command whose apply blocks, on the nodes passed to `hang`, until the test releases it. */
 const SLOW = 7
 
 let cluster: TestCluster
@@ -21,7 +22,7 @@ const begin = async (settings: TestClusterOptions = {}): Promise<TestCluster> =>
 }
 afterEach(() => cluster.stop())
 
-/** From here on the nodes don't end an apply of `SLOW` before the returned function is called. */
+/** Blocks every apply of `SLOW` on `nodes` until the returned function is called. */
 function hang(...nodes: readonly TestNode[]): () => void {
   const releases: (() => void)[] = []
   for (const node of nodes) {
@@ -32,7 +33,7 @@ function hang(...nodes: readonly TestNode[]): () => void {
   return () => releases.forEach((release) => release())
 }
 
-/** Proposes it, and gives its error, or null if it was applied. */
+/** Proposes `value`. Resolves to the error, or to null if the command was applied. */
 const propose = (node: TestNode, value: number): Promise<unknown> =>
   node.propose(bytes(value), { timeoutMs: 60_000 }).then(
     () => null,

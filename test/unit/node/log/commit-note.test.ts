@@ -1,4 +1,4 @@
-// A node that starts alone applies what it knew to be committed, and nothing else.
+// A node that restarts without its peers applies the entries it knew to be committed, and no others.
 import { type LogPosition, MemoryLogStore, memoryStorage, RaftError, type RestoredLog } from 'helios-raft'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { COMMIT_NOTE_MS } from '../../../../src/node/log/commit-index-writer.js'
@@ -10,7 +10,7 @@ import { SnapshotStage } from '../snapshot-stage.js'
 class WatchedStore extends MemoryLogStore {
   readonly notes: LogPosition[] = []
   failure: Error | null = null
-  /** What `open` says in place of the note. */
+  /** Overrides the stored commit position that `open` returns. */
   claims: LogPosition | undefined
 
   override async open(): Promise<RestoredLog> {
@@ -25,7 +25,7 @@ class WatchedStore extends MemoryLogStore {
   }
 }
 
-/** A no-op and the commands 7, 8, 9 of term 1, written by a single voter. */
+/** Returns a single voter that has written a no-op and the commands 7, 8 and 9 in term 1. */
 async function written() {
   const logStore = new WatchedStore()
   const stage = await new SnapshotStage({}, { logStore }).start()
@@ -33,7 +33,7 @@ async function written() {
   return { stage, logStore }
 }
 
-/** The next life on these stores has two other voters, which never answer. */
+/** Restarts the node on `logStore` with two other voters, which never respond. */
 async function alone(logStore: MemoryLogStore, internals: object = {}): Promise<SnapshotStage> {
   const options = { bootstrap: undefined, [INTERNALS]: { ...internalsOf(founded('a', 'b', 'c')), ...internals } }
   const stage = new SnapshotStage(options, { logStore })
@@ -98,7 +98,7 @@ describe('a node that rejoins a cluster that has lost committed entries', () => 
     for (let count = 0; count < 9; count++) await cluster.settled(cluster.node('c').propose(bytes(1)))
     await cluster.stop()
     Object.assign(disks, { a: memoryStorage(), b: memoryStorage() })
-    // Twice, so that the new history has a term that the old one hasn't.
+    // Start twice, so that the new history has a term that the old one lacks.
     await start('a', 'b')
     await cluster.stop()
     await start('a', 'b')

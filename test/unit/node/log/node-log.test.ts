@@ -1,4 +1,5 @@
-// The log as a whole: it is idle only when neither a write nor a read uses the store, or a stop would close the store under them.
+// NodeLog is idle only when no write or read is using the store. Otherwise a stop would close the store while it is in
+// use.
 import { expect, test } from 'vitest'
 import { NodeLog } from '../../../../src/node/log/node-log.js'
 import { settle, TestLogStore } from '../../../support/test-cluster.js'

@@ -1,4 +1,4 @@
-// Whole nodes on disks that hang (H87): who leads then, what the node says of it, and from when on a write takes too long.
+// Nodes whose disks hang (H87): which node leads, what the node reports, and when a write counts as stalled.
 import { afterEach, describe, expect, test } from 'vitest'
 import { StorageWatch } from '../../../../src/node/log/storage-watch.js'
 import {
@@ -27,7 +27,7 @@ const begin = async (settings: TestClusterOptions = {}): Promise<TestCluster> =>
 }
 afterEach(() => cluster.stop())
 
-/** From here on no write of the node ends; it is given one, whose call is returned. */
+/** Blocks all further writes of `node`, then proposes a command and returns its promise. */
 function hang(node: TestNode): Promise<unknown> {
   cluster.store(node.id).isHeld = true
   const proposed = node.propose(bytes(1), { timeoutMs: 60_000 })
@@ -108,7 +108,7 @@ describe('a leader whose disk hangs', () => {
 })
 
 describe('storageStallMs', () => {
-  /** How long after the write began a leader that is alone warns. */
+  /** Returns the time from the start of a write until a single-node leader warns of the stall. */
   async function warnsAfter(node: TestNode, change: () => void = () => undefined): Promise<number> {
     const since = cluster.clock.now()
     void hang(node)

@@ -1,5 +1,5 @@
-// When entries and bytes are enough for a snapshot: what is given counts as it is, what is assumed waits for a log that
-// is as large as the last snapshot was.
+// When the entry and byte thresholds trigger a snapshot. Explicit thresholds apply as given. The defaults also wait
+// until the log is as large as the last snapshot.
 import { describe, expect, it } from 'vitest'
 import { isDueBySize, resolveSnapshotPolicy } from '../../../../src/node/options/snapshot-policy.js'
 import { SnapshotStage } from '../snapshot-stage.js'
