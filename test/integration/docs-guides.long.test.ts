@@ -11,14 +11,14 @@ import { cleanUp, follow, freePorts, root, run, samplesOf } from './docs-samples
 
 afterEach(cleanUp)
 
-describe('samples of the documentation', () => {
-  it('the events page prints what it says', async () => {
+describe('documentation samples', () => {
+  it('the sample in the events reference prints the documented output', async () => {
     const page = 'docs/reference/events-and-status.md'
     const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
     expect(await run(samplesOf(page), ['events.mjs'])).toEqual({ code: 0, printed: expected })
   })
 
-  it('the page on state machines prints what it says', async () => {
+  it('the samples in the state machine reference print the documented output', async () => {
     const page = 'docs/reference/state-machine.md'
     const expected = [...readFileSync(join(root, page), 'utf8').matchAll(/```text\n([^]*?)```/g)]
     const directory = samplesOf(page)
@@ -26,7 +26,7 @@ describe('samples of the documentation', () => {
     expect(runs).toEqual(expected.map(([, printed]) => ({ code: 0, printed })))
   })
 
-  it('the guide to locks and schedulers refuses the late write, and runs nothing twice', async () => {
+  it('the lock sample rejects a write with a stale token, and the scheduler sample never runs a job twice', async () => {
     const page = 'docs/how-to/write-a-lock-or-scheduler.md'
     const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
     const directory = samplesOf(page)
@@ -37,7 +37,7 @@ describe('samples of the documentation', () => {
     expect(await run(directory, ['scheduler-drill.mjs'])).toEqual({ code: 0, printed: 'ran twice: none\n' })
   })
 
-  it('the monitoring guide prints the metrics of its node', async () => {
+  it("the monitoring sample prints its node's metrics", async () => {
     const { code, printed } = await run(samplesOf('docs/how-to/watch-a-cluster.md'), ['metrics.mjs'])
     expect(code).toBe(0)
     expect(printed).toContain('raft_state{node="a",cluster="orders"} 2\n')
@@ -45,7 +45,7 @@ describe('samples of the documentation', () => {
     expect(printed).toContain('raft_commits_total{node="a",cluster="orders"} 3\n')
   })
 
-  it('the tracing guide prints the stages of a write in the trace of its caller', async () => {
+  it("the tracing sample prints the spans of a write within the caller's trace", async () => {
     const { code, printed } = await run(samplesOf('docs/how-to/trace-a-write.md'), ['traced.mjs'])
     const spans = [...printed.matchAll(/^ {2}traceId: '(\w+)',$[^]*?^ {2}name: '(.+)',$/gm)]
     const [, order] = spans.find(([, , name]) => name === 'order') ?? []
@@ -56,14 +56,14 @@ describe('samples of the documentation', () => {
     ])
   })
 
-  it('the page of a node shows the whole cluster', async () => {
+  it('the status page sample shows the whole cluster from one node', async () => {
     const directory = samplesOf('docs/how-to/see-the-cluster.md')
     writeFileSync(join(directory, 'main.mjs'), PAGES)
     const ports = (await freePorts(3)).map(String)
     expect(await run(directory, ['main.mjs', ...ports])).toEqual({ code: 0, printed: 'all 3 members take part\n' })
   })
 
-  it('the guide to shared settings shows them to all processes, follows them, and caches', async () => {
+  it('the shared settings samples replicate settings to all processes, watch for changes, and cache values', async () => {
     const directory = samplesOf('docs/how-to/share-settings.md')
     writeFileSync(join(directory, 'main.mjs'), MAPS)
     expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: 'b,2 online,here and a cached value\n' })
@@ -82,7 +82,7 @@ describe('samples of the documentation', () => {
     expect(greeted.size).toBe(3)
   })
 
-  it('the page of SimulatedCluster looks at all nodes before and after an election', async () => {
+  it('the SimulatedCluster sample inspects all nodes before and after an election', async () => {
     const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['moments.mjs'])
     expect([code, printed]).toEqual([
       0,
@@ -90,26 +90,26 @@ describe('samples of the documentation', () => {
     ])
   })
 
-  it('the log store of the guide keeps the contract', async () => {
+  it('the sample log store passes the conformance suite', async () => {
     const directory = samplesOf('docs/how-to/write-a-log-store.md')
     const { code, printed } = await run(directory, ['--test', 'file-log-store.test.mjs'])
     expect(printed).toMatch(/^# fail 0$/m)
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 25)])
   })
 
-  it('the tests of the guide to testing an application pass', async () => {
+  it('the sample tests in the application testing guide pass', async () => {
     const { code, printed } = await run(samplesOf('docs/how-to/test-an-application.md'), ['--test'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^# pass 2$/m)])
   })
 
-  it('the transport of the guide keeps the contract', async () => {
+  it('the sample transport passes the conformance suite', async () => {
     const directory = samplesOf('docs/how-to/write-a-log-store.md')
     const { code, printed } = await run(directory, ['--test', 'socket-transport.test.mjs'])
     expect(printed).toMatch(/^# fail 0$/m)
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 15)])
   })
 
-  it('the guide to embedding starts, proposes and reads, with the store and the transport of the other guides', async () => {
+  it('the embedding sample starts, proposes and reads, with both built-in and sample stores and transports', async () => {
     const directory = samplesOf('docs/how-to/embed.md')
     samplesOf('docs/how-to/write-a-log-store.md', directory)
     writeFileSync(join(directory, 'main.mjs'), CLUSTER)
@@ -119,21 +119,21 @@ describe('samples of the documentation', () => {
     expect([code, results]).toEqual([0, ['wal: 7 7 7 7', 'own: 7 7 7 7']])
   })
 
-  it('the guide to embedding ends the process at a signal, whatever else is open', async () => {
+  it('the embedding sample exits on a signal even with other handles open', async () => {
     const directory = samplesOf('docs/how-to/embed.md')
     const [port] = await freePorts(1)
     writeFileSync(join(directory, 'signal.mjs'), SIGNALLED)
     expect(await run(directory, ['signal.mjs', String(port)])).toEqual({ code: 0, printed: 'started\n' })
   }, 90_000)
 
-  it('the guide to backups: what was acknowledged is restored, and another member joins', async () => {
+  it('the backup sample restores all acknowledged writes, and a new member can then join', async () => {
     const directory = samplesOf('docs/how-to/back-up-and-restore.md')
     writeFileSync(join(directory, 'drill.mjs'), DRILL)
     const printed = 'restored index 4, acknowledged 4\nsum 7\nsum 7 on the second member\n'
     expect(await run(directory, ['drill.mjs'])).toEqual({ code: 0, printed })
   })
 
-  it('the guide to checking a log: it reads the log that a storage left', async () => {
+  it('the log check sample lists the entries that walStorage wrote', async () => {
     const directory = samplesOf('docs/how-to/back-up-and-restore.md')
     expect(await run(directory, ['check-log.mjs', 'none'])).toMatchObject({ code: 1 })
     writeFileSync(join(directory, 'write.mjs'), WRITTEN)
@@ -142,13 +142,13 @@ describe('samples of the documentation', () => {
     expect(await run(directory, ['check-log.mjs', 'data'])).toEqual({ code: 0, printed })
   })
 
-  it('the guide to exactly-once clients: what was in doubt is finished on another node, once', async () => {
+  it('the exactly-once sample completes an in-doubt request on another node, applying it once', async () => {
     const page = 'docs/how-to/exactly-once-clients.md'
     const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
     expect(await run(samplesOf(page), ['drill.mjs'])).toEqual({ code: 0, printed: expected })
   })
 
-  it('the guide to recording an incident: what a node did is replayed', async () => {
+  it('the incident recording sample replays what a node did', async () => {
     const page = 'docs/how-to/record-an-incident.md'
     const expected = /^console\.log\(.* \/\/ (.+\n)/m.exec(readFileSync(join(root, page), 'utf8'))?.[1]
     const directory = samplesOf(page)
@@ -156,7 +156,7 @@ describe('samples of the documentation', () => {
     expect(await run(directory, ['recorded.mjs', 'a.flight'])).toEqual({ code: 0, printed: expected })
   })
 
-  it('the tutorial: three processes, the leader is killed, and the others know what was acknowledged', async () => {
+  it('in the three-process tutorial, acknowledged writes survive killing the leader', async () => {
     const directory = samplesOf('docs/tutorial/first-cluster.md')
     const ports = await freePorts(3)
     const program = readFileSync(join(directory, 'node.mjs'), 'utf8')

@@ -6,22 +6,22 @@ import { cleanUp, run, samplesOf } from './docs-samples.js'
 
 afterEach(cleanUp)
 
-describe('samples of the documentation', () => {
-  it('the linearizability checker finds the stale read of its page', async () => {
+describe('documentation samples', () => {
+  it('the linearizability checker sample detects a stale read', async () => {
     const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['stale.mjs'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^illegal\n[^]*get/)])
   })
 
-  it('the model checker shows how to lose a promise that left before it was durable', async () => {
+  it('the model checker sample finds an election safety violation when a message is sent before its state is durable', async () => {
     const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['model-check.mjs'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^true null\nelection safety\n/)])
   }, 180_000)
 
-  it('the scheduled store of the test tools commits in every order of writes', async () => {
+  it('the scheduled store sample commits under every order of writes', async () => {
     expect(await run(samplesOf('docs/reference/testing.md'), ['scheduled.mjs'])).toEqual({ code: 0, printed: '' })
   }, 180_000)
 
-  it('the guide to changing a running node limits its commands, and takes it to other timings and back', async () => {
+  it('the tuning sample limits the command size of a running node, and switches it to WAN timings and back', async () => {
     const directory = samplesOf('docs/how-to/tune.md')
     writeFileSync(join(directory, 'main.mjs'), CHANGED)
     const { code, printed } = await run(directory, ['main.mjs'])
@@ -32,7 +32,7 @@ describe('samples of the documentation', () => {
     ])
   })
 
-  it('the digest of the guide to new versions follows the state', async () => {
+  it("the digest in the deployment guide's sample changes with the state", async () => {
     const directory = samplesOf('docs/how-to/deploy-a-new-version.md')
     writeFileSync(join(directory, 'main.mjs'), DIGESTED)
     expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: '0 then 30\n' })

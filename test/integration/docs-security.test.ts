@@ -8,7 +8,7 @@ import { cleanUp, commandsOf, run, samplesOf, typed } from './docs-samples.js'
 const PAGE = 'docs/how-to/secure-a-cluster.md'
 afterEach(cleanUp)
 
-it('the guide to securing a cluster makes certificates, and takes a running cluster from plain to TLS without a failed write', async () => {
+it('the security guide creates certificates and moves a running cluster from plaintext to TLS with no failed write', async () => {
   const directory = samplesOf(PAGE)
   const [makeCertificates = ''] = commandsOf(PAGE)
   expect(await once(typed(makeCertificates, directory), 'exit')).toEqual([0, null])

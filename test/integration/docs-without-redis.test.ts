@@ -33,12 +33,12 @@ async function sitesWith({ inExpress, inFastify }: Sample): Promise<string[]> {
   return [await serveExpress(one), await serveFastify(other)]
 }
 
-it('the sample of sessions remembers a visitor', async () => {
+it("the sessions sample keeps a visitor's session across requests", async () => {
   for (const url of await sitesWith((await importSample(PAGE, 'sessions.mjs')) as Sample))
     expect(await new Visitor([url]).read('/', '/')).toEqual(['1', '2'])
 })
 
-it('the sample of rate limits counts requests and logins', async () => {
+it('the rate limit sample counts requests and login attempts', async () => {
   const sample = (await importSample(PAGE, 'limits.mjs')) as Sample
   for (const url of await sitesWith(sample))
     expect((await new Visitor([url]).open('/')).headers.get('x-ratelimit-remaining')).toBe('99')
@@ -46,7 +46,7 @@ it('the sample of rate limits counts requests and logins', async () => {
   expect(await Promise.all(times(6, 'ada').map(mayTry))).toEqual([...times(5, true), false])
 })
 
-it('the README shows lines that the shop has', () => {
+it('the code that the README quotes from the shop example exists in shop.mjs', () => {
   const read = (path: string): string => readFileSync(join(root, path), 'utf8')
   const [table = ''] = /\| the shop has \|\n[^]*?\n\n/.exec(read('README.md')) ?? []
   const cells = table.split('\n').map((row) => row.split('|')[2] ?? '')

@@ -6,8 +6,8 @@ import { cleanUp, root, run, samplesOf } from './docs-samples.js'
 
 afterEach(cleanUp)
 
-describe('samples of the documentation', () => {
-  it('the simulation of the guide holds, and finds an apply that is not deterministic', async () => {
+describe('documentation samples', () => {
+  it('the simulator sample passes, and fails once its apply is made nondeterministic', async () => {
     const directory = samplesOf('docs/how-to/run-the-simulator.md')
     const good = await run(directory, ['stock-simulation.mjs'])
     expect([good.code, good.printed.split('\n').length]).toEqual([0, 21])
@@ -21,7 +21,7 @@ describe('samples of the documentation', () => {
     )
   }, 360_000)
 
-  it('the guide to testing a state machine: its suite, its properties, its model, and what a failure looks like', async () => {
+  it("the state machine testing guide's suite, properties and model pass, and its failure output is accurate", async () => {
     const page = 'docs/how-to/test-your-state-machine.md'
     const directory = samplesOf(page)
     const suite = await run(directory, ['--test', 'stock.test.mjs'])

@@ -54,12 +54,12 @@ async function expectWaitToEnd(cluster: Cluster): Promise<void> {
   await held?.release()
 }
 
-it('a member in memory runs while nobody advances the timers', async () => {
+it('an in-memory member accepts writes although the fake timers never advance', async () => {
   fakeTimers()
   await expectToWrite(await inMemory(['a']), 'written')
 })
 
-it('members on disk and TCP do so too, also if one comes after the others have dialled it', async () => {
+it('members on disk and TCP accept writes under fake timers, even if one starts after the others dialled it', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-timers-'))
   cleanups.push(() => rm(directory, { recursive: true }))
   const [a = '', b = '', c = ''] = await freeAddresses(3)
@@ -69,7 +69,7 @@ it('members on disk and TCP do so too, also if one comes after the others have d
   await expectToWrite([...first, await opened({ id: 'c', members, directory })], 'written')
 })
 
-it('a cluster goes on when the timers become fake, are cleared, and become real again', async () => {
+it('a cluster keeps working when timers are faked, cleared and restored', async () => {
   const clusters = await inMemory(['a', 'b', 'c'])
   for (const change of [fakeTimers, () => vi.clearAllTimers(), () => vi.useRealTimers()]) {
     change()
@@ -78,7 +78,7 @@ it('a cluster goes on when the timers become fake, are cleared, and become real 
   }
 })
 
-it('time that the test advances counts', async () => {
+it('advancing the fake timers expires a map entry with a TTL', async () => {
   fakeTimers()
   const [cluster] = await inMemory(['a'])
   await cluster!.map('m').set('key', 1, { ttlMs: 3_000 })

@@ -28,7 +28,7 @@ async function replayed(file: string): Promise<Replayed> {
   return JSON.parse(stdout) as Replayed
 }
 
-test('a leader killed under load is replayed on each node, event for event', async () => {
+test("each node's recording of leader kills under load replays without divergence", async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-flights-'))
   onTestFinished(() => rm(directory, { recursive: true, force: true }))
   const incident = sized({

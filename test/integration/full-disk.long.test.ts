@@ -106,8 +106,8 @@ afterAll(() => {
   rmSync(root, { recursive: true, force: true })
 })
 
-describe.skipIf(!canMount).each(STORES)('store %s on a full disk', (_, storage) => {
-  test('stops the only node with RAFT_STORAGE; nothing acknowledged is lost, and it goes on after space returned', async () => {
+describe.skipIf(!canMount).each(STORES)('the %s store on a full disk', (_, storage) => {
+  test('a single node stops with RAFT_STORAGE on a full disk, and restarts with all acknowledged writes once there is space', async () => {
     const disk = smallDisk()
     const network = new MemoryNetwork()
     const first = makeNode('a', ['a'], { network, storage: storage(join(disk.path, 'node')) })
@@ -147,7 +147,7 @@ describe.skipIf(!canMount).each(STORES)('store %s on a full disk', (_, storage) 
     expect(others.filter((number) => number !== 1_000_000 && number !== acknowledged.length + 1)).toEqual([])
   })
 
-  test('says so when it is inodes that have run out, while it runs and at a start', async () => {
+  test('the error mentions inodes when they run out, both at runtime and at startup', async () => {
     const disk = smallDisk()
     execFileSync('mount', ['-o', `remount,size=${LARGE_MIB}m,nr_inodes=100`, disk.path])
     const parts = () => ({ network: new MemoryNetwork(), storage: storage(join(disk.path, 'node')) })
@@ -166,7 +166,7 @@ describe.skipIf(!canMount).each(STORES)('store %s on a full disk', (_, storage) 
     await expect(makeNode('a', ['a'], parts()).node.start()).rejects.toThrow(/inodes are free/)
   })
 
-  test('stops one of three; the others go on, and it catches up after space returned', async () => {
+  test('a full disk stops one node of three; the others continue, and it catches up once there is space', async () => {
     const disk = smallDisk()
     const network = new MemoryNetwork()
     const ids = ['a', 'b', 'c']

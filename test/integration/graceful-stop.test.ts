@@ -47,7 +47,7 @@ it.each([
   ['a leader', ['a', 'b', 'c'], true],
   ['a follower', ['a', 'b', 'c'], false],
   ['a single node', ['a'], true],
-] as const)('the stop of %s leaves no write without its answer, here or on the others', async (_, ids, isLeader) => {
+] as const)('stopping %s gracefully completes all pending writes on every node', async (_, ids, isLeader) => {
   await start(ids)
   const stopping = nodes.find((node) => node.isLeader === isLeader)!
   const writes = nodes.flatMap(write)

@@ -17,7 +17,7 @@ async function found(part: string, network = LOOPBACK): Promise<unknown> {
 }
 
 describe.skipIf(!hasNamespaces)('IPv6 (needs unshare and ip)', () => {
-  it('is served beside IPv4 on a bare port, and not on 0.0.0.0', async () => {
+  it('a bare port listens on both IPv4 and IPv6, and 0.0.0.0 on IPv4 only', async () => {
     expect(await found('listeners')).toEqual({
       ':7001': { isBound: true, reachedAt: ['127.0.0.1', '::1'] },
       '0.0.0.0:7002': { isBound: true, reachedAt: ['127.0.0.1'] },
@@ -25,14 +25,14 @@ describe.skipIf(!hasNamespaces)('IPv6 (needs unshare and ip)', () => {
     })
   })
 
-  it('is not needed for a bare port', async () => {
+  it('a bare port listens on IPv4 when IPv6 is disabled', async () => {
     expect(await found('listeners', `${LOOPBACK} && ${NO_IPV6}`)).toMatchObject({
       ':7001': { isBound: true, reachedAt: ['127.0.0.1'] },
       '[::1]:7003': { isBound: false },
     })
   })
 
-  it('forms a cluster of names that stand for IPv6 only, and takes in a process that joins by an address', async () => {
+  it('members with IPv6-only host names form a cluster, and a process can join by IPv6 address', async () => {
     expect(await found('cluster')).toEqual(['a.internal:7001', 'b.internal:7002', '[::1]:7003'])
   })
 })

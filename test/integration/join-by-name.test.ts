@@ -46,7 +46,7 @@ async function open(options: ClusterOptions, lines: string[] = []): ReturnType<t
 }
 
 it.runIf(hasMachines).each(['a secret', 'certificates'])(
-  'joins with %s before a silent address is given up',
+  'a process with %s joins by DNS name without waiting for an unresponsive address to time out',
   async (way) => {
     const authority = await makeAuthority()
     const credentials = async (id: string) => (way === 'a secret' ? { secret } : { tls: await tlsFor(id, authority) })
@@ -66,19 +66,22 @@ it.runIf(hasMachines).each(['a secret', 'certificates'])(
   },
 )
 
-it.runIf(hasMachines)('says nothing of its own address among them, although it calls itself by a name', async () => {
-  const { port } = await silentServer()
-  publish({ 'core.test': [OWN, MEMBER], 'b.test': [OWN] })
-  const transport = new TcpTransport({ listen: `${OWN}:${port}`, secret })
-  const lines: string[] = []
-  const node = { addresses: { b: `b.test:${port}` } }
-  const later = await open({ id: 'b', join: `core.test:${port}`, transport, node }, lines)
-  await poll(async () => lines.some((line) => line.includes('Not added')))
-  expect(lines.filter((line) => line.includes('Not added'))).toEqual([expect.stringContaining('ECONNREFUSED')])
-  expect(await transport.whoIsAt(`${OWN}:${port}`)).toBe('b')
-  expect(transport.counters.rejectedHellos).toBe(0)
+it.runIf(hasMachines)(
+  "a process logs no error for its own address in the join name's DNS records, even if it advertises a host name",
+  async () => {
+    const { port } = await silentServer()
+    publish({ 'core.test': [OWN, MEMBER], 'b.test': [OWN] })
+    const transport = new TcpTransport({ listen: `${OWN}:${port}`, secret })
+    const lines: string[] = []
+    const node = { addresses: { b: `b.test:${port}` } }
+    const later = await open({ id: 'b', join: `core.test:${port}`, transport, node }, lines)
+    await poll(async () => lines.some((line) => line.includes('Not added')))
+    expect(lines.filter((line) => line.includes('Not added'))).toEqual([expect.stringContaining('ECONNREFUSED')])
+    expect(await transport.whoIsAt(`${OWN}:${port}`)).toBe('b')
+    expect(transport.counters.rejectedHellos).toBe(0)
 
-  await open({ id: 'a', storage: memoryStorage(), listen: `${MEMBER}:${port}`, secret })
-  await later.node.ready()
-  await later.close()
-})
+    await open({ id: 'a', storage: memoryStorage(), listen: `${MEMBER}:${port}`, secret })
+    await later.node.ready()
+    await later.close()
+  },
+)

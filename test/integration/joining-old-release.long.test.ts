@@ -14,7 +14,7 @@ const timings = { electionTimeoutMs: 150, heartbeatIntervalMs: 30 }
 
 // A shallow clone doesn't have the first release.
 it.skipIf(!hasRevision(FIRST_RELEASE))(
-  'joins by the leader, and hears from a follower that it is too old',
+  'a node joins a first-release cluster through its leader, and reports that a follower is too old to redirect it',
   async () => {
     const { folder } = buildRelease(FIRST_RELEASE)
     const load = (path: string): Promise<Library> => import(pathToFileURL(join(folder, 'dist', path)).href)

@@ -42,8 +42,8 @@ const votes = (node: Node): Promise<unknown> => node.waitFor(({ suffrage }) => s
 const told = (node: Node, text: string): Promise<unknown> =>
   node.waitFor(({ explanation }) => explanation?.includes(text) === true, { timeoutMs: 10_000 })
 
-describe('a node that joins', () => {
-  it('is added by the leader, and by a follower that says who leads', async () => {
+describe('joining a cluster', () => {
+  it('a node joins through the leader, or through a follower that redirects it to the leader', async () => {
     const { node: a, address } = await found('a')
     await a.propose(5)
     const b = await startTcp('b', { join: address })
@@ -55,7 +55,7 @@ describe('a node that joins', () => {
     expect((await c.propose(1)).result).toBe(6)
   })
 
-  it('asks for changes of the membership afterwards as any member does', async () => {
+  it('a node that has joined can request membership changes like any other member', async () => {
     const { address } = await found('a')
     const b = await startTcp('b', { join: ['127.0.0.1:1', address] })
     await votes(b)
@@ -63,7 +63,7 @@ describe('a node that joins', () => {
     expect(members.find(({ id }) => id === 'b')?.metadata).toEqual({ zone: 'z' })
   })
 
-  it('asks for the place that joinAs names, and again at rejoin, also after it has made requests as a member', async () => {
+  it('a node joins with the suffrage and metadata in joinAs, and again on rejoin() after making requests as a member', async () => {
     const { node: a, address } = await found('a')
     const b = await startTcp('b', { join: address, joinAs: { suffrage: 'learner', metadata: { rack: '7' } } })
     await b.ready()
@@ -76,7 +76,7 @@ describe('a node that joins', () => {
     expect((await b.propose(1)).result).toBe(2)
   })
 
-  it('may take the address of a member that is gone, and the members can still be changed as a whole', async () => {
+  it("a joining node can reuse a stopped member's address, and changeMembership still works afterwards", async () => {
     const { node: a, address } = await found('a')
     const joining = { join: address, joinAs: { suffrage: 'learner' } } as const
     const gone = await startTcp('gone', joining)
@@ -95,14 +95,14 @@ describe('a node that joins', () => {
     expect(members.map(({ suffrage }) => suffrage)).toEqual(['voter', 'learner', 'voter'])
   })
 
-  it('finds members of a memory network by their ids', async () => {
+  it('a node joins by member id on a MemoryNetwork', async () => {
     const network = new MemoryNetwork()
     const a = await start('a', { transport: network.transport('a'), bootstrap: [{ id: 'a', address: 'a' }] })
     await a.ready()
     await votes(await start('b', { transport: network.transport('b'), join: 'a' }))
   })
 
-  it('goes on after a stop in the middle of it, and never against the wish of an operator', async () => {
+  it('an interrupted join resumes after a restart, but a node that an operator demoted does not ask for promotion', async () => {
     const network = new MemoryNetwork()
     const a = await start('a', { transport: network.transport('a'), bootstrap: [{ id: 'a', address: 'a' }] })
     await a.ready()
@@ -135,7 +135,7 @@ describe('a node that joins', () => {
     expect(sent).not.toContain('membershipRequest')
   })
 
-  it('stops asking for a place without a vote when the founder has given it one', async () => {
+  it('a node stops asking to join as a learner once the bootstrap configuration makes it a voter', async () => {
     const network = new MemoryNetwork()
     const bootstrap = ['a', 'b'].map((id) => ({ id, address: id }))
     const sent = new Set<Message['type']>()
@@ -161,7 +161,7 @@ describe('a node that joins', () => {
     await expect.poll(() => lines, { timeout: 10_000 }).toContain('Joined the cluster')
   })
 
-  it('is refused without the secret of the cluster, and let in with it', async () => {
+  it('a node cannot join without the cluster secret, and can with it', async () => {
     const secret = 'what the members of this cluster know'
     const { node: a, address } = await found('a', { secret })
     const stranger = await startTcp('b', { join: address })
@@ -171,14 +171,14 @@ describe('a node that joins', () => {
     await votes(await startTcp('c', { join: address }, { secret }))
   })
 
-  it('is not added where the members would never find it', async () => {
+  it('a node is not added if the leader cannot reach its advertised address', async () => {
     const { node: a, address } = await found('a')
     const b = await startTcp('b', { join: address, addresses: { b: '127.0.0.1:1' } })
     await told(b, "'a' leads and does not reach this node at 127.0.0.1:1: check that address")
     expect(a.status().configuration.members).toHaveLength(1)
   })
 
-  it('is told what to do when its disk was lost', async () => {
+  it('a member that rejoins after losing its disk is not added, and its status explains the fix', async () => {
     const { node: a, address } = await found('a')
     const b = await startTcp('b', { join: address })
     await votes(b)
@@ -188,7 +188,7 @@ describe('a node that joins', () => {
     expect(a.status().configuration.members).toHaveLength(2)
   })
 
-  it('says that a follower of an earlier release can not tell who leads, and joins by the leader', async () => {
+  it('a joining node reports that an older follower cannot redirect it, and joining through the leader works', async () => {
     const network = new MemoryNetwork()
     const bootstrap = ['a', 'b'].map((id) => ({ id, address: id }))
     const members = await Promise.all(

@@ -173,7 +173,7 @@ async function rollCore(core: readonly Pod[], clients: Clients): Promise<void> {
   }
 }
 
-it('selects the pods that it makes, lets them find each other before they are ready, and pauses before it stops one', () => {
+it('the Kubernetes manifest has matching selectors, publishes unready pods in DNS, and sleeps in preStop', () => {
   const kinds = ['Service', 'PodDisruptionBudget', 'StatefulSet', 'Service', 'Deployment']
   expect(manifests.map(({ kind }) => kind)).toEqual(kinds)
   const [core, app] = [set, deployment].map(({ spec }) => spec.template.metadata.labels)
@@ -186,7 +186,7 @@ it('selects the pods that it makes, lets them find each other before they are re
 })
 
 it.runIf(hasMachines)(
-  'loses no write and drops no request while both kinds of pods are rolled, and while the core is scaled',
+  'no write is lost and no request fails while the Deployment and StatefulSet are rolled and the StatefulSet is scaled',
   async () => {
     const podsOf = (manifest: Manifest, first = 0, length = manifest.spec.replicas): Pod[] =>
       Array.from({ length }, (_, at) => new Pod(manifest, `${manifest.metadata.name}-${first + at}`))

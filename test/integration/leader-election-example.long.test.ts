@@ -6,8 +6,8 @@ import { describe, expect, it } from 'vitest'
 
 const program = fileURLToPath(new URL('../../examples/leader-election/dist/main.js', import.meta.url))
 
-describe('the example of leader election', () => {
-  it('goes on in each next process, and runs nothing twice', async () => {
+describe('the leader election example', () => {
+  it('the scheduler fails over after each kill or pause, and never repeats a run', async () => {
     // Rejects unless the program exits with 0.
     const { stdout } = await promisify(execFile)(process.execPath, [program])
     const lines = stdout.trimEnd().split('\n')
