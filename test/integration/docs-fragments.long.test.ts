@@ -1,4 +1,5 @@
-// Parts of programs in the documentation. Each runs as it stands there, between what its page takes for granted and a look at the result.
+// Code fragments from the documentation. Each runs unmodified, between the setup that its page assumes and a check of
+// the result.
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
@@ -7,7 +8,7 @@ import { cleanUp, freePorts, removeLater, root, run } from './docs-samples.js'
 
 afterEach(cleanUp)
 
-/** The addresses become free ports of loopback. */
+/** The addresses are replaced with free loopback ports. */
 const NODES = `
 import { consoleLogger, memoryStorage, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
@@ -35,7 +36,7 @@ const cluster = await openCluster({ id: 'a', storage: memoryStorage(), transport
 
 interface Fragment {
   readonly page: string
-  /** Only this block of the page has it. */
+  /** Text that occurs in only one code block of the page. */
   readonly part: string
   readonly before: string
   readonly after: string
@@ -105,7 +106,7 @@ const storage = { ...memoryStorage(), logger }`,
 ]
 
 it.each(fragments)('$page: $part', async ({ page, part, before, after, printed }) => {
-  // Inside the package, so that its own name means the built package.
+  // Inside the package, so that importing its name resolves to the built package.
   mkdirSync(join(root, 'data'), { recursive: true })
   const directory = removeLater(mkdtempSync(join(root, 'data', 'docs-')))
   const blocks = readFileSync(join(root, page), 'utf8').matchAll(/^ *```js\n([^]*?)^ *```/gm)

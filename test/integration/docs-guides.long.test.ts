@@ -1,5 +1,5 @@
-// The samples of the documentation, run against the built package as they stand there, but for the ports. Each block of
-// JavaScript that begins with `// name.mjs` is that file; those of one page lie in one folder.
+// Runs the documentation samples against the built package, unmodified except for ports. A JavaScript block that starts
+// with `// name.mjs` becomes that file, and the files of one page share a directory.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -114,7 +114,7 @@ describe('documentation samples', () => {
     samplesOf('docs/how-to/write-a-log-store.md', directory)
     writeFileSync(join(directory, 'main.mjs'), CLUSTER)
     const { code, printed } = await run(directory, ['main.mjs'])
-    // Between them are the log lines of nodes that see others stop.
+    // Filter out the log lines that nodes write when their peers stop.
     const results = printed.split('\n').filter((line) => /^\w+: /.test(line))
     expect([code, results]).toEqual([0, ['wal: 7 7 7 7', 'own: 7 7 7 7']])
   })
@@ -224,7 +224,10 @@ await logStore.write({ hardState: { currentTerm: 3, votedFor: null }, entries: [
 await logStore.close()
 `
 
-/** The guide's own functions on two clusters: of the stores and transports that come along, and of the guides'. */
+/**
+ * Runs the guide's functions on two clusters: one with the built-in stores and transports, one with those from the
+ * guides.
+ */
 const CLUSTER = `
 import { MemorySnapshotStore, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
@@ -269,7 +272,7 @@ for (const node of nodes) await node.start()
 await use('own', nodes, others)
 `
 
-/** A program with something open that never ends, which is told to end. */
+/** Serves the status page from three nodes, and prints the summary that one of them shows. */
 const PAGES = `
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { servePage } from './page.mjs'
@@ -300,7 +303,7 @@ console.log('started')
 process.kill(process.pid, 'SIGINT')
 `
 
-/** Of who asks a node of the tutorial. */
+/** How long to retry a query to a tutorial node. */
 const PATIENCE_MS = 10_000
 
 /** One process of the tutorial, and what it prints. */
@@ -321,8 +324,8 @@ class Terminal {
   }
 
   /**
-   * Types a line and waits for its answer. A question is asked again while an election is under way, or while this node has not
-   * heard yet that its cluster is founded; a command is not.
+   * Types a line and waits for the reply. Queries are retried while an election is in progress or the node has not yet
+   * learned that the cluster is bootstrapped; commands are not retried.
    */
   async answers(line: string, due: RegExp): Promise<RegExpExecArray> {
     const until = /^(get|status)/.test(line) ? performance.now() + PATIENCE_MS : 0

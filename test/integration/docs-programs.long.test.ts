@@ -1,4 +1,4 @@
-// More samples of the documentation: those of the tools for tests, and small modules, each used once in the way that its page describes.
+// More documentation samples: the test tools and some small modules, each used once as its page describes.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'

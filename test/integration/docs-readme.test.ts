@@ -1,4 +1,4 @@
-// The README's programs around a state machine run as they are printed. Its first program has `npm run takeover`.
+// The README's state machine programs run unmodified. Its first program is covered by `npm run takeover`.
 import { afterEach, expect, it } from 'vitest'
 import { cleanUp, run, samplesOf } from './docs-samples.js'
 

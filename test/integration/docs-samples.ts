@@ -1,4 +1,4 @@
-// The samples of the pages of the documentation as files, and programs that run them.
+// Extracts the documentation samples into files, and runs them.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ const children: ChildProcess[] = []
 const groups: ChildProcess[] = []
 const directories: string[] = []
 
-// `npm run docs:check` wants to know which samples are run: all programs that are started from here tell it.
+// `npm run docs:check` tracks which samples are run, so every program started from here reports the files it loads.
 if (process.env['DOCS_CHECK_NOTES'] !== undefined) {
   const noteLoads = new URL('../../scripts/docs-check/note-loads.mjs', import.meta.url).href
   process.env['NODE_OPTIONS'] = `--import=${noteLoads}`
@@ -29,24 +29,26 @@ export async function cleanUp(): Promise<void> {
     try {
       process.kill(-(pid ?? Number.NaN), 'SIGKILL')
     } catch {
-      // All of them have ended.
+      // The whole process group has already exited.
     }
   }
   for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true })
 }
 
-/** Is killed by `cleanUp` if it runs until then. */
+/** Registers a child process for `cleanUp` to kill if it is still running. */
 export function follow(child: ChildProcess): void {
   children.push(child)
 }
 
-/** Is removed by `cleanUp`. */
+/** Registers a directory for `cleanUp` to remove. */
 export function removeLater(directory: string): string {
   directories.push(directory)
   return directory
 }
 
-/** Writes the samples of a page into a folder inside the package, where its own name means the built package. */
+/**
+ * Writes a page's samples to a directory inside the package, where importing its name resolves to the built package.
+ */
 export function samplesOf(page: string, into?: string): string {
   mkdirSync(join(root, 'data'), { recursive: true })
   const directory = into ?? mkdtempSync(join(root, 'data', 'docs-'))
@@ -58,7 +60,7 @@ export function samplesOf(page: string, into?: string): string {
   return directory
 }
 
-/** One sample of a page as a module, for tests of what it exports. */
+/** Imports one sample of a page, so that tests can use its exports. */
 export async function importSample(page: string, name: string): Promise<unknown> {
   const sample = pathToFileURL(join(samplesOf(page), name)).href
   note({ loaded: sample })
@@ -68,7 +70,7 @@ export async function importSample(page: string, name: string): Promise<unknown>
 export async function run(cwd: string, args: readonly string[]): Promise<{ code: number | null; printed: string }> {
   const options = args.includes('--test') ? ['--test-reporter=tap'] : []
   const env = { ...process.env }
-  // Set by a test runner around this one: its child would report to it instead of printing.
+  // Set by an enclosing test runner; the child would report to that runner instead of printing.
   delete env['NODE_TEST_CONTEXT']
   const child = spawn(process.execPath, [...options, ...args], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] })
   follow(child)
@@ -82,16 +84,19 @@ export async function run(cwd: string, args: readonly string[]): Promise<{ code:
   return { code, printed }
 }
 
-/** The blocks of commands of a page. */
+/** Returns the shell code blocks of a page. */
 export function commandsOf(page: string): readonly string[] {
   return [...readFileSync(join(root, page), 'utf8').matchAll(/```sh\n([^]*?)```/g)].map(([, text = '']) => text)
 }
 
-/** What a reader of the page types in a clone, run where its files may lie. `npx` is left out: it would look for the programs there. */
+/**
+ * Runs the commands that a reader would type in a clone, in `cwd`. `npx` is stripped, because it would look for the
+ * programs in that directory.
+ */
 export function typed(commands: string, cwd: string): ChildProcess {
   const env = { ...process.env, PATH: join(root, 'node_modules/.bin') + delimiter + process.env['PATH'] }
   const text = commands.replace(/(^|\s)npx /g, '$1')
-  // A group of its own: programs that were begun with & outlive their shell.
+  // Use a separate process group, because programs started with & outlive their shell.
   const child = spawn('sh', ['-c', text], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
   groups.push(child)
   return child

@@ -1,4 +1,4 @@
-// The guide to securing a cluster, as a program follows it: the command for certificates, and the samples.
+// Follows the guide to securing a cluster: runs the command that creates certificates, then the samples.
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

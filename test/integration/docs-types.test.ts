@@ -1,4 +1,5 @@
-// What readers copy into a strict TypeScript project compiles there, against the built package. One run of the compiler for all of it.
+// Code that readers copy into a strict TypeScript project compiles against the built package. One compiler run covers
+// all of it.
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
@@ -6,7 +7,7 @@ import { cleanUp, removeLater, root, run } from './docs-samples.js'
 
 afterEach(cleanUp)
 
-/** With the types of browsers, as in a project that names no `lib`. */
+/** Includes the DOM types, like any project that doesn't set `lib`. */
 const compilerOptions = {
   target: 'es2023',
   module: 'nodenext',
@@ -16,7 +17,10 @@ const compilerOptions = {
   skipLibCheck: true,
 }
 
-/** What the group `code` of `pattern` finds in the pages of these folders, with a name of a file that says where it is from. */
+/**
+ * Returns the `code` group of each match of `pattern` in the pages of these folders, with a file name that identifies
+ * its page and line.
+ */
 function partsOf(folders: readonly string[], pattern: RegExp): (readonly [name: string, code: string])[] {
   return folders.flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).flatMap((page) => {
@@ -29,7 +33,10 @@ function partsOf(folders: readonly string[], pattern: RegExp): (readonly [name: 
   )
 }
 
-/** A method of a program in JavaScript, with the type that `StateMachine` gives its argument. What it takes from around it is declared loosely. */
+/**
+ * Wraps the body of a JavaScript `restore` method, with the parameter type from `StateMachine`. Variables from its
+ * outer scope are declared loosely.
+ */
 function typedRestore(body: string): string {
   return `declare let count: number, machine: any, DueQueue: new (dueOf: (item: any) => number) => unknown
 export async function restore(this: any, chunks: AsyncIterable<Uint8Array>): Promise<void> {\n${body}}\n`
@@ -41,7 +48,7 @@ it("the guides' TypeScript samples, every documented `restore`, and the map valu
   expect(samples.length).toBeGreaterThan(2)
   expect(restores.length).toBeGreaterThan(9)
 
-  // Inside the package, so that its own name means the built package.
+  // Inside the package, so that importing its name resolves to the built package.
   mkdirSync(join(root, 'data'), { recursive: true })
   const directory = removeLater(mkdtempSync(join(root, 'data', 'docs-')))
   for (const [name, code] of samples) writeFileSync(join(directory, name), code)

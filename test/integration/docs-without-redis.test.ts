@@ -1,4 +1,4 @@
-// The samples of the page about Redis work, and the lines that the README shows of the shop stand in it.
+// The samples in the guide to replacing Redis work, and the shop code quoted in the README matches the example.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import express from 'express'
@@ -17,7 +17,7 @@ type Sample = Record<'inExpress' | 'inFastify', Use> & {
   loginGuard(cluster: Cluster): (user: string) => Promise<boolean>
 }
 
-/** A site of each framework that counts the visits of a session. */
+/** Starts one Express and one Fastify site that count visits per session. */
 async function sitesWith({ inExpress, inFastify }: Sample): Promise<string[]> {
   const secret = 'a secret that is long enough for both'
   const visit = ({ session = {} }: { session?: object }): string => {

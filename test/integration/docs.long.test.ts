@@ -1,4 +1,4 @@
-// The samples of the documentation that take their time: simulations, and properties of a state machine.
+// The slow documentation samples: simulations, and property tests of a state machine.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'

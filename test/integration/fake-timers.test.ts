@@ -1,4 +1,4 @@
-// Clusters in the test of an application that has fake timers. All of them are faked, as Jest does it.
+// Clusters inside an application test that uses fake timers. All timers are faked, as Jest does.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

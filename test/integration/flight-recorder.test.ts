@@ -1,5 +1,5 @@
-// An incident on real processes, disks and sockets, recorded and replayed: leaders are killed under load, and
-// afterwards each node's core goes through all of its lives again, to the same states.
+// Records and replays an incident with real processes, disks and sockets: leaders are killed under load, then each
+// node's core replays all of its incarnations and reaches the same states.
 import { execFile } from 'node:child_process'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -22,7 +22,7 @@ interface Replayed {
   readonly lastApplied: number
 }
 
-/** By the build that made it: the sources that tests import are another one. */
+/** Replays a recording with the build that made it; the sources that tests import count as a different build. */
 async function replayed(file: string): Promise<Replayed> {
   const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, file])
   return JSON.parse(stdout) as Replayed
@@ -62,7 +62,7 @@ test("each node's recording of leader kills under load replays without divergenc
   expect(await replayed(altered)).toEqual({ code: 'RAFT_VERSION', message: expect.stringMatching(message) })
 })
 
-/** The recording as if its first segment were of another build, and which one it is of. */
+/** Returns the recording with a different build id in its first segment, and the original build id. */
 function ofAnotherBuild(recording: Buffer): { readonly build: string; readonly bytes: Buffer } {
   const bytes = Buffer.from(recording)
   const payload = bytes.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + bytes.readUInt32BE(1))

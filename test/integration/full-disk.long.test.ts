@@ -1,5 +1,5 @@
-// Disks that are really full, under real nodes: a small file system in memory, which only root can mount. The node on it stops
-// with a typed error and promises nothing more, the others go on, and it comes back when there is space (H78, H86).
+// Real nodes on disks that really fill up: a small tmpfs, which only root can mount. The affected node stops with a
+// typed error and acknowledges nothing more, the others continue, and it recovers once there is space (H78, H86).
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -38,7 +38,7 @@ function unmountAll(): void {
   for (const path of mounted.splice(0)) execFileSync('umount', ['--lazy', path])
 }
 
-/** A full disk, until it is made larger. */
+/** Mounts a small disk that can be enlarged after it has filled up. */
 function smallDisk(): { readonly path: string; enlarge(): void } {
   const name = `disk-${mounted.length}-${process.hrtime.bigint()}`
   if (!tryMount(name)) throw new Error('a file system could be mounted a moment ago, and now it can not')
@@ -51,7 +51,7 @@ function smallDisk(): { readonly path: string; enlarge(): void } {
 
 type Node = RaftNode<Uint8Array, number>
 
-/** How often each number was applied; it stands in the first bytes of a command. */
+/** Counts how often each number was applied. The number is in the first bytes of a command. */
 class Counts implements StateMachine<Uint8Array, number> {
   applied = new Map<number, number>()
 
@@ -87,7 +87,7 @@ function makeNode(id: string, members: readonly string[], parts: { network: Memo
 
 function value(number: number): Uint8Array {
   const bytes = new Uint8Array(VALUE_BYTES)
-  // Nothing that a database could make smaller.
+  // Incompressible data.
   for (let at = 4, state = number + 1; at < VALUE_BYTES; at++) {
     state = (Math.imul(state, 1_103_515_245) + 12_345) >>> 0
     bytes[at] = state >>> 16
@@ -128,7 +128,7 @@ describe.skipIf(!canMount).each(STORES)('the %s store on a full disk', (_, stora
     expect(first.node.status().role).toBe('failed')
     await expect(first.node.propose(value(0))).rejects.toSatisfy((error) => isRaftError(error))
     await first.node.stop()
-    // Whether a start needs space is the store's affair; one that fails harms nothing.
+    // A store may or may not need space to start, but a failed start must not damage anything.
     for (let start = 0; start < 3; start++) {
       const { node } = makeNode('a', ['a'], { network, storage: storage(join(disk.path, 'node')) })
       await node.start().catch((error: unknown) => expect(error).toMatchObject({ code: 'RAFT_STORAGE' }))
@@ -142,7 +142,7 @@ describe.skipIf(!canMount).each(STORES)('the %s store on a full disk', (_, stora
     await second.node.ready()
     await second.node.propose(value(1_000_000))
     for (const number of acknowledged) expect(second.counts.applied.get(number), `value ${number}`).toBe(1)
-    // Of the one whose outcome is unknown either is right; nothing else was ever proposed.
+    // The write with an unknown outcome may or may not be applied; nothing else was ever proposed.
     const others = [...second.counts.applied.keys()].filter((number) => !acknowledged.includes(number))
     expect(others.filter((number) => number !== 1_000_000 && number !== acknowledged.length + 1)).toEqual([])
   })
@@ -180,7 +180,7 @@ describe.skipIf(!canMount).each(STORES)('the %s store on a full disk', (_, stora
     let hasFailed = false
     void c.fatal.then(() => (hasFailed = true))
     for (let number = 1, after = 0; after < 20; number++) {
-      // Should the full node lead, a call may end with an unknown outcome.
+      // If the node with the full disk is the leader, a call may fail with an unknown outcome.
       await a.node.propose(value(number)).then(
         () => acknowledged.push(number),
         (error: unknown) => expect(isRaftError(error)).toBe(true),

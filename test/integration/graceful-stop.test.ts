@@ -1,5 +1,5 @@
-// A rolling deploy under load, over TCP and on LevelDB: whoever waits for a write on the node that is told to stop gets its answer,
-// and so do the clients of the other nodes.
+// A rolling deploy under load, over TCP and on LevelDB: pending writes complete, both on the stopping node and on the
+// other nodes.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -51,7 +51,7 @@ it.each([
   await start(ids)
   const stopping = nodes.find((node) => node.isLeader === isLeader)!
   const writes = nodes.flatMap(write)
-  // Until the first of them is answered: the others are everywhere between here and there.
+  // Wait for the first write only, so that the others are at every stage of processing.
   await writes[0]
   await stopping.stop()
   const ends = await Promise.allSettled(writes)

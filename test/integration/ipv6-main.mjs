@@ -1,4 +1,4 @@
-// Runs in a network of its own, which has only loopback, and prints what it finds as JSON.
+// Runs in its own network namespace, which has only loopback, and prints its results as JSON.
 import dns from 'node:dns'
 import { once } from 'node:events'
 import { connect } from 'node:net'

@@ -1,4 +1,4 @@
-// What "all addresses" means. Such a port is opened in a network namespace only, which nothing else can reach.
+// Tests listening on all addresses. Such ports are opened only inside a network namespace that nothing else can reach.
 import { execFile, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'

@@ -1,4 +1,5 @@
-// A process that joins by a name with several addresses: that of a member, its own, one that refuses and one that is silent.
+// A process joins through a DNS name with several addresses: a member's, its own, one that refuses connections and one
+// that never responds.
 import dns from 'node:dns'
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
@@ -27,7 +28,7 @@ function publish(names: Readonly<Record<string, readonly string[]>>): void {
   onTestFinished(() => void vi.restoreAllMocks())
 }
 
-/** It takes connections and says nothing. */
+/** Starts a server that accepts connections and never responds. */
 async function silentServer(): Promise<{ readonly port: number; readonly sockets: readonly Socket[] }> {
   const sockets: Socket[] = []
   const server = createServer((socket) => sockets.push(socket.resume().on('error', () => {}))).listen(0, SILENT)

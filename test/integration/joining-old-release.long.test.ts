@@ -1,4 +1,4 @@
-// A node of this release asks members of the first one to be added.
+// A node of the current release asks to join a cluster that runs the first release.
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { memoryStorage, RaftNode } from 'helios-raft'

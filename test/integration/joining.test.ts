@@ -1,4 +1,4 @@
-// Nodes that know nothing but an address, and come into a running cluster by it.
+// Nodes that join a running cluster knowing only an address.
 import { memoryStorage, MemoryNetwork, type Message, RaftNode, type RaftNodeOptions, type Transport } from 'helios-raft'
 import { TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -107,14 +107,14 @@ describe('joining a cluster', () => {
     const a = await start('a', { transport: network.transport('a'), bootstrap: [{ id: 'a', address: 'a' }] })
     await a.ready()
     const storage = memoryStorage()
-    // So far it is when a new voter catches up.
+    // This is the state of a new voter that is still catching up.
     const halfway = await start('b', { transport: network.transport('b'), ...storage })
     await a.addMember({ id: 'b', address: 'b', suffrage: 'learner' })
     await halfway.waitFor(({ suffrage }) => suffrage === 'learner')
     await halfway.stop()
     const b = await start('b', { transport: network.transport('b'), ...storage, join: 'a' })
     await votes(b)
-    // One change at a time: the one that let it vote is over when a later entry is committed.
+    // Only one change may be in progress: the promotion is complete once a later entry is committed.
     await a.propose(1)
     await a.changeMembership([
       { id: 'a', address: 'a' },
@@ -139,7 +139,8 @@ describe('joining a cluster', () => {
     const network = new MemoryNetwork()
     const bootstrap = ['a', 'b'].map((id) => ({ id, address: id }))
     const sent = new Set<Message['type']>()
-    // Entries are lost until b asks: it restarts when it has heard the founder, and has none yet.
+    // Entries are dropped until b asks to join, so b restarts after hearing from the initial member but with an empty
+    // log.
     const transportOf = (id: string): Transport => {
       const transport = network.transport(id)
       const send = transport.send.bind(transport)
@@ -203,7 +204,7 @@ describe('joining a cluster', () => {
   })
 })
 
-/** Answers as releases did that told nobody who leads. */
+/** Makes a transport respond like older releases, which sent no leader hint. */
 function earlier(transport: Transport): Transport {
   const send = transport.send.bind(transport)
   return Object.assign(transport, {

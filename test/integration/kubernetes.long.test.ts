@@ -1,4 +1,4 @@
-// The guide to Kubernetes for programs with openCluster: its program in pods as its manifest makes them.
+// Tests the Kubernetes guide for openCluster: runs its program in simulated pods built from its manifest.
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -43,7 +43,7 @@ let program = ''
 
 beforeAll(() => {
   network = new Network(removeLater(mkdtempSync(join(tmpdir(), 'helios-pods-'))))
-  // Inside the package, so that its own name means the built package.
+  // Inside the package, so that importing its name resolves to the built package.
   mkdirSync(join(root, 'data'), { recursive: true })
   program = removeLater(mkdtempSync(join(root, 'data', 'pods-')))
 })
@@ -67,7 +67,7 @@ class Pod {
       folders[mountPath] = join(network.directory, isOwn ? name : 'shared', volume)
     }
     this.machine = new Machine({ network, name, folders })
-    // The program names the folders itself.
+    // The program hard-codes its directory paths.
     writeFileSync(join(program, name, 'app.mjs'), this.machine.textThere(blockOf('js')))
   }
 
@@ -79,7 +79,7 @@ class Pod {
     await this.machine.ready(this.#port, this.#container.readinessProbe.httpGet.path)
   }
 
-  /** The status and the text of the answer. */
+  /** Sends a request, and returns the response's status and body. */
   async ask(method: string, path: string): Promise<string> {
     const response = await fetch(`http://${this.machine.address}:${this.#port}${path}`, { method })
     return `${response.status} ${await response.text()}`
@@ -91,7 +91,7 @@ class Pod {
   }
 }
 
-/** What the headless service does: a name for each pod, and one for all. */
+/** Publishes DNS records as the headless service does: one name per pod, and one for all pods. */
 function publish(pods: readonly Pod[]): void {
   const { name: all } = headless.metadata
   for (const { name, machine } of pods) network.publish(`${name}.${all}`, machine.address)
@@ -101,7 +101,7 @@ function publish(pods: readonly Pod[]): void {
   )
 }
 
-/** Each counts up a key of its own, through the pods of the service in turn, and never repeats a request. */
+/** Clients that each increment their own key, round-robin over the service's pods, and never retry. */
 class Clients {
   readonly acknowledged = [0, 0, 0]
   readonly failures: string[] = []
@@ -113,13 +113,13 @@ class Clients {
     this.#running = Promise.all(this.acknowledged.map((_, client) => this.#run(client, endpoints)))
   }
 
-  /** Resolves when each has sent a request after the call, and has its answer. */
+  /** Resolves when every client has completed a request that started after this call. */
   async goOn(): Promise<void> {
     const before = [...this.acknowledged]
     await poll(async () => this.failures.length > 0 || before.every((count, at) => this.acknowledged[at]! >= count + 2))
   }
 
-  /** That of one client between two answers, since the last call, ms. */
+  /** Returns the longest time between two responses to one client since the last call, in ms. */
   longestPauseMs(): number {
     const ms = Math.round(this.#longestPauseMs)
     this.#longestPauseMs = 0
@@ -147,10 +147,10 @@ async function started(pods: readonly Pod[]): Promise<void> {
   for (const pod of pods) await pod.ready()
 }
 
-/** The exit code of a pod that has closed, and then ends as the signal would have ended it. */
+/** The exit code of a pod that closes gracefully and then terminates by the signal. */
 const BY_SIGNAL = null
 
-/** One more pod, then one fewer. The pause before SIGTERM lasts until no client can still mean the old pod. */
+/** Starts a new pod, then stops an old one. SIGTERM is delayed until no client can still be using the old pod. */
 async function rollDeployment(endpoints: Pod[], clients: Clients): Promise<void> {
   for (const [at, old] of [...endpoints].entries()) {
     const next = new Pod(deployment, `${deployment.metadata.name}-new-${at}`)
@@ -162,7 +162,7 @@ async function rollDeployment(endpoints: Pod[], clients: Clients): Promise<void>
   }
 }
 
-/** The last pod first, and each comes back at another address. */
+/** Restarts the pods in reverse order, each at a new address. */
 async function rollCore(core: readonly Pod[], clients: Clients): Promise<void> {
   for (const pod of core.toReversed()) {
     expect(await pod.machine.stop('SIGTERM')).toBe(BY_SIGNAL)
@@ -193,7 +193,7 @@ it.runIf(hasMachines)(
     const [core, endpoints] = [podsOf(set), podsOf(deployment)]
     const secret = 'a secret of the pods, for a test\n'
     writeFileSync(join(network.directory, 'shared/secret/cluster'), secret, { mode: 0o600 })
-    // All is applied at once, so a pod of the Deployment may run before the name of the core is known.
+    // All manifests are applied together, so a Deployment pod may start before the core's DNS name resolves.
     for (const pod of endpoints) pod.start()
     await endpoints[0]!.machine.ready(8080, '/healthz')
     expect(await endpoints[0]!.ask('GET', '/readyz')).toMatch(/^503 /)

@@ -1,4 +1,5 @@
-// The example that elects a scheduler, as a program: real processes, killed and paused, and no run happens twice.
+// Runs the leader election example, a scheduler, with real processes that are killed and paused. No run may happen
+// twice.
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
