@@ -1,16 +1,16 @@
-// Defaults of the arbitraries, and checks of their constraints. An invalid constraint is rejected before anything is
-// generated, with its name and its value.
+// Default values and constraint validation for the arbitraries. An invalid constraint is rejected before anything is
+// generated, and the error reports its name and value.
 import { checkArray } from '../../option-checks.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 
-/** Length of a plan and of a workload, in simulated ms: a few election timeouts. */
+/** Default duration of a fault plan or workload, in simulated ms: a few election timeouts. */
 export const DEFAULT_DURATION_MS = 5_000
 
 /** The nodes of the cluster that `simulate` runs by default. */
 export const DEFAULT_NODES: readonly NodeId[] = Object.freeze(['n1', 'n2', 'n3'])
 
-/** Upper limit for any integer that an arbitrary takes. */
+/** Upper limit for any integer option of an arbitrary. */
 const MAX_NUMBER = 1_000_000_000
 
 export function checkWhole(
@@ -23,7 +23,7 @@ export function checkWhole(
   throw new RaftError('RAFT_INVALID_OPTION', `${name} is ${String(value)}: use a whole number from ${min} to ${max}`)
 }
 
-/** An inclusive range. */
+/** Validates an inclusive `[min, max]` range. */
 export function checkRange(
   name: string,
   range: readonly [number, number],

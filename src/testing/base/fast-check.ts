@@ -5,13 +5,14 @@ import { createRequire } from 'node:module'
 import { RaftError } from '../../errors.js'
 import { refuse, show } from '../../option-checks.js'
 
-// For a user without fast-check its types are `any`. The comment keeps the user's compiler from rejecting the whole
-// subpath, and only this form of it gets into the declarations. Everything else imports the types from here.
+// If fast-check is not installed, its types become `any`. The directive below stops the user's compiler from rejecting
+// the whole subpath, and only its JSDoc form is preserved in the declaration files. All other modules import these
+// types from here.
 // eslint-disable-next-line @typescript-eslint/ban-ts-comment
 /** @ts-ignore */
 import type * as fastCheck from 'fast-check'
 
-/** The namespace of the package. */
+/** The fast-check module namespace. */
 export type FastCheck = typeof fastCheck
 /** A fast-check arbitrary, such as `fc.nat()`. */
 export type Arbitrary<T> = fastCheck.Arbitrary<T>
@@ -21,10 +22,10 @@ export type AsyncCommand<Model extends object, Real> = fastCheck.AsyncCommand<Mo
 const require = createRequire(import.meta.url)
 
 /**
- * fast-check, loaded at the first call.
+ * Returns the fast-check module, loading it on the first call.
  *
- * @param user - the export that needs it; the error names it
- * @throws RaftError RAFT_INVALID_OPTION if it is not installed
+ * @param user - name of the export that needs fast-check, for the error message
+ * @throws RaftError RAFT_INVALID_OPTION if fast-check is not installed
  */
 export function fastCheckFor(user: string, load: (name: string) => unknown = require): FastCheck {
   try {

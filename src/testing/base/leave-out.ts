@@ -1,14 +1,14 @@
-// One pass over a list that leaves parts of it out. All shrinking here is made of such passes.
+// A single shrinking pass, which tries removing each chunk of a list in turn. All shrinking is built from these passes.
 
 interface LeaveOut<Item> {
   readonly items: readonly Item[]
-  /** Number of parts that the list is cut into; each is left out once. */
+  /** Number of chunks to split the list into. Removal of each chunk is tried once. */
   readonly divisor: number
-  /** Whether the run still fails with these alone. */
+  /** Whether the run still fails with only the kept items. */
   readonly failsWith: (kept: readonly Item[]) => Promise<boolean>
 }
 
-/** Returns what is left. The last part is left out first, because late items are the least likely to matter. */
+/** Returns the remaining items. Tries the last chunk first, because late items are the least likely to matter. */
 export async function leaveOut<Item>({ items, divisor, failsWith }: LeaveOut<Item>): Promise<readonly Item[]> {
   const size = Math.max(1, Math.ceil(items.length / divisor))
   let kept = items.map((item, at) => ({ item, at }))

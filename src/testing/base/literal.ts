@@ -1,8 +1,8 @@
-// A value as the text of a JavaScript literal, so that a failing value can be pasted into a test: plain data, bytes, maps,
-// sets, dates and bigints. Anything else becomes a comment that says what it was.
+// Formats a value as a JavaScript literal, so that a failing value can be pasted into a test. Supports plain data,
+// bytes, maps, sets, dates and bigints. Any other value becomes a comment that names its type.
 import { isBytes, isDate, isMap, isSet } from '../../values.js'
 
-/** Deepest nesting that is printed. */
+/** Maximum nesting depth to print. */
 const MAX_DEPTH = 32
 
 export function literalOf(value: unknown, depth: number = 0): string {

@@ -1,5 +1,5 @@
-// The only source of randomness in a simulation: a 64-bit seed, forked by label into streams that don't disturb each
-// other, so that one more draw by the network changes nothing on the disks. Never used for secrets.
+// The only source of randomness in a simulation: a 64-bit seed, forked by label into independent streams, so that an
+// extra draw by the network does not affect the disks. Never used for secrets.
 
 /** Largest seed, inclusive. */
 export const MAX_SEED = 0xffff_ffff_ffff_ffffn
@@ -23,7 +23,7 @@ export class SimulationRandom {
     this.#d = mix(high ^ this.#c) | 1
   }
 
-  /** A separate stream for `label`. It is the same however much was drawn from this stream before. */
+  /** Returns an independent stream for `label`, regardless of how many values were already drawn from this one. */
   fork(label: string): SimulationRandom {
     let [high, low] = this.#key
     for (let at = 0; at < label.length; at++) {
@@ -33,7 +33,7 @@ export class SimulationRandom {
     return new SimulationRandom([mix(high ^ 0x85ebca6b), low])
   }
 
-  /** 32 random bits (xoshiro128**). */
+  /** Returns 32 random bits (xoshiro128**). */
   uint32(): number {
     const scaled = Math.imul(this.#b, 5)
     const result = Math.imul((scaled << 7) | (scaled >>> 25), 9) >>> 0
@@ -47,33 +47,33 @@ export class SimulationRandom {
     return result
   }
 
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   next(): number {
     return this.uint32() / 0x1_0000_0000
   }
 
-  /** An integer in `min..max`, both included. */
+  /** Returns an integer in `min..max`, inclusive. */
   integer(min: number, max: number): number {
     return min + Math.floor(this.next() * (max - min + 1))
   }
 
-  /** A number in [min, max). */
+  /** Returns a number in [min, max). */
   between(min: number, max: number): number {
     return min + this.next() * (max - min)
   }
 
-  /** True with that probability. */
+  /** Returns true with the given probability. */
   chance(probability: number): boolean {
     return this.next() < probability
   }
 
-  /** One item of the list, which must not be empty. */
+  /** Returns a random item of the list, which must not be empty. */
   pick<T>(list: readonly T[]): T {
     if (list.length === 0) throw new RangeError('there is nothing to pick from an empty list')
     return list[this.integer(0, list.length - 1)] as T
   }
 
-  /** The list in a random order. */
+  /** Returns a shuffled copy of the list. */
   shuffle<T>(list: readonly T[]): T[] {
     const shuffled = list.slice()
     for (let at = shuffled.length - 1; at > 0; at--) {
@@ -90,7 +90,7 @@ function halves(seed: bigint): readonly [number, number] {
   return [Number((seed >> 32n) & 0xffff_ffffn), Number(seed & 0xffff_ffffn)]
 }
 
-/** A bijection of 32 bits in which each bit of the input flips half of the output bits. */
+/** Mixes 32 bits bijectively. Each input bit flips half of the output bits. */
 function mix(value: number): number {
   let mixed = (value + 0x6d2b79f5) | 0
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x21f0aaad)

@@ -1,4 +1,4 @@
-// The seed as users write it.
+// Validates a user-supplied seed.
 import { RaftError } from '../../errors.js'
 import { show } from '../../option-checks.js'
 import { MAX_SEED } from './prng.js'

@@ -1,9 +1,9 @@
-// Seeded bugs of `helios-raft/cluster`: leases that last too long, processes that are given up on too early, and
-// replicated state that forgets or mixes up who was given what.
+// Seeded bugs for `helios-raft/cluster`: leases that last too long, processes that are declared dead too early, and
+// replicated state that loses or mixes up its grants.
 import type { ClusterState } from '../../cluster/state/cluster-state.js'
 import type { BugTable } from './seeded-bug.js'
 
-/** Breaks the parts of the state, including those that are restored from a snapshot. */
+/** Applies `breakParts` to the parts of the state, and again after each snapshot restore. */
 export function broken(breakParts: (parts: ClusterState['parts']) => void): (state: ClusterState) => void {
   return (state) => {
     breakParts(state.parts)

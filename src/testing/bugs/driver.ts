@@ -1,5 +1,5 @@
-// Seeded bugs of the driver around the core: the answers of calls, shared buffers, when entries and queries run, what is sent,
-// and how a node stops.
+// Seeded bugs in the driver that wraps the core: call outcomes, shared buffers, scheduling of applies and queries,
+// outgoing messages, and shutdown.
 import { bytesCodec } from '../../codec/bytes.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { BugTable } from './seeded-bug.js'
@@ -110,7 +110,7 @@ export const DRIVER_BUGS: BugTable = {
   },
 }
 
-/** The same state machine with another `apply`. */
+/** Returns the state machine with `apply` replaced. */
 export function changed(machine: Machine, apply: Machine['apply']): Machine {
   return {
     apply,

@@ -1,4 +1,4 @@
-// Seeded bugs of elections, votes and terms (§5.2, §5.4.1, thesis §4.2.3 and §9.6).
+// Seeded bugs in elections, votes and terms (§5.2, §5.4.1, thesis §4.2.3 and §9.6).
 import type { CoreEvent } from '../../core/event.js'
 import { type LogTrail, lastTerm } from '../../core/log-trail.js'
 import type { Output } from '../../core/output.js'
@@ -206,7 +206,7 @@ function votesIn({ incoming }: Quorum, votes: ReadonlySet<NodeId>): number {
   return incoming.filter((id) => votes.has(id)).length
 }
 
-/** Answers its own requests for votes, as if all others had agreed. */
+/** Feeds the node granted pre-vote responses, as if every peer had agreed. */
 function winPreVote({ state, also }: Pick<Victim, 'state' | 'also'>, output: Output, event: CoreEvent): void {
   alterMessages(output, ({ message }) => (message.type === 'preVote' ? null : message))
   const [term, round] = [state.currentTerm + 1, state.preVoteRound]

@@ -1,4 +1,4 @@
-// Seeded bugs of proposals that a follower forwards to its leader.
+// Seeded bugs in the forwarding of proposals from a follower to its leader.
 import type { CoreState } from '../../core/state.js'
 import type { CoreEvent } from '../../core/event.js'
 import { type BugTable } from './seeded-bug.js'
@@ -34,7 +34,7 @@ export const FORWARD_BUGS: BugTable = {
         const forward = received(event, 'proposeRequest')
         if (forward === null || state.role !== 'leader' || forward.term >= state.currentTerm) return event
         const origin = originOf(state, event)
-        // Numbers of different terms can't be compared.
+        // Sequence numbers from different terms are not comparable.
         if (origin !== undefined) origin.highestAccepted = 0
         return withFields(event, 'proposeRequest', { term: state.currentTerm })
       },

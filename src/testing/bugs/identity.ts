@@ -1,4 +1,4 @@
-// Seeded bugs of identity: the others, or the node itself, believe that a member with a wiped disk is still the old member.
+// Seeded bugs in node identity: a member with a wiped disk is mistaken for the old member, by its peers or by itself.
 import type { BugTable } from './seeded-bug.js'
 
 export const IDENTITY_BUGS: BugTable = {
@@ -12,8 +12,8 @@ export const IDENTITY_BUGS: BugTable = {
     description: 'a node that was added again campaigns by a configuration that means the store it lost',
     hazard: 'H19',
     profile: 'storage',
-    // What the leader told it about commits would also stop it, unless it restarts at the wrong moment, which is very
-    // rare.
+    // The commit index learned from the leader would also stop the node from campaigning, unless it restarts at just
+    // the wrong moment, which is very rare.
     internals: { rules: { isOwnStore: () => true, holdsKnownCommit: () => true } },
   },
   'copy-speaks-first': {

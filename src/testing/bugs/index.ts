@@ -22,7 +22,7 @@ import { VOTE_BUGS } from './votes.js'
 import { TRANSPORT_BUGS } from './transports.js'
 import type { BugTable } from './seeded-bug.js'
 
-/** By name, as in `npm run sim -- --bug NAME`. */
+/** All seeded bugs, keyed by the name used in `npm run sim -- --bug NAME`. */
 export const BUGS: BugTable = Object.freeze({
   ...ELECTION_BUGS,
   ...REPLICATION_BUGS,
@@ -47,7 +47,7 @@ export const BUGS: BugTable = Object.freeze({
   ...VOTE_BUGS,
 })
 
-/** Names of all seeded bugs, in the order of the table. */
+/** Returns the names of all seeded bugs, in table order. */
 export function bugNames(): readonly string[] {
   return Object.keys(BUGS)
 }

@@ -1,4 +1,4 @@
-// What a seeded bug of the cluster layer may replace. Production code never sees it.
+// The hooks through which a seeded bug breaks the cluster layer. Not visible to production code.
 import type { Quarantine } from '../../cluster/startup/quarantine.js'
 import type { Engine } from '../../cluster/engine/engine.js'
 import type { Folders } from '../../cluster/startup/folders.js'
@@ -8,12 +8,12 @@ import type { ClusterState } from '../../cluster/state/cluster-state.js'
 
 export interface LayerBug {
   readonly rules?: Partial<ClusterRules> | undefined
-  /** Breaks the replicated state of each life of a process, before its node starts. */
+  /** Breaks the replicated state of each incarnation of a process, before its node starts. */
   readonly breakState?: ((state: ClusterState) => void) | undefined
-  /** The same for what locks, roles and jobs stand on. */
+  /** Breaks the engine that underlies locks, roles and jobs. */
   readonly breakEngine?: ((engine: Engine) => void) | undefined
-  /** The same for what sees to its place among the members; in the profiles `deployments` and `churn`. */
+  /** Breaks the membership management of a process. Used in the `deployments` and `churn` profiles. */
   readonly breakProcess?: ((engine: Engine, members: Members) => void) | undefined
-  /** The same for what sets its folder aside if that is damaged. */
+  /** Breaks the quarantine of damaged data folders. */
   readonly breakDisk?: ((disk: Quarantine, folders: Folders) => void) | undefined
 }

@@ -1,4 +1,5 @@
-// Seeded bugs of the append-only log, made in the layer below it: the store gets wrong information about its files.
+// Seeded bugs for the write-ahead log, injected in the file layer so that the store gets wrong information about its
+// files.
 import type { LogFile, LogFiles } from '../../stores/wal/log-files.js'
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from '../../stores/wal/segment-header.js'
 import { batchesOf } from '../disk/segment-batches.js'
@@ -9,7 +10,7 @@ export const LOG_FILE_BUGS: BugTable = {
     'H81',
     'damage in the middle of a segment is taken for a torn write, and everything after it is truncated',
     (files) => ({
-      // The note of how far the log got would give it away.
+      // Hide the high-water mark file, which would reveal the truncation.
       names: async () => (await files.names()).filter((name) => name !== 'reached'),
       open: async (name) => cutAtDamage(await files.open(name)),
     }),

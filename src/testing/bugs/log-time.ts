@@ -1,4 +1,4 @@
-// Seeded bugs of log time, the only clock of a state machine.
+// Seeded bugs in log time, the only clock available to a state machine.
 import type { BugTable } from './seeded-bug.js'
 import { tampered } from './tampered-core.js'
 

@@ -1,5 +1,6 @@
-// Seeded bugs of membership changes (§6, thesis §4): when a configuration may follow, which half counts, what a truncation or a
-// restart does to it, which nodes stay members, and which answers and requests are out of date.
+// Seeded bugs in membership changes (§6, thesis §4): when the next configuration may be appended, which half of a joint
+// configuration counts, the effect of a truncation or restart, which nodes remain members, and stale requests and
+// responses.
 import type { SnapshotStore } from '../../interfaces/snapshot-store.js'
 import type { LogEntry } from '../../core/types.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'

@@ -1,4 +1,4 @@
-// Seeded bugs of the rules that compensate for a disk that went back in time.
+// Seeded bugs in the rules that handle a rolled-back disk.
 import type { BugTable } from './seeded-bug.js'
 import { received, tampered, withMessage } from './tampered-core.js'
 

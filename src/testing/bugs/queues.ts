@@ -1,5 +1,5 @@
-// Seeded bugs of the queues of `helios-raft/cluster`: jobs that are lost, taken from a live process, counted wrongly,
-// or handed out in violation of a limit.
+// Seeded bugs in the queues of `helios-raft/cluster`: jobs that are lost, taken from a live process, miscounted, or
+// dispatched in violation of a limit.
 import type { QueueCommand } from '../../cluster/state/queues/commands.js'
 import type { Queues } from '../../cluster/state/queues/queues.js'
 import { broken } from './cluster-layer.js'
@@ -10,7 +10,7 @@ function bug(description: string, breakQueues: (queues: Queues) => void): BugTab
   return { hazard: 'H77', profile: 'cluster', internals: {}, description, layer }
 }
 
-/** Applies each command as another one. */
+/** Rewrites each command with `change` before it is applied. */
 const misread =
   (change: (command: QueueCommand, queues: Queues) => QueueCommand) =>
   (queues: Queues): void => {

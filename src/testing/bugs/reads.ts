@@ -1,4 +1,4 @@
-// Seeded bugs of reads (§8, thesis §6.4).
+// Seeded bugs in reads (§8, thesis §6.4).
 import type { Output } from '../../core/output.js'
 import { observeFreshness } from '../../core/read-index.js'
 import type { CoreState } from '../../core/state.js'
@@ -126,7 +126,7 @@ export const READ_BUGS: BugTable = {
   },
 }
 
-/** As etcd did, when its heartbeats carried the request id instead of a counter. */
+/** Reproduces a bug that etcd had when its heartbeats carried the request id instead of a counter. */
 function namesRoundsAfterRequests({ state }: Victim): Tampering {
   const firstRounds = new Map<string, number>()
   const nameOf = ({ origin, boot, id }: CoreState['reads'][number]): string => `${origin} ${boot} ${id}`

@@ -1,4 +1,4 @@
-// Seeded bugs of the log, its replication and what is committed (§5.3, §5.4.2).
+// Seeded bugs in the log, replication and commitment (§5.3, §5.4.2).
 import { termAt, truncateFrom } from '../../core/log-trail.js'
 import type { Quorum } from '../../core/quorum.js'
 import type { CoreState } from '../../core/state.js'
@@ -202,7 +202,8 @@ export const REPLICATION_BUGS: BugTable = {
 }
 
 /**
- * Rules that may look at the whole state of the current node. A step of one node ends before that of another begins.
+ * Builds rules that can access the full state of the current node. This is safe because steps of different nodes never
+ * overlap.
  */
 function withState(rules: (stateOf: () => CoreState) => NonNullable<Internals['rules']>): Internals {
   let current: CoreState | null = null
@@ -219,7 +220,7 @@ function withState(rules: (stateOf: () => CoreState) => NonNullable<Internals['r
   return { ...watch, rules: rules(stateOf) }
 }
 
-/** Takes the upper of two middle values, although only the lower one is held by a majority. */
+/** Returns the upper of the two middle values, although a majority holds only the lower one. */
 function upperMedian({ incoming }: Quorum, matchIndexOf: (id: NodeId) => LogIndex): LogIndex {
   const indexes = incoming.map(matchIndexOf).sort((one, other) => other - one)
   return indexes[Math.ceil(indexes.length / 2) - 1] ?? 0

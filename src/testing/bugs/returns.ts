@@ -1,5 +1,5 @@
-// Seeded bugs of what a restart or an installed snapshot must bring back. Bugs about votes, boot counts,
-// configurations, sessions, versions and the log itself are listed with the others of their kind.
+// Seeded bugs in the state that a restart or a snapshot install must restore. Bugs in restoring votes, boot counts,
+// configurations, sessions, versions and the log itself are in the files for those topics.
 import { lastTerm } from '../../core/log-trail.js'
 import type { CoreState } from '../../core/state.js'
 import type { BugTable } from './seeded-bug.js'
@@ -120,7 +120,7 @@ export const RETURN_BUGS: BugTable = {
   },
 }
 
-/** Changes what each incarnation of a node begins with. */
+/** Alters the initial state of each incarnation of a node. */
 function atStart(forget: (state: CoreState) => void): ReturnType<typeof tampered> {
   return tampered(({ state }) => {
     forget(state)

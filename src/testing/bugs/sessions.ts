@@ -1,4 +1,5 @@
-// Seeded bugs of sessions: a retry that counts as another command, answers that are not kept, a table that a snapshot lacks.
+// Seeded bugs in client sessions: a retry is treated as a new command, results are not cached, or snapshots omit the
+// session table.
 import type { BugTable } from './seeded-bug.js'
 
 export const SESSION_BUGS: BugTable = {

@@ -1,5 +1,5 @@
-// Seeded bugs of snapshots and compaction (§7): what a snapshot holds and says, when it counts, what the log forgets, and what a
-// node begins with after a restart.
+// Seeded bugs in snapshots and compaction (§7): snapshot contents and metadata, when a snapshot counts as durable,
+// which entries are compacted, and the state after a restart.
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import { ignore } from '../../node/platform/promises.js'

@@ -1,11 +1,11 @@
-// Seeded bugs of log stores: each wraps the store of the simulated disk and breaks one promise of `LogStore`.
+// Seeded bugs in log stores. Each wraps the simulated disk's store and breaks one guarantee of `LogStore`.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 import type { WrappedProcess } from '../cluster/process-wrappers.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import type { BugTable, SeededBug } from './seeded-bug.js'
 
-/** First index of the last batch with entries, for each disk. */
+/** First index of the last non-empty batch, per disk. */
 const lastBatches = new WeakMap<VirtualDisk, LogIndex>()
 
 export const STORAGE_BUGS: BugTable = {
@@ -109,7 +109,7 @@ export const STORAGE_BUGS: BugTable = {
     (store) => ({
       read: async (first, last, maxBytes) => {
         const entries = await store.read(first, last, maxBytes)
-        // A read of a single entry isn't about the limit.
+        // The byte limit is irrelevant when a single entry is requested.
         const isOverLimit = first < last && (entries[0]?.data.length ?? 0) > maxBytes
         return isOverLimit ? [] : entries
       },

@@ -1,27 +1,27 @@
-// A core whose events, Outputs and state are changed from outside. With it most seeded bugs need no support in the library.
+// Wraps a core to tamper with its events, Outputs and state, so that most seeded bugs need no hooks in the library.
 import type { CoreEvent, ReceiveEvent } from '../../core/event.js'
 import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
 import type { CoreOptions, CoreState, CoreView } from '../../core/state.js'
 import type { Internals, SteppedCore } from '../../node/rules/internals.js'
 
-/** The changes to one incarnation of a node. */
+/** Hooks that tamper with one incarnation of a node. */
 export interface Tampering {
-  /** Called before each event. Returns the event that the core gets instead, or null for none. */
+  /** Called before each event. Returns the event to deliver to the core instead, or null to drop it. */
   readonly before?: ((event: CoreEvent) => CoreEvent | null) | undefined
-  /** Called after each step, with an Output that holds only what this event caused. */
+  /** Called after each step, with an Output that contains only the effects of this event. */
   readonly after?: ((output: Output, event: CoreEvent) => void) | undefined
 }
 
-/** What such a change can use. */
+/** The parts of a core that the hooks can access. */
 export interface Victim {
   readonly state: CoreState
   readonly options: CoreOptions
-  /** Steps one more event, and adds its effects to `output`. */
+  /** Steps the core with an extra event, and adds its effects to `output`. */
   readonly also: (event: CoreEvent, output: Output) => void
 }
 
-/** Internals that change the core of each incarnation of each node. */
+/** Returns internals that tamper with the core of every incarnation of every node. */
 export function tampered(begin: (victim: Victim) => Tampering): Internals {
   return {
     wrapCore: (core, options) => {
@@ -31,7 +31,7 @@ export function tampered(begin: (victim: Victim) => Tampering): Internals {
   }
 }
 
-/** The message of a `receive` event, if it is one of that type. */
+/** Returns the message of a `receive` event if it has the given type, otherwise null. */
 export function received<Type extends Message['type']>(
   event: CoreEvent,
   type: Type,
@@ -40,12 +40,12 @@ export function received<Type extends Message['type']>(
   return event.message as Extract<Message, { type: Type }>
 }
 
-/** The same event with another message. */
+/** Returns a copy of the event with its message replaced. */
 export function withMessage(event: CoreEvent, message: Message): ReceiveEvent {
   return { ...(event as ReceiveEvent), message }
 }
 
-/** Sends at once what should wait for the disk. */
+/** Sends matching messages immediately, although they should wait until the write is durable. */
 export function hurry(output: Output, isHurried: (message: OutboundMessage) => boolean): void {
   const waiting = output.messagesAfterPersist.splice(0)
   for (const envelope of waiting) {
@@ -53,7 +53,7 @@ export function hurry(output: Output, isHurried: (message: OutboundMessage) => b
   }
 }
 
-/** Replaces each message that is sent with the result of `alter`; null drops it. */
+/** Replaces each outgoing message with the result of `alter`, or drops it if the result is null. */
 export function alterMessages(output: Output, alter: (envelope: Envelope) => OutboundMessage | null): void {
   for (const slot of ['messages', 'messagesAfterPersist'] as const) {
     for (const envelope of output[slot].splice(0)) {
@@ -77,7 +77,7 @@ class TamperedCore implements SteppedCore {
     return this.#core.state
   }
 
-  /** All events. The Output of each must not hold anything of an earlier one. */
+  /** Disables batching for all events, so that no Output contains effects of an earlier event. */
   standsAlone(): boolean {
     return true
   }
@@ -92,13 +92,16 @@ class TamperedCore implements SteppedCore {
     const result = this.#core.step(altered, output)
     after?.(result, altered)
     this.#deadline = result.deadline
-    // An Output remembers the positions of its messages, so no later event may be merged into a changed one.
+    // An Output tracks the positions of its messages, so later events must not be merged into a modified Output.
     result.endsBatch = true
     return result
   }
 }
 
-/** Adds the effects of a further step. Unlike in the library's own batches, it may come after a change of role. */
+/**
+ * Merges the effects of an extra step into `output`. Unlike in the library's own batches, the step may follow a role
+ * change.
+ */
 function merge(more: Output, output: Output): void {
   if (more.append !== undefined) output.addEntries(more.append.entries, more.append.epoch)
   if (more.hardState !== undefined) output.setHardState(more.hardState)
@@ -113,7 +116,7 @@ function merge(more: Output, output: Output): void {
   output.deadline = more.deadline
 }
 
-/** If the event is a received message of that type, the same event with other fields in the message; else the event itself. */
+/** Overrides fields of a received message of the given type. Returns any other event unchanged. */
 export function withFields<Type extends Message['type']>(
   event: CoreEvent,
   type: Type,

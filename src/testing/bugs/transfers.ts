@@ -1,4 +1,5 @@
-// Seeded bugs of leadership transfer (thesis §3.10). None of them loses data; each keeps the cluster waiting longer than promised.
+// Seeded bugs in leadership transfer (thesis §3.10). None of them loses data, but each stalls the cluster for longer
+// than guaranteed.
 import type { BugTable } from './seeded-bug.js'
 import { alterMessages, tampered } from './tampered-core.js'
 

@@ -1,5 +1,5 @@
-// Seeded bugs of the TCP transport: careless handling of hanging dials, names that don't resolve, addresses that lead
-// elsewhere, and slow links.
+// Seeded bugs in the TCP transport: mishandling of hanging dials, DNS failures, addresses that reach the wrong node,
+// and slow links.
 import type { TcpPlatform } from '../../transports/tcp/platform.js'
 import type { TcpRules } from '../../transports/tcp/rules.js'
 import type { BugTable } from './seeded-bug.js'

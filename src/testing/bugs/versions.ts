@@ -1,5 +1,5 @@
-// Seeded bugs of state machine versions: who must be able to apply the next one, where it takes effect, and what
-// remembers it.
+// Seeded bugs in state machine versioning: which members must support the next version, the index at which it takes
+// effect, and where it is persisted.
 import { stateVersionOf } from '../../core/state-version.js'
 import type { NodeId } from '../../core/types.js'
 import { changed } from './driver.js'

@@ -1,12 +1,12 @@
-// Seeded bugs of the members of `helios-raft/cluster`: votes that are dropped or given to the wrong process, and
-// processes that don't take care of their own membership or their damaged disk.
+// Seeded bugs in the membership management of `helios-raft/cluster`: voters that are wrongly demoted or promoted, and
+// processes that mishandle their own membership or a damaged disk.
 import type { MemberHealth } from '../../cluster/members/member-health.js'
 import { type ClusterRules, clusterRules } from '../../cluster/rules.js'
 import { HEALING, type Healing, healingOf } from '../../node/options/healing.js'
 import type { LayerBug } from './layer-bug.js'
 import type { BugTable } from './seeded-bug.js'
 
-/** Where the correct rule changes nothing, such a voter loses its vote. */
+/** Demotes the voters that match `isDropped` whenever the correct rule would change nothing. */
 function dropping(isDropped: (voter: MemberHealth) => boolean): LayerBug {
   const wantedVoters: ClusterRules['wantedVoters'] = (seen, wanted) => {
     const voters = seen.filter(({ votes }) => votes)
@@ -16,14 +16,14 @@ function dropping(isDropped: (voter: MemberHealth) => boolean): LayerBug {
   return { rules: { wantedVoters } }
 }
 
-/** The correct rule, with a wrong view of the members. */
+/** Runs the correct rule on a falsified view of the members. */
 function seeing(mistake: (member: MemberHealth) => Partial<MemberHealth>): LayerBug {
   const mistaken = (seen: readonly MemberHealth[]): readonly MemberHealth[] =>
     seen.map((one) => ({ ...one, ...mistake(one) }))
   return { rules: { wantedVoters: (seen, wanted) => clusterRules.wantedVoters(mistaken(seen), wanted) } }
 }
 
-/** The node of a process with a disk is told something wrong about it. */
+/** Passes wrong information about a process's disk to its node. */
 function healing(wrong: Partial<Healing>): LayerBug {
   const breakDisk: LayerBug['breakDisk'] = (disk) => {
     const placeFor = disk.placeFor.bind(disk)

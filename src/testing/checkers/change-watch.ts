@@ -2,7 +2,7 @@
 // however many copies arrive: a `remove` that acts twice may remove a member that was added again since.
 import type { CoreEvent, CoreView } from '../../core/index.js'
 
-/** Watches one incarnation. */
+/** Checks one incarnation of a node. */
 export class ChangeWatch {
   readonly #acted = new Set<string>()
   #before: CoreView['change'] = null

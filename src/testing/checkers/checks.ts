@@ -1,13 +1,13 @@
-// The short, stable names of all checks that a simulation makes. A violation has a description, and one of these names
-// says which check found it. The table of seeded bugs is based on them.
+// Short, stable names for all checks in a simulation. Each violation has a description and the name of the check that
+// detected it. The table of seeded bugs relies on these names.
 
 export type Check =
-  // Figure 3 and the rules around it, after each event
+  // Figure 3 and related rules, checked after each event
   | 'election-safety'
   | 'one-vote-a-term'
-  /** A node voted in a term whose leader it had heard from. */
+  /** A node voted in a term after it had already heard from that term's leader. */
   | 'vote-after-leader'
-  /** A leader of a term without the votes of a quorum of its configuration. */
+  /** A node became leader without votes from a quorum of its configuration. */
   | 'elected-by-quorum'
   /** A node was elected while another held a lease (thesis §6.4.1). */
   | 'lease-exclusivity'
@@ -17,21 +17,23 @@ export type Check =
   | 'state-machine-safety'
   | 'committed-in-order'
   | 'committed-is-durable'
-  /** A configuration that may not follow the one before it, or not yet (§6). */
+  /** A configuration is not a legal successor of the previous one, or was appended too early (§6). */
   | 'legal-configuration'
   /** A core uses a configuration other than the newest one in its log. */
   | 'configuration-in-force'
-  /** An answer of an earlier term, or from before a peer was added again or lost entries, changed something. */
+  /**
+   * A stale response had an effect: it was from an earlier term, or from before the peer was re-added or lost entries.
+   */
   | 'other-session'
   /** A membership change request took effect twice. */
   | 'change-acts-once'
-  /** A node refused a forwarded proposal that it had accepted. */
+  /** A node rejected a forwarded proposal that it had already accepted. */
   | 'forward-stays-accepted'
   | 'counted-is-durable'
-  /** A leader mistook an intact or empty disk for one that was put back. */
+  /** A leader mistook an intact or empty disk for a rolled-back one. */
   | 'repaired-is-old'
   | 'log-time'
-  /** Log time follows a wall clock that jumps, or waits for it. */
+  /** Log time jumped with the wall clock, or stalled to let the wall clock catch up. */
   | 'log-time-pace'
   | 'applied-in-order'
   | 'applied-is-committed'
@@ -39,39 +41,39 @@ export type Check =
   | 'same-results'
   | 'same-states'
   | 'user-invariant'
-  /** A snapshot differs from what it says it is, or from what was applied. */
+  /** A snapshot does not match its metadata or the applied entries. */
   | 'snapshot-place'
-  /** A log forgot entries that no durable snapshot holds. */
+  /** A log discarded entries that no durable snapshot covers. */
   | 'snapshot-is-durable'
-  /** A log forgot entries that it has to keep for other nodes. */
+  /** A log discarded entries that it must retain for other nodes. */
   | 'kept-for-others'
-  /** A log keeps more bytes after a snapshot than it may: sooner or later its disk is full. */
+  /** A log retains more bytes after a snapshot than allowed, which would eventually fill the disk. */
   | 'log-is-bounded'
-  /** A step of a core broke a rule for all steps; see `checkStep` of the core. */
+  /** A step of a core violated a per-step invariant; see the core's `checkStep`. */
   | 'step'
-  /** A core or a node stopped itself by an assertion (`RAFT_INVARIANT`). */
+  /** A core or node stopped on a failed assertion (`RAFT_INVARIANT`). */
   | 'assertion'
   /** A node failed although its disk did not. */
   | 'unexpected-end'
-  // Between a node and its disk
+  // Consistency between a node and its disk
   | 'term-is-durable'
   | 'vote-is-durable'
   | 'persisted-is-durable'
   | 'acknowledged-is-durable'
-  /** A voter promised its leader more time than its store holds. */
+  /** A voter promised its leader a longer lease than it has persisted. */
   | 'promise-is-durable'
   | 'request-is-durable'
   | 'restored-as-stored'
   | 'written-as-logged'
   | 'silent-after-failure'
   | 'store-contract'
-  // What a node does with its time and its leadership
+  // A node's handling of time and leadership
   | 'stood-still'
   | 'sent-as-leader'
   | 'handed-over'
   /** A peer that holds the leader's whole log has to wait for the next heartbeat to learn of a commit. */
   | 'commit-told'
-  // What calls were told
+  // Outcomes reported to callers
   | 'call-settles'
   | 'call-deadline'
   | 'call-error'
@@ -80,13 +82,13 @@ export type Check =
   | 'call-result'
   | 'call-count'
   | 'call-real-time'
-  /** A command of a session was applied twice. */
+  /** A session command was applied twice. */
   | 'session-once'
-  /** A session's client was given a wrong account of what happened to a command. */
+  /** A session reported the wrong outcome of a command to its client. */
   | 'session-answer'
-  /** A node counted more voters that hold an entry than there are. */
+  /** A node overcounted the voters that hold an entry. */
   | 'replica-count'
-  /** A membership change resolved with something other than what is committed. */
+  /** A membership change resolved with a result that differs from the committed configuration. */
   | 'change-result'
   | 'known-outcome'
   | 'stale-read'
@@ -94,43 +96,43 @@ export type Check =
   | 'read-value'
   | 'read-minimum'
   | 'read-staleness'
-  // The layer of locks, roles, jobs and maps
-  /** Two processes held one lock or role, or ran one job, at once. */
+  // The cluster layer: locks, roles, jobs and maps
+  /** Two processes concurrently held the same lock or role, or ran the same job. */
   | 'one-holder'
-  /** A lock, a role or a job was granted with a token that is no greater than the previous one. */
+  /** A lock, role or job was granted with a fencing token that is not greater than the previous one. */
   | 'token-grows'
-  /** A lock's holder is not the first requester that still wants it. */
+  /** A lock was granted to a process other than the earliest remaining waiter. */
   | 'granted-in-order'
-  /** A job began again before its time was over. */
+  /** A `once` job started again before its period had expired. */
   | 'once-in-time'
-  /** A job of a queue was lost, added twice, or taken from a live process. */
+  /** A queued job was lost, added twice, or taken from a live process. */
   | 'job-kept'
-  /** A job of a queue was tried too often, or failed too early. */
+  /** A queued job was attempted too many times, or failed too early. */
   | 'job-attempts'
-  /** A job of a queue started in violation of a limit, or waits although a worker is free. */
+  /** A queued job started in violation of a limit, or is waiting although a worker is free. */
   | 'job-handed-out'
-  /** A watcher was given a wrong account of what happened to the map. */
+  /** The events delivered to a watcher do not match the changes to the map. */
   | 'watch-complete'
-  // Processes that come and go
-  /** A majority of the voters is gone, although the damage was within what the cluster said it tolerates. */
+  // Membership under process churn
+  /** A majority of the voters is down, although the failures were within the cluster's reported fault tolerance. */
   | 'majority-alive'
   /** After a change of voters, the cluster tolerates fewer failures than before. */
   | 'change-bears-more'
-  /** A voter closed with its vote, although a spare was ready. */
+  /** A voter shut down without handing over its vote, although a spare was ready. */
   | 'vote-handed-over'
-  /** A process without a disk, or with `votes: false`, has a vote. */
+  /** A diskless process, or one with `votes: false`, is a voter. */
   | 'voter-may-vote'
-  /** The members don't reach the expected state by themselves. */
+  /** The membership does not converge to the expected state without intervention. */
   | 'votes-settle'
-  /** Nothing happened, and a process gained or lost its vote or its place. */
+  /** A process gained or lost its vote or its membership while the cluster was undisturbed. */
   | 'votes-at-rest'
-  /** A process lacks a write that was acknowledged. */
+  /** A process is missing an acknowledged write. */
   | 'write-kept'
-  /** A copy of a member's disk spoke although it could find its original, or was let in alongside it. */
+  /** A clone of a member sent messages although it could reach the original, or was admitted alongside it. */
   | 'copy-stays-out'
-  /** A process started with a damaged log, and ended when it met the damage. */
+  /** A process started with a corrupt log, and exited when it reached the corruption. */
   | 'damage-healed'
-  /** A folder that was set aside as damaged is gone. */
+  /** A quarantined data folder has disappeared. */
   | 'damage-kept'
   // The cluster as a whole
   | 'liveness'
@@ -138,12 +140,12 @@ export type Check =
   | 'agreement'
   | 'stop'
   | 'hello'
-  /** A store without a configuration takes no part in elections. */
+  /** A node whose store has no configuration must not take part in elections. */
   | 'voter-is-member'
   | 'exception'
   | 'unhandled-rejection'
 
-/** What went wrong, and which check said so. */
+/** A violation and the check that detected it. */
 export interface Violation {
   readonly check: Check
   /** A description of the violation. */

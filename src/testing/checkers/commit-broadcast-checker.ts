@@ -1,11 +1,11 @@
-// Checks that a leader announces a commit to each peer that holds its whole log, at once or with a tick a millisecond
-// later (H30). The next heartbeat would cover up a mistake here, so no other check would notice.
+// Checks that a leader announces a commit to each peer that holds its whole log, either immediately or on a tick one
+// millisecond later (H30). The next heartbeat would mask a bug here, so no other check would detect it.
 import type { CoreView, LogIndex, NodeId, Output } from '../../core/index.js'
 
 const LATEST_MS = 1
 
 export class CommitBroadcastChecker {
-  /** What the messages of this leadership let each peer commit. */
+  /** Highest index that each peer can commit, given the messages sent during this leadership. */
   readonly #told = new Map<NodeId, LogIndex>()
 
   /** Called after each step of the core. Returns a description of the violation, or null. */

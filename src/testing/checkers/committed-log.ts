@@ -1,46 +1,48 @@
-// What the cluster as a whole has committed: one table by index that no node may contradict (figure 3: log matching, leader
-// completeness, state machine safety). It forgets nothing.
+// The entries committed by the cluster as a whole: a single table, keyed by index, that no node may contradict (figure
+// 3: log matching, leader completeness, state machine safety). It is never compacted.
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.js'
 import type { Check, Violation } from './checks.js'
 
-/** An entry as the judge remembers it. */
+/** A log entry as tracked by the checkers. */
 export interface JudgedEntry {
   readonly entry: LogEntry
-  /** Hash over this entry and all before it. If two are equal at one index, the logs are equal up to there. */
+  /**
+   * Hash of this entry and all preceding ones. If two logs have the same hash at an index, they match up to that index.
+   */
   readonly chain: number
 }
 
 interface CommittedEntry extends JudgedEntry {
-  /** Term in which a node first considered it committed. */
+  /** Term in which a node first considered the entry committed. */
   readonly committedInTerm: Term
-  /** When that happened, in simulated ms. */
+  /** Time at which a node first considered the entry committed, in simulated ms. */
   readonly committedAtMs: number
 }
 
-/** A configuration and the entry that introduced it; index 0 for the bootstrap list. */
+/** A configuration and the index of the entry that introduced it; 0 for the bootstrap list. */
 export interface HeldConfiguration {
   readonly index: LogIndex
   readonly configuration: Configuration
 }
 
-/** What a judge of one subject needs. */
+/** The context shared by the specialized checkers. */
 export interface JudgeContext {
   readonly committed: CommittedLog
   /** Reports a violation. */
   fail(check: Check, problem: string): void
 }
 
-/** The configuration that an entry contains; null for any other entry. */
+/** Returns the configuration in an entry, or null if it is not a configuration entry. */
 export function configurationIn({ index, type, data }: LogEntry): HeldConfiguration | null {
   const configuration = type === 'configuration' ? decodeConfiguration(data) : null
   return configuration === null ? null : { index, configuration }
 }
 
-/** Chain of the empty log. */
+/** Chain hash of the empty log. */
 export const EMPTY_CHAIN = 0x2545f491
 
-/** The chain of `entry` appended to a log whose chain is `previous`. */
+/** Returns the chain hash after appending `entry` to a log whose chain hash is `previous`. */
 export function chainOf(previous: number, entry: LogEntry): number {
   let hash = previous
   for (const word of [entry.index, entry.term, entry.type.length, Math.floor(entry.timestamp / 0x1_0000_0000)]) {
@@ -55,7 +57,10 @@ export function chainOf(previous: number, entry: LogEntry): number {
 export class CommittedLog {
   readonly #entries: CommittedEntry[] = []
   readonly #configurations: HeldConfiguration[] = []
-  /** (term, index) → chain of every entry that any node ever appended, because log matching holds for uncommitted entries too. */
+  /**
+   * Maps (term, index) to the chain hash of every entry ever appended, because log matching also holds for uncommitted
+   * entries.
+   */
   readonly #chains = new Map<number, number>()
 
   get lastIndex(): LogIndex {
@@ -70,24 +75,24 @@ export class CommittedLog {
     return this.#entries
   }
 
-  /** The newest configuration at or below `index` that an entry brought. */
+  /** Returns the newest committed configuration at or below `index`. */
   configurationAt(index: LogIndex): HeldConfiguration | undefined {
     return this.#configurations.findLast((held) => held.index <= index)
   }
 
-  /** All configurations that entries brought. */
+  /** All committed configurations. */
   get configurations(): readonly HeldConfiguration[] {
     return this.#configurations
   }
 
-  /** The last index that was committed in a term before `term`. A leader of `term` must hold it (§5.4). */
+  /** Returns the last index committed in a term before `term`. A leader of `term` must hold that entry (§5.4). */
   lastIndexBefore(term: Term): LogIndex {
     let index = this.#entries.length
     while (index > 0 && (this.#entries[index - 1] as CommittedEntry).committedInTerm >= term) index -= 1
     return index
   }
 
-  /** The last index that was committed at or before `atMs`. */
+  /** Returns the last index committed at or before `atMs`. */
   lastIndexAt(atMs: number): LogIndex {
     let low = 0
     let high = this.#entries.length
@@ -99,7 +104,7 @@ export class CommittedLog {
     return low
   }
 
-  /** Some node appended it. Returns what is wrong, or null. */
+  /** Records that a node appended the entry. Returns a description of the violation, or null. */
   appended({ entry, chain }: JudgedEntry): string | null {
     const { index, term } = entry
     const key = term * 0x1_0000_0000 + index
@@ -109,7 +114,10 @@ export class CommittedLog {
     return null
   }
 
-  /** Some node in `currentTerm` considers it committed. Returns whether it is the first, or what is wrong. */
+  /**
+   * Records that a node in `currentTerm` considers the entry committed. Returns whether the commit is new, or a
+   * violation.
+   */
   committed(judged: JudgedEntry, at: { currentTerm: Term; nowMs: number }): { isNew: boolean } | Violation {
     const { entry, chain } = judged
     const held = this.#entries[entry.index - 1]

@@ -1,5 +1,5 @@
-// Checks that a leader doesn't discard entries that a responsive peer still needs. The peer would have to be sent a
-// snapshot instead. That loses nothing, so no other check would notice.
+// Checks that a leader doesn't discard entries that a responsive peer still needs. The peer would need a snapshot
+// instead, which loses no data, so no other check would detect it.
 import type { CoreEvent, CoreView, LogIndex, NodeId } from '../../core/index.js'
 import { heardAt } from '../../core/progress.js'
 
@@ -8,10 +8,10 @@ export class CompactionWatch {
   #baseIndex: LogIndex = 0
   /** Peers that already needed a snapshot before the last step. */
   #needSnapshot: ReadonlySet<NodeId> = new Set()
-  /** When a peer counted as silent before the last step. A step that compacts may restart that count afterwards. */
+  /** Start of the peer-silence window before the last step. A step that compacts may restart the window afterwards. */
   #quorumCheckSince = Number.NEGATIVE_INFINITY
 
-  /** @param electionTimeoutMs - Infinity if it isn't known: then every peer counts as heard */
+  /** @param electionTimeoutMs - Infinity if unknown, in which case every peer counts as responsive */
   constructor(electionTimeoutMs: number) {
     this.#electionTimeoutMs = electionTimeoutMs
   }

@@ -1,13 +1,12 @@
-// Checks every configuration of a simulated cluster against §6: which may follow which, and when; which configuration a
-// node uses; and which nodes a leader needs. It works out majorities by itself and never relies on those of the
-// library.
+// Checks every configuration of a simulated cluster against §6: which transitions are legal and when, which
+// configuration a node uses, and which nodes a leader needs. It computes majorities independently of the library.
 import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { HeldConfiguration, JudgeContext } from './committed-log.js'
 
-/** Judges one simulation. */
+/** Checks the configurations of one simulation. */
 export class ConfigurationChecker {
-  /** The node that created the cluster; null before that. */
+  /** The node that bootstrapped the cluster; null until then. */
   #founder: NodeId | null = null
   readonly #context: JudgeContext
   #version = 0
@@ -17,24 +16,27 @@ export class ConfigurationChecker {
   }
 
   /**
-   * Incremented whenever a configuration in effect changes on some node. Answers that were worked out before are then
-   * out of date.
+   * Incremented whenever the effective configuration changes on any node, which invalidates previously computed
+   * results.
    */
   get version(): number {
     return this.#version + this.#context.committed.configurations.length
   }
 
-  /** What was in force at `index` of the committed log. */
+  /** Returns the configuration in effect at `index` of the committed log. */
   committedAt(index: LogIndex): HeldConfiguration | null {
     return this.#context.committed.configurationAt(index) ?? null
   }
 
-  /** The newest one that is committed. */
+  /** The newest committed configuration. */
   get newest(): HeldConfiguration | null {
     return this.committedAt(this.#context.committed.lastIndex)
   }
 
-  /** A leader of `term` appended `held` to a log that had `before` in force. Called after the commits of the same step. */
+  /**
+   * Checks that the leader of `term` was allowed to append `held` after `before`. Called after the commits of the same
+   * step.
+   */
   appended(
     id: NodeId,
     held: HeldConfiguration,
@@ -52,8 +54,8 @@ export class ConfigurationChecker {
   }
 
   /**
-   * The first configuration of a log. One node creates the cluster, with itself as the only member. It may do so again
-   * only if the entry was lost before any other node had it.
+   * Checks the first configuration of a log. A single node bootstraps the cluster, with itself as the only member. It
+   * may do so again only if the entry was lost before any other node received it.
    */
   #foundedBy(id: NodeId, { index, configuration }: HeldConfiguration, term: Term): void {
     const { committed } = this.#context
@@ -81,7 +83,7 @@ export class ConfigurationChecker {
     this.#context.fail('configuration-in-force', `${id}: ${problem} (H41)`)
   }
 
-  /** Another configuration came into force in some log. */
+  /** Records that the effective configuration of some log has changed. */
   changed(): void {
     this.#version += 1
   }
@@ -91,14 +93,14 @@ export class ConfigurationChecker {
   }
 }
 
-/** Whether the nodes for which `has` returns true are a majority of each half. */
+/** Returns whether the nodes that satisfy `has` form a majority of each half of the configuration. */
 export function isQuorumOf(configuration: Configuration, has: (id: NodeId) => boolean): boolean {
   const [incoming, outgoing] = halvesOf(configuration)
   const isMajority = (half: readonly NodeId[]): boolean => half.filter(has).length * 2 > half.length
   return isMajority(incoming) && (outgoing.length === 0 || isMajority(outgoing))
 }
 
-/** The voters, both halves of a joint configuration: `n1,n2 and n2,n3`. */
+/** Formats the voters, with both halves of a joint configuration: `n1,n2 and n2,n3`. */
 export function describe(configuration: Configuration): string {
   return halvesOf(configuration)
     .filter((half) => half.length > 0)
@@ -113,7 +115,7 @@ function halvesOf({ members, votersOutgoing }: Configuration): Halves {
   return [incoming, votersOutgoing.map(({ id }) => id)]
 }
 
-/** Why `next` may not follow `previous`; null if it may. */
+/** Returns the reason why `next` may not follow `previous`, or null if the transition is legal. */
 function stepProblem(previous: Configuration, next: Configuration): string | null {
   const [before, after] = [halvesOf(previous), halvesOf(next)]
   if (after[0].length === 0) return 'has no voter'

@@ -1,5 +1,5 @@
-// Counts what happened in a run. Each bucket is a named point, or a kind of step: role, event, message, outcome and
-// state of the progress. Runs that miss a bucket prove nothing about that case.
+// Coverage counters for a run. Each bucket is either a named coverage point or a kind of step (role, event, message,
+// outcome and progress state). Runs that never hit a bucket prove nothing about that case.
 import { type CoreEvent, type CoreView, type Message, type Output, termAt } from '../../core/index.js'
 import type { Role, Term } from '../../core/types.js'
 
@@ -13,14 +13,14 @@ export class Coverage {
     else held.count += 1
   }
 
-  /** Sum over all buckets whose name begins with `prefix`. */
+  /** Returns the sum of all buckets whose name starts with `prefix`. */
   sumOf(prefix: string): number {
     let sum = 0
     for (const [name, { count }] of this.#counters) if (name.startsWith(prefix)) sum += count
     return sum
   }
 
-  /** All buckets that were hit, sorted by name. */
+  /** Returns all buckets that were hit, sorted by name. */
   toRecord(): Readonly<Record<string, number>> {
     const counts = [...this.#counters].map(([name, { count }]) => [name, count] as const)
     return Object.fromEntries(counts.sort(([one], [other]) => (one < other ? -1 : 1)))
@@ -44,9 +44,9 @@ export class StepCoverage {
   readonly #coverage: Coverage
   #electionTimeoutMs: number
   #before: Before | null = null
-  /** When the promises of earlier lives are over, ms of the events' clock. */
+  /** Expiry of the lease promises made by earlier incarnations, in ms on the event clock. */
   #promisedUntil = 0
-  /** Where the log began when the last snapshot was installed; -1 before that. */
+  /** Base index of the log after the last snapshot install; -1 if there has been none. */
   #installedIndex = -1
 
   constructor(coverage: Coverage, electionTimeoutMs: number) {
@@ -54,7 +54,7 @@ export class StepCoverage {
     this.#electionTimeoutMs = electionTimeoutMs
   }
 
-  /** Called after each step, and without an event when the core was made. */
+  /** Called after each step, and once with a null event when the core is created. */
   observe(state: CoreView, event: CoreEvent | null, output: Output | null): void {
     const before = this.#before
     if (before === null || event === null) {
@@ -101,7 +101,7 @@ export class StepCoverage {
       this.#coverage.count(`point.laterTerm.${before.role}.${event.message.type}`)
   }
 
-  /** Only what a restart or a snapshot restored matters here. */
+  /** Counts the cases that depend only on state restored by a restart or a snapshot. */
   #countReturns(before: Before, state: CoreView, event: CoreEvent): void {
     if (event.type === 'snapshotInstalled') this.#installedIndex = state.log.baseIndex
     if (state.role === 'leader' && before.role !== 'leader' && before.lastIndex === this.#installedIndex)
@@ -114,7 +114,10 @@ export class StepCoverage {
       this.#coverage.count('point.votesInSpiteOfPromise')
   }
 
-  /** A joint configuration is reached, and left by its leader or by a later one; a configuration is rolled back (§6). */
+  /**
+   * Counts entering a joint configuration, leaving it (under the same or a later leader), and configuration rollbacks
+   * (§6).
+   */
   #countConfigurations(before: Before, state: CoreView): void {
     const index = configurationIndexOf(state)
     if (index < before.configurationIndex) this.#coverage.count('point.truncated.configuration')
@@ -125,7 +128,7 @@ export class StepCoverage {
     this.#coverage.count(isOfAnother ? 'point.joint.leftByAnother' : 'point.joint.left')
   }
 
-  /** Steps of a batch share an Output, so only its newest part is looked at. */
+  /** The steps of a batch share an Output, so only its latest items are counted. */
   #countAnswers({ reads, results, repairs, messagesAfterPersist }: Output, state: CoreView): void {
     const read = reads.at(-1)
     if (read !== undefined) this.#coverage.count(`read.${read.type}`)
@@ -147,7 +150,7 @@ function configurationIndexOf({ log }: CoreView): number {
   return log.configurations.at(-1)?.index ?? -1
 }
 
-/** The type of a message, with what else the buckets distinguish. */
+/** Returns the bucket for a message: its type, plus any detail that coverage distinguishes. */
 export function messageBucket(message: Message): string {
   switch (message.type) {
     case 'preVoteResponse':

@@ -1,11 +1,12 @@
-// Checks the answers of one incarnation to forwarded proposals. A refusal promises that the commands were not appended, so it may never
-// follow an acceptance (H115). Clients notice that only if the acceptance was lost as well, which is rare.
+// Checks one incarnation's responses to forwarded proposals. A rejection guarantees that the commands were not
+// appended, so it must never follow an acceptance (H115). Clients would notice only in the rare case that the
+// acceptance was lost.
 import type { Message, NodeId } from '../../core/index.js'
 
 export class ForwardWatch {
   readonly #accepted = new Set<string>()
 
-  /** Called before each message leaves. Returns a description of the violation, or null. */
+  /** Called before each message is sent. Returns a description of the violation, or null. */
   onSend(to: NodeId, message: Message): string | null {
     if (message.type !== 'proposeResponse') return null
     const key = `${to} ${message.boot} ${message.number}`

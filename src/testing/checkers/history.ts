@@ -1,5 +1,6 @@
-// Every call of every client: when it began, what was known then, how it ended. Judges each answer when it arrives, and
-// all of them against the committed log at the end. A call must settle once, and its outcome must be true.
+// Records every client call: its start time, the commit index known at that time, and its outcome. Checks each result
+// as it arrives, and all results against the committed log at the end. A call must settle exactly once, with a correct
+// outcome.
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { Check } from './checks.js'
@@ -10,21 +11,26 @@ interface CallStart {
   readonly client: number
   readonly node: NodeId
   readonly incarnation: number
-  /** What the caller asked for. Only reports use it. */
+  /** The caller's input. Used only in reports. */
   readonly input: unknown
   /** The encoded commands of a proposal; empty for a read. */
   readonly commands: readonly Uint8Array[]
   readonly isRead: boolean
-  /** In a session, which wraps its commands and answers a copy with the first result. @defaultValue false */
+  /**
+   * Whether the call uses a session, which wraps its commands and answers a duplicate with the first result.
+   * @defaultValue false
+   */
   readonly isOnce?: boolean | undefined
 }
 
 export interface CallRecord extends CallStart {
   commands: readonly Uint8Array[]
-  /** From 1, in the order of the calls. */
+  /** Sequence number of the call, starting at 1. */
   readonly number: number
   readonly invokedMs: number
-  /** The highest index that any client knew to be committed when the call began. Real-time order begins there. */
+  /**
+   * The highest index that any client knew to be committed when the call began: the lower bound for real-time order.
+   */
   readonly floor: LogIndex
   outcome: 'open' | 'ok' | 'rejected' | 'unknown'
   returnedMs: number
@@ -33,18 +39,18 @@ export interface CallRecord extends CallStart {
   term: Term
   output: unknown
   errorCode: string | null
-  /** A read that was answered, and that may be stale. */
+  /** Whether the call is a completed local read, which may be stale. */
   isLocal: boolean
 }
 
-/** The results of a proposal. */
+/** Log position and result of one proposed command. */
 interface Placed {
   readonly index: LogIndex
   readonly term: Term
   readonly result: unknown
 }
 
-/** Codes that no fault of a simulation explains. */
+/** Error codes that no injected fault can explain. */
 const DAMNING_CODES: readonly string[] = [
   'RAFT_INVARIANT',
   'RAFT_CORRUPTION',
@@ -67,7 +73,7 @@ export class History {
     return this.#records
   }
 
-  /** The highest index of any answer so far. */
+  /** The highest index returned by any call so far. */
   get knownIndex(): LogIndex {
     return this.#knownIndex
   }
@@ -98,7 +104,7 @@ export class History {
     return record
   }
 
-  /** A proposal was applied on its node. */
+  /** Records and checks a proposal that was applied on its node. */
   proposed(record: CallRecord, placed: readonly Placed[], nowMs: number): void {
     if (!this.#settle(record, 'ok', nowMs)) return
     record.output = placed.map(({ result }) => result)
@@ -112,7 +118,7 @@ export class History {
         this.#fail('call-real-time', record, `it stands at ${index}, but ${record.floor} was known before it began`)
       const applied = this.#invariants.resultAt(index)
       if (applied === undefined) this.#fail('call-place', record, `it resolved, but ${index} was applied nowhere`)
-      // An answer of a session went through the codec of results and may look different.
+      // A session result has passed through the result codec, so it may differ from the original.
       else if (
         record.isOnce !== true &&
         !Object.is(applied.result, result) &&
@@ -124,7 +130,7 @@ export class History {
     })
   }
 
-  /** A read was answered with the state of `index`. */
+  /** Records and checks a read that returned the state at `index`. */
   read(record: CallRecord, answer: { index: LogIndex; value: unknown; isLinearizable: boolean }, nowMs: number): void {
     if (!this.#settle(record, 'ok', nowMs)) return
     const { index, value, isLinearizable } = answer
@@ -150,7 +156,7 @@ export class History {
       this.#fail('call-error', record, 'its outcome is unknown, yet it may be retried')
   }
 
-  /** The process is gone, so no client will ever hear how these calls ended. */
+  /** Marks the open calls of a dead process as unknown, because no client will ever learn their outcome. */
   abandon(node: NodeId, incarnation: number, nowMs: number): void {
     for (const record of this.openOf(node, incarnation)) this.#settle(record, 'unknown', nowMs)
   }
@@ -161,7 +167,7 @@ export class History {
     })
   }
 
-  /** At the end, compares every call with the committed log. */
+  /** Compares every call with the committed log at the end of the run. */
   checkOutcomes(): void {
     for (const record of this.#records)
       if (record.outcome === 'open') this.#fail('call-settles', record, 'it never settled')
@@ -192,7 +198,10 @@ export class History {
     }
   }
 
-  /** Each command is in the log as often as its outcome allows: a rejected one never, none twice, and none that was never sent (H36, H37). */
+  /**
+   * Checks that each command appears in the log as often as its outcome allows: never if it was rejected or not sent,
+   * and never twice (H36, H37).
+   */
   #checkCounts(): void {
     const counts = countCommands(this.#invariants.committed)
     const bounds = new Map<string, { least: number; most: number }>()
@@ -216,7 +225,7 @@ export class History {
     }
   }
 
-  /** Calls on one node take effect in call order, as long as none fails in between. */
+  /** Checks that calls on one node take effect in call order, unless a call in between fails. */
   #checkCallOrder(): void {
     const last = new Map<string, LogIndex>()
     for (const record of this.#records) {
@@ -260,7 +269,7 @@ function countCommands(committed: CommittedLog): Map<string, number> {
   return counts
 }
 
-/** Few enough bytes to pass as the arguments of one call. */
+/** Chunk size that is small enough to spread into the arguments of a function call. */
 const PIECE_BYTES = 8_192
 
 function keyOf(data: Uint8Array): string {

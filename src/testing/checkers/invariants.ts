@@ -1,6 +1,6 @@
-// What must hold for the cluster as a whole after each event (figure 3): one leader per term, and one committed log,
-// which is durable on a quorum and applied once, in order and with one result. Keeps the first violation, and changes
-// nothing.
+// Cluster-wide invariants, checked after each event (figure 3): one leader per term, and a single committed log that is
+// durable on a quorum and applied once, in order, with the same results everywhere. Records the first violation, and
+// never modifies the cluster.
 import { findMember } from '../../core/configuration.js'
 import { isDeepStrictEqual } from 'node:util'
 import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
@@ -19,7 +19,9 @@ interface AppliedResult {
   readonly by: NodeId
 }
 
-/** A leader of `currentTerm` counts that `peer` holds the entry of `term` at `index` and all before. */
+/**
+ * The belief of the leader of `currentTerm` that `peer` holds the entry at (`index`, `term`) and all preceding entries.
+ */
 interface Counted {
   readonly by: NodeId
   readonly currentTerm: Term
@@ -28,14 +30,14 @@ interface Counted {
   readonly term: Term
 }
 
-/** The judge of one simulation. */
+/** The invariant checker of one simulation. */
 export class Invariants {
   readonly committed: CommittedLog = new CommittedLog()
   readonly snapshots: SnapshotChecker = new SnapshotChecker(this)
   readonly configurations: ConfigurationChecker = new ConfigurationChecker(this)
-  /** Incremented with each event of the timeline. */
+  /** Incremented on each timeline event. */
   eventNumber = 0
-  /** Called with the first violation, when it is found. */
+  /** Called when the first violation is detected. */
   onViolation: ((violation: Violation) => void) | null = null
   readonly #timeline: Timeline
   readonly #disks: ReadonlyMap<NodeId, VirtualDisk>
@@ -49,18 +51,18 @@ export class Invariants {
   #leaderChanges = 0
   #latestTerm: Term = 0
 
-  /** @param disks - of all nodes; nodes that join later are added to it */
+  /** @param disks - the disks of all nodes; nodes that join later are added to this map */
   constructor(timeline: Timeline, disks: ReadonlyMap<NodeId, VirtualDisk>) {
     this.#timeline = timeline
     this.#disks = disks
   }
 
-  /** The first thing that went wrong, in words. */
+  /** Description of the first violation. */
   get violation(): string | null {
     return this.#violation?.problem ?? null
   }
 
-  /** Which check found it. */
+  /** The check that detected the first violation. */
   get violatedCheck(): Check | null {
     return this.#violation?.check ?? null
   }
@@ -80,7 +82,7 @@ export class Invariants {
     this.onViolation?.(this.#violation)
   }
 
-  /** A node began to lead a term (election safety). */
+  /** Records that a node became leader of a term, and checks election safety. */
   leads(id: NodeId, term: Term): void {
     const other = this.#leaders.get(term)
     if (other !== undefined && other !== id)
@@ -93,7 +95,7 @@ export class Invariants {
     this.#latestTerm = Math.max(this.#latestTerm, term)
   }
 
-  /** A leader was elected by voters of its configuration, who voted durably (§5.2, H4, H41). */
+  /** Checks that a leader was elected by durable votes from a quorum of its configuration (§5.2, H4, H41). */
   isElected(id: NodeId, term: Term, configuration: Configuration): void {
     const hasVoted = (voter: NodeId): boolean =>
       this.#storesOf(configuration, voter).some((store) => this.#hasVoted(voter, store, term, id))
@@ -105,10 +107,13 @@ export class Invariants {
     this.fail('elected-by-quorum', `${problem} (H4, H41)`)
   }
 
-  /** Whether a voter gave its vote of that term to the candidate, and can't give it to another one any more. */
+  /**
+   * Returns whether the voter voted for the candidate in `term` and can no longer vote for another node in that term.
+   */
   #hasVoted(voter: NodeId, store: HeldStore, term: Term, candidate: NodeId): boolean {
     const durable = store.voteIn(term)
-    // It voted and saw a later term before it wrote: one write held both, and no vote of the earlier term can follow it.
+    // The node voted and then saw a later term before persisting. One write covered both, and no vote in the earlier
+    // term can follow it.
     const isPast = durable === undefined && store.hardState.currentTerm > term
     if (!isPast) return durable === candidate
     const stores = this.#disks.get(voter)?.past.stores ?? []
@@ -116,7 +121,7 @@ export class Invariants {
     return this.#votes.get(`${voter} ${ordinal} ${term}`) === candidate
   }
 
-  /** A node sent its vote. It has one vote per term, even across crashes (H2, H111). */
+  /** Records a vote sent by a node, and checks that it votes only once per term, even across crashes (H2, H111). */
   votes(id: NodeId, term: Term, candidate: NodeId): void {
     const key = this.#keyOf(id, term)
     const other = this.#votes.get(key)
@@ -125,15 +130,15 @@ export class Invariants {
     this.#votes.set(key, candidate)
   }
 
-  /** A node that was added again with another store, or whose disk was put back, counts as another one. */
+  /** A node that was re-added with a new store, or whose disk was rolled back, counts as a different node. */
   #keyOf(id: NodeId, term: Term): string {
     return `${id} ${this.#disks.get(id)?.past.stores.length ?? 1} ${term}`
   }
 
   /**
-   * A node considers an entry committed. When the first node does, a quorum must hold the entry durably, because all
-   * may crash next.
-   * @param configuration - in force there; if none is known, a majority of all disks counts
+   * Records that a node considers an entry committed. On the first such report, a quorum must hold the entry durably,
+   * because every node could crash next.
+   * @param configuration - the configuration in effect on that node; if unknown, a majority of all disks is required
    */
   commits(id: NodeId, judged: JudgedEntry, currentTerm: Term, configuration: Configuration | null = null): void {
     const verdict = this.committed.committed(judged, { currentTerm, nowMs: this.#timeline.nowMs })
@@ -158,26 +163,35 @@ export class Invariants {
     )
   }
 
-  /** Term of the durable entry at `index` there. An entry that the log forgot was committed, and is in a snapshot. */
+  /**
+   * Returns the term of the store's durable entry at `index`. A compacted entry was committed, and is covered by a
+   * snapshot.
+   */
   durableTerm(store: Pick<HeldStore, 'baseIndex' | 'entryAt'>, index: LogIndex): Term | undefined {
     return (index <= store.baseIndex ? this.committed.at(index)?.entry : store.entryAt(index))?.term
   }
 
   /**
-   * The store that the configuration names for that node. Whatever it acknowledged before it was lost or put back still
-   * counts (H19, H131).
+   * Returns the versions of the store that the configuration names for the node. Acknowledgements from before the store
+   * was lost or rolled back still count (H19, H131).
    */
   #storesOf(configuration: Configuration, id: NodeId): readonly HeldStore[] {
     return this.#disks.get(id)?.past.storesOf(findMember(configuration, id)?.storeId) ?? []
   }
 
-  /** A leader stopped counting what the store `storeId` of a peer had acknowledged. Only an old disk gives it reason to (H131). */
+  /**
+   * Called when a leader discards the acknowledgements from a peer's store `storeId`. Only a rolled-back disk justifies
+   * this (H131).
+   */
   startsOver(by: NodeId, peer: NodeId, storeId: string | undefined): void {
     if ((this.#disks.get(peer)?.past.storesOf(storeId).length ?? 0) > 1) return
     this.fail('repaired-is-old', `${by} repairs ${peer} in place, whose store was never put back (H19, H131)`)
   }
 
-  /** A leader moved its matchIndex. A peer in a later term may have dropped the entry since, and tells the leader about the term. */
+  /**
+   * Called when a leader advances a matchIndex. A peer in a later term may have dropped the entry since, and will
+   * report that term to the leader.
+   */
   counts({ by, currentTerm, peer, index, term }: Counted): void {
     const stores = this.#disks.get(peer)?.past.stores ?? []
     if (stores.some(({ hardState }) => hardState.currentTerm > currentTerm)) return
@@ -188,13 +202,16 @@ export class Invariants {
     this.fail('counted-is-durable', problem)
   }
 
-  /** Called before a state machine applies an entry. It applies committed entries only, each once, in order, none left out. */
+  /**
+   * Called before a state machine applies an entry. Only committed entries may be applied: once each, in order, without
+   * gaps.
+   */
   applies(id: NodeId, lastApplied: LogIndex, { index, term }: ApplyContext): void {
     if (index <= lastApplied) return this.fail('applied-in-order', `${id}: applied ${index} after ${lastApplied}`)
     if (this.committed.at(index)?.entry.term !== term) {
       return this.fail('applied-is-committed', `${id}: applied entry ${index} of term ${term}, which is not committed`)
     }
-    // A read from this node must not see an entry that a crash could take back.
+    // A read on this node must not observe an entry that a crash could undo.
     const disk = this.#disks.get(id)
     if (disk === undefined || this.durableTerm(disk, index) !== term) {
       return this.fail(
@@ -208,7 +225,7 @@ export class Invariants {
     }
   }
 
-  /** Called after it. The same entry has the same result everywhere, and after each restart. */
+  /** Called after an entry is applied. An entry must give the same result on every node and after every restart. */
   applied(id: NodeId, index: LogIndex, result: unknown): void {
     const first = this.#results.get(index)
     if (first === undefined) this.#results.set(index, { result, by: id })
@@ -221,12 +238,12 @@ export class Invariants {
     }
   }
 
-  /** The result of the command at `index`; undefined if none was applied yet. */
+  /** Returns the result of the command at `index`, or undefined if it has not been applied. */
   resultAt(index: LogIndex): AppliedResult | undefined {
     return this.#results.get(index)
   }
 
-  /** Result of the last command at or below `index`; undefined if there is none. */
+  /** Returns the result of the last command at or below `index`, or undefined if there is none. */
   lastResultUpTo(index: LogIndex): AppliedResult | undefined {
     for (let at = index; at > 0; at--) {
       const held = this.#results.get(at)

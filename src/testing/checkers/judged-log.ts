@@ -1,5 +1,5 @@
-// The log of one node with payloads, as its Outputs describe it: what is appended, replaced and forgotten. Entries at or below
-// its base are committed, and are looked up in the committed log.
+// A shadow copy of one node's log, including payloads, built from the appends, truncations and compactions in its
+// Outputs. Entries at or below the base index are committed, and are looked up in the committed log.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import {
   chainOf,
@@ -10,7 +10,7 @@ import {
   type JudgedEntry,
 } from './committed-log.js'
 
-/** Of one incarnation. */
+/** The shadow log of one incarnation. */
 export class JudgedLog {
   readonly #committed: CommittedLog
   #baseIndex: LogIndex = 0
@@ -25,12 +25,12 @@ export class JudgedLog {
     return this.#baseIndex + this.#entries.length
   }
 
-  /** What the log still holds. */
+  /** The entries that the log still holds. */
   get entries(): readonly LogEntry[] {
     return this.#entries.map(({ entry }) => entry)
   }
 
-  /** The entry at `index`, even if the log forgot it; undefined beyond the end. */
+  /** Returns the entry at `index`, even if it was compacted, or undefined past the end of the log. */
   at(index: LogIndex): JudgedEntry | undefined {
     return index <= this.#baseIndex ? this.#committed.at(index) : this.#entries[index - this.#baseIndex - 1]
   }
@@ -40,19 +40,19 @@ export class JudgedLog {
     return this.#configurations.at(-1) ?? null
   }
 
-  /** The newest configuration before `index`. */
+  /** Returns the newest configuration before `index`. */
   configurationBefore(index: LogIndex): HeldConfiguration | null {
     return this.#configurations.findLast((held) => held.index < index) ?? null
   }
 
-  /** Restarts after the committed entry at `baseIndex`, with the configuration at that index. */
+  /** Resets the log to start after the committed entry at `baseIndex`, with the configuration at that index. */
   reset(baseIndex: LogIndex, configuration: HeldConfiguration | null = null): void {
     this.#baseIndex = baseIndex
     this.#entries = []
     this.#configurations = configuration === null ? [] : [configuration]
   }
 
-  /** Appends the entry in place of everything from its index on. */
+  /** Appends the entry, replacing any entries at or after its index. */
   append(entry: LogEntry): JudgedEntry {
     this.#entries.length = Math.min(this.#entries.length, Math.max(0, entry.index - this.#baseIndex - 1))
     // A truncation rolls configurations back (H43).

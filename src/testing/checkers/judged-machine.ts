@@ -1,5 +1,5 @@
-// Wraps the user's state machine and checks that it gets each committed command once and in order, with the same result
-// everywhere. It changes nothing.
+// Wraps the user's state machine and checks that it receives each committed command once and in order, with the same
+// result on every node. The wrapper does not change its behaviour.
 import { Sha256 } from '../../codec/sha256.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
@@ -12,17 +12,17 @@ interface JudgedMachineOptions<Command, Result> {
   readonly inner: StateMachine<Command, Result>
   readonly invariants: Invariants
   readonly gate: ProcessGate
-  /** After each apply. */
+  /** Called after each apply. */
   readonly onApplied: (context: ApplyContext) => void
 }
 
-/** One instance for one incarnation of a node. */
+/** Wraps the state machine of one incarnation of a node. */
 export class JudgedMachine<Command, Result> implements StateMachine<Command, Result> {
   readonly #options: JudgedMachineOptions<Command, Result>
   readonly version: number | undefined
   readonly digest?: NonNullable<StateMachine['digest']>
   readonly beforePropose?: NonNullable<StateMachine<Command, Result>['beforePropose']>
-  /** What `beforePropose` has returned. The code that compares it with the log clears it. */
+  /** The commands returned by `beforePropose`. Cleared by the code that compares them with the log. */
   readonly prepared: Command[] = []
   #lastApplied: LogIndex = 0
 
@@ -45,7 +45,8 @@ export class JudgedMachine<Command, Result> implements StateMachine<Command, Res
 
   readonly apply = (command: Command, context: ApplyContext): Result | Promise<Result> => {
     const { id, inner, invariants, gate } = this.#options
-    // A process that died in this event keeps applying until the event ends. Nobody can see that, so it isn't judged.
+    // A process that crashed during this event keeps applying until the event ends. That is unobservable, so it isn't
+    // checked.
     if (!gate.isDead) invariants.applies(id, this.#lastApplied, context)
     this.#lastApplied = context.index
     const result = inner.apply(command, context)
@@ -79,7 +80,7 @@ export class JudgedMachine<Command, Result> implements StateMachine<Command, Res
 
   #settle(context: ApplyContext, result: Result): void {
     const { id, invariants, gate, onApplied } = this.#options
-    // Nobody can see what a dead process still computes.
+    // Results that a dead process still computes are unobservable.
     if (gate.isDead) return
     invariants.applied(id, context.index, result)
     onApplied(context)
@@ -93,7 +94,7 @@ async function* hashed(chunks: AsyncIterable<Uint8Array>, digest: Sha256): Async
   }
 }
 
-/** The same chunks, each pulled on demand. Reports their digest at the end. */
+/** Passes the chunks through lazily, and reports their digest at the end. */
 function digested(chunks: AsyncIterable<Uint8Array>, onEnd: (digest: Uint8Array) => void): AsyncIterable<Uint8Array> {
   return {
     [Symbol.asyncIterator]() {

@@ -1,5 +1,6 @@
-// What leaders have told one incarnation of a node: who leads, and how much is committed. It is worked out from the messages, never
-// from the state of the core, because the rules for old disks depend on it (H131).
+// Tracks what leaders have reported to one incarnation of a node: which term has a leader, and how much is committed.
+// It is derived from the messages, never from the core's state, because the rules for rolled-back disks depend on it
+// (H131).
 import type { CoreEvent, CoreView, LogIndex, NodeId, Term } from '../../core/index.js'
 import type { LogEnd } from '../disk/durable-log.js'
 
@@ -13,7 +14,7 @@ export class LeaderClaims {
     return this.#leaderTerm === term
   }
 
-  /** Whether it was told that more is committed than a log with that end can hold. */
+  /** Returns whether the reported commit position is beyond a log with the given last entry. */
   isAheadOf({ lastLogIndex, lastLogTerm }: LogEnd): boolean {
     return this.#commitIndex > lastLogIndex || this.#commitTerm > lastLogTerm
   }

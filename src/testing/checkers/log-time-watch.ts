@@ -1,30 +1,33 @@
-// Whether log time passes with the monotonic clock of its leader, a tenth faster or slower at most (H127). A wall clock
-// may be off by an hour: log time neither follows it nor waits for it.
+// Checks that log time advances at the rate of the leader's monotonic clock, within 10% (H127). A wall clock may be off
+// by an hour, and log time must neither jump with it nor wait for it.
 import type { CoreEvent, CoreView, Output, Term } from '../../core/index.js'
 
 const SLOWEST = 0.9
 const FASTEST = 1.1
 
-/** Timestamps are whole ms. */
+/** Rounding tolerance, because timestamps are whole milliseconds. */
 const ROUNDED_MS = 2
 
-/** A leader may follow its wall clock by a jump after it has led for this long, ms. */
+/** Time in office after which a leader may make log time jump to its wall clock, in ms. */
 const JUMPS_AFTER_MS = 300_000
 
-/** Of one incarnation of a node. */
+/** Checks one incarnation of a node. */
 export class LogTimeWatch {
   #term: Term = 0
   #ledSinceMs = 0
-  /** First command of the term. Nothing before it has to agree with any clock: the node may not have known how old the log was. */
+  /**
+   * First command of the term. Earlier entries need not agree with any clock, because the node may not have known the
+   * log's age.
+   */
   #first: { readonly atMs: number; readonly timestamp: number } | null = null
   #lastIndex = 0
   /**
-   * Whether an entry or a snapshot has arrived since the start. Until then only a wall clock tells how old the log is.
+   * Whether an entry or snapshot has arrived since startup. Until then, only the wall clock indicates the log's age.
    */
   #hasNews = false
   #wallAheadMs = 0
 
-  /** After each step. Returns what is wrong, or null. */
+  /** Called after each step. Returns a description of the violation, or null. */
   observe({ role, currentTerm }: CoreView, event: CoreEvent | null, output: Output | null): string | null {
     if (event !== null && 'wallTime' in event) this.#wallAheadMs = event.wallTime - event.now
     const entry = output?.append?.entries.at(-1)
