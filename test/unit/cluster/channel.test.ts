@@ -50,8 +50,8 @@ function loseBatches(stage: Stage): void {
 /** It takes exactly that many bytes as MessagePack, from 65,541 on. */
 const ofSize = (bytes: number, fill = 0): Uint8Array => new Uint8Array(bytes - 5).fill(fill)
 
-describe('a channel', () => {
-  it('brings a message to all processes, or to one, and only to the listeners of its name', async () => {
+describe('channels', () => {
+  it('send delivers to all processes or to one, and only to listeners of the same channel', async () => {
     const { stage, a, b, c, news } = await three()
     const [heard, other] = [[a, b, c].map((each) => heardAt(each)), heardAt(b, 'other')]
     news.send({ stale: '/prices' })
@@ -64,7 +64,7 @@ describe('a channel', () => {
     expect(other).toEqual([])
   })
 
-  it('gives each listener its own copy of the message as it was at the call (H96)', async () => {
+  it('each listener gets its own copy of the message as it was when send was called (H96)', async () => {
     const { stage, a, news } = await three()
     const [one, other] = [heardAt(a), heardAt(a)]
     const message = { list: [1] }
@@ -75,7 +75,7 @@ describe('a channel', () => {
     expect(one[0]?.message).not.toBe(other[0]?.message)
   })
 
-  it('needs no majority', async () => {
+  it('a channel delivers messages without a quorum', async () => {
     const { stage, b, news } = await three()
     const heard = heardAt(b)
     stage.network.isLost = ({ message }) => !message.type.startsWith('channel')
@@ -85,7 +85,7 @@ describe('a channel', () => {
     expect(heard).toEqual([fromA(1)])
   })
 
-  it('sends nothing unless it is used, one batch for one turn, and nothing more once that is confirmed', async () => {
+  it('a channel sends nothing while idle, one batch per event loop turn, and nothing more after the ack', async () => {
     const { stage, news } = await three()
     await stage.run(1_000)
     expect(batchesTo(stage, 'b')).toEqual([])
@@ -94,7 +94,7 @@ describe('a channel', () => {
     expect(batchesTo(stage, 'b').map(({ items }) => items.length)).toEqual([100, 0])
   })
 
-  it('still sends what was sent right before the node stops, ends its loops, and refuses more', async () => {
+  it('stopping the node flushes pending messages, ends listen loops, and makes send throw RAFT_STOPPED', async () => {
     const { stage, a, b, news } = await three()
     const [heard, own] = [heardAt(b), a.cluster.channel('other').listen()[Symbol.asyncIterator]().next()]
     news.send('bye')
@@ -110,17 +110,17 @@ describe('a channel', () => {
     [[undefined], /can't carry undefined/],
     [[1, { to: 2 }], /to is 2/],
     [[1, { too: 'b' }], /too/],
-  ])('refuses %j', async (values, why) => {
+  ])('send rejects the arguments %j', async (values, why) => {
     const { news } = await three()
     expect(() => news.send(...(values as [number]))).toThrow(why)
   })
 
-  it('refuses a signal in place of the options of listen', async () => {
+  it('listen rejects an AbortSignal passed instead of an options object', async () => {
     const { news } = await three()
     expect(() => news.listen(AbortSignal.abort() as never)).toThrow('write listen({ signal })')
   })
 
-  it('carries a message of the largest size, and refuses a larger one', async () => {
+  it('send accepts a message of the maximum size and rejects one byte more', async () => {
     const { stage, b, news } = await three()
     const heard = heardAt(b)
     news.send(ofSize(messageBytes))
@@ -129,13 +129,13 @@ describe('a channel', () => {
     expect(heard.map(({ message }) => (message as Uint8Array).length)).toEqual([messageBytes - 5])
   })
 
-  it('refuses what a peer need not take where the limits of the node are low (H124)', async () => {
+  it('with low node limits, send rejects a message larger than a peer has to accept (H124)', async () => {
     const { a, news } = await three()
     a.node.reconfigure({ limits: { commandBytes: 4_000, snapshotChunkBytes: 4_000 } })
     expect(() => news.send(new Uint8Array(4_000))).toThrow(/carries up to 3992/)
   })
 
-  it('refuses one name too many, and goes on with the others', async () => {
+  it('send rejects a new channel name beyond the limit, while existing channels keep working', async () => {
     const { a } = await three()
     for (let at = 0; at < names; at++) a.cluster.channel(`${at}`).send(1, { to: 'a' })
     expect(() => a.cluster.channel('more').send(1)).toThrow(expect.objectContaining({ code: 'RAFT_OVERLOADED' }))
@@ -143,8 +143,8 @@ describe('a channel', () => {
   })
 })
 
-describe('a loss', () => {
-  it('is told with the next message of its channel, and alone if none follows', async () => {
+describe('lost messages', () => {
+  it("lost messages are reported with the channel's next message, or on their own if none follows", async () => {
     const { stage, a, b, news } = await three()
     const [heard, other] = [heardAt(b), heardAt(b, 'other')]
     loseBatches(stage)
@@ -159,7 +159,7 @@ describe('a loss', () => {
     expect(other).toStrictEqual([{ from: 'a', missed: 1 }])
   })
 
-  it('is counted exactly where batches are lost, repeated and reordered', async () => {
+  it('the missed count is exact when batches are lost, duplicated and reordered', async () => {
     const { stage, a, b } = await three()
     let round = 0
     const delays = fc.array(fc.array(fc.nat(300), { maxLength: 2 }), { minLength: 1, maxLength: 30 })
@@ -189,7 +189,7 @@ describe('a loss', () => {
     await fc.assert(property, { numRuns: 25 })
   })
 
-  it('is not seen in the restart of a sender', async () => {
+  it("a sender's restart is not reported as message loss", async () => {
     const { stage, a, b, news } = await three()
     const heard = heardAt(b)
     news.send(1)
@@ -202,7 +202,7 @@ describe('a loss', () => {
     expect(heard).toEqual([fromA(1), fromA(2)])
   })
 
-  it('is told to a process that has restarted: what was sent while it was away, and no more', async () => {
+  it('a restarted process is notified of exactly the messages that it missed while down', async () => {
     const { stage, b, news } = await three()
     news.send(1)
     await stage.run(300)
@@ -215,8 +215,8 @@ describe('a loss', () => {
   })
 })
 
-describe('a peer', () => {
-  it('that confirms nothing gets one window and a question now and then, and holds up nobody', async () => {
+describe('flow control per peer', () => {
+  it('a peer that never acknowledges gets one window plus periodic probes, and does not block other peers', async () => {
     const { stage, a, b, c, news } = await three()
     const [atB, atC] = [heardAt(b), heardAt(c)]
     stage.network.isLost = ({ to, message }) => to === 'b' && message.type === 'channelBatch'
@@ -235,7 +235,7 @@ describe('a peer', () => {
   it.each([
     [0, 0],
     [1, 1],
-  ])('loses nothing of a burst up to the bound: %d beyond it cost the %d oldest', async (beyond, missed) => {
+  ])('a burst up to the buffer limit loses nothing: %d more messages drop the %d oldest', async (beyond, missed) => {
     const { stage, b, news } = await three()
     const heard = heardAt(b)
     const size = 2 * batchBytes - weightOf(new Uint8Array(0))
@@ -245,7 +245,7 @@ describe('a peer', () => {
     expect([heard.length, heard[0]?.missed, (heard[0]!.message as Uint8Array)[0]]).toEqual([count, missed, missed])
   })
 
-  it('that is not connected is dialled, and gets what has waited for less than three seconds', async () => {
+  it('a disconnected peer is dialled, and then receives the messages queued for less than three seconds', async () => {
     const { stage, b, news } = await three()
     const heard = heardAt(b)
     tell(stage, ['a', 'b'], 'closed')
@@ -262,7 +262,7 @@ describe('a peer', () => {
     expect(heard).toEqual([fromA('new', 1)])
   })
 
-  it('of an older release gets no message of a channel, until it is upgraded', async () => {
+  it('a peer on an older release receives no channel messages until it is upgraded', async () => {
     const { stage, b, news } = await three()
     const heard = heardAt(b)
     news.send(1)
@@ -279,8 +279,8 @@ describe('a peer', () => {
   })
 })
 
-describe('a listener', () => {
-  it('that is slow loses the oldest messages, is told whose they were, and holds up no other', async () => {
+describe('channel listeners', () => {
+  it('a slow listener loses the oldest messages, gets a missed count per sender, and does not block others', async () => {
     const { stage, a, c, news } = await three()
     const [slow, quick] = [news.listen(), heardAt(a)]
     c.cluster.channel('news').send('of c')
@@ -300,7 +300,7 @@ describe('a listener', () => {
     expect([late.length, quick.length]).toEqual([17, 21])
   })
 
-  it('ends by its signal and by break', async () => {
+  it('a listen loop ends when its signal is aborted or the loop breaks', async () => {
     const { news } = await three()
     const abort = new AbortController()
     const [one, other] = [news.listen({ signal: abort.signal }), news.listen()].map((each) =>

@@ -10,7 +10,7 @@ beforeEach(() => {
 })
 afterEach(() => fleet.stop())
 
-describe('a founder without its disk, when all founders have left', () => {
+describe('an initial member that lost its disk, after all initial members have left', () => {
   beforeEach(async () => {
     await fleet.found(['a', 'b', 'c'])
     for (const id of ['d', 'e', 'f']) await fleet.add(id)
@@ -18,13 +18,13 @@ describe('a founder without its disk, when all founders have left', () => {
     await fleet.run(GONE_MS)
   })
 
-  it('comes in by join', async () => {
+  it('a wiped initial member rejoins through the join option', async () => {
     const again = await fleet.open('b', { storage: memoryStorage(), join: 'd' })
     await fleet.until(() => again.health().ready)
     expect(again.map('arrivals').has('f')).toBe(true)
   })
 
-  it('founds no second cluster with the others', async () => {
+  it('wiped initial members that restart together rejoin and do not bootstrap a second cluster', async () => {
     const ids = ['b', 'c', 'a']
     // The others are there before the member answers.
     let answer = (): void => {}
@@ -43,14 +43,14 @@ describe('a founder without its disk, when all founders have left', () => {
 })
 
 describe('close', () => {
-  it('leaves no timer while the process waits for the other founders', async () => {
+  it('close leaves no timer behind if the process is still waiting for the other initial members', async () => {
     await fleet.open('a', { members: { a: 'a', b: 'b' }, join: undefined })
     await fleet.close('a')
     await fleet.run(0)
     expect(fleet.clock.timerCount).toBe(0)
   })
 
-  it('with leave is not cut short by a listener that calls it again', async () => {
+  it('close({ leave: true }) still leaves the cluster if an abort listener calls close again', async () => {
     await fleet.found(['a', 'b', 'c'])
     const cluster = fleet.of('c')
     let isLeading = false

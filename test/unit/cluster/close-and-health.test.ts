@@ -12,7 +12,7 @@ beforeEach(() => {
 afterEach(() => fleet.stop())
 
 describe('close', () => {
-  it('warns with names if it takes the majority with it', async () => {
+  it('close warns and names the affected voters if it makes the cluster lose quorum', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.close('b')
     expect(fleet.warnings).toEqual([])
@@ -21,24 +21,27 @@ describe('close', () => {
     expect(fleet.warnings).toContain(text)
   })
 
-  it.each(['an earlier write', 'the goodbye'])('hands the vote over although %s was lost on its way', async (lost) => {
-    await fleet.found(['a', 'b', 'c'])
-    await fleet.add('spare')
-    const [id = ''] = fleet.followers
-    const cluster = fleet.of(id)
-    fleet.network.cut(id, fleet.leader.node.id)
-    const written = lost === 'the goodbye' ? undefined : cluster.map('last').set('words', true)
-    await fleet.run(10)
-    const closed = cluster.close()
-    await fleet.run(10)
-    fleet.network.heal()
-    // Well before a session would try again by itself.
-    await fleet.until(() => !fleet.voters.includes(id), 400)
-    await fleet.settled(Promise.all([written, closed]))
-    expect(fleet.leader.map('last').has('words')).toBe(written !== undefined)
-  })
+  it.each(['an earlier write', 'the goodbye'])(
+    'close passes the vote to a spare promptly even if %s was lost in transit',
+    async (lost) => {
+      await fleet.found(['a', 'b', 'c'])
+      await fleet.add('spare')
+      const [id = ''] = fleet.followers
+      const cluster = fleet.of(id)
+      fleet.network.cut(id, fleet.leader.node.id)
+      const written = lost === 'the goodbye' ? undefined : cluster.map('last').set('words', true)
+      await fleet.run(10)
+      const closed = cluster.close()
+      await fleet.run(10)
+      fleet.network.heal()
+      // Well before a session would try again by itself.
+      await fleet.until(() => !fleet.voters.includes(id), 400)
+      await fleet.settled(Promise.all([written, closed]))
+      expect(fleet.leader.map('last').has('words')).toBe(written !== undefined)
+    },
+  )
 
-  it('tells the others also if the hello of the process is not answered yet', async () => {
+  it("close notifies the cluster even if the process's `hello` command is still unacknowledged", async () => {
     await fleet.found(['a', 'b', 'c'])
     const opens = vi.spyOn(RaftNode.prototype, 'openSession')
     opens.mockImplementationOnce(async function (this: RaftNode, options) {
@@ -57,7 +60,7 @@ describe('close', () => {
     expect(fleet.members).toEqual(['a', 'b', 'c'])
   })
 
-  it('gives back a vote that came meanwhile, if a process that was alone could not go on', async () => {
+  it('a process promoted while closing gives up its vote, so the only other voter can still commit', async () => {
     await fleet.found(['a'])
     const { node } = fleet.of('a')
     const change = node.changeMembership.bind(node)
@@ -69,7 +72,7 @@ describe('close', () => {
     expect(fleet.voters).toEqual(['a'])
   })
 
-  it('warns on a follower, too, that has not noticed yet that a voter was killed', async () => {
+  it('close on a follower warns about quorum loss even before it has noticed that a voter was killed', async () => {
     await fleet.found(['a', 'b', 'c'])
     const [killed = '', closed = ''] = fleet.followers
     await fleet.kill(killed)
@@ -77,7 +80,7 @@ describe('close', () => {
     expect(fleet.warnings).toContainEqual(expect.stringMatching(`^${closed}: After this 1 of 3 .* '${killed}' is down`))
   })
 
-  it('refuses options that it does not know, and a leave that comes too late', async () => {
+  it('close rejects unknown options, and rejects leave after the cluster was already closed', async () => {
     await fleet.found(['a', 'b', 'c'])
     const cluster = fleet.of('c')
     await expect(cluster.close({ leav: true } as never)).rejects.toThrow("unknown option of close 'leav'")
@@ -86,7 +89,7 @@ describe('close', () => {
     await expect(cluster.close({ leave: true })).rejects.toThrow("call node.removeMember('c')")
   })
 
-  it('with leave takes the process off the list, down to one voter', async () => {
+  it('close({ leave: true }) removes the member, unless it is the last voter', async () => {
     await fleet.found(['a', 'b', 'c'])
     for (const id of ['a', 'b']) await fleet.close(id, { leave: true })
     await fleet.settled(fleet.of('c').map('m').set('k', 1))
@@ -94,7 +97,7 @@ describe('close', () => {
     await expect(fleet.close('c', { leave: true })).rejects.toThrow("'c' can't leave: it is the last voter")
   })
 
-  it('with leave is refused, and closes nothing, if the others would have no majority', async () => {
+  it('close({ leave: true }) is rejected and closes nothing if the remaining voters would have no quorum', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.close('b')
     await fleet.run(100)
@@ -104,7 +107,7 @@ describe('close', () => {
 })
 
 describe('health', () => {
-  it('says the same on every process', async () => {
+  it('health() returns the same text on every process', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.add('pod', DISKLESS)
     const texts = (): readonly string[] => [...new Set([...fleet.running.values()].map((each) => each.health().text))]
@@ -118,7 +121,7 @@ describe('health', () => {
     expect(fleet.of('pod').health()).toMatchObject({ bears: -1, ready: false })
   })
 
-  it('counts the old voters too while votes move', async () => {
+  it('health() also counts the outgoing voters during joint consensus', async () => {
     await fleet.found(['a', 'b', 'c'], () => ({ voters: 3 }))
     await fleet.add('spare', { voters: 3 })
     const { leader } = fleet
@@ -135,7 +138,7 @@ describe('health', () => {
     expect(leader.health()).toMatchObject({ bears: 0, missing: [killed], text })
   })
 
-  it('stays ready while the leader changes', async () => {
+  it('health().ready stays true during a leader change', async () => {
     await fleet.found(['a', 'b', 'c'])
     const pod = await fleet.add('pod', DISKLESS)
     expect(pod.health().ready).toBe(true)
@@ -145,7 +148,7 @@ describe('health', () => {
     expect([...seen]).toEqual([true])
   })
 
-  it('is ready only when the cluster bears another loss, and then stays so', async () => {
+  it('a process becomes ready only once the cluster can tolerate a failure, and then stays ready', async () => {
     await fleet.found([...'abcde'])
     for (const id of ['c', 'd']) await fleet.close(id)
     await fleet.close('e')

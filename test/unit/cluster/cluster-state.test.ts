@@ -54,7 +54,7 @@ const ofModel = clusterCommand.filter(([part]) => part !== 'orders')
 describe('ClusterState', () => {
   void testStateMachine(() => new ClusterState(), { command: clusterCommand, numRuns: 50 }, test)
 
-  it('does what the model of locks does', () => {
+  it('ClusterState agrees with the reference model of locks on random commands', () => {
     fc.assert(
       fc.property(log(ofModel), (entries) => {
         const [state, model] = [new ClusterState(), new LockModel()]
@@ -78,7 +78,7 @@ describe('ClusterState', () => {
     )
   })
 
-  it('goes on from a snapshot, taken anywhere, as it does without one', async () => {
+  it('ClusterState behaves identically after being restored from a snapshot taken at any point', async () => {
     await fc.assert(
       fc.asyncProperty(log(), fc.nat(40), async (entries, cut) => {
         const state = new ClusterState()

@@ -15,8 +15,10 @@ const SNAPSHOT = { everyEntries: 50, trailingEntries: 20 }
 /** The steps of a rollout: `+` starts the next new process and waits until it is ready, `-` closes the next old one. */
 const ROLLOUTS = ['+-+-+-', '-+-+-+', '+++---']
 
-describe('a cluster whose processes are replaced under new names', () => {
-  it(`takes every write through ${DEPLOYMENTS} deployments`, { timeout: 90_000 + 3_000 * DEPLOYMENTS }, async () => {
+describe('rolling deployments with new process ids', () => {
+  it(`no write fails or is lost across ${DEPLOYMENTS} rolling deployments`, {
+    timeout: 90_000 + 3_000 * DEPLOYMENTS,
+  }, async () => {
     const fleet = new Fleet({ snapshot: SNAPSHOT })
     onTestFinished(() => fleet.stop())
     await fleet.found(['a', 'b', 'c'])

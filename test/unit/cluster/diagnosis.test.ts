@@ -20,7 +20,7 @@ const found = (): readonly Finding[] => diagnose(statuses())
 const page = (): Promise<Answer> => look(fleet.leader.node, { others: statuses })
 
 describe('a healthy cluster', () => {
-  it('says of each member why it votes or not, the voters first', async () => {
+  it('the status page lists voters first and explains why each member does or does not vote', async () => {
     await fleet.found(['x'], () => ({ voters: 3, leads: 'rather' }))
     for (const id of ['y', 'z', 'spare']) await fleet.add(id, { voters: 3, leads: 'seldom' })
     await fleet.add('pod', DISKLESS)
@@ -44,7 +44,7 @@ describe('a healthy cluster', () => {
     expect(words).not.toContain('helios.')
   })
 
-  it('misses no process without a vote that has closed or was killed', async () => {
+  it('diagnose reports no problem for a non-voter that closed or was killed', async () => {
     await fleet.found(['a', 'b', 'c'])
     const gone = [await fleet.add('spare'), await fleet.add('pod', DISKLESS)]
     await fleet.close('spare')
@@ -63,7 +63,7 @@ describe('a healthy cluster', () => {
     expect(diagnose(all())).toEqual([])
   })
 
-  it('misses a learner that was added by hand, because nobody forgets that', async () => {
+  it('diagnose reports a manually added learner as down, because it is never removed automatically', async () => {
     await fleet.found(['a'])
     await fleet.add('learner', { votes: false })
     await fleet.kill('learner')
@@ -72,7 +72,7 @@ describe('a healthy cluster', () => {
     expect(found()).toMatchObject([{ kind: 'down', mend: expect.stringContaining('remove it') as string }])
   })
 
-  it('of two voters is advised to start a process, and not to add a voter', async () => {
+  it('with two voters, diagnose advises starting another process rather than adding a voter manually', async () => {
     await fleet.found(['a', 'b'])
     expect(found()).toMatchObject([
       { kind: 'evenVoters', mend: 'Start one more process with a directory: it gets a vote by itself.' },
@@ -96,7 +96,7 @@ describe('a voter that is down', () => {
     return ids
   }
 
-  it('is said to be replaced by the spare, and then nothing is wrong', async () => {
+  it('diagnose names the spare that will replace a failed voter, and reports nothing after the replacement', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.add('d')
     const [id] = await kill(1)
@@ -111,7 +111,7 @@ describe('a voter that is down', () => {
     expect([found(), fleet.leader.node.status().lossesBorne]).toEqual([[], 1])
   })
 
-  it('needs a process with a directory where the others have none, or are away', async () => {
+  it('diagnose asks for a process with a directory if no non-voter can replace a failed voter', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.add('pod', DISKLESS)
     await fleet.add('d')
@@ -122,14 +122,14 @@ describe('a voter that is down', () => {
     ])
   })
 
-  it('is not promised a spare that another voter needs, too', async () => {
+  it('diagnose does not promise the same spare to two failed voters', async () => {
     await fleet.found(['a', 'b', 'c', 'd', 'e'])
     await fleet.add('f')
     await kill(2)
     expect(found().map(({ mend }) => mend.split(':')[0])).toEqual(Array(2).fill("Only 'f' can take over, for 2 voters"))
   })
 
-  it('and comes back without its disk is left to the cluster', async () => {
+  it('diagnose warns about a voter that returns without its disk, but does not advise removing it', async () => {
     await fleet.found(['a', 'b', 'c'])
     const [id = ''] = await kill(1)
     await fleet.open(id, { storage: memoryStorage() })
@@ -139,7 +139,7 @@ describe('a voter that is down', () => {
   })
 })
 
-it('names the voters that are missed where only processes without a vote are left', async () => {
+it('health, errors and diagnose name the missing voters when only non-voters are left', async () => {
   await fleet.found(['a', 'b', 'c'])
   const pod = await fleet.add('pod', DISKLESS)
   for (const id of ['a', 'b', 'c']) await fleet.kill(id)

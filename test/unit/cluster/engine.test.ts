@@ -11,8 +11,8 @@ beforeEach(async () => {
 })
 afterEach(() => stage.stop())
 
-describe('the engine', () => {
-  it('lets a key end in time while nobody writes', async () => {
+describe('Engine', () => {
+  it('a key expires on time even if nothing else is written', async () => {
     await stage.settled(all[0]!.cluster.map('settings').set('theme', 'dark', { ttlMs: 1_000 }))
     await stage.run(900)
     expect(all.map(({ cluster }) => cluster.map('settings').has('theme'))).toEqual([true, true, true])
@@ -28,13 +28,13 @@ describe('the engine', () => {
     { command: ['maps', 1, { type: 'clear', map: 'settings' }] },
     { command: ['processes', null] },
     { command: ['toString', 1, {}] },
-  ])('refuses what could stop every node: $command', async ({ command }) => {
+  ])('propose rejects a malformed command that could crash every node: $command', async ({ command }) => {
     const proposed = all[0]!.node.propose(command)
     await expect(stage.settled(proposed)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
   })
 
   it.each(['set', 'delete', 'update'] as const)(
-    'names the map, the key and the caller of a failed %s',
+    'the error of a failed map.%s names the map and the key, and has the caller in its stack',
     async (call) => {
       const [process] = stage.followers
       const map = process!.cluster.map('pages')
@@ -55,7 +55,7 @@ describe('the engine', () => {
     },
   )
 
-  it('passes on what the function of update throws, even an error of this library', async () => {
+  it('map.update rethrows an error from the updater unchanged, even a RaftError', async () => {
     const own = new RaftError('RAFT_ABORTED', 'of the application')
     const fails = (): never => {
       throw own
@@ -63,7 +63,7 @@ describe('the engine', () => {
     await expect(all[0]!.cluster.map('pages').update('home', fails)).rejects.toBe(own)
   })
 
-  it('goes on after a call that was given up, however many come behind it', async () => {
+  it('writes keep working after a timed-out call, however many follow it', async () => {
     const [process] = stage.followers
     const map = process!.cluster.map('settings')
     stage.cutOff(process!)

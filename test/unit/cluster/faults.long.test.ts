@@ -2,8 +2,11 @@
 import { expect, it } from 'vitest'
 import { liveUnderFaults } from './life-under-faults.js'
 
-it.each(Array.from({ length: 30 }, (_, at) => at + 1))('lives through the faults of seed %i', async (seed) => {
-  const { grants, jobs, problems } = await liveUnderFaults(seed)
-  expect(problems).toEqual([])
-  expect(Math.min(grants, jobs)).toBeGreaterThan(2)
-})
+it.each(Array.from({ length: 30 }, (_, at) => at + 1))(
+  'locks and once jobs stay exclusive and make progress under random faults, seed %i',
+  async (seed) => {
+    const { grants, jobs, problems } = await liveUnderFaults(seed)
+    expect(problems).toEqual([])
+    expect(Math.min(grants, jobs)).toBeGreaterThan(2)
+  },
+)

@@ -31,8 +31,8 @@ async function expectFreeSoon(name: string): Promise<void> {
   await stage.settled(other!.cluster.lock(name).run({ waitMs: 300 }, () => {}))
 }
 
-describe('during a close', () => {
-  it('run rejects only when all that the process held is free, and its node has stopped', async () => {
+describe('during close()', () => {
+  it("during close, lock.run rejects only after all of the process's locks are released and its node has stopped", async () => {
     const { cluster, node } = closing!
     await stage.settled(cluster.lock('window').tryAcquire())
     const ran = cluster.lock('door').run({}, passesSignalOn)
@@ -44,7 +44,7 @@ describe('during a close', () => {
     await expectFreeSoon('window')
   })
 
-  it('a lock is free as soon as its own task has ended, although another task goes on', async () => {
+  it('during close, a lock is released as soon as its task ends, even while another task is still running', async () => {
     const { cluster } = closing!
     cluster.lead('mailer', ignoresSignal)
     const ran = cluster.lock('door').run({}, passesSignalOn)
@@ -55,19 +55,22 @@ describe('during a close', () => {
     expect(other!.cluster.leaderOf('mailer')).toBe(closing!.id)
   })
 
-  it.each([1, 1_025])('%i calls that wait for a lock are out of the line when they reject', async (count) => {
-    const { cluster } = closing!
-    const held = await stage.settled(other!.cluster.lock('door').tryAcquire())
-    cluster.lead('mailer', ignoresSignal)
-    const waiting = Array.from({ length: count }, () => cluster.lock('door').run({}, () => {}))
-    await stage.run(200)
-    void cluster.close()
-    await endWith(Promise.allSettled(waiting))
-    await stage.settled(held!.release())
-    await expectFreeSoon('door')
-  })
+  it.each([1, 1_025])(
+    'during close, %i lock waiters have left the wait queue by the time they reject',
+    async (count) => {
+      const { cluster } = closing!
+      const held = await stage.settled(other!.cluster.lock('door').tryAcquire())
+      cluster.lead('mailer', ignoresSignal)
+      const waiting = Array.from({ length: count }, () => cluster.lock('door').run({}, () => {}))
+      await stage.run(200)
+      void cluster.close()
+      await endWith(Promise.allSettled(waiting))
+      await stage.settled(held!.release())
+      await expectFreeSoon('door')
+    },
+  )
 
-  it('release resolves only when the lock is free, also if a listener of its signal calls it', async () => {
+  it('during close, release() resolves only after the lock is free, even if called from an abort listener', async () => {
     const held = await stage.settled(closing!.cluster.lock('door').tryAcquire())
     const released = new Promise((resolve) => held!.signal.addEventListener('abort', () => resolve(held!.release())))
     void closing!.cluster.close()
@@ -75,7 +78,7 @@ describe('during a close', () => {
     await expectFreeSoon('door')
   })
 
-  it('stop resolves only when the role is free', async () => {
+  it('during close, stop() of a role resolves only after the role is released', async () => {
     const standing = closing!.cluster.lead('mailer', passesSignalOn)
     await stage.run(100)
     other!.cluster.lead('mailer', () => {})
@@ -85,7 +88,7 @@ describe('during a close', () => {
     expect(other!.cluster.leaderOf('mailer')).toBe(other!.id)
   })
 
-  it('locks and jobs inside the task of a role do not hold it up', async () => {
+  it("locks and once jobs nested in a role's task do not delay close", async () => {
     const { cluster } = closing!
     const job = (): Promise<unknown> => cluster.once('report', { forMs: 60_000 }, passesSignalOn)
     cluster.lead('mailer', async () => void (await cluster.lock('door').run({}, job)))
@@ -97,7 +100,7 @@ describe('during a close', () => {
     expect(other!.cluster.runOf('report')?.outcome).toBe('broken')
   })
 
-  it('a job that returns at its signal is not taken for done', async () => {
+  it("a once job that returns because close aborted its signal is recorded as 'broken', not 'done'", async () => {
     const untilAborted = ({ signal }: Held): Promise<void> =>
       new Promise((resolve) => signal.addEventListener('abort', () => resolve()))
     const ran = closing!.cluster.once('report', { forMs: 60_000 }, untilAborted)
@@ -108,7 +111,7 @@ describe('during a close', () => {
     expect(other!.cluster.runOf('report')?.outcome).toBe('broken')
   })
 
-  it('run still settles when nobody answers', async () => {
+  it('during close, lock.run still settles if the cluster is unreachable', async () => {
     const ran = closing!.cluster.lock('door').run({}, passesSignalOn)
     await stage.run(100)
     stage.cutOff(closing!)
@@ -117,8 +120,8 @@ describe('during a close', () => {
   })
 })
 
-describe('stop of a process that waits for a role', () => {
-  it('resolves only when it is out of the line', async () => {
+describe('stop() while waiting for a role', () => {
+  it('stop() of a waiting role candidate resolves only after it has left the wait queue', async () => {
     const first = other!.cluster.lead('mailer', () => {})
     await stage.run(100)
     const standing = closing!.cluster.lead('mailer', () => {})

@@ -11,7 +11,7 @@ beforeEach(async () => {
 afterEach(() => stage.stop())
 
 describe('once', () => {
-  it('runs a job in one process, and again when its time is over', async () => {
+  it('once runs a job in exactly one process, and again only after forMs has elapsed', async () => {
     const ran: string[] = []
     const everywhere = (): Promise<boolean[]> =>
       stage.settled(
@@ -27,14 +27,14 @@ describe('once', () => {
     expect(ran).toHaveLength(2)
   })
 
-  it('throws what the job throws, and nobody runs it again', async () => {
+  it("once rethrows the job's error, and no other process reruns the job", async () => {
     const failed = all[0]!.cluster.once('report', { forMs: 5_000 }, () => Promise.reject(new Error('of the job')))
     await expect(stage.settled(failed)).rejects.toThrow('of the job')
     expect(await stage.settled(all[1]!.cluster.once('report', { forMs: 5_000 }, () => {}))).toBe(false)
     expect(all[1]!.cluster.runOf('report')).toMatchObject({ id: 'a', outcome: 'failed' })
   })
 
-  it('tells of a job whose process was killed, and of one whose time was over', async () => {
+  it("a once job is reported as 'broken' if its process is killed, and is aborted when forMs expires", async () => {
     const forever = (): Promise<void> => new Promise(() => {})
     let isAborted = false
     void all[0]!.cluster.once('killed', { forMs: 60_000 }, forever)
@@ -50,7 +50,7 @@ describe('once', () => {
     expect(all[2]!.cluster.runOf('other')).toBeNull()
   })
 
-  it('leaves a job to others when nobody answered in time', async () => {
+  it('once leaves the job to other processes if its claim times out', async () => {
     stage.cutOff(all[0]!)
     const alone = all[0]!.cluster.once('report', { forMs: 100 }, () => {})
     await expect(stage.settled(alone)).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
@@ -59,7 +59,7 @@ describe('once', () => {
     expect(await stage.settled(all[1]!.cluster.once('report', { forMs: 60_000 }, () => {}))).toBe(true)
   })
 
-  it('does not begin a job that it took before it was taken for dead: another process may have run it', async () => {
+  it('once does not start a job claimed before the process was declared dead, as another may have run it', async () => {
     const ran: string[] = []
     const [late, other] = stage.followers
     stage.delay(late!, 10_000)
@@ -76,7 +76,7 @@ describe('once', () => {
     expect(ran).toEqual(['other'])
   })
 
-  it('is in nobody else while it runs, also when log time jumps by a year', async () => {
+  it('a running once job stays exclusive even if log time jumps ahead by a year', async () => {
     const [one, other] = stage.followers
     const signals: AbortSignal[] = []
     const run = one!.cluster.once('report', { forMs: 20_000 }, ({ signal }) => {
@@ -95,7 +95,7 @@ describe('once', () => {
   })
 })
 
-describe('once, when log time leaps', () => {
+describe('once, when log time jumps', () => {
   const HOUR_MS = 3_600_000
   const FOR_MS = 20_000
   const ask = ({ cluster }: Process): Promise<boolean> => cluster.once('report', { forMs: FOR_MS }, () => {})
@@ -116,7 +116,7 @@ describe('once, when log time leaps', () => {
     return [await stage.start(leader.id), survivor]
   }
 
-  it('runs no job again because a node has started with its clock ahead', async () => {
+  it('once does not rerun a job early because a node restarted with its clock ahead', async () => {
     await asked(all[0]!)
     const [restarted, survivor] = await restartBesideSurvivor(500, HOUR_MS)
     expect(await asked(restarted)).toBe(false)
@@ -128,7 +128,7 @@ describe('once, when log time leaps', () => {
     expect(await asked(restarted)).toBe(true)
   })
 
-  it('gives a job back that it asked for before the leap, and got by it', async () => {
+  it('once withdraws a claim that was made before a time jump and granted only because of the jump', async () => {
     await asked(all[0]!)
     const [, survivor] = await restartBesideSurvivor(500, HOUR_MS)
     expect(await asked(survivor)).toBe(false)
@@ -146,25 +146,25 @@ describe('once, when log time leaps', () => {
     return { survivor: leader, answer }
   }
 
-  it('runs a job whose own claim is committed only after an outage', async () => {
+  it('once runs a job whose claim is committed only after an outage', async () => {
     const { survivor, answer } = await claimAtOutage(5_000)
     expect([await stage.settled(answer), await asked(survivor)]).toEqual([true, false])
   })
 
-  it('runs a job that was given back because the outage took too long', async () => {
+  it('once can claim a job again after its earlier claim timed out during a long outage', async () => {
     const { survivor, answer } = await claimAtOutage(FOR_MS + 1_000)
     expect(await answer).toMatchObject({ code: 'RAFT_TIMEOUT' })
     await stage.run(3_000)
     expect([survivor.cluster.runOf('report'), await asked(survivor)]).toEqual([null, true])
   })
 
-  it('runs it on time in a process that saw the time pass', async () => {
+  it('once reruns a job on time in a process that stayed up while forMs elapsed', async () => {
     await asked(all[0]!)
     const [, survivor] = await restartBesideSurvivor(FOR_MS, 0)
     expect(await asked(survivor)).toBe(true)
   })
 
-  it('goes by the wall clock after all processes were down, also if one stays away', async () => {
+  it('once trusts the wall clock after a full cluster restart, even if one process stays down', async () => {
     await asked(all[0]!)
     for (const process of all) await stage.kill(process)
     stage.clock.wallOffset += HOUR_MS

@@ -29,7 +29,7 @@ describe('keyvStore', () => {
     keyvIteratorTests(vitest, Keyv, store)
   })
 
-  it('clears its namespace in all processes, and no other', async () => {
+  it("Keyv's clear() removes only its own namespace, in all processes", async () => {
     const sessions = new Keyv({ store: store('shared'), namespace: 'sessions' })
     const cache = new Keyv({ store: store('shared'), namespace: 'cache' })
     await Promise.all(Array.from({ length: 300 }, (_, at) => sessions.set(`${at}`, at)))
@@ -41,7 +41,7 @@ describe('keyvStore', () => {
     expect([...(processes[1]?.maps.map('shared') ?? [])].map(([key]) => key)).toEqual(['cache:kept'])
   })
 
-  it('is a store for Keyv 6, which puts namespaces before keys by itself', async () => {
+  it('keyvStore works with Keyv 6, which prefixes keys with the namespace itself', async () => {
     const sessions = new Keyv6({ store: store('six'), namespace: 'sessions' })
     const cache = new Keyv6({ store: store('six'), namespace: 'cache' })
     await Promise.all([sessions.set('1', { name: 'x' }), sessions.set('2', 2, 60_000), cache.set('1', 'kept')])
@@ -53,7 +53,7 @@ describe('keyvStore', () => {
     expect([await sessions.has('1'), await cache.get('1')]).toEqual([false, 'kept'])
   })
 
-  it('takes a time that is over, and one without end', async () => {
+  it('keyvStore accepts a negative TTL and an infinite TTL', async () => {
     const cache = new Keyv({ store: store('odd') })
     expect([await cache.set('over', 1, -5), await cache.set('never', 2, Number.POSITIVE_INFINITY)]).toEqual([
       true,
@@ -62,7 +62,7 @@ describe('keyvStore', () => {
     expect([await cache.get('over'), await cache.get('never')]).toEqual([undefined, 2])
   })
 
-  it('lets the key end where Keyv lets the value end', async () => {
+  it('keyvStore expires the map key when the Keyv value expires', async () => {
     const cache = new Keyv({ store: store('short') })
     await cache.set('gone', 1, 1)
     const map = processes[0]?.maps.map('short')

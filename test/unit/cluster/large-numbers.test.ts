@@ -16,7 +16,7 @@ function markOf(...fields: readonly (string | number)[]): string {
   return fingerprint.text
 }
 
-test('the id of a job is its number in base 36', () => {
+test('idOf returns the job number in base 36', () => {
   const numbers = fc.oneof(fc.nat(), fc.maxSafeNat(), nearMultipleOf(36 ** 5))
   fc.assert(
     fc.property(numbers, (number) => void expect(idOf(number)).toBe(number.toString(36))),
@@ -24,7 +24,7 @@ test('the id of a job is its number in base 36', () => {
   )
 })
 
-test('fields count in a digest as their text does', () => {
+test('Fingerprint hashes numeric fields exactly like their string form', () => {
   const field = fc.oneof(fc.string(), fc.nat(), fc.maxSafeInteger(), fc.double(), nearMultipleOf(1e8))
   fc.assert(
     fc.property(fc.array(field), (fields) => void expect(markOf(...fields)).toBe(markOf(fields.join('\u0000')))),

@@ -60,30 +60,30 @@ async function worstOf(tried: Try, isEnough: (overlapMs: number) => boolean = ()
 /** Whether a wrong rule is noticed. */
 const isLate = async (tried: Try): Promise<boolean> => (await worstOf(tried, (overlapMs) => overlapMs > 0)) > 0
 
-describe('a holder whom nobody hears', () => {
-  it('stops before the next one begins, however late its answers come', async () => {
+describe('a lock holder whose messages are dropped', () => {
+  it('an isolated holder stops before the next holder starts, however delayed its heartbeat acks are', async () => {
     expect(await worstOf({ delayMs: 450 })).toBeLessThan(0)
   })
 
-  it('would be too late if it counted from the answer', async () => {
+  it("holders would overlap if the lease started at the heartbeat's ack instead of its send time", async () => {
     expect(await isLate({ delayMs: 450, rules: { leaseBegins: ({ answeredAt }) => answeredAt } })).toBe(true)
   })
 
-  it('stops in time by a clock that is as slow as is allowed', async () => {
+  it('an isolated holder stops in time even with the slowest permitted clock', async () => {
     expect(await worstOf({ speeds: [0.81, 1, 1] })).toBeLessThan(0)
   })
 
-  it('would be too late there if it counted the whole time', async () => {
+  it('holders would overlap on a slow clock if the lease lasted the full aliveMs', async () => {
     expect(await isLate({ speeds: [0.81, 1, 1], rules: { leaseMs: (aliveMs) => aliveMs } })).toBe(true)
   })
 
-  it('would be too late if the leader were impatient', async () => {
+  it('holders would overlap if the leader declared a process dead after half of aliveMs', async () => {
     const isSilent: ClusterRules['isSilent'] = ({ heardAt, now, aliveMs }) => now - heardAt >= aliveMs / 2
     expect(await isLate({ rules: { isSilent } })).toBe(true)
   })
 })
 
-describe('a holder in which no timer fires', () => {
+describe('a holder with a blocked event loop', () => {
   let stage: Stage
   let holder: Process
   beforeEach(async () => {
@@ -108,34 +108,37 @@ describe('a holder in which no timer fires', () => {
     await stage.run(ms)
   }
 
-  it.each(Object.entries({ lock, role, job }))('is told by the clock that its %s is gone', async (_, take) => {
-    const signal = await signalOf(take)
-    let events = 0
-    signal.addEventListener('abort', () => (events += 1))
-    await computeFor(300)
-    expect(signal.aborted).toBe(false)
-    await computeFor(5_000)
-    expect([events, signal.aborted, events]).toEqual([0, true, 1])
-  })
+  it.each(Object.entries({ lock, role, job }))(
+    'signal.aborted checks the clock, so a blocked holder sees that it lost its %s',
+    async (_, take) => {
+      const signal = await signalOf(take)
+      let events = 0
+      signal.addEventListener('abort', () => (events += 1))
+      await computeFor(300)
+      expect(signal.aborted).toBe(false)
+      await computeFor(5_000)
+      expect([events, signal.aborted, events]).toEqual([0, true, 1])
+    },
+  )
 
   it.each<[string, (signal: AbortSignal) => unknown]>([
     ['throwIfAborted', (signal) => signal.throwIfAborted()],
     ['reason', (signal) => Promise.reject(signal.reason)],
     ['fetch', (signal) => fetch('data:,written', { signal })],
-  ])('is told so by %s, too', async (_, ask) => {
+  ])('a blocked holder also detects the expired lease through %s', async (_, ask) => {
     const signal = await signalOf(lock)
     await computeFor(5_000)
     await expect((async () => ask(signal))()).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
   })
 
-  it('is told that the time of its job is over while its lease lasts', async () => {
+  it('a blocked holder sees that its once job has expired while its lease is still valid', async () => {
     const signal = await signalOf((task) => holder.cluster.once('report', { forMs: 200 }, task))
     const other = await signalOf(lock)
     await computeFor(300)
     expect([signal.reason?.message, other.aborted]).toEqual([expect.stringContaining('time of the job is over'), false])
   })
 
-  it('finds all its signals aborted in the listener of the first one, for the same reason', async () => {
+  it("on close, the first abort listener already sees the holder's other signals aborted with the same reason", async () => {
     const [first, second] = [await signalOf(lock), await signalOf(job)]
     let reason: unknown
     first.addEventListener('abort', () => (reason = second.reason))
