@@ -1,4 +1,5 @@
-// Channels on virtual time: once or not at all, in order, and every loss is counted, whatever the network and the listeners do.
+// Channels in virtual time: delivery is at most once and in order, and every lost message is counted, whatever the
+// network and the listeners do.
 import fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Delivery } from '../../../src/cluster/index.js'
@@ -9,7 +10,7 @@ import { type Process, Stage } from './stage.js'
 
 const { windowBytes, waitingBytes, batchBytes, messageBytes, names } = CHANNEL_LIMITS
 
-/** The network of the stage has no connections: this tells two nodes of one. */
+/** Reports a connection status to both nodes, because the in-memory network has no connections of its own. */
 function tell(stage: Stage, [one, other]: readonly [string, string], status: 'up' | 'closed'): void {
   stage.network.local(one).peerStatus(other, status)
   stage.network.local(other).peerStatus(one, status)
@@ -25,7 +26,7 @@ async function three() {
   return { stage, a, b, c, news: a.cluster.channel('news') }
 }
 
-/** Fills as the messages come. */
+/** Returns an array that grows as messages arrive. */
 function collect(deliveries: AsyncIterable<Delivery<unknown>>): Delivery<unknown>[] {
   const all: Delivery<unknown>[] = []
   void (async () => {
@@ -47,7 +48,7 @@ function loseBatches(stage: Stage): void {
   stage.network.isLost = ({ message }) => message.type === 'channelBatch'
 }
 
-/** It takes exactly that many bytes as MessagePack, from 65,541 on. */
+/** Returns a value whose MessagePack encoding has exactly `bytes` bytes. Valid from 65,541 bytes up. */
 const ofSize = (bytes: number, fill = 0): Uint8Array => new Uint8Array(bytes - 5).fill(fill)
 
 describe('channels', () => {

@@ -1,4 +1,4 @@
-// Starts and closes at awkward moments, and long after the cluster was founded.
+// Processes that start and close at awkward moments, including long after the cluster was bootstrapped.
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { Fleet, GONE_MS } from './fleet.js'
@@ -26,7 +26,7 @@ describe('an initial member that lost its disk, after all initial members have l
 
   it('wiped initial members that restart together rejoin and do not bootstrap a second cluster', async () => {
     const ids = ['b', 'c', 'a']
-    // The others are there before the member answers.
+    // The other initial members are running before the existing member responds.
     let answer = (): void => {}
     const answered = new Promise<void>((resolve) => (answer = resolve))
     for (const id of ids) {

@@ -1,4 +1,4 @@
-// What a process of openCluster says when it closes or leaves, and about the health of its cluster.
+// Behaviour and warnings of `close()`, with and without `leave`, and the result of `health()`.
 import { RaftNode } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ALIVE_MS, Fleet, GONE_MS } from './fleet.js'
@@ -34,7 +34,7 @@ describe('close', () => {
       const closed = cluster.close()
       await fleet.run(10)
       fleet.network.heal()
-      // Well before a session would try again by itself.
+      // Well before the session's own retry.
       await fleet.until(() => !fleet.voters.includes(id), 400)
       await fleet.settled(Promise.all([written, closed]))
       expect(fleet.leader.map('last').has('words')).toBe(written !== undefined)
@@ -55,7 +55,7 @@ describe('close', () => {
     const closed = late.close()
     fleet.network.heal()
     await fleet.settled(closed)
-    // One that only fell silent stays on the list twenty times as long.
+    // A process that merely went silent would remain a member twenty times as long.
     await fleet.run(GONE_MS + ALIVE_MS)
     expect(fleet.members).toEqual(['a', 'b', 'c'])
   })
@@ -127,7 +127,7 @@ describe('health', () => {
     const { leader } = fleet
     const [killed = ''] = fleet.followers
     await fleet.kill(killed)
-    // So that the change can't be committed.
+    // Prevents the membership change from being committed.
     const change = leader.node.changeMembership.bind(leader.node)
     leader.node.changeMembership = (...call) => {
       fleet.network.cut(fleet.followers[0] ?? '', leader.node.id)

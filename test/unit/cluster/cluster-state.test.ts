@@ -1,4 +1,4 @@
-// The replicated state of the cluster layer: against its contract, against a model of locks, and over snapshots taken anywhere.
+// Property tests of `ClusterState`: the state machine contract, a reference model of locks, and snapshots at any point.
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { testStateMachine } from 'helios-raft/testing'
@@ -32,13 +32,13 @@ const hello = (id: string): Entry => ({
   afterMs: 0,
 })
 
-/** Commands with the log time between them. Three processes are there when they begin. */
+/** Generates commands with the log time that passes between them, preceded by the registration of three processes. */
 const log = (command: fc.Arbitrary<ClusterCommand> = clusterCommand): fc.Arbitrary<Entry[]> =>
   fc
     .array(fc.record({ command, afterMs: fc.constantFrom(0, 1, 1_000) }), { minLength: 20, maxLength: 60 })
     .map((entries) => [...['a', 'b', 'c'].map(hello), ...entries])
 
-/** The same for a process that lives: keys that were drawn are seldom those of one. */
+/** Rewrites the command to come from a live process, because randomly generated process keys rarely match one. */
 function alive(command: ClusterCommand, { processes }: ClusterState): ClusterCommand {
   const keys = [...processes.all()].map(({ process }) => process)
   const keyFor = (drawn: number): number => keys[drawn % keys.length] ?? drawn
@@ -63,7 +63,7 @@ describe('ClusterState', () => {
           timestamp += afterMs
           const command = alive(drawn, state)
           const answer = state.apply(command, { index: at + 1, term: 1, timestamp })
-          // `expect` of every step would take most of the time.
+          // Calling `expect` at every step would dominate the run time.
           const [expected, holders] = [
             model.apply(command, timestamp),
             PLACES.map(([part, lock]) => model.holderOf(part, lock)),

@@ -1,14 +1,14 @@
-// One cluster is deployed again and again, each time with three processes under new names, in virtual time.
+// Deploys one cluster repeatedly in virtual time, each time with three processes under new ids.
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { sized } from '../../support/sized.js'
 import { Fleet } from './fleet.js'
 
 const DEPLOYMENTS = Number(process.env['DEPLOYMENTS'] ?? sized({ quick: 3, long: 30 }))
-/** Three voters, and the eight newest of those that are gone. */
+/** Three voters, plus the eight most recently departed members. */
 const MOST_MEMBERS = 11
 /**
- * The first processes get the whole log, and later ones a snapshot. With the defaults, each of them would replay 10,000 entries and more,
- * many of which are configurations.
+ * Early processes receive the whole log, and later ones a snapshot. With the default policy each would replay 10,000
+ * entries or more, many of them configuration changes.
  */
 const SNAPSHOT = { everyEntries: 50, trailingEntries: 20 }
 

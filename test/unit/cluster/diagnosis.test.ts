@@ -1,4 +1,4 @@
-// What `diagnose`, the page and errors tell of a cluster whose processes come and go.
+// What `diagnose`, the status page and error messages report about a cluster whose processes come and go.
 import { diagnose, type Finding, memoryStorage, type RaftStatus } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { errorOf } from '../../support/test-cluster.js'
@@ -6,7 +6,7 @@ import { type Answer, look } from '../status-page/reader.js'
 import { Fleet, GONE_MS } from './fleet.js'
 
 const DISKLESS = { storage: undefined }
-/** After it the leader counts a member as silent. */
+/** Time after which the leader considers a member unresponsive. */
 const SILENT_MS = 500
 let fleet: Fleet
 
@@ -56,7 +56,7 @@ describe('a healthy cluster', () => {
     expect(words).toMatch(/The cluster is healthy .* all 3 members take part\. 2 others have no vote and are away/)
     expect(words).toContain('pod State Away no disk')
     expect(words).not.toContain('stopped answering')
-    // Their last words change nothing, before they are forgotten and after.
+    // The final statuses of the stopped processes change nothing, before or after they are removed from the membership.
     const all = (): readonly RaftStatus[] => [...statuses(), ...gone.map(({ node }) => node.status())]
     expect(diagnose(all())).toEqual([])
     await fleet.until(() => fleet.members.length === 3, 2 * GONE_MS)
@@ -77,7 +77,7 @@ describe('a healthy cluster', () => {
     expect(found()).toMatchObject([
       { kind: 'evenVoters', mend: 'Start one more process with a directory: it gets a vote by itself.' },
     ])
-    // A third one is advised nothing between its arrival and its vote.
+    // There is no finding between the third process joining and its promotion.
     const { node } = fleet.leader
     const meanwhile: (readonly Finding[])[] = []
     node.on('configuration', ({ members }) => {

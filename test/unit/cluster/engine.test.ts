@@ -1,4 +1,4 @@
-// What all of the layer stands on: log time that passes while nobody writes, and commands that the state takes.
+// The engine that the cluster layer is built on: log time advances without writes, and commands are validated.
 import { RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type Process, Stage } from './stage.js'
@@ -69,7 +69,7 @@ describe('Engine', () => {
     stage.cutOff(process!)
     await expect(stage.settled(map.set('theme', 'dark'))).rejects.toMatchObject({ outcome: 'unknown' })
     stage.heal(process!)
-    // More than the answers that a cluster keeps for one session.
+    // More than the number of results that the cluster caches per session.
     for (const count of [600, 600]) {
       const all = Array.from({ length: count }, (_, at) => map.set('theme', at))
       expect(await stage.settled(Promise.all(all))).toHaveLength(count)

@@ -1,4 +1,4 @@
-// Locks and jobs while processes are killed, cut off and stand still, for many seeds.
+// Locks and `once` jobs while processes are killed, partitioned and paused, over many seeds.
 import { expect, it } from 'vitest'
 import { liveUnderFaults } from './life-under-faults.js'
 

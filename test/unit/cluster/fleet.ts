@@ -1,21 +1,24 @@
-// Processes that open one cluster, come and go, on a clock that a test moves and a network in memory.
+// Starts and stops `openCluster` processes of one cluster, on a manual clock and an in-memory network.
 import { type Logger, MemoryNetwork, memoryStorage, type RaftStorage, type SnapshotPolicy } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { ManualClock } from '../../support/test-cluster.js'
 
 export const ALIVE_MS = 1_000
-/** The silences after which a voter is replaced, and after which nobody counts on it any more. */
+/**
+ * Time without a heartbeat after which a voter is replaced (`GONE_MS`), and after which a member is no longer expected
+ * back (`LONG_GONE_MS`).
+ */
 export const GONE_MS: number = 3 * ALIVE_MS
 export const LONG_GONE_MS: number = 60 * ALIVE_MS
 
-/** What a node says whenever it hands the leadership over. */
+/** Warnings that a node logs on every leadership transfer; they are not recorded. */
 const USUAL = ['Stepping down']
 
 export class Fleet {
   readonly clock = new ManualClock()
   readonly network = new MemoryNetwork()
   readonly running = new Map<string, Cluster>()
-  /** Each begins with the id of the process. */
+  /** Logged warnings and errors, each prefixed with the process id. */
   readonly warnings: string[] = []
   readonly #disks = new Map<string, RaftStorage>()
   readonly #snapshot: SnapshotPolicy | undefined
@@ -31,7 +34,7 @@ export class Fleet {
     await this.until(() => ids.every((id) => this.of(id).health().ready))
   }
 
-  /** With the disk that it had before, if it had one. Resolves when it runs. */
+  /** Opens the process, reusing its previous disk if it had one. Resolves when it is running. */
   async open(id: string, options: ClusterOptions = {}): Promise<Cluster> {
     const storage = 'storage' in options ? options.storage : (this.#disks.get(id) ?? memoryStorage())
     if (storage !== undefined) this.#disks.set(id, storage)
@@ -55,7 +58,7 @@ export class Fleet {
     return cluster
   }
 
-  /** The same, and resolves when it has caught up and the cluster has answered that. */
+  /** Like `open`, but resolves when the process has caught up and the cluster has reacted to that. */
   async add(id: string, options: ClusterOptions = {}): Promise<Cluster> {
     const cluster = await this.open(id, options)
     await this.settled(cluster.map('arrivals').set(id, true))
@@ -74,13 +77,13 @@ export class Fleet {
     this.running.delete(id)
   }
 
-  /** It closes like any other, and its disk is thrown away. */
+  /** Closes the process normally and discards its disk. */
   async scrap(id: string): Promise<void> {
     await this.close(id)
     this.#disks.delete(id)
   }
 
-  /** It says nothing to anybody. */
+  /** Stops the node without notifying the other processes. */
   async kill(id: string): Promise<void> {
     const { node } = this.of(id)
     this.running.delete(id)
@@ -118,13 +121,13 @@ export class Fleet {
     await this.clock.run(ms)
   }
 
-  /** A condition that throws doesn't hold yet. */
+  /** Advances the clock until `condition` holds. A condition that throws counts as false. */
   async until(condition: () => boolean, withinMs = 10_000): Promise<void> {
     for (const end = this.clock.now() + withinMs; ; await this.run(10)) {
       try {
         if (condition()) return
       } catch {
-        // Nobody leads.
+        // There is no leader yet.
       }
       if (this.clock.now() > end) throw new Error(`not within ${withinMs} ms: ${condition.toString()}`)
     }

@@ -1,5 +1,6 @@
-// What stands in logs and snapshots of clusters, pinned: whatever a release has written must mean the same to all later ones (H89). After an
-// intended change raise the version of ClusterState, keep the old file beside the new one, and run vitest with -u.
+// Golden files for the cluster's log entries and snapshots: data written by one release must mean the same to all later
+// ones (H89). After an intended change, raise the version of ClusterState, keep the old file beside the new one, and
+// run vitest with -u.
 import { readFile } from 'node:fs/promises'
 import { msgpackCodec } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
@@ -17,7 +18,7 @@ const hello = { type: 'hello', after: 0, aliveMs: 10_000, foundingId: 'f' } as c
 const claim = { type: 'claim', by: 'a', forMs: 60_000.5 } as const
 const set = { type: 'set', map: 'settings', value: Uint8Array.of(0xa4, 0x64, 0x61, 0x72, 0x6b) } as const
 
-/** Each kind of command, and each field that one can have. */
+/** Every command type with every field it can have. */
 const OF_VERSION_1: readonly ClusterCommand[] = [
   ['processes', { ...hello, id: 'a' }],
   ['processes', { ...hello, id: 'b' }],
@@ -49,7 +50,7 @@ const OF_VERSION_1: readonly ClusterCommand[] = [
 
 const [queue, data] = ['mails', set.value]
 const add = { type: 'add', queue, data } as const
-/** The first number that the entry at this place gives out. */
+/** Returns the first sequence number issued by the entry at this position. */
 const numberAt = (place: number): number => Math.floor(STARTED + 100 * place) * 1_000
 const runOf = (id: string, place: number) => ({ queue, id, token: numberAt(place) + 1 })
 

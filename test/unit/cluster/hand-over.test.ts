@@ -1,4 +1,5 @@
-// A program may end as soon as a call has settled. So whatever the call held or waited for is free by then, also during a close.
+// A program may exit as soon as a call has settled, so whatever the call held or waited for must be released by then,
+// even during `close()`.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Held } from '../../../src/cluster/types.js'
 import { type Process, Stage } from './stage.js'
@@ -12,12 +13,12 @@ beforeEach(async () => {
 })
 afterEach(() => stage.stop())
 
-/** As `fetch(url, { signal })`. */
+/** Rejects when the signal is aborted, like `fetch(url, { signal })`. */
 const passesSignalOn = ({ signal }: Held): Promise<never> =>
   new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
 const ignoresSignal = (): Promise<never> => new Promise(() => {})
 
-/** The program ends with this call. Gives what it rejected with. */
+/** Simulates a program that exits as soon as `call` settles. Resolves with the call's error, if it rejected. */
 function endWith(call: Promise<unknown>): Promise<unknown> {
   const end = (error: unknown): unknown => {
     stage.pause(closing!)
@@ -26,7 +27,7 @@ function endWith(call: Promise<unknown>): Promise<unknown> {
   return stage.settled(call.then(end, end))
 }
 
-/** Much less than the others wait for a silent process. */
+/** Expects the lock to be free much sooner than the failure detector would free it. */
 async function expectFreeSoon(name: string): Promise<void> {
   await stage.settled(other!.cluster.lock(name).run({ waitMs: 300 }, () => {}))
 }

@@ -1,4 +1,4 @@
-// Jobs that run once, in whole clusters.
+// `cluster.once()` on full clusters.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type Process, Stage } from './stage.js'
 
@@ -101,12 +101,12 @@ describe('once, when log time jumps', () => {
   const ask = ({ cluster }: Process): Promise<boolean> => cluster.once('report', { forMs: FOR_MS }, () => {})
   const asked = (process: Process): Promise<boolean> => stage.settled(ask(process))
 
-  /** Two processes are killed. One of them comes back after `downMs` and leads, before the third can. */
+  /** Kills two processes. One of them restarts after `downMs` and is elected before the survivor can be. */
   async function restartBesideSurvivor(downMs: number, aheadMs: number): Promise<readonly [Process, Process]> {
     const [survivor, gone] = stage.followers as [Process, Process]
     const { leader } = stage
     stage.cutOff(survivor)
-    // With an entry more, only this one can win.
+    // The extra entry ensures that only this node can win the election.
     await stage.settled(leader.engine.tick())
     await stage.kill(leader)
     await stage.kill(gone)
@@ -134,7 +134,10 @@ describe('once, when log time jumps', () => {
     expect(await asked(survivor)).toBe(false)
   })
 
-  /** The leader appends a sign of life and a claim when the others have just died. Applied together with what follows, they look like a leap. */
+  /**
+   * The leader appends a heartbeat and a claim just after the other nodes crash. When applied together with the later
+   * entries, they look like a time jump.
+   */
   async function claimAtOutage(outageMs: number): Promise<{ survivor: Process; answer: Promise<unknown> }> {
     const { leader, followers } = stage
     for (const process of followers) await stage.kill(process)

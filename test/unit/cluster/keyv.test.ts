@@ -1,4 +1,4 @@
-// Keyv over a replicated map of three nodes passes the test suite that Keyv publishes for its stores.
+// Runs Keyv's published store test suite against a replicated map on three nodes.
 import * as vitest from 'vitest'
 import keyvTestSuite, { keyvIteratorTests } from '@keyv/test-suite'
 import { Keyv } from 'keyv'

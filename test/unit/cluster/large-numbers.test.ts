@@ -1,5 +1,5 @@
-// Ids of jobs and digests convert large numbers in two halves. Nodes of different releases compare both, so they must stay what the
-// plain conversion gives.
+// Job ids and digests convert large numbers to text in two halves. Nodes of different releases compare both, so the
+// result must equal that of the plain conversion.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fingerprint } from '../../../src/cluster/state/fingerprint.js'

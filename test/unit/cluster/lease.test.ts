@@ -1,5 +1,5 @@
-// A process must have stopped before another one has what it held, without a word from anybody. Each rule that this hangs on is
-// also tried in a wrong form, and must then be missed.
+// A holder must stop, without being notified, before another process acquires what it held. Each lease rule that
+// ensures this is also tested in a broken variant, which must cause an overlap.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type ClusterRules, clusterRules } from '../../../src/cluster/rules.js'
 import type { Held } from '../../../src/cluster/types.js'
@@ -7,15 +7,15 @@ import { type Process, Stage } from './stage.js'
 
 interface Try {
   readonly rules?: Partial<ClusterRules>
-  /** Of the clocks of three processes. The first one holds the lock. */
+  /** Clock rates of the three processes. The first process holds the lock. */
   readonly speeds?: readonly number[]
-  /** How late the holder hears anything, ms. */
+  /** Delay of all messages to the holder, in ms. */
   readonly delayMs?: number
-  /** When the others stop hearing the holder, ms after it has the lock. */
+  /** Time from acquiring the lock until the holder's outgoing messages are dropped, in ms. */
   readonly muteAfterMs?: number
 }
 
-/** For how long two processes held the lock, ms: below 0 when there was a pause between them. */
+/** Returns how long two processes held the lock simultaneously, in ms. Negative if there was a gap. */
 async function overlapOf({ rules, speeds, delayMs = 0, muteAfterMs = 0 }: Try): Promise<number> {
   const stage = new Stage(['a', 'b', 'c'], { rules: { ...clusterRules, ...rules } })
   try {
@@ -44,10 +44,10 @@ async function overlapOf({ rules, speeds, delayMs = 0, muteAfterMs = 0 }: Try): 
   }
 }
 
-/** At any moment between two signs of life. */
+/** Offsets spread over one heartbeat interval, in ms. */
 const MOMENTS = [0, 150, 300, 450, 600]
 
-/** The longest one at any of these moments. With `isEnough` the first one does. */
+/** Returns the longest overlap over all `MOMENTS`. Stops early once `isEnough` accepts the result. */
 async function worstOf(tried: Try, isEnough: (overlapMs: number) => boolean = () => false): Promise<number> {
   let worst = Number.NEGATIVE_INFINITY
   for (const muteAfterMs of MOMENTS) {
@@ -57,7 +57,7 @@ async function worstOf(tried: Try, isEnough: (overlapMs: number) => boolean = ()
   return worst
 }
 
-/** Whether a wrong rule is noticed. */
+/** Returns whether the holders overlap, that is, whether the test detects a broken rule. */
 const isLate = async (tried: Try): Promise<boolean> => (await worstOf(tried, (overlapMs) => overlapMs > 0)) > 0
 
 describe('a lock holder whose messages are dropped', () => {

@@ -1,5 +1,5 @@
-// Processes that want the same locks and jobs all the time, while they are killed, closed, cut off, slowed down and stand still. Everything is drawn
-// from a seed. A judge looks at each beginning.
+// Processes continuously compete for the same locks and `once` jobs while they are killed, closed, partitioned, slowed
+// down and paused. All randomness comes from a seed. Invariants are checked whenever a task starts.
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
 import type { Held } from '../../../src/cluster/types.js'
 import { type Process, Stage } from './stage.js'
@@ -15,7 +15,7 @@ interface Hold {
   readonly held: Held
 }
 
-/** What came of it. */
+/** The result of a run. */
 export interface Lived {
   readonly grants: number
   readonly jobs: number
@@ -27,10 +27,10 @@ class Lives {
   readonly #random: SimulationRandom
   readonly #holds: Hold[] = []
   readonly #lastToken = new Map<string, number>()
-  /** Log time. */
+  /** Log time at which each job was last claimed. */
   readonly #jobsAt = new Map<string, number>()
   readonly #problems: string[] = []
-  /** Those that are killed before they have closed stay here. */
+  /** Processes on which `close()` was called. One that is killed before it has closed stays in the set. */
   readonly #closing = new Set<Process>()
   #grants = 0
   #jobs = 0
@@ -49,7 +49,7 @@ class Lives {
     }
     for (const process of stage.processes.values()) {
       this.#resume(process)
-      // Two that hear each other too late elect nobody.
+      // Two nodes with a long delay between them can't elect a leader.
       stage.delay(process, 0)
     }
     await stage.runUntil(() => [...this.#closing].every((process) => stage.processes.get(process.id) !== process))
@@ -101,11 +101,11 @@ class Lives {
 
   #resume(process: Process): void {
     this.#stage.resume(process)
-    // What it held before it stood still is given up before anything else runs.
+    // Locks held before the pause must be seen as lost before any other code runs.
     for (const hold of this.#holds) if (hold.process === process) this.#judge(hold)
   }
 
-  /** Wants the lock, now and then for a limited time, until the process ends. */
+  /** Acquires the lock repeatedly, sometimes with a timeout, until the process closes. */
   async #want(process: Process, lock: string): Promise<void> {
     while (!this.#isOver && !process.engine.liveness.isClosed) {
       const waitMs = this.#draw(0, 3) === 0 ? this.#draw(1, 1_000) : Number.POSITIVE_INFINITY
@@ -147,7 +147,10 @@ class Lives {
     this.#holds.push(hold)
   }
 
-  /** The signal of a process that stands still is right, too. That of a killed one isn't asked any more. */
+  /**
+   * Checks that no other holder of the lock is active. Paused processes count, because their signals stay accurate;
+   * killed ones don't.
+   */
   #judge(hold: Hold): void {
     if (hold.held.signal.aborted) return
     for (const { lock, process, held } of this.#holds) {
@@ -158,7 +161,7 @@ class Lives {
     }
   }
 
-  /** Each lock goes round again when everything is well. */
+  /** Checks that every process acquires every lock again once the faults have stopped. */
   async #expectGrants(): Promise<void> {
     const before = this.#holds.length
     const since = (): readonly Hold[] => this.#holds.slice(before)
