@@ -21,7 +21,7 @@ describe('close', () => {
     expect(fleet.warnings).toContain(text)
   })
 
-  it.each(['an earlier write', 'the goodbye'])(
+  it.each(['an earlier write', 'the bye command'])(
     'close passes the vote to a spare promptly even if %s was lost in transit',
     async (lost) => {
       await fleet.found(['a', 'b', 'c'])
@@ -29,7 +29,7 @@ describe('close', () => {
       const [id = ''] = fleet.followers
       const cluster = fleet.of(id)
       fleet.network.cut(id, fleet.leader.node.id)
-      const written = lost === 'the goodbye' ? undefined : cluster.map('last').set('words', true)
+      const written = lost === 'the bye command' ? undefined : cluster.map('last').set('words', true)
       await fleet.run(10)
       const closed = cluster.close()
       await fleet.run(10)
