@@ -65,7 +65,7 @@ async function replaceHolder(rate: number, lingersMs = 0): ReturnType<typeof con
 }
 
 describe('clock-drift', () => {
-  it('at half speed a replaced leader answers a lease read with an old value, and nobody notices', async () => {
+  it('a deposed leader whose clock runs at half speed serves a stale lease read, undetected', async () => {
     const world = await replaceLeader(0.5)
     expect(await world.read('a', LEASE)).toEqual(['old'])
     expect(new Set(world.warnings)).toEqual(new Set(['Peer unreachable']))
@@ -78,12 +78,12 @@ describe('clock-drift', () => {
     ['within the allowed drift', 0.8, LEASE],
     ['with a maxClockDriftRatio that covers it', 0.5, LEASE, 1],
     ['if the read is linearizable', 0.5, LINEARIZABLE],
-  ])('control: it gives no answer %s', async (_, rate, options, ratio) => {
+  ])('control: a deposed leader with a slow clock serves no stale read %s', async (_, rate, options, ratio) => {
     const world = await replaceLeader(rate, ratio)
     await expect(world.read('a', options)).rejects.toMatchObject(REFUSED)
   })
 
-  it('at half speed two processes have one lock, and only their tokens tell them apart', async () => {
+  it("two processes hold one lock if the first one's clock runs at half speed, but their fencing tokens differ", async () => {
     const { world, first, second } = await replaceHolder(0.5)
     expect(first.held?.signal.aborted).toBe(false)
     expect(second.held?.token).toBeGreaterThan(first.held!.token)
@@ -92,7 +92,7 @@ describe('clock-drift', () => {
     await world.until(() => !first.isWorking, 3_000)
   })
 
-  it('control: within the allowed drift the first holder has stopped', async () => {
+  it('control: within the allowed clock drift, the first lock holder stops before the second starts', async () => {
     const { first } = await replaceHolder(0.81)
     expect(first.isWorking).toBe(false)
   })
@@ -108,7 +108,7 @@ describe('paused-vm', () => {
     return world
   }
 
-  it('a leader whose clocks both stood still answers a lease read with an old value', async () => {
+  it('a deposed leader whose monotonic and wall clocks were both paused serves a stale lease read', async () => {
     const world = await resumeLeader({ isWallClockSet: false })
     // The network works again, but the read comes first.
     world.heal()
@@ -117,22 +117,22 @@ describe('paused-vm', () => {
     expect(await world.read('a', LEASE)).toEqual(['old', 'new'])
   })
 
-  it('and takes its state for fresh', async () => {
+  it('a deposed leader whose clocks were paused serves a local read that violates maxStalenessMs', async () => {
     const world = await resumeLeader({ isWallClockSet: false })
     expect(await world.read('a', { consistency: 'local', maxStalenessMs: 500 })).toEqual(['old'])
   })
 
-  it('control: it gives no answer if its wall clock counted the pause', async () => {
+  it('control: a paused leader rejects a lease read if its wall clock advanced during the pause', async () => {
     const world = await resumeLeader({ isWallClockSet: true })
     await expect(world.read('a', LEASE)).rejects.toMatchObject(REFUSED)
   })
 
-  it('control: it gives no answer if the read is linearizable', async () => {
+  it('control: a paused and deposed leader rejects a linearizable read', async () => {
     const world = await resumeLeader({ isWallClockSet: false })
     await expect(world.read('a', LINEARIZABLE)).rejects.toMatchObject(REFUSED)
   })
 
-  it('a holder keeps working under a lock that it has lost, until it hears from the cluster', async () => {
+  it('a paused lock holder keeps working after losing the lock, until it reconnects to the cluster', async () => {
     const { world, first, second } = await replaceHolder(0)
     first.machine.rate = 1
     await world.run(4_000)
@@ -147,7 +147,7 @@ describe('paused-vm', () => {
 describe('ignored-signal', () => {
   const STILL_RUNS = expect.stringMatching(/task is still running/)
 
-  it('two tasks run under one lock, and the process of the first one warns', async () => {
+  it('a task that ignores its abort signal overlaps with the next lock holder, and its process logs a warning', async () => {
     const { world, first, second } = await replaceHolder(1, 60_000)
     expect(first.held?.signal.aborted).toBe(true)
     expect([first.isWorking, second.isWorking]).toEqual([true, true])
@@ -156,7 +156,7 @@ describe('ignored-signal', () => {
     expect(first.machine.warnings.filter((line) => STILL_RUNS.asymmetricMatch(line))).toHaveLength(1)
   })
 
-  it('control: a task that stops within a second has ended by then, and nobody warns', async () => {
+  it('control: a task that stops within 1 s of the abort does not overlap the next holder and causes no warning', async () => {
     const { world, first } = await replaceHolder(1, 1_000)
     expect(first.isWorking).toBe(false)
     await world.run(5_000)

@@ -90,15 +90,15 @@ describe('failed-lock', () => {
     return (await start(directory)).atStart
   }
 
-  it('lets one process overwrite a confirmed write of the other, and nobody notices', async () => {
+  it('if the directory lock fails, one process overwrites an acknowledged write of the other, undetected', async () => {
     expect(await writeInBoth(20)).toBe(`shared${',first'.repeat(20)}`)
   })
 
-  it('is noticed at the next start if the log holds parts of both', async () => {
+  it('startup fails with RAFT_CORRUPTION if the log mixes writes from two processes', async () => {
     expect(await writeInBoth(1)).toBe('RAFT_CORRUPTION')
   })
 
-  it('control: a process that sees the lock is refused', async () => {
+  it('control: a second process that sees the directory lock fails with RAFT_LOCKED', async () => {
     const directory = await temporary()
     const first = await start(directory)
     await first.write('shared')

@@ -39,7 +39,7 @@ describe('old-disk', () => {
     return world
   }
 
-  it('with a second failure loses a confirmed write, and only the node that had it notices', async () => {
+  it('a rolled-back disk plus a second failure loses an acknowledged write, and only the old leader detects it', async () => {
     const world = await failTwice({ isPutBack: true })
     expect(await world.read('c')).toEqual(['later'])
     expect(world.warnings).not.toContainEqual(FORGOTTEN)
@@ -58,13 +58,13 @@ describe('old-disk', () => {
     expect(await world.read('a')).toEqual(['later'])
   })
 
-  it('control: the same failures with a sound disk lose nothing', async () => {
+  it('control: a partition plus a restart on an intact disk loses no write', async () => {
     const world = await failTwice({ isPutBack: false })
     world.heal()
     expect(await world.read('a')).toEqual(['confirmed', 'later'])
   })
 
-  it('control: alone it is reported and repaired by the leader', async () => {
+  it('control: the leader reports and repairs a rolled-back disk when nothing else fails', async () => {
     const world = await World.ofThree()
     const old = await world.copyDisk('b')
     await world.write('a', 'confirmed')
@@ -93,13 +93,13 @@ describe('old-clock', () => {
     return { world, result }
   }
 
-  it('that goes back with the disk gets a write confirmed with the result of another one, and never applied', async () => {
+  it("if disk and wall clock both roll back, a proposal resolves with an earlier one's result and is never applied", async () => {
     const { world, result } = await proposeTwice({ isClockBack: true })
     expect([result, await world.read('a')]).toEqual(['first', ['first']])
     expect(world.at('a').machine.warnings).toContainEqual(FORGOTTEN)
   })
 
-  it('control: with a correct wall clock the proposal gets its own result', async () => {
+  it('control: after a disk rollback with a correct wall clock, a proposal gets its own result', async () => {
     const { world, result } = await proposeTwice({ isClockBack: false })
     expect([result, await world.read('a')]).toEqual(['second', ['first', 'second']])
   })
@@ -118,20 +118,20 @@ describe('no-sync', () => {
     return { world, synced }
   }
 
-  it('on all disks loses confirmed writes in a power cut, and nobody notices', async () => {
+  it('if no disk honours fsync, a power cut loses acknowledged writes, undetected', async () => {
     const { world, synced } = await writeIntoCaches()
     await powerCut(world, (_, id) => synced[id]!)
     expect(await world.read('a')).toEqual(['synced'])
     expect(world.warnings).toEqual([])
   })
 
-  it('is noticed at the start if the note of how far the log came has reached the disk', async () => {
+  it('startup detects lost writes if the high-water mark file reached the disk', async () => {
     const { world, synced } = await writeIntoCaches()
     await copyFile(join(await world.powerOff('b'), 'reached'), join(synced['b']!, 'reached'))
     await expect(world.start('b', { disk: synced['b']! })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
-  it('control: on one disk it loses nothing', async () => {
+  it('control: a power cut loses no write if only one disk ignores fsync', async () => {
     const { world, synced } = await writeIntoCaches()
     await powerCut(world, (disk, id) => (id === 'a' ? synced[id]! : disk))
     expect(await world.read('a')).toEqual(['synced', 'cached'])
@@ -156,7 +156,7 @@ describe('torn-sector', () => {
     return world
   }
 
-  it('on all disks loses the last confirmed writes, and nobody notices', async () => {
+  it('a torn sector on every disk loses the last acknowledged writes, undetected', async () => {
     const world = await written()
     await powerCut(world, tear)
     const left = await world.read('a')
@@ -165,14 +165,14 @@ describe('torn-sector', () => {
     expect(world.warnings).toEqual([])
   })
 
-  it('is noticed at the start if those writes are more than a second old', async () => {
+  it('startup detects a torn sector if the lost writes are more than a second old', async () => {
     const world = await written()
     await world.run(1_100)
     const disk = await tear(await world.powerOff('b'))
     await expect(world.start('b', { disk })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
-  it('control: on one disk it loses nothing', async () => {
+  it('control: a torn sector on only one disk loses no write', async () => {
     const world = await written()
     await powerCut(world, (disk, id) => (id === 'a' ? tear(disk) : disk))
     expect(await world.read('a')).toEqual(ITEMS)
@@ -200,7 +200,7 @@ describe('valid-checksum', () => {
     await world.start('b', { disk })
   }
 
-  it('gives one member a wrong state, even for linearizable reads, and without a digest nobody notices', async () => {
+  it('corruption with a valid checksum gives wrong linearizable reads on one member, undetected without a digest', async () => {
     const world = await World.ofThree()
     await damage(world, { isSealed: true })
     await world.run(30_000)
@@ -208,7 +208,7 @@ describe('valid-checksum', () => {
     expect(new Set(world.warnings)).toEqual(new Set(['Peer unreachable']))
   })
 
-  it('is found by a digest, and healed by replacing the member', async () => {
+  it('a state digest detects corruption with a valid checksum, and replacing the member repairs it', async () => {
     const world = await World.ofThree({ list: () => new ComparedList() })
     await damage(world, { isSealed: true })
     await world.until(() => world.at('a').node.status().divergence !== null, 30_000)
@@ -217,7 +217,7 @@ describe('valid-checksum', () => {
     expect(await world.read('b')).toEqual(['pay 100'])
   })
 
-  it('control: with the old checksum the start is refused', async () => {
+  it('control: corruption that breaks the checksum fails startup with RAFT_CORRUPTION', async () => {
     await expect(damage(await World.ofThree(), { isSealed: false })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 })

@@ -10,7 +10,7 @@ async function expectOutvoted(world: World): Promise<void> {
 }
 
 describe('cut-off-clone', () => {
-  it('makes two leaders that both confirm writes, and those of one side are lost', async () => {
+  it("a partitioned clone allows two leaders that both acknowledge writes, and one side's writes are lost", async () => {
     const world = await World.ofThree()
     const disk = await world.copyDisk('b')
     await world.run(A_WHILE_MS)
@@ -30,7 +30,7 @@ describe('cut-off-clone', () => {
     for (const id of IDS) expect(await world.read(id)).toEqual(['left'])
   })
 
-  it('control: a clone that reaches its original does not start', async () => {
+  it('control: a clone that can reach its original fails to start with RAFT_IDENTITY', async () => {
     const world = await World.ofThree()
     const disk = await world.copyDisk('b')
     await world.run(A_WHILE_MS)
@@ -51,7 +51,7 @@ describe('lying-member', () => {
     return world
   }
 
-  it('wins an election with a log that it does not have, and overwrites a confirmed write', async () => {
+  it('a member that lies about its log wins an election and overwrites an acknowledged write', async () => {
     const world = await campaign((message) =>
       'lastLogIndex' in message ? { ...message, lastLogIndex: 1_000 } : message,
     )
@@ -64,7 +64,7 @@ describe('lying-member', () => {
     expect(await world.read('b')).toEqual(['later'])
   })
 
-  it('control: with the truth about its log it is not elected', async () => {
+  it('control: a member that truthfully reports its outdated log is not elected', async () => {
     const world = await campaign((message) => message)
     expect([world.at('c').node.isLeader, world.at('b').fatal]).toEqual([false, null])
     world.heal()
@@ -86,7 +86,7 @@ describe('damaged-message', () => {
   }
   const flipBit = (bytes: Buffer, at: number): Uint8Array => bytes.map((byte, each) => (each === at ? byte ^ 8 : byte))
 
-  it('with a flipped bit is stored and applied, and without a digest nobody notices', async () => {
+  it('an entry with a bit flipped in transit is stored and applied, undetected without a digest', async () => {
     const world = await World.ofThree()
     await deliver(world, flipBit)
     await world.run(30_000)
@@ -94,7 +94,7 @@ describe('damaged-message', () => {
     expect([...world.at('b').machine.refused, ...world.warnings]).toEqual([])
   })
 
-  it('is found by a digest, and healed by replacing the member', async () => {
+  it('a state digest detects a bit flipped in transit, and replacing the member repairs it', async () => {
     const world = await World.ofThree({ list: () => new ComparedList() })
     await deliver(world, flipBit)
     await expectOutvoted(world)
@@ -102,7 +102,7 @@ describe('damaged-message', () => {
     expect(await world.read('b')).toEqual(['pay 100'])
   })
 
-  it('control: a truncated one is refused by decodeMessage, and sent again', async () => {
+  it('control: decodeMessage rejects a truncated message, and the leader resends the entry', async () => {
     const world = await World.ofThree()
     await deliver(world, (bytes, at) => bytes.subarray(0, at))
     expect(await world.read('b')).toEqual(['pay 100'])
@@ -118,7 +118,7 @@ describe('different-state', () => {
     await world.write('a', 'item')
   }
 
-  it('makes linearizable reads depend on the member, and without a digest nobody notices', async () => {
+  it('differing state machines make linearizable reads depend on the member, undetected without a digest', async () => {
     const world = await World.ofThree()
     await differ(world)
     await world.run(30_000)
@@ -126,7 +126,7 @@ describe('different-state', () => {
     expect(world.warnings).toEqual([])
   })
 
-  it("is found by a digest, onDivergence: 'stop' stops the member, and its replacement is right", async () => {
+  it("a digest detects a divergent member, onDivergence: 'stop' stops it, and its replacement has the right state", async () => {
     const world = await World.ofThree({ list: () => new ComparedList(), onDivergence: 'stop' })
     await differ(world)
     await expectOutvoted(world)
@@ -136,7 +136,7 @@ describe('different-state', () => {
     expect(await world.read('b')).toEqual(['item'])
   })
 
-  it('control: equal programs are not reported', async () => {
+  it('control: identical state machines cause no divergence report', async () => {
     const world = await World.ofThree({ list: () => new ComparedList(), onDivergence: 'stop' })
     await world.write('a', 'item')
     await world.run(30_000)
@@ -154,7 +154,7 @@ describe('two-upgrades', () => {
     }
   }
 
-  it('at once stop all writes until one is back, and lose none', async () => {
+  it('upgrading two of three members concurrently blocks writes until they return, but loses none', async () => {
     const world = await World.ofThree()
     await world.write('a', 'before')
     const bringUp = await takeDown(world, ['a', 'b'])
@@ -166,7 +166,7 @@ describe('two-upgrades', () => {
     for (const id of IDS) expect(await world.read(id)).toEqual(['before', 'after'])
   })
 
-  it('control: one after the other they stop no write', async () => {
+  it('control: upgrading members one at a time keeps the cluster writable', async () => {
     const world = await World.ofThree()
     for (const id of ['a', 'b']) {
       const bringUp = await takeDown(world, [id])

@@ -33,7 +33,7 @@ const start = (voters: number, snapshot = {}) => {
   return new SimulatedCluster({ stateMachine: () => new Store(), cluster: { voters, options: { snapshot } }, seed: 1 })
 }
 
-test('TestRaftBasicElection: five nodes elect one leader, and all of them know it', async () => {
+test('TestRaftBasicElection: five nodes elect one leader, and all agree on which node it is', async () => {
   await using cluster = start(5)
   await cluster.advance(5_000)
 
@@ -45,7 +45,7 @@ test('TestRaftBasicElection: five nodes elect one leader, and all of them know i
   for (const node of cluster.nodes.values()) expect(node.leader?.id).toBe(leaders[0]?.id)
 })
 
-test('TestRaftLogReplication: what one node is given stands in every log, and is applied everywhere', async () => {
+test('TestRaftLogReplication: a command proposed on one node is replicated to every log and applied everywhere', async () => {
   await using cluster = start(3)
   await cluster.advance(5_000)
 
@@ -61,7 +61,7 @@ test('TestRaftLogReplication: what one node is given stands in every log, and is
   for (const { values } of cluster.stateMachines.values()) expect(values.get('colour')).toBe('red')
 })
 
-test('TestRaftLeaderFailover: the leader dies, another one takes over, and nothing that was confirmed is lost', async () => {
+test('TestRaftLeaderFailover: when the leader crashes, another node takes over and no acknowledged write is lost', async () => {
   await using cluster = start(3)
   await cluster.advance(5_000)
   const first = cluster.leader!
@@ -82,7 +82,7 @@ test('TestRaftLeaderFailover: the leader dies, another one takes over, and nothi
   expect(cluster.stateMachines.get(first.id)?.values.get('colour')).toBe('blue')
 })
 
-test('TestRaftSnapshot: a node that missed a hundred writes gets a snapshot in place of the entries', async () => {
+test('TestRaftSnapshot: a node that missed 100 writes catches up from a snapshot instead of log entries', async () => {
   await using cluster = start(3, { everyEntries: 20, trailingEntries: 5 })
   await cluster.advance(5_000)
   const leader = cluster.leader!

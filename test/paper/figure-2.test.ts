@@ -13,14 +13,14 @@ import {
 } from '../support/solo-core.js'
 
 describe('figure 2: AppendEntries RPC, receiver implementation', () => {
-  it('1. replies false if term < currentTerm, and tells its own term', () => {
+  it("1. AppendEntries is rejected if term < currentTerm, and the response carries the receiver's term", () => {
     const node = new SoloCore({ terms: [1, 2], currentTerm: 3 })
     node.receive('b', append({ term: 2, prevLogIndex: 2, prevLogTerm: 2, entries: entriesOf(3, 2) }))
     expect(node.last('appendEntriesResponse')).toMatchObject({ term: 3, outcome: 'mismatch' })
     expect(node.state).toMatchObject({ leaderId: null, log: { lastIndex: 2 } })
   })
 
-  it('2. replies false if its log has no entry at prevLogIndex whose term is prevLogTerm', () => {
+  it('2. AppendEntries is rejected if the log has no entry at prevLogIndex whose term is prevLogTerm', () => {
     for (const [prevLogIndex, prevLogTerm] of [
       [3, 2],
       [2, 1],
@@ -33,14 +33,14 @@ describe('figure 2: AppendEntries RPC, receiver implementation', () => {
     }
   })
 
-  it('3. deletes an entry that conflicts with a new one, and all that follow it', () => {
+  it('3. AppendEntries deletes an existing entry that conflicts with a new one, and all that follow it', () => {
     const node = new SoloCore({ terms: [1, 2, 2, 2], currentTerm: 3 })
     node.receive('b', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 3) }))
     expect(node.log.map((entry) => entry.term)).toEqual([1, 3])
     expect(node.durable.log.map((entry) => entry.term)).toEqual([1, 3])
   })
 
-  it('3. deletes nothing that does not conflict, also when the message ends before the log does (H22)', () => {
+  it('3. AppendEntries keeps non-conflicting entries, even those beyond the end of the message (H22)', () => {
     const node = new SoloCore({ terms: [1, 2, 2, 2], currentTerm: 2 })
     node.receive('b', append({ term: 2, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 2) }))
     expect(node.log.map((entry) => entry.term)).toEqual([1, 2, 2, 2])
@@ -48,13 +48,13 @@ describe('figure 2: AppendEntries RPC, receiver implementation', () => {
     expect(node.log).toHaveLength(4)
   })
 
-  it('4. appends the entries that are not already in the log', () => {
+  it('4. AppendEntries appends the entries that are not already in the log', () => {
     const node = new SoloCore({ terms: [1, 1], currentTerm: 1 })
     node.receive('b', append({ term: 1, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1, 1, 1) }))
     expect(node.log.map((entry) => entry.index)).toEqual([1, 2, 3, 4])
   })
 
-  it('5. sets commitIndex to min(leaderCommit, index of the last new entry) (H23)', () => {
+  it('5. AppendEntries sets commitIndex to min(leaderCommit, index of the last new entry) (H23)', () => {
     const node = new SoloCore({ terms: [1, 1, 1, 1], currentTerm: 1 })
     const message = append({ term: 1, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1) })
     node.receive('b', { ...message, leaderCommit: 1 })
@@ -65,13 +65,13 @@ describe('figure 2: AppendEntries RPC, receiver implementation', () => {
     expect(node.state.commitIndex).toBe(2)
   })
 
-  it('acknowledges the last entry of the message, not the last one that it holds (H25)', () => {
+  it('a follower acknowledges the last index of the message, not the last index of its own log (H25)', () => {
     const node = new SoloCore({ terms: [1, 1, 1, 1], currentTerm: 2 })
     node.receive('b', append({ term: 2, prevLogIndex: 2, prevLogTerm: 1 }))
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 2 })
   })
 
-  it('of a heartbeat verifies no more than prevLogIndex (H23)', () => {
+  it('a heartbeat advances commitIndex no further than a matching prevLogIndex (H23)', () => {
     const node = new SoloCore({ terms: [1, 1, 1], currentTerm: 2 })
     node.receive('b', heartbeat({ term: 2, prevLogIndex: 1, prevLogTerm: 1, leaderCommit: 3 }))
     expect(node.state.commitIndex).toBe(1)
@@ -83,14 +83,14 @@ describe('figure 2: AppendEntries RPC, receiver implementation', () => {
 })
 
 describe('figure 2: RequestVote RPC, receiver implementation', () => {
-  it('1. replies false if term < currentTerm', () => {
+  it('1. RequestVote is rejected if term < currentTerm', () => {
     const node = new SoloCore({ terms: [1], currentTerm: 3 })
     node.receive('b', requestVote({ term: 2, lastLogIndex: 9, lastLogTerm: 2 }))
     expect(node.last('requestVoteResponse')).toMatchObject({ term: 3, voteGranted: false })
     expect(node.state.votedFor).toBeNull()
   })
 
-  it('2. grants if votedFor is null or the candidate, and the log is at least as up to date', () => {
+  it("2. a vote is granted if votedFor is null or the candidate, and the candidate's log is at least as up to date", () => {
     const table = [
       { votedFor: null, lastLogTerm: 1, lastLogIndex: 2, granted: true },
       { votedFor: 'b', lastLogTerm: 1, lastLogIndex: 2, granted: true },
@@ -107,7 +107,7 @@ describe('figure 2: RequestVote RPC, receiver implementation', () => {
 })
 
 describe('figure 2: all servers', () => {
-  it('if commitIndex > lastApplied: apply in order, once durable here', () => {
+  it('a server applies committed entries only once they are durable locally', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1), leaderCommit: 2 }))
@@ -116,7 +116,7 @@ describe('figure 2: all servers', () => {
     expect(node.state.lastApplied).toBe(2)
   })
 
-  it('if a request or an answer holds a higher term: take that term and become follower, whatever the role', () => {
+  it('a server in any role adopts a higher term from a request or response, and becomes a follower', () => {
     const messages = [
       requestVote({ term: 9 }),
       append({ term: 9 }),
@@ -145,7 +145,7 @@ describe('figure 2: all servers', () => {
     }
   })
 
-  it('a question about a term, or a promise to vote in it, is not that term', () => {
+  it('a pre-vote request or a granted pre-vote with a higher term does not change currentTerm', () => {
     const node = new SoloCore()
     node.receive('b', preVote({ term: 9 }))
     node.receive('b', { type: 'preVoteResponse', term: 9, round: 1, voteGranted: true })
@@ -154,7 +154,7 @@ describe('figure 2: all servers', () => {
 })
 
 describe('figure 2: followers', () => {
-  it('answer candidates and leaders', () => {
+  it('a follower responds to RequestVote, AppendEntries and heartbeats', () => {
     const node = new SoloCore()
     node.receive('b', requestVote({ term: 1 }))
     node.receive('b', append({ term: 1 }))
@@ -163,13 +163,13 @@ describe('figure 2: followers', () => {
     expect(types).toEqual(['requestVoteResponse', 'appendEntriesResponse', 'heartbeatResponse'])
   })
 
-  it('campaign if the election timeout passes without a leader and without a vote given', () => {
+  it('a follower campaigns if the election timeout elapses without hearing from a leader or granting a vote', () => {
     const node = new SoloCore()
     node.timeOut()
     expect(node.state.role).toBe('preCandidate')
   })
 
-  it('H15: start their timer again for the leader of this term and for a vote given, and for nothing else', () => {
+  it('H15: a follower resets its election timer only on a message from the current leader or on granting a vote', () => {
     const restarts = [
       heartbeat({ term: 2 }),
       append({ term: 2 }),
@@ -195,7 +195,7 @@ describe('figure 2: followers', () => {
 })
 
 describe('figure 2: candidates', () => {
-  it('on conversion: raise the term, vote for themselves, start the timer again, ask all other voters', () => {
+  it('a new candidate increments its term, votes for itself, resets its timer and sends RequestVote to all voters', () => {
     const node = new SoloCore({ terms: [1, 2], voters: ['a', 'b', 'c', 'd'] })
     node.becomeCandidate(['b', 'c'])
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 3, votedFor: 'a' })
@@ -206,14 +206,14 @@ describe('figure 2: candidates', () => {
     expect(asked[0]?.message).toEqual(requestVote({ term: 3, lastLogIndex: 2, lastLogTerm: 2 }))
   })
 
-  it('become leader with the votes of a majority', () => {
+  it('a candidate becomes leader on receiving votes from a majority', () => {
     const node = new SoloCore()
     node.becomeCandidate()
     node.receive('c', { type: 'requestVoteResponse', term: 1, voteGranted: true })
     expect(node.state.role).toBe('leader')
   })
 
-  it('become follower for AppendEntries or a heartbeat of a new leader of their term', () => {
+  it('a candidate becomes a follower on AppendEntries or a heartbeat from a leader of its term', () => {
     for (const message of [append({ term: 1 }), heartbeat({ term: 1 })]) {
       const node = new SoloCore()
       node.becomeCandidate()
@@ -222,7 +222,7 @@ describe('figure 2: candidates', () => {
     }
   })
 
-  it('begin anew if the election timeout passes', () => {
+  it('a candidate starts a new pre-vote round if the election timeout elapses', () => {
     const node = new SoloCore()
     node.becomeCandidate()
     node.timeOut()
@@ -232,7 +232,7 @@ describe('figure 2: candidates', () => {
 })
 
 describe('figure 2: leaders', () => {
-  it('upon election: heartbeats to each, again in every interval; nextIndex is the last log index + 1, matchIndex 0', () => {
+  it('a new leader sends heartbeats every interval, and starts with nextIndex = last log index + 1 and matchIndex = 0', () => {
     const node = new SoloCore({ terms: [1, 1] })
     node.becomeLeader()
     expect(node.take('heartbeat').map(({ to }) => to)).toEqual(['b', 'c'])
@@ -243,7 +243,7 @@ describe('figure 2: leaders', () => {
     expect(node.take('heartbeat').map(({ to }) => to)).toEqual(['b', 'c'])
   })
 
-  it('append the command of a client to their own log', () => {
+  it('a leader appends client commands to its own log', () => {
     const node = new SoloCore()
     node.becomeLeader()
     const id = node.propose('x', 'y')
@@ -251,7 +251,7 @@ describe('figure 2: leaders', () => {
     expect(node.log.map((entry) => entry.type)).toEqual(['noop', 'command', 'command'])
   })
 
-  it('send the entries from nextIndex on; on success raise nextIndex and matchIndex', () => {
+  it('a leader sends entries starting at nextIndex, and advances nextIndex and matchIndex on success', () => {
     const node = new SoloCore()
     node.becomeLeader()
     node.acknowledge('b', 1)
@@ -264,7 +264,7 @@ describe('figure 2: leaders', () => {
     expect(node.state.progress.get('b')).toMatchObject({ nextIndex: 3, matchIndex: 2 })
   })
 
-  it('on a refusal lower nextIndex and try again', () => {
+  it('a leader lowers nextIndex and retries when AppendEntries is rejected', () => {
     const node = new SoloCore({ terms: [1, 1, 1] })
     node.becomeLeader()
     node.sent = []
@@ -272,7 +272,7 @@ describe('figure 2: leaders', () => {
     expect(node.take('appendEntries')).toMatchObject([{ to: 'b', message: { prevLogIndex: 1, prevLogTerm: 1 } }])
   })
 
-  it('commit N when a majority holds it and log[N].term is the current one', () => {
+  it('a leader commits index N when a majority has it and log[N].term is the current term', () => {
     const node = new SoloCore({ terms: [1], voters: ['a', 'b', 'c', 'd', 'e'] })
     node.becomeLeader()
     node.acknowledge('b', 2)
@@ -281,7 +281,7 @@ describe('figure 2: leaders', () => {
     expect(node.state.commitIndex).toBe(2)
   })
 
-  it('H10, H13: step down when no quorum answers within an election timeout, and keep their vote', () => {
+  it('H10, H13: a leader steps down, keeping its vote, if no quorum responds within an election timeout', () => {
     const node = new SoloCore()
     node.becomeLeader()
     node.tick(99)

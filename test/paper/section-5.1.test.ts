@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../support/core-cluster.js'
 import { append, heartbeat, requestVote, SoloCore } from '../support/solo-core.js'
 
-describe('§5.1', () => {
-  it('servers start as followers, of no leader, with what their disk says', () => {
+describe('§5.1: Raft basics', () => {
+  it('a server starts as a follower with no known leader, and restores its term and vote from disk', () => {
     const node = new SoloCore({ terms: [1, 1], currentTerm: 4, votedFor: 'c' })
     expect(node.state).toMatchObject({
       role: 'follower',
@@ -15,13 +15,13 @@ describe('§5.1', () => {
     })
   })
 
-  it('a server whose term is smaller takes the larger one', () => {
+  it('a server adopts a term that is higher than its own', () => {
     const node = new SoloCore({ currentTerm: 2 })
     node.receive('b', requestVote({ term: 5 }))
     expect(node.state.currentTerm).toBe(5)
   })
 
-  it('a leader or candidate that learns that its term is out of date becomes follower at once', () => {
+  it('a leader that sees a higher term immediately becomes a follower', () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.receive('c', heartbeat({ term: 7 }))
@@ -29,7 +29,7 @@ describe('§5.1', () => {
     expect(leader.roles.at(-1)).toMatchObject({ role: 'follower', previous: 'leader', term: 7 })
   })
 
-  it('a server refuses a request with a stale term number', () => {
+  it('a server rejects a request with a stale term', () => {
     const node = new SoloCore({ currentTerm: 5 })
     node.receive('b', append({ term: 4 }))
     node.receive('b', requestVote({ term: 4 }))
@@ -37,7 +37,7 @@ describe('§5.1', () => {
     expect(node.state.leaderId).toBeNull()
   })
 
-  it('H1: term and vote are durable before any message speaks of them', () => {
+  it('H1: a server persists its term and vote before sending any message that depends on them', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', requestVote({ term: 2 }))
@@ -47,7 +47,7 @@ describe('§5.1', () => {
     expect(node.sent.map((sent) => sent.message.type)).toEqual(['requestVoteResponse', 'heartbeatResponse'])
   })
 
-  it('H111: an answer repeated for a duplicate waits for the first write too', () => {
+  it('H111: the response to a duplicate RequestVote also waits until the vote is durable', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', requestVote({ term: 2 }))
@@ -58,7 +58,7 @@ describe('§5.1', () => {
     expect(node.state).toMatchObject({ currentTerm: 1, votedFor: null })
   })
 
-  it('a partitioned leader learns of the new term when it comes back', () => {
+  it('a partitioned leader adopts the new term and follows the new leader when the partition heals', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.partition(['a'], ['b', 'c'])

@@ -5,8 +5,8 @@ import { heartbeat, requestVote, SoloCore } from '../support/solo-core.js'
 
 const grant = (term: number) => ({ type: 'requestVoteResponse', term, voteGranted: true }) as const
 
-describe('§5.2', () => {
-  it('a follower stays one as long as it hears a leader', () => {
+describe('§5.2: leader election', () => {
+  it('a follower does not campaign while it receives heartbeats from a leader', () => {
     const node = new SoloCore({ currentTerm: 1 })
     for (let time = 0; time < 1_000; time += 50) {
       node.receive('b', heartbeat({ term: 1 }))
@@ -15,7 +15,7 @@ describe('§5.2', () => {
     expect(node.state.role).toBe('follower')
   })
 
-  it('elects a leader in nets of 1 to 5 when the votes of a majority arrive', () => {
+  it('clusters of 1 to 5 voters elect a leader that every node recognizes', () => {
     for (let size = 1; size <= 5; size++) {
       const voters = ['a', 'b', 'c', 'd', 'e'].slice(0, size)
       const cluster = new CoreCluster({ voters })
@@ -24,7 +24,7 @@ describe('§5.2', () => {
     }
   })
 
-  it('each server votes for at most one candidate a term, first come first served', () => {
+  it('each server votes for at most one candidate per term, first come first served', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     node.receive('b', requestVote({ term: 1 }))
     expect(node.last('requestVoteResponse').voteGranted).toBe(true)
@@ -32,14 +32,14 @@ describe('§5.2', () => {
     expect(node.last('requestVoteResponse').voteGranted).toBe(false)
   })
 
-  it('H5: grants a repeated request of the same candidate again', () => {
+  it('H5: a voter grants a repeated request of the same candidate again', () => {
     const node = new SoloCore()
     node.receive('b', requestVote({ term: 1 }))
     node.receive('b', requestVote({ term: 1 }))
     expect(node.take('requestVoteResponse').map(({ message }) => message.voteGranted)).toEqual([true, true])
   })
 
-  it('H1: keeps its vote across a restart', () => {
+  it('H1: a server keeps its vote across a restart', () => {
     const node = new SoloCore()
     node.receive('b', requestVote({ term: 1 }))
     node.crash()
@@ -49,7 +49,7 @@ describe('§5.2', () => {
     expect(node.last('requestVoteResponse').voteGranted).toBe(false)
   })
 
-  it('H2: keeps its vote when it steps down within the term', () => {
+  it('H2: a candidate keeps its vote when it steps down within the same term', () => {
     const node = new SoloCore()
     node.becomeCandidate()
     node.receive('b', heartbeat({ term: 1 }))
@@ -58,7 +58,7 @@ describe('§5.2', () => {
     expect(node.last('requestVoteResponse').voteGranted).toBe(false)
   })
 
-  it('H4: counts a voter once, and only voters, and only grants of this election', () => {
+  it('H4: a candidate counts a voter once, and ignores non-voters, pre-votes and votes from other terms', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'], learners: ['l'] })
     node.becomeCandidate(['b', 'c'])
     node.receive('b', grant(1))
@@ -73,7 +73,7 @@ describe('§5.2', () => {
     expect(node.state.role).toBe('leader')
   })
 
-  it('H4: a late grant of an earlier election counts for nothing in the next', () => {
+  it('H4: a candidate ignores delayed votes from an earlier election', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     node.becomeCandidate(['b', 'c'])
     node.receive('b', grant(1))
@@ -84,7 +84,7 @@ describe('§5.2', () => {
     expect(node.state.role).toBe('candidate')
   })
 
-  it('H6: its own vote counts when it is durable, not before', () => {
+  it('H6: a candidate counts its own vote only once the vote is durable', () => {
     const node = new SoloCore()
     node.persistence = 'later'
     node.becomeCandidate()
@@ -97,7 +97,7 @@ describe('§5.2', () => {
     expect(node.state.role).toBe('leader')
   })
 
-  it('H6: a vote of its own for an earlier term, durable late, counts for nothing', () => {
+  it("H6: a candidate's own vote is ignored if it becomes durable after the node has moved to a later term", () => {
     const node = new SoloCore({ voters: ['a', 'b'] })
     node.persistence = 'later'
     node.becomeCandidate(['b'])
@@ -106,7 +106,7 @@ describe('§5.2', () => {
     expect(node.state).toMatchObject({ role: 'follower', currentTerm: 2, votedFor: 'b' })
   })
 
-  it('a candidate that hears a leader of a smaller term goes on', () => {
+  it('a candidate rejects a heartbeat from an earlier term and remains a candidate', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.becomeCandidate()
     node.receive('b', heartbeat({ term: 1 }))
@@ -114,7 +114,7 @@ describe('§5.2', () => {
     expect(node.last('heartbeatResponse').term).toBe(2)
   })
 
-  it('H8: two candidates that split the votes draw new timeouts, and one of them wins', () => {
+  it('H8: after a split vote, randomized election timeouts let the cluster elect a leader', () => {
     for (let seed = 1; seed <= 50; seed++) {
       const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd'], seed, checkFreshness: false })
       // Both ask at once: a gets b's vote, d gets c's.
@@ -131,7 +131,7 @@ describe('§5.2', () => {
     }
   })
 
-  it('H32: two voters need both, for a leader and for a commit', () => {
+  it('H32: a two-voter cluster needs both voters to elect a leader and to commit', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     cluster.elect('a')
     cluster.crash('b')
@@ -146,7 +146,7 @@ describe('§5.2', () => {
     expect(cluster.leader?.state.commitIndex).toBeGreaterThanOrEqual(3)
   })
 
-  it('H7: one voter waits for nobody but its disk', () => {
+  it('H7: a single voter waits only for its own disk to become leader and to commit', () => {
     const alone = new SoloCore({ voters: ['a'] })
     alone.persistence = 'later'
     alone.tick()
@@ -159,7 +159,7 @@ describe('§5.2', () => {
     expect(alone.state.commitIndex).toBe(2)
   })
 
-  it('H17: a learner, a node outside the configuration and one without a configuration never campaign', () => {
+  it('H17: a learner and a node outside the configuration never campaign', () => {
     const learner = new SoloCore({ id: 'l', learners: ['l'] })
     const stranger = new SoloCore({ id: 'x' })
     for (const node of [learner, stranger]) {
@@ -169,13 +169,13 @@ describe('§5.2', () => {
     }
   })
 
-  it('H18: a learner votes when it is asked: it may have been promoted without knowing', () => {
+  it('H18: a learner grants a vote when asked, because it may have been promoted without knowing', () => {
     const learner = new SoloCore({ id: 'l', learners: ['l'] })
     learner.receive('b', requestVote({ term: 1 }))
     expect(learner.last('requestVoteResponse').voteGranted).toBe(true)
   })
 
-  it('each node in turn can be elected', () => {
+  it('each of five nodes can be elected leader in turn', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'], checkFreshness: false })
     for (const id of ['a', 'c', 'e', 'b', 'd', 'a']) {
       for (const node of cluster.up) node.clock += 100

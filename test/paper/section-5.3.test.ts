@@ -24,8 +24,8 @@ function figure7(): CoreCluster {
   return new CoreCluster({ voters: ['leader', ...names], disks: { ...disks, leader: diskOf(LEADER, 7) } })
 }
 
-describe('§5.3', () => {
-  it('the leader issues AppendEntries in parallel to all, and again until all store it', () => {
+describe('§5.3: log replication', () => {
+  it('the leader sends AppendEntries to all followers in parallel, and retries until all have the entry', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.node('a').propose('x')
@@ -35,7 +35,7 @@ describe('§5.3', () => {
     for (const node of cluster.up) expect(node.state.lastApplied).toBe(2)
   })
 
-  it('an entry is committed once a majority holds it, and the ones before it with it', () => {
+  it('an entry and all preceding entries are committed once a majority has it', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     cluster.elect('a')
     cluster.partition(['a', 'b', 'c'], ['d', 'e'])
@@ -44,7 +44,7 @@ describe('§5.3', () => {
     expect(cluster.node('a').state.commitIndex).toBe(4)
   })
 
-  it('an entry that a minority holds is not committed', () => {
+  it('an entry replicated only to a minority is not committed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     cluster.elect('a')
     cluster.partition(['a', 'b'], ['c', 'd', 'e'])
@@ -53,7 +53,7 @@ describe('§5.3', () => {
     expect(cluster.node('a').state.commitIndex).toBe(1)
   })
 
-  it('followers learn of a commit and apply in log order', () => {
+  it('followers learn the commit index and apply all committed entries', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     for (const command of ['x', 'y', 'z']) cluster.node('a').propose(command)
@@ -62,7 +62,7 @@ describe('§5.3', () => {
     expect(cluster.node('b').log).toEqual(cluster.node('a').log)
   })
 
-  it('AppendEntries is idempotent: a message that comes twice changes nothing the second time', () => {
+  it('AppendEntries is idempotent: a duplicate leaves the log unchanged and gets the same response', () => {
     const node = new SoloCore({ currentTerm: 1 })
     const message = append({ term: 1, entries: entriesOf(1, 1, 1), leaderCommit: 1 })
     node.receive('b', message)
@@ -73,7 +73,7 @@ describe('§5.3', () => {
     expect(node.state.epoch).toBe(0)
   })
 
-  it('H22: a message that was overtaken drops nothing that came with the later one', () => {
+  it('H22: a reordered, older AppendEntries does not truncate entries appended by a newer one', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1, 1, 1) }))
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1) }))
@@ -81,7 +81,7 @@ describe('§5.3', () => {
     expect(node.log).toHaveLength(4)
   })
 
-  it('H22: what is committed is never dropped: a leader that asks for it stops the node', () => {
+  it('H22: a follower fails an assertion instead of truncating committed entries', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1), leaderCommit: 2 }))
     expect(() => node.receive('c', append({ term: 2, entries: entriesOf(1, 2) }))).toThrow(
@@ -89,14 +89,14 @@ describe('§5.3', () => {
     )
   })
 
-  it('H24: a refusal raises matchIndex nowhere', () => {
+  it('H24: a rejected AppendEntries never advances matchIndex', () => {
     const cluster = figure7()
     cluster.elect('leader')
     // checkStep watches every step; here the end of it: everybody holds the leader's log.
     for (const node of cluster.up) expect(node.log).toEqual(cluster.node('leader').log)
   })
 
-  it('a refusal names the last index whose term is not above the one asked about', () => {
+  it('an AppendEntries rejection hints at the last index whose term is at most prevLogTerm', () => {
     const table = [
       { ours: [1, 1, 1, 4], prev: [10, 6], hint: [4, 4] },
       { ours: [1, 1, 1, 4, 4, 4, 4], prev: [7, 5], hint: [7, 4] },
@@ -114,7 +114,7 @@ describe('§5.3', () => {
     }
   })
 
-  it('figure 7: each of the followers a to f is brought to the log of the leader, in few rounds', () => {
+  it('figure 7: the leader repairs the logs of followers a to f in at most two rounds each', () => {
     const rounds: Record<string, number> = {}
     const cluster = figure7()
     cluster.onDeliver = ({ to: receiver, message }) => {
@@ -131,7 +131,7 @@ describe('§5.3', () => {
     expect(rounds).toEqual({ a: 2, b: 2, c: 1, d: 1, e: 2, f: 2 })
   })
 
-  it('log matching: two logs that hold the same term at an index are equal up to it', () => {
+  it('log matching: two logs with the same term at an index are identical up to that index', () => {
     const append = fc.record({ from: fc.nat(6), length: fc.nat(4), drop: fc.boolean() })
     const property = fc.property(fc.array(append, { maxLength: 20 }), (steps) => {
       // Each node leads once in a while and its entries get through or don't; the harness compares every entry.

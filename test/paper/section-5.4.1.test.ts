@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { CoreCluster, diskOf } from '../support/core-cluster.js'
 import { requestVote, SoloCore } from '../support/solo-core.js'
 
-describe('§5.4.1', () => {
-  it('H3: compares the last terms first and the lengths only where those are equal, in both directions', () => {
+describe('§5.4.1: election restriction', () => {
+  it('H3: a voter compares the last terms first, and log lengths only if those terms are equal', () => {
     for (let ourTerm = 1; ourTerm <= 4; ourTerm++) {
       for (let ourLength = 1; ourLength <= 4; ourLength++) {
         for (let lastLogTerm = 1; lastLogTerm <= 4; lastLogTerm++) {
@@ -21,7 +21,7 @@ describe('§5.4.1', () => {
     }
   })
 
-  it('who may win: a longer or newer log than a majority, and nobody else', () => {
+  it('a candidate wins only if its log is at least as up to date as the logs of a majority', () => {
     const table: readonly { logs: readonly (readonly Term[])[]; wins: boolean }[] = [
       { logs: [[1], [1], [1]], wins: true },
       { logs: [[1], [1, 1], [1]], wins: true },
@@ -46,7 +46,7 @@ describe('§5.4.1', () => {
     for (const node of cluster.up) expect(node.log.map((entry) => entry.term)).toEqual([1, 3, 4])
   })
 
-  it('leader completeness: whoever is elected holds what was committed, also after a crash of its only witness', () => {
+  it('leader completeness: after the leader crashes, the only other node with a committed entry is elected', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
     cluster.partition(['a', 'b'], ['c'])
@@ -59,7 +59,7 @@ describe('§5.4.1', () => {
     expect(cluster.node('c').log.map((entry) => entry.term)).toEqual([1, 1, cluster.leader?.state.currentTerm])
   })
 
-  it('the harness would notice a vote that looks at the length alone', () => {
+  it('with a broken rule that compares only log length, a candidate with an outdated log wins', () => {
     const isUpToDate: typeof RULES.isUpToDate = (candidate, log) => candidate.lastLogIndex >= log.lastIndex
     const disks = { a: diskOf([1, 1, 1, 1], 3), b: diskOf([1, 3], 3), c: diskOf([1, 3], 3) }
     const cluster = new CoreCluster({ disks, rules: { ...RULES, isUpToDate } })

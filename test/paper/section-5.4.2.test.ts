@@ -39,28 +39,28 @@ function overwrite(cluster: CoreCluster): void {
   }
 }
 
-describe('§5.4.2', () => {
-  it('figure 8 (c): an entry of term 2 on a majority is not committed by the leader of term 4', () => {
+describe('§5.4.2: committing entries from previous terms', () => {
+  it('figure 8 (c): the leader of term 4 does not commit an entry from term 2 that a majority has', () => {
     const cluster = figure8(RULES)
     const holders = cluster.up.filter((node) => node.entry(2)?.term === 2).map((node) => node.id)
     expect(holders).toEqual(['s1', 's2', 's3', 's4'])
     expect(cluster.node('s1').state).toMatchObject({ role: 'leader', currentTerm: 4, commitIndex: 0 })
   })
 
-  it('figure 8 (d): S5 may still overwrite it', () => {
+  it('figure 8 (d): S5 can still overwrite the uncommitted entry from term 2', () => {
     const cluster = figure8(RULES)
     overwrite(cluster)
     expect(cluster.node('s5').state.role).toBe('leader')
     for (const id of ['s2', 's3', 's4']) expect(cluster.node(id).entry(2)?.term).toBe(3)
   })
 
-  it('figure 8 (d): a leader that counts replicas of older terms loses what it called committed', () => {
+  it('figure 8 (d): a broken rule that commits earlier-term entries by counting replicas violates safety', () => {
     const cluster = figure8({ ...RULES, countsForCommit: () => true })
     expect(cluster.node('s1').state.commitIndex).toBe(2)
     expect(() => overwrite(cluster)).toThrow(SafetyViolation)
   })
 
-  it('figure 8 (e): with an entry of its own term on a majority both are committed, and S5 cannot win', () => {
+  it('figure 8 (e): once a current-term entry reaches a majority, both entries commit and S5 cannot win', () => {
     const cluster = figure8(RULES)
     cluster.settle()
     expect(cluster.node('s1').state.commitIndex).toBe(3)
@@ -68,7 +68,7 @@ describe('§5.4.2', () => {
     expect(cluster.node('s5').state.role).not.toBe('leader')
   })
 
-  it('a new leader opens its term with a no-op, so that it can commit at all', () => {
+  it('a new leader appends a no-op, and commits earlier entries only together with it', () => {
     const node = new SoloCore({ terms: [1, 1] })
     node.becomeLeader()
     expect(node.log.at(-1)).toMatchObject({ index: 3, term: 2, type: 'noop' })

@@ -30,30 +30,36 @@ const ORDERS = [
   ['c', 'a', 'b'],
 ] as const
 
-describe('§5.6', () => {
-  it.each(ORDERS)('timeouts grow before heartbeats become rare, and the leader stays: %s, %s, %s', (...order) => {
-    const cluster = new CoreCluster()
-    cluster.elect('a')
-    cluster.run(200)
-    changeAll(cluster, order, { ...SHORT, electionTimeoutMs: LONG.electionTimeoutMs })
-    changeAll(cluster, order, LONG)
-    cluster.run(20_000)
-    expect(cluster.leader).toMatchObject({ id: 'a', state: { currentTerm: 1 } })
-    for (const node of cluster.up) expect(node.state.leaderId).toBe('a')
-  })
+describe('§5.6: timing and availability', () => {
+  it.each(ORDERS)(
+    'raising election timeouts before heartbeat intervals keeps the leader (node order %s, %s, %s)',
+    (...order) => {
+      const cluster = new CoreCluster()
+      cluster.elect('a')
+      cluster.run(200)
+      changeAll(cluster, order, { ...SHORT, electionTimeoutMs: LONG.electionTimeoutMs })
+      changeAll(cluster, order, LONG)
+      cluster.run(20_000)
+      expect(cluster.leader).toMatchObject({ id: 'a', state: { currentTerm: 1 } })
+      for (const node of cluster.up) expect(node.state.leaderId).toBe('a')
+    },
+  )
 
-  it.each(ORDERS)('heartbeats become frequent before timeouts shrink, and the leader stays: %s, %s, %s', (...order) => {
-    const cluster = new CoreCluster(LONG)
-    cluster.elect('a')
-    cluster.run(2_000)
-    changeAll(cluster, order, { ...LONG, heartbeatIntervalMs: SHORT.heartbeatIntervalMs })
-    changeAll(cluster, order, SHORT)
-    cluster.run(20_000)
-    expect(cluster.leader).toMatchObject({ id: 'a', state: { currentTerm: 1 } })
-    for (const node of cluster.up) expect(node.state.leaderId).toBe('a')
-  })
+  it.each(ORDERS)(
+    'lowering heartbeat intervals before election timeouts keeps the leader (node order %s, %s, %s)',
+    (...order) => {
+      const cluster = new CoreCluster(LONG)
+      cluster.elect('a')
+      cluster.run(2_000)
+      changeAll(cluster, order, { ...LONG, heartbeatIntervalMs: SHORT.heartbeatIntervalMs })
+      changeAll(cluster, order, SHORT)
+      cluster.run(20_000)
+      expect(cluster.leader).toMatchObject({ id: 'a', state: { currentTerm: 1 } })
+      for (const node of cluster.up) expect(node.state.leaderId).toBe('a')
+    },
+  )
 
-  it('a leader whose heartbeats are rarer than the timeouts of the others loses it, and not a vote more than safe', () => {
+  it("a leader whose heartbeat interval exceeds its followers' election timeout is replaced without losing entries", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.node('a').propose('kept')
@@ -66,7 +72,7 @@ describe('§5.6', () => {
     expect(cluster.up.every((node) => node.committed >= 2)).toBe(true)
   })
 
-  it('after a change a dead leader is replaced by the new timeouts', () => {
+  it('after election timeouts are lowered, a crashed leader is replaced within four of the new timeouts', () => {
     const cluster = new CoreCluster({ ...LONG })
     cluster.elect('a')
     changeAll(cluster, ['a', 'b', 'c'], { ...LONG, heartbeatIntervalMs: SHORT.heartbeatIntervalMs })

@@ -20,8 +20,8 @@ const types = (cluster: CoreCluster, id: string): string =>
     .log.map(({ type }) => type[0])
     .join('')
 
-describe('§6: a configuration', () => {
-  it('is in force as soon as it is appended, committed or not', () => {
+describe('§6: configuration entries', () => {
+  it('a configuration takes effect as soon as it is appended, before it is committed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['c'])
@@ -31,7 +31,7 @@ describe('§6: a configuration', () => {
     expect(cluster.node('b').voters).toBe('ab/')
   })
 
-  it('is taken back when its entry is truncated', () => {
+  it('a configuration is rolled back when its entry is truncated', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
     cluster.partition(['a'], ['b', 'c'])
@@ -45,7 +45,7 @@ describe('§6: a configuration', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('survives a restart, also while it is not committed', () => {
+  it('an uncommitted configuration survives a restart', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a').change('remove', ['c'])
     cluster.deliver(to('b'))
@@ -56,7 +56,7 @@ describe('§6: a configuration', () => {
 })
 
 describe('§6: joint consensus', () => {
-  it('replaces several voters by two entries, each committed by both majorities while it is joint', () => {
+  it('replacing all voters goes through a joint configuration, and ends with a leader among the new voters', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d', 'e', 'f'] })
     const leader = cluster.elect('a')
     const id = leader.change('set', ['d', 'e', 'f'])
@@ -71,7 +71,7 @@ describe('§6: joint consensus', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('commits nothing with one majority only', () => {
+  it('a joint configuration does not commit with only the old or only the new majority', () => {
     for (const dead of [
       ['b', 'c'],
       ['e', 'f'],
@@ -88,7 +88,7 @@ describe('§6: joint consensus', () => {
     }
   })
 
-  it('is left by whoever leads when it is committed', () => {
+  it('a new leader completes the joint configuration change that a crashed leader started', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d', 'e', 'f'] })
     const leader = cluster.elect('a')
     leader.change('set', ['d', 'e', 'f'])
@@ -103,7 +103,7 @@ describe('§6: joint consensus', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('is not needed where one voter differs', () => {
+  it('a change of a single voter uses one configuration entry, without joint consensus', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     const id = leader.change('demote', ['c'])
@@ -114,7 +114,7 @@ describe('§6: joint consensus', () => {
 })
 
 describe('thesis §4.1: one change at a time', () => {
-  it('waits for the first entry of its own term: else two leaders may commit by disjoint majorities (H39)', () => {
+  it('a new leader defers a membership change until an entry of its own term commits (H39)', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.campaign('a')
     cluster.settle(ofType('preVote', 'preVoteResponse', 'requestVote', 'requestVoteResponse'))
@@ -126,7 +126,7 @@ describe('thesis §4.1: one change at a time', () => {
     expect(types(cluster, 'a')).toBe('nc')
   })
 
-  it('refuses a second change while the first is under way', () => {
+  it('a leader rejects a second membership change while the first is in progress', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['c'])
@@ -134,7 +134,7 @@ describe('thesis §4.1: one change at a time', () => {
     expect(leader.changes).toEqual([{ type: 'refused', id, reason: 'pending', problem: '' }])
   })
 
-  it('waits for what an earlier leader left behind', () => {
+  it("a new leader completes its predecessor's uncommitted membership change, and then accepts the next one", () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     cluster.elect('a').change('remove', ['e'])
     cluster.deliver(to('b', 'c', 'd'))
@@ -147,8 +147,8 @@ describe('thesis §4.1: one change at a time', () => {
   })
 })
 
-describe('thesis §4.2.1: a new server', () => {
-  it('does not vote before it has caught up, so that the cluster stays available meanwhile (H46)', () => {
+describe('thesis §4.2.1: catching up new servers', () => {
+  it('a new server does not vote before it has caught up, so the cluster stays available meanwhile (H46)', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     const leader = cluster.elect('a')
     cluster.crash('d')
@@ -168,7 +168,7 @@ describe('thesis §4.2.1: a new server', () => {
     expect(leader.changes.at(-1)).toMatchObject({ type: 'done', id: again })
   })
 
-  it('takes another round for what was appended during one that was slower than an election timeout', () => {
+  it('the leader starts another catch-up round if the previous one took longer than an election timeout', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     const leader = cluster.elect('a')
     leader.change('add', ['d'])
@@ -188,7 +188,7 @@ describe('thesis §4.2.1: a new server', () => {
     expect(leader.voters).toBe('abcd/')
   })
 
-  it('fails when no round is quick enough', () => {
+  it("adding a voter fails with 'tooSlow' if no catch-up round is fast enough", () => {
     const rules = { ...RULES, isFastEnough: () => false }
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'], rules })
     const leader = cluster.elect('a')
@@ -201,7 +201,7 @@ describe('thesis §4.2.1: a new server', () => {
     expect(leader.voters).toBe('abc/')
   })
 
-  it('adopts what it is given, and votes even before it knows that it may', () => {
+  it('a promoted learner votes even before it has received the configuration that promotes it', () => {
     const cluster = new CoreCluster({ voters: ['a'], joiners: ['b'] })
     const leader = cluster.elect('a')
     leader.change('add', ['b?'])
@@ -218,7 +218,7 @@ describe('thesis §4.2.1: a new server', () => {
     expect(cluster.node('b').voters).toBe('ab/')
   })
 
-  it('never votes without a configuration, whoever asks', () => {
+  it('a server without a configuration rejects vote requests', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     cluster
       .node('d')
@@ -227,8 +227,8 @@ describe('thesis §4.2.1: a new server', () => {
   })
 })
 
-describe('§6: a leader that is left out', () => {
-  it('does not count itself, leads until that is committed, and then hands over', () => {
+describe('§6: a leader outside the new configuration', () => {
+  it('a leader that removes itself does not count itself, leads until the removal commits, then transfers leadership', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
@@ -246,7 +246,7 @@ describe('§6: a leader that is left out', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('does not campaign afterwards', () => {
+  it('a removed leader does not campaign after its removal is committed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a').change('remove', ['a'])
     cluster.settle()
@@ -256,7 +256,7 @@ describe('§6: a leader that is left out', () => {
     expect(cluster.node('a').state).toMatchObject({ role: 'follower', currentTerm })
   })
 
-  it('may campaign while that is not committed: its log may be the only one that can win', () => {
+  it('a removed leader may campaign while its removal is uncommitted, because only its log may be able to win', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     cluster.elect('a').change('remove', ['a'])
     cluster.network = []
@@ -268,7 +268,7 @@ describe('§6: a leader that is left out', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('takes no proposal between the commit and the hand-over', () => {
+  it('a leader that removed itself commits earlier proposals, and rejects new ones after stepping down', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
@@ -280,7 +280,7 @@ describe('§6: a leader that is left out', () => {
     expect(leader.results.at(-1)).toEqual({ type: 'noLeader', id: late })
   })
 
-  it('takes no proposal while it waits for what it appended before', () => {
+  it('a leader whose removal is committed rejects proposals while its earlier entries are still uncommitted', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
@@ -293,7 +293,7 @@ describe('§6: a leader that is left out', () => {
 })
 
 describe('§6: a removed server', () => {
-  it('hears that it is out, when it can be told', () => {
+  it('a reachable server receives and commits the configuration that removes it', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a').change('remove', ['c'])
     cluster.settle()
@@ -301,7 +301,7 @@ describe('§6: a removed server', () => {
     expect(cluster.node('c').state.commitIndex).toBe(2)
   })
 
-  it('does not disrupt those that hear their leader, when it was not told', () => {
+  it('a server that is unaware of its removal does not disrupt the current leader', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
     cluster.partition(['a', 'b'], ['c'])
@@ -312,7 +312,7 @@ describe('§6: a removed server', () => {
     expect(cluster.node('a').state).toMatchObject({ role: 'leader', currentTerm: 1 })
   })
 
-  it('begins a new replication session when it comes back in the same term: late answers of the old one say nothing', () => {
+  it('a server that is removed and re-added in one term gets fresh progress, and its stale responses are ignored', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.propose('one')

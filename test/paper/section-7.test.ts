@@ -14,8 +14,8 @@ function compactedFollower(): SoloCore {
   return node
 }
 
-describe('§7', () => {
-  it('a server takes a snapshot of what is committed, and discards the entries that it covers', () => {
+describe('§7: log compaction', () => {
+  it('a server snapshots its committed entries and discards them from the log', () => {
     const node = compactedFollower()
     expect(node.state.log).toMatchObject({ baseIndex: 3, baseTerm: 2, lastIndex: 5 })
     expect(node.state.log.runs).toEqual([
@@ -25,7 +25,7 @@ describe('§7', () => {
     expect(node.state.snapshotIndex).toBe(3)
   })
 
-  it('the last included index and term support the consistency check of the first entry behind the snapshot', () => {
+  it('the last included index and term serve the consistency check for the first entry after the snapshot', () => {
     const node = compactedFollower()
     node.receive('b', append({ term: 3, prevLogIndex: 3, prevLogTerm: 2, entries: entriesOf(4, 2, 3) }))
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 5 })
@@ -33,14 +33,14 @@ describe('§7', () => {
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'mismatch', hintIndex: 3, hintTerm: 2 })
   })
 
-  it('AppendEntries that begin below the snapshot match: what it covers is committed', () => {
+  it('AppendEntries that starts inside the snapshot is accepted, because the snapshot covers only committed entries', () => {
     const node = compactedFollower()
     node.receive('b', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1, 2, 2, 3, 3) }))
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 6 })
     expect(node.state.log.lastIndex).toBe(6)
   })
 
-  it('AppendEntries that end below the snapshot are acknowledged as far as they go, and nothing is dropped', () => {
+  it('AppendEntries that ends inside the snapshot is acknowledged up to its last entry, and truncates nothing', () => {
     const node = compactedFollower()
     node.receive(
       'b',
@@ -51,21 +51,21 @@ describe('§7', () => {
     expect(node.state.commitIndex).toBe(3)
   })
 
-  it('AppendEntries across the snapshot still replace what conflicts behind it', () => {
+  it('AppendEntries that spans the snapshot boundary replaces conflicting entries after the snapshot', () => {
     const node = compactedFollower()
     node.receive('b', append({ term: 4, prevLogIndex: 2, prevLogTerm: 1, entries: entriesOf(3, 2, 4) }))
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 4 })
     expect(node.state.log).toMatchObject({ lastIndex: 4, runs: [{ first: 4, term: 4 }] })
   })
 
-  it('a heartbeat about an entry that the snapshot covers finds it there', () => {
+  it('a heartbeat whose prevLogIndex is covered by the snapshot counts as a match', () => {
     const node = compactedFollower()
     node.receive('b', heartbeat({ term: 3, prevLogIndex: 2, prevLogTerm: 1, leaderCommit: 5 }))
     expect(node.last('heartbeatResponse')).toMatchObject({ index: 2 })
     expect(node.state.commitIndex).toBe(3)
   })
 
-  it('the last included term is that of the log when no entry is left: elections compare it', () => {
+  it('a voter with a fully compacted log compares candidates against the last included index and term', () => {
     const node = new SoloCore({
       disk: { hardState: { currentTerm: 3, votedFor: null }, baseIndex: 5, baseTerm: 3, log: [] },
     })
@@ -78,7 +78,7 @@ describe('§7', () => {
     expect(node.last('requestVoteResponse')).toMatchObject({ voteGranted: true })
   })
 
-  it('a server restarts from its snapshot: what it covers is committed and applied, the rest of the log is not yet', () => {
+  it('a restarted server treats its snapshot as committed and applied, but not the entries after it', () => {
     const node = compactedFollower()
     node.crash()
     node.start()
@@ -86,7 +86,7 @@ describe('§7', () => {
     expect(node.state.log).toMatchObject({ baseIndex: 3, baseTerm: 2, lastIndex: 5 })
   })
 
-  it('the snapshot may reach further than what was discarded', () => {
+  it('a server keeps trailing entries that its snapshot covers, and restarts from the snapshot index', () => {
     const node = new SoloCore({ terms: [1, 1, 2, 2, 3], currentTerm: 3 })
     node.receive('b', append({ term: 3, prevLogIndex: 5, prevLogTerm: 3, leaderCommit: 4 }))
     node.takeSnapshot(3)
@@ -97,7 +97,7 @@ describe('§7', () => {
     expect(node.state.log.baseIndex).toBe(1)
   })
 
-  it('servers take snapshots each for itself, and go on replicating behind them, across elections', () => {
+  it('servers take snapshots independently, and replication continues afterwards, also across elections', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     for (const command of ['x', 'y', 'z']) cluster.node('a').propose(command)
@@ -117,7 +117,7 @@ describe('§7', () => {
     for (const node of cluster.up) expect(node.state.lastApplied).toBe(committed)
   })
 
-  it('a leader whose whole term is compacted leads on', () => {
+  it('a leader keeps leading after all entries of its term are compacted', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.node('a').propose('x')
@@ -128,7 +128,7 @@ describe('§7', () => {
     expect(cluster.leader?.id).toBe('a')
   })
 
-  it('a leader keeps what a follower that it hears still needs', () => {
+  it('a leader does not compact entries that a responsive follower still needs', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     const isLate = between('a', 'c')
@@ -141,7 +141,7 @@ describe('§7', () => {
     expect(cluster.node('a').state.log.baseIndex).toBe(2)
   })
 
-  it('the leader sends a snapshot to a follower that is so far behind that the next entry is discarded', () => {
+  it('the leader sends a snapshot to a follower whose next entry has been compacted', () => {
     const cluster = laggard()
     expect(cluster.node('a').state.progress.get('c')?.state).toBe('replicate')
     expect(cluster.node('c').state).toMatchObject({ snapshotIndex: 4, lastApplied: 5, commitIndex: 5 })
@@ -165,7 +165,7 @@ describe('§7', () => {
     expect(cluster.node('c').state.snapshotIndex).toBeGreaterThanOrEqual(3)
   })
 
-  it('a snapshot that describes a prefix of the log leaves the entries that follow it', () => {
+  it('a follower keeps its log when it receives a snapshot that covers only a prefix of that log', () => {
     const node = new SoloCore({ terms: [1, 1, 2, 2, 3], currentTerm: 3 })
     const { configuration } = node.state.log.configurations[0] ?? { configuration: configurationOf(['a', 'b', 'c']) }
     const meta = { lastIncludedIndex: 3, lastIncludedTerm: 2, lastIncludedTimestamp: 0, configurationIndex: 0 }
@@ -174,7 +174,7 @@ describe('§7', () => {
     expect(node.state.log).toMatchObject({ baseIndex: 0, lastIndex: 5 })
   })
 
-  it('a snapshot that was sent twice, or late, does nothing the second time', () => {
+  it('a duplicate InstallSnapshot has no effect', () => {
     let isDoubled = false
     const cluster = laggard((packet, network) => {
       if (packet.message.type !== 'installSnapshot' || isDoubled) return
@@ -187,7 +187,7 @@ describe('§7', () => {
     expect(cluster.leader?.id).toBe('a')
   })
 
-  it('a server restarts from the snapshot that it was sent', () => {
+  it('a server restarts from a snapshot that it received from the leader', () => {
     const cluster = laggard()
     cluster.crash('c')
     cluster.restart('c')
@@ -196,7 +196,7 @@ describe('§7', () => {
     expect(cluster.node('c').state.commitIndex).toBe(5)
   })
 
-  it('a learner is sent a snapshot as any follower is', () => {
+  it('a lagging learner receives a snapshot like any follower', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'], learners: ['c'] })
     cluster.elect('a')
     cluster.cut('a', 'c')
@@ -208,14 +208,14 @@ describe('§7', () => {
     expect(cluster.node('c').state).toMatchObject({ snapshotIndex: 3, lastApplied: 3, role: 'follower' })
   })
 
-  it('leadership may be handed to a follower that was sent a snapshot', () => {
+  it('leadership can be transferred to a follower that caught up from a snapshot', () => {
     const cluster = laggard()
     cluster.node('a').transfer('c')
     cluster.run(100)
     expect(cluster.leader?.id).toBe('c')
   })
 
-  it('the next leader goes on when the one that sends a snapshot fails', () => {
+  it('a new leader brings a follower up to date when the old leader crashes while sending it a snapshot', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd'] })
     cluster.elect('a')
     cluster.cut('a', 'c')

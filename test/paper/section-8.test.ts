@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../support/core-cluster.js'
 import { heartbeat, heartbeatResponse, SoloCore } from '../support/solo-core.js'
 
-describe('§8', () => {
+describe('§8: client interaction', () => {
   it('a read writes nothing to the log', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -15,7 +15,7 @@ describe('§8', () => {
     expect(cluster.node('a').reads.concat(cluster.node('b').reads)).toMatchObject([{ readIndex: 1 }, { readIndex: 1 }])
   })
 
-  it('a leader knows what is committed once it has committed the no-op of its term', () => {
+  it("a new leader serves reads at the index of its term's committed no-op", () => {
     const cluster = new CoreCluster()
     cluster.elect('a').propose('x')
     cluster.settle()
@@ -27,7 +27,7 @@ describe('§8', () => {
     expect(cluster.leader?.reads).toEqual([{ type: 'ready', id, readIndex: 3 }])
   })
 
-  it('a leader asks whether it has been deposed before it answers a read', () => {
+  it('a deposed leader does not serve a read, because no quorum confirms its leadership', () => {
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.elect('a')
     cluster.partition(['a'], ['b', 'c'])
@@ -41,7 +41,7 @@ describe('§8', () => {
     expect(cluster.node('a').reads).toEqual([{ type: 'retry', id }])
   })
 
-  it('a client that asks another server is passed on to the leader', () => {
+  it('a follower forwards a proposal to the leader', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     const id = cluster.node('c').propose('x')
@@ -52,7 +52,7 @@ describe('§8', () => {
     ])
   })
 
-  it('where nobody leads a command is refused', () => {
+  it('a node that knows no leader rejects a proposal with noLeader', () => {
     const node = new SoloCore()
     const id = node.propose('x')
     expect(node.results).toEqual([{ type: 'noLeader', id }])
@@ -62,7 +62,7 @@ describe('§8', () => {
     expect(node.results.at(-1)).toEqual({ type: 'noLeader', id: second })
   })
 
-  it('H38: two leaders at once are legal; a read tells which one is meant', () => {
+  it('H38: a stale leader that sees a higher term while confirming a read steps down and asks for a retry', () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.acknowledge('b', 1)

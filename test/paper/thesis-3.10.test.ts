@@ -26,7 +26,7 @@ function leaderOf(options: ConstructorParameters<typeof SoloCore>[0] = {}): Solo
 const timeoutNow = (term: number): Message => ({ type: 'timeoutNow', term })
 
 describe('thesis §3.10: the leader', () => {
-  it('tells a target that has everything at once, and takes no proposal from then on', () => {
+  it('a leader sends TimeoutNow immediately to an up-to-date target, and rejects proposals from then on', () => {
     const leader = leaderOf()
     const id = leader.transfer('b')
     expect(leader.transfers).toEqual([{ type: 'begun', id, to: 'b' }])
@@ -38,7 +38,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.log).toHaveLength(1)
   })
 
-  it('brings the target up to date first: matchIndex must equal its last index', () => {
+  it("a leader sends TimeoutNow only when the target's matchIndex equals the leader's last index", () => {
     const leader = leaderOf()
     leader.propose('one')
     leader.propose('two')
@@ -51,7 +51,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.take('timeoutNow')).toEqual([{ to: 'b', message: timeoutNow(1) }])
   })
 
-  it('asks again once in a heartbeat interval, for a TimeoutNow that was lost', () => {
+  it('a leader resends TimeoutNow once per heartbeat interval, in case it was lost', () => {
     const leader = leaderOf()
     leader.transfer('b')
     leader.acknowledge('b', 1)
@@ -60,7 +60,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.take('timeoutNow')).toHaveLength(2)
   })
 
-  it('gives up after one election timeout and takes proposals again, in the same term', () => {
+  it('a leader aborts a transfer after one election timeout, and accepts proposals again in the same term', () => {
     const leader = leaderOf()
     leader.propose('one')
     const id = leader.transfer('b')
@@ -76,7 +76,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.results.at(-1)).toMatchObject({ type: 'appended', firstIndex: 3 })
   })
 
-  it('asks for a tick when it must give up, however far away the next heartbeat is', () => {
+  it('a leader schedules a tick for the transfer deadline, regardless of when the next heartbeat is due', () => {
     const leader = leaderOf({ heartbeatIntervalMs: 40 })
     leader.propose('one')
     leader.tick(30)
@@ -90,7 +90,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.clock).toBe(endsAt)
   })
 
-  it('ends it when it steps down, and says so', () => {
+  it("a transfer ends with reason 'steppedDown' when the leader steps down", () => {
     const leader = leaderOf()
     const id = leader.transfer('b')
     leader.receive('b', requestVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1, leadershipTransfer: true }))
@@ -98,7 +98,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.transfers.at(-1)).toEqual({ type: 'ended', id, to: 'b', reason: 'steppedDown', wasTold: true })
   })
 
-  it('ends it when the target is gone: its side ended the connection', () => {
+  it("a transfer ends with reason 'unreachable' when the target resets its connection", () => {
     const leader = leaderOf()
     const id = leader.transfer('b')
     leader.peerStatus('c', 'reset')
@@ -109,7 +109,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.state.role).toBe('leader')
   })
 
-  it('answers reads meanwhile, by a round as ever', () => {
+  it('a leader still serves reads through a heartbeat round during a transfer', () => {
     const leader = leaderOf()
     leader.transfer('b')
     const read = leader.read()
@@ -123,14 +123,14 @@ describe('thesis §3.10: the leader', () => {
     ['itself', 'a', 'self'],
     ['a learner', 'l', 'notVoter'],
     ['a stranger', 'x', 'notVoter'],
-  ])('refuses %s', (_, to, reason) => {
+  ])('a leader rejects a leadership transfer to %s', (_, to, reason) => {
     const leader = leaderOf({ learners: ['l'] })
     const id = leader.transfer(to)
     expect(leader.transfers).toEqual([{ type: 'refused', id, reason }])
     expect(leader.state.transfer).toBeNull()
   })
 
-  it('refuses a second one while one is under way, to the same target too', () => {
+  it('a leader rejects a second transfer while one is in progress, even to the same target', () => {
     const leader = leaderOf()
     leader.transfer('b')
     for (const to of ['b', 'c', null]) {
@@ -140,7 +140,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.state.transfer).toMatchObject({ to: 'b' })
   })
 
-  it('refuses where nobody could take over', () => {
+  it('a transfer is rejected on a sole voter and on a follower', () => {
     const sole = new SoloCore({ voters: ['a'], learners: ['l'] })
     sole.tick(0)
     expect(sole.state.role).toBe('leader')
@@ -152,8 +152,8 @@ describe('thesis §3.10: the leader', () => {
   })
 })
 
-describe('thesis §3.10: without a name', () => {
-  it('takes the voter that is most up to date, never a learner', () => {
+describe('thesis §3.10: choosing a target', () => {
+  it('a transfer without a target picks the most up-to-date voter, never a learner', () => {
     const leader = leaderOf({ voters: ['a', 'b', 'c', 'd'], learners: ['l'] })
     leader.propose('one')
     leader.acknowledge('l', 2)
@@ -162,7 +162,7 @@ describe('thesis §3.10: without a name', () => {
     expect(leader.transfers).toMatchObject([{ type: 'begun', to: 'c' }])
   })
 
-  it('leaves out who was not heard within an election timeout', () => {
+  it('a transfer without a target skips voters that have not responded within an election timeout', () => {
     const leader = leaderOf({ voters: ['a', 'b', 'c', 'd', 'e'] })
     leader.propose('one')
     leader.acknowledge('b', 2)
@@ -174,7 +174,7 @@ describe('thesis §3.10: without a name', () => {
     expect(leader.transfers).toMatchObject([{ type: 'begun', to: expect.stringMatching(/[cd]/) as string }])
   })
 
-  it('of equals takes the one heard last', () => {
+  it('a transfer without a target picks the most recently heard of equally up-to-date voters', () => {
     const leader = leaderOf()
     leader.tick(20)
     leader.receive('c', heartbeatResponse({ term: 1 }))
@@ -192,7 +192,7 @@ describe('thesis §3.10: the target', () => {
     return node
   }
 
-  it('campaigns at once without a pre-vote, and says why it may disturb', () => {
+  it('on TimeoutNow, the target skips the pre-vote and sends RequestVote with leadershipTransfer set', () => {
     const node = follower()
     node.receive('b', timeoutNow(1))
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 2, votedFor: 'a' })
@@ -202,7 +202,7 @@ describe('thesis §3.10: the target', () => {
     ])
   })
 
-  it('asks for votes only when its own is durable (H6)', () => {
+  it('a transfer target requests votes only after its own vote is durable (H6)', () => {
     const node = follower()
     node.persistence = 'later'
     node.receive('b', timeoutNow(1))
@@ -211,7 +211,7 @@ describe('thesis §3.10: the target', () => {
     expect(node.take('requestVote')).toHaveLength(2)
   })
 
-  it('does not disturb when it campaigns again by itself: the next election begins with pre-votes', () => {
+  it('a transfer target whose election times out falls back to a normal election with a pre-vote', () => {
     const node = follower()
     node.receive('b', timeoutNow(1))
     node.sent = []
@@ -223,7 +223,7 @@ describe('thesis §3.10: the target', () => {
     expect(node.last('requestVote')).toMatchObject({ term: 3, leadershipTransfer: false })
   })
 
-  it('ignores one of an earlier term, of another than its leader, and a copy', () => {
+  it('a follower ignores a TimeoutNow that is stale, duplicated or not from its leader', () => {
     const node = follower({ currentTerm: 1 })
     node.receive('c', heartbeat({ term: 2 }))
     for (const [from, term] of [
@@ -238,7 +238,7 @@ describe('thesis §3.10: the target', () => {
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 3 })
   })
 
-  it('is no learner, no stranger and no leader', () => {
+  it('a learner, a non-member and a leader ignore TimeoutNow', () => {
     for (const options of [{ voters: ['b', 'c'], learners: ['a'] }, { voters: ['b', 'c'] }]) {
       const node = follower(options)
       node.receive('b', timeoutNow(1))
@@ -250,8 +250,8 @@ describe('thesis §3.10: the target', () => {
   })
 })
 
-describe('thesis §4.2.3: the exemption', () => {
-  it('who hears a leader answers a vote that this leader asked for, and no other', () => {
+describe('thesis §4.2.3: leadership transfer overrides stickiness', () => {
+  it('a follower with a live leader grants a vote only if the request has leadershipTransfer set', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
     node.receive('c', requestVote({ term: 2 }))
@@ -260,7 +260,7 @@ describe('thesis §4.2.3: the exemption', () => {
     expect(node.state).toMatchObject({ currentTerm: 2, votedFor: 'c' })
   })
 
-  it('it does not lift the other rules: one vote a term, for a log that is up to date', () => {
+  it('leadershipTransfer does not bypass the up-to-date log check or the limit of one vote per term', () => {
     const node = new SoloCore({ terms: [1, 1], currentTerm: 1 })
     node.receive('c', requestVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1, leadershipTransfer: true }))
     expect(node.last('requestVoteResponse').voteGranted).toBe(false)
@@ -271,7 +271,7 @@ describe('thesis §4.2.3: the exemption', () => {
 })
 
 describe('thesis §3.10: the cluster', () => {
-  it('has a new leader within two round trips, long before an election timeout', () => {
+  it('a leadership transfer completes without waiting for any timeout', () => {
     const cluster = new CoreCluster()
     cluster.elect('a').propose('one')
     cluster.settle()
@@ -282,7 +282,7 @@ describe('thesis §3.10: the cluster', () => {
     for (const node of cluster.up) expect(node.state.leaderId).toBe('c')
   })
 
-  it('hands over in a cluster of seven', () => {
+  it('a leadership transfer succeeds in a cluster of seven voters', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e', 'f', 'g'] })
     cluster.elect('a')
     cluster.node('a').transfer()
@@ -291,7 +291,7 @@ describe('thesis §3.10: the cluster', () => {
     for (const node of cluster.up) expect(node.state.leaderId).toBe(cluster.leader?.id)
   })
 
-  it('can hand it round, and back', () => {
+  it('leadership can be transferred through every node and back to the first', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     for (const to of ['b', 'c', 'a']) {
@@ -303,7 +303,7 @@ describe('thesis §3.10: the cluster', () => {
     expect(cluster.leader?.state).toMatchObject({ leaderId: 'a', currentTerm: 4 })
   })
 
-  it('brings a target up that missed much, and commits under it what was appended before', () => {
+  it('a transfer first catches up a lagging target, and all earlier entries commit under the new leader', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.cut('a', 'c')
@@ -317,7 +317,7 @@ describe('thesis §3.10: the cluster', () => {
     expect(cluster.checks.committedIndex).toBe(22)
   })
 
-  it('goes on under the old leader where the target is away', () => {
+  it('the old leader continues in the same term if the transfer target is down', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.crash('c')
@@ -329,7 +329,7 @@ describe('thesis §3.10: the cluster', () => {
     expect(cluster.checks.committedIndex).toBe(2)
   })
 
-  it('survives any loss of its messages: it has one leader, and what was committed stays', () => {
+  it('a transfer that loses TimeoutNow or vote messages still ends with a leader and loses no committed entry', () => {
     for (const lost of ['timeoutNow', 'requestVote', 'requestVoteResponse'] as const) {
       const cluster = new CoreCluster()
       cluster.elect('a').propose('one')
@@ -349,7 +349,7 @@ describe('thesis §3.10: the cluster', () => {
     }
   })
 
-  it('a late TimeoutNow of a transfer that was given up costs an election, and nothing else', () => {
+  it('a delayed TimeoutNow from an aborted transfer loses no entries and leaves the cluster with a leader', () => {
     const cluster = new CoreCluster()
     cluster.elect('a').propose('one')
     cluster.settle()
@@ -369,8 +369,8 @@ describe('thesis §3.10: the cluster', () => {
   })
 })
 
-describe('rules that are broken are noticed', () => {
-  it('a TimeoutNow before the target has caught up comes to nothing: it loses the election', () => {
+describe('leadership transfer with deliberately broken rules', () => {
+  it('a target that is sent TimeoutNow before it has caught up loses the election', () => {
     const cluster = new CoreCluster({ rules: { ...RULES, isCaughtUp: () => true } })
     cluster.elect('a')
     cluster.cut('a', 'c')
@@ -383,7 +383,7 @@ describe('rules that are broken are noticed', () => {
     expect(cluster.leader?.id).not.toBe('c')
   })
 
-  it('a voter that makes no exception lets no transfer succeed', () => {
+  it('a transfer fails if voters do not exempt it from leader stickiness', () => {
     const cluster = new CoreCluster({ rules: { ...RULES, overrulesStickiness: () => false } })
     cluster.elect('a')
     cluster.node('a').transfer('b')

@@ -6,7 +6,7 @@ import { CoreCluster } from '../support/core-cluster.js'
 import { heartbeat, heartbeatResponse, preVote, requestVote, SoloCore } from '../support/solo-core.js'
 
 describe('thesis §4.2.3: stickiness', () => {
-  it('within the shortest election timeout a follower of a leader ignores RequestVote, its term too', () => {
+  it('a follower ignores RequestVote and its term within the minimum election timeout after a heartbeat', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
     node.sent = []
@@ -19,7 +19,7 @@ describe('thesis §4.2.3: stickiness', () => {
     expect(node.state).toMatchObject({ currentTerm: 9, votedFor: 'c' })
   })
 
-  it('refuses a pre-vote meanwhile, and grants it after', () => {
+  it('a follower rejects pre-votes within the minimum election timeout after a heartbeat, and grants them later', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
     node.clock += 99
@@ -30,7 +30,7 @@ describe('thesis §4.2.3: stickiness', () => {
     expect(node.last('preVoteResponse').voteGranted).toBe(true)
   })
 
-  it('a leader never helps to replace itself', () => {
+  it('a leader ignores RequestVote and rejects pre-votes, even with a higher term', () => {
     const node = new SoloCore()
     node.becomeLeader()
     node.receive('b', requestVote({ term: 9, lastLogIndex: 9, lastLogTerm: 8 }))
@@ -39,14 +39,14 @@ describe('thesis §4.2.3: stickiness', () => {
     expect(node.last('preVoteResponse').voteGranted).toBe(false)
   })
 
-  it('a leader of the past is no reason to be sticky', () => {
+  it('a heartbeat from an earlier term does not make a follower reject pre-votes', () => {
     const node = new SoloCore({ currentTerm: 2 })
     node.receive('b', heartbeat({ term: 1 }))
     node.receive('c', preVote({ term: 3 }))
     expect(node.last('preVoteResponse').voteGranted).toBe(true)
   })
 
-  it('a restarted voter has heard nobody and votes', () => {
+  it('a restarted voter knows no leader, and grants a pre-vote immediately', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
     node.crash()
@@ -57,7 +57,7 @@ describe('thesis §4.2.3: stickiness', () => {
 })
 
 describe('thesis §6.2: CheckQuorum', () => {
-  it('answers of a quorum keep a leader; answers of learners and of a minority do not', () => {
+  it('a leader stays while a quorum of voters responds, and steps down if only a minority and learners do', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'], learners: ['l'] })
     node.becomeLeader(['b', 'c', 'd', 'e'])
     const hear = (...ids: string[]) => {
@@ -74,7 +74,7 @@ describe('thesis §6.2: CheckQuorum', () => {
     expect(node.state.role).toBe('follower')
   })
 
-  it('a leader that stepped down stops all traffic and starts its timer anew', () => {
+  it('a leader that stepped down stops sending messages and resets its election timer', () => {
     const node = new SoloCore()
     node.becomeLeader()
     node.tick(100)
@@ -84,7 +84,7 @@ describe('thesis §6.2: CheckQuorum', () => {
     expect(node.sent).toEqual([])
   })
 
-  it('H13: with a link that works one way only, for ever, there is one stable leader', () => {
+  it('H13: the cluster keeps a stable leader when one link permanently works in one direction only', () => {
     for (const [from, to] of [
       ['a', 'b'],
       ['b', 'a'],
@@ -100,7 +100,7 @@ describe('thesis §6.2: CheckQuorum', () => {
     }
   })
 
-  it('H13: a leader that can send but not hear makes room', () => {
+  it('H13: a leader that can send but not receive steps down', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.cut('b', 'a')
@@ -110,7 +110,7 @@ describe('thesis §6.2: CheckQuorum', () => {
     expect(cluster.node('a').state.role).not.toBe('leader')
   })
 
-  it('H13: a leader that can hear but not send is replaced, and follows', () => {
+  it('H13: a leader that can receive but not send is replaced, and follows the new leader', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.cut('a', 'b')
@@ -120,7 +120,7 @@ describe('thesis §6.2: CheckQuorum', () => {
     expect(cluster.node('a').state).toMatchObject({ role: 'follower', leaderId: cluster.leader?.id })
   })
 
-  it('H14: a partial partition, a ring and a bridge keep one leader', () => {
+  it('H14: the cluster keeps a stable leader in partial-partition, ring and bridge topologies', () => {
     const ids = ['a', 'b', 'c', 'd', 'e']
     const joined = {
       partial: (x: number, y: number) => !(x === 0 && y === 2) && !(x === 2 && y === 0),
@@ -144,8 +144,8 @@ describe('thesis §6.2: CheckQuorum', () => {
   })
 })
 
-describe('stalls', () => {
-  it('H16, H105: after a gap longer than the timeout nobody campaigns at once; the timer starts again', () => {
+describe('event loop stalls', () => {
+  it('H16, H105: after a stall longer than the election timeout, a follower resets its timer instead of campaigning', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
     node.clock += 3_000
@@ -154,7 +154,7 @@ describe('stalls', () => {
     expect(node.state.electionDeadline).toBeGreaterThanOrEqual(node.clock + 100)
   })
 
-  it('a gap of just the timeout is no stall', () => {
+  it('a gap between ticks of at most one election timeout does not count as a stall', () => {
     const node = new SoloCore({ currentTerm: 1, seed: 3 })
     node.clock = node.state.electionDeadline
     while (node.clock - node.state.now > 100) node.step({ type: 'tick', now: node.state.now + 100 })
@@ -162,7 +162,7 @@ describe('stalls', () => {
     expect(node.state.role).toBe('preCandidate')
   })
 
-  it('a leader that stood still has one timeout to hear from its quorum, and no more', () => {
+  it('after a stall, a leader gets exactly one election timeout to hear from a quorum', () => {
     const node = new SoloCore()
     node.becomeLeader()
     node.clock += 3_000
@@ -172,15 +172,15 @@ describe('stalls', () => {
     expect(node.state.role).toBe('follower')
   })
 
-  it('a clock that goes back is a broken promise of the driver and stops the node', () => {
+  it('the core fails an assertion if its clock goes backwards', () => {
     const node = new SoloCore()
     node.tick(50)
     expect(() => node.step({ type: 'tick', now: 49 })).toThrow(/clock never goes back/)
   })
 })
 
-describe('the connection of the leader was ended by its side', () => {
-  it('a follower asks early, and the others must agree', () => {
+describe('connection reset by the leader', () => {
+  it("followers elect a new leader before the election timeout when the crashed leader's connections reset", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.run(60)
@@ -190,7 +190,7 @@ describe('the connection of the leader was ended by its side', () => {
     expect(cluster.leader?.id).toMatch(/[bc]/)
   })
 
-  it('a follower that saw it too grants a pre-vote at once, well within the timeout', () => {
+  it('a follower grants a pre-vote immediately after its leader resets the connection', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
     node.peerStatus('b', 'reset')
@@ -198,7 +198,7 @@ describe('the connection of the leader was ended by its side', () => {
     expect(node.last('preVoteResponse').voteGranted).toBe(true)
   })
 
-  it('while the leader lives and the others hear it nothing happens', () => {
+  it('a connection reset on one follower does not depose a leader that the others still hear', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.run(60)
@@ -207,7 +207,7 @@ describe('the connection of the leader was ended by its side', () => {
     expect(cluster.leader?.state).toMatchObject({ leaderId: 'a', currentTerm: 1 })
   })
 
-  it('the end of another connection, or one that we closed, changes nothing', () => {
+  it('a follower ignores a reset by a non-leader, and a connection to the leader that was closed locally', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
     const before = structuredClone(node.state)
@@ -217,7 +217,7 @@ describe('the connection of the leader was ended by its side', () => {
     expect(node.state).toEqual(before)
   })
 
-  it('a rule that is never sticky would let any reset depose a living leader', () => {
+  it('without leader stickiness, a single connection reset deposes a healthy leader', () => {
     const cluster = new CoreCluster({ rules: { ...RULES, isSticky: () => false } })
     cluster.elect('a')
     cluster.node('b').peerStatus('a', 'reset')

@@ -53,7 +53,7 @@ function reads(leader: SoloCore): boolean {
 }
 
 describe('thesis §6.4.1: the leader', () => {
-  it('asks nobody for a promise before somebody reads by lease, and 10 s later no more', () => {
+  it('a leader requests lease promises only after a lease read, and stops 10 s after the last one', () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.acknowledge('b', 1)
@@ -70,7 +70,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(newest(leader).leaseMs).toBe(0)
   })
 
-  it('asks for no more than voters promise, however long its election timeout is', () => {
+  it('a leader requests a lease of at most 60 s, however long its election timeout is', () => {
     const leader = new SoloCore({ electionTimeoutMs: 100_000, heartbeatIntervalMs: 30 })
     leader.becomeLeader()
     leader.acknowledge('b', 1)
@@ -78,7 +78,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(newest(leader).leaseMs).toBe(60_000)
   })
 
-  it('answers without a round while a quorum has promised: from when it sent what was answered, less the drift', () => {
+  it("a leader serves lease reads locally until the heartbeat's send time plus the promised duration, minus drift", () => {
     const leader = askingLeader()
     const sentMs = newest(leader).sentMs
     leader.clock += 25
@@ -92,7 +92,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
-  it('takes less than it asked for, and nothing of a voter that promised nothing', () => {
+  it('a leader accepts a shorter promise than it requested, and ignores a promise of 0 ms', () => {
     const leader = askingLeader()
     promise(leader, 'c', 0)
     expect(reads(leader)).toBe(false)
@@ -102,7 +102,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
-  it('H117: has none by an answer to what it sent before its machine was suspended', () => {
+  it('H117: a response to a heartbeat sent before the machine was suspended grants no lease', () => {
     const leader = askingLeader()
     leader.wallTime += 60_000
     promise(leader)
@@ -112,7 +112,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(true)
   })
 
-  it('needs a quorum: one of four others is none', () => {
+  it('a lease requires promises from a quorum: one of four followers is not enough', () => {
     const leader = askingLeader({ voters: ['a', 'b', 'c', 'd', 'e'] })
     leader.acknowledge('d', 1)
     promise(leader)
@@ -121,7 +121,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(true)
   })
 
-  it('H63: has none before an entry of its term is committed', () => {
+  it('H63: a leader has no lease until an entry of its term is committed', () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.read(true)
@@ -132,7 +132,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(true)
   })
 
-  it('H117: has none any more in a term in which it told somebody to take over, and asks for none', () => {
+  it('H117: after sending TimeoutNow, a leader neither holds nor requests a lease for the rest of its term', () => {
     const leader = askingLeader()
     promise(leader)
     leader.transfer('b')
@@ -147,7 +147,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
-  it('H20: keeps it while the target of a transfer catches up: nobody was told to campaign', () => {
+  it('H20: a leader keeps its lease while a transfer target catches up, before TimeoutNow is sent', () => {
     const leader = askingLeader()
     promise(leader)
     leader.propose('one')
@@ -156,7 +156,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(true)
   })
 
-  it('H117: counts the promises of the voters in force, also before their configuration is committed', () => {
+  it('H117: a lease counts only promises from voters in the latest configuration, even if it is uncommitted', () => {
     const leader = askingLeader()
     promise(leader)
     expect(reads(leader)).toBe(true)
@@ -172,7 +172,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(true)
   })
 
-  it('H117: forgets it when the wall clock says that the machine was suspended', () => {
+  it('H117: a leader drops its lease when a wall clock jump shows that the machine was suspended', () => {
     const leader = askingLeader()
     promise(leader)
     leader.wallTime += leader.clock
@@ -184,7 +184,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
-  it('H105: has what is left of it when its event loop stood still', () => {
+  it('H105: a leader keeps the remainder of its lease after an event loop stall', () => {
     const leader = askingLeader()
     const sentMs = promise(leader, 'b', 60_000)
     leader.clock += 101
@@ -193,14 +193,14 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
-  it('has it by itself where it is the only voter', () => {
+  it('a sole voter serves lease reads without any promises', () => {
     const leader = new SoloCore({ voters: ['a'] })
     leader.tick()
     expect(leader.state.role).toBe('leader')
     expect(reads(leader)).toBe(true)
   })
 
-  it('answers a follower by its lease too, and by a round without one', () => {
+  it("a leader with a lease answers a follower's lease read without a heartbeat round", () => {
     const cluster = new CoreCluster()
     const leader = cluster.elect('a')
     cluster.read('b', true)
@@ -215,7 +215,7 @@ describe('thesis §6.4.1: the leader', () => {
 })
 
 describe('thesis §6.4.1: the voter', () => {
-  it('promises only what its store already holds, and answers 0 until then', () => {
+  it('a voter promises a lease only once the duration is durable, and responds with leaseMs 0 until then', () => {
     const voter = new SoloCore({ terms: [1], currentTerm: 1 })
     voter.persistence = 'later'
     voter.receive('b', heartbeat({ term: 1, leaseMs: 100 }))
@@ -233,7 +233,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.writes).toEqual([])
   })
 
-  it('promises nothing to a leader of the past, nor longer than a minute', () => {
+  it('a voter promises no lease to a stale leader, or for longer than 60 s', () => {
     const voter = new SoloCore({ terms: [1], currentTerm: 2 })
     voter.receive('b', heartbeat({ term: 1, leaseMs: 100 }))
     voter.receive('c', heartbeat({ term: 2, leaseMs: 60_001 }))
@@ -244,7 +244,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.state.leasePromiseMs).toBe(0)
   })
 
-  it('H117: elects nobody until its time is over, whatever its own election timeout is', () => {
+  it('H117: a voter grants no vote or pre-vote until its lease promise expires, regardless of its election timeout', () => {
     const voter = boundVoter({ electionTimeoutMs: 30, heartbeatIntervalMs: 10 })
     voter.clock = 119
     voter.receive('c', preVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1 }))
@@ -259,7 +259,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.last('requestVoteResponse').voteGranted).toBe(true)
   })
 
-  it('does not campaign itself before that', () => {
+  it('a voter does not campaign until its lease promise expires', () => {
     const voter = boundVoter({ electionTimeoutMs: 30, heartbeatIntervalMs: 10 })
     voter.tick(99)
     expect(voter.state.role).toBe('follower')
@@ -267,7 +267,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.state.role).toBe('preCandidate')
   })
 
-  it('H117: keeps its promise when the connection of its leader ends, and campaigns soon after it', () => {
+  it('H117: a voter keeps its promise when the leader resets the connection, and campaigns soon after it expires', () => {
     const voter = boundVoter()
     voter.peerStatus('b', 'reset')
     voter.receive('c', requestVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1 }))
@@ -278,7 +278,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.state.role).toBe('preCandidate')
   })
 
-  it('refuses also in a term that it got into without a vote', () => {
+  it('a voter with an active lease promise rejects votes even after it has moved to a higher term', () => {
     const voter = boundVoter()
     voter.receive('c', heartbeatResponse({ term: 2 }))
     expect(voter.state.currentTerm).toBe(2)
@@ -287,7 +287,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.state.votedFor).toBeNull()
   })
 
-  it('H20: votes for whom a leader told to take over, whoever holds its promise', () => {
+  it('H20: a voter with an active lease promise still votes in a leadership transfer', () => {
     const asked = { lastLogIndex: 1, lastLogTerm: 1, leadershipTransfer: true }
     for (const term of [2, 3]) {
       const voter = boundVoter()
@@ -296,7 +296,7 @@ describe('thesis §6.4.1: the voter', () => {
     }
   })
 
-  it('campaigns when its leader tells it to', () => {
+  it('a voter with an active lease promise still campaigns on TimeoutNow from its leader', () => {
     const target = boundVoter()
     target.receive('b', { type: 'timeoutNow', term: 1 })
     expect(target.state.role).toBe('candidate')
@@ -306,7 +306,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(follower.state.role).toBe('candidate')
   })
 
-  it('H69: after a restart keeps the longest promise that it ever made, unless a leader asked for the election', () => {
+  it('H69: a restarted voter waits out the longest promise that it ever made, except in a leadership transfer', () => {
     const voter = boundVoter()
     voter.crash()
     voter.start(1_000)
@@ -326,7 +326,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(asked.last('requestVoteResponse').voteGranted).toBe(true)
   })
 
-  it('waits also where it is the only voter', () => {
+  it('a restarted sole voter waits out its lease promise before becoming leader', () => {
     const voter = boundVoter()
     voter.crash()
     const alone = new SoloCore({ voters: ['a'], disk: { ...voter.durable } })

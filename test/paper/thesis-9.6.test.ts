@@ -7,7 +7,7 @@ import { heartbeat, preVote, SoloCore } from '../support/solo-core.js'
 const grant = (round: number, term = 1) => ({ type: 'preVoteResponse', term, round, voteGranted: true }) as const
 
 describe('thesis §9.6: PreVote', () => {
-  it('asks the other voters about the next term, without entering it', () => {
+  it('a pre-candidate sends PreVote for the next term to the other voters, without incrementing its own term', () => {
     const node = new SoloCore({ terms: [1, 2], learners: ['l'] })
     node.timeOut()
     expect(node.state).toMatchObject({ role: 'preCandidate', currentTerm: 2, votedFor: null })
@@ -16,7 +16,7 @@ describe('thesis §9.6: PreVote', () => {
     expect(asked[0]?.message).toEqual(preVote({ term: 3, round: 1, lastLogIndex: 2, lastLogTerm: 2 }))
   })
 
-  it('raises its term only when a majority would vote for it', () => {
+  it('a pre-candidate increments its term only after a majority grants its pre-vote', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     node.timeOut()
     node.receive('b', grant(1))
@@ -25,7 +25,7 @@ describe('thesis §9.6: PreVote', () => {
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 1 })
   })
 
-  it('H11: changes nothing on the voter, whatever the answer', () => {
+  it("H11: a pre-vote request leaves the voter's state unchanged, whether granted or rejected", () => {
     const clocks = { wallTime: 0, wallAheadMs: 0, wallSteadySince: 0 }
     for (const [terms, lastLogTerm] of [
       [[1], 1],
@@ -40,14 +40,14 @@ describe('thesis §9.6: PreVote', () => {
     }
   })
 
-  it('grants to several candidates: only the vote itself is given once', () => {
+  it('a voter grants pre-votes to several candidates in the same term', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c'] })
     node.receive('b', preVote({ term: 1 }))
     node.receive('c', preVote({ term: 1 }))
     expect(node.take('preVoteResponse').map(({ message }) => message.voteGranted)).toEqual([true, true])
   })
 
-  it('is refused to a log that is behind, to a term that is over, and by a store without a configuration', () => {
+  it("a pre-vote is rejected if the candidate's log is outdated or its proposed term is not above the voter's", () => {
     const behind = new SoloCore({ terms: [1, 1], currentTerm: 1 })
     behind.receive('b', preVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1 }))
     expect(behind.last('preVoteResponse')).toMatchObject({ term: 1, voteGranted: false })
@@ -56,7 +56,7 @@ describe('thesis §9.6: PreVote', () => {
     expect(later.last('preVoteResponse')).toMatchObject({ term: 4, voteGranted: false })
   })
 
-  it('H10: a refusal with a later term brings the asker to it, so that it can win next', () => {
+  it('H10: a pre-candidate adopts the higher term from a rejection, so that it can win the next election', () => {
     const cluster = new CoreCluster({ disks: { a: diskOf([1, 1], 1), b: diskOf([1], 5) } })
     cluster.crash('c')
     cluster.run(1_000)
@@ -64,7 +64,7 @@ describe('thesis §9.6: PreVote', () => {
     expect(cluster.leader?.state.currentTerm).toBe(6)
   })
 
-  it('H12: a grant of an earlier round counts for nothing', () => {
+  it('H12: a pre-candidate ignores pre-votes granted in an earlier round', () => {
     const node = new SoloCore()
     node.timeOut()
     node.timeOut()
@@ -75,14 +75,14 @@ describe('thesis §9.6: PreVote', () => {
     expect(node.state.role).toBe('candidate')
   })
 
-  it('H4: a grant that comes to a candidate is no vote', () => {
+  it('H4: a candidate does not count granted pre-votes as votes', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     node.becomeCandidate(['b', 'c'])
     for (const from of ['b', 'c', 'd', 'e']) node.receive(from, grant(1))
     expect(node.state.role).toBe('candidate')
   })
 
-  it('a pre-candidate that hears its leader again follows it, in the same term', () => {
+  it('a pre-candidate that hears from its leader again becomes a follower in the same term', () => {
     const node = new SoloCore({ currentTerm: 3 })
     node.receive('b', heartbeat({ term: 3 }))
     node.timeOut()
@@ -91,7 +91,7 @@ describe('thesis §9.6: PreVote', () => {
     expect(node.state).toMatchObject({ role: 'follower', leaderId: 'b', currentTerm: 3 })
   })
 
-  it('H9: a node that was cut off for long comes back without deposing anybody', () => {
+  it('H9: a node rejoins after a long partition without deposing the leader', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.partition(['a', 'b'], ['c'])
@@ -103,7 +103,7 @@ describe('thesis §9.6: PreVote', () => {
     expect(cluster.node('c').state.leaderId).toBe('a')
   })
 
-  it('H10: a candidate whose term is ahead of the cluster is taken in by an election at its term', () => {
+  it('H10: a node that rejoins with a higher term triggers an election above that term, and catches up', () => {
     const disks = { a: diskOf([1, 1], 1), b: diskOf([1, 1], 1), c: diskOf([1], 8, 'c') }
     const cluster = new CoreCluster({ disks })
     cluster.crash('c')
@@ -115,7 +115,7 @@ describe('thesis §9.6: PreVote', () => {
     expect(cluster.node('c').log).toEqual(cluster.leader?.log)
   })
 
-  it('two pre-candidates that cannot win leave the terms alone', () => {
+  it('isolated pre-candidates never increment their terms', () => {
     const disks = { a: diskOf([1], 2), b: diskOf([1], 2), c: diskOf([1, 2], 2) }
     const cluster = new CoreCluster({ disks })
     cluster.partition(['a'], ['b'], ['c'])
@@ -123,7 +123,7 @@ describe('thesis §9.6: PreVote', () => {
     for (const node of cluster.up) expect(node.state.currentTerm).toBe(2)
   })
 
-  it('without stickiness a node behind a bad link would depose the leader for ever (so it goes with PreVote)', () => {
+  it('PreVote without leader stickiness lets a node with one broken link depose the leader', () => {
     const cluster = new CoreCluster({ rules: { ...RULES, isSticky: () => false } })
     cluster.elect('a')
     cluster.cut('a', 'c')

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { CoreCluster, diskOf } from '../../support/core-cluster.js'
 import { preVote, requestVote } from '../../support/solo-core.js'
 
-describe('a candidate that others do not need', () => {
-  it('moves neither leader nor followers, however often it asks and whatever its term', () => {
+describe('a disruptive candidate', () => {
+  it('repeated RequestVotes with ever higher terms disturb neither the leader nor its followers', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     for (let round = 1; round <= 100; round++) {
@@ -17,7 +17,7 @@ describe('a candidate that others do not need', () => {
     expect(cluster.node('a').roles.filter(({ previous }) => previous === 'leader')).toEqual([])
   })
 
-  it('is refused as pre-candidate too, so that no log, however long, deposes a leader', () => {
+  it("repeated pre-votes are rejected while the leader is healthy, however long the candidate's log is", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     for (let round = 1; round <= 100; round++) {
@@ -38,7 +38,7 @@ describe('a candidate that others do not need', () => {
 
 describe('a follower whose term is ahead', () => {
   it.each([1, 2, 3, 4, 5])(
-    'costs the leader its term once, and the cluster goes on at a later one, seed %d',
+    'a follower that rejoins with a higher term deposes the leader, and the next leader is stable (seed %d)',
     (seed) => {
       const disks = { a: diskOf([1, 1], 1), b: diskOf([1, 1], 1), c: diskOf([1], 20, 'c') }
       const cluster = new CoreCluster({ disks, seed })
@@ -57,7 +57,7 @@ describe('a follower whose term is ahead', () => {
 })
 
 describe('a learner whose term is ahead', () => {
-  it('joins without being elected, and the cluster writes on and keeps its leader', () => {
+  it('a learner that rejoins with a higher term is not elected, and the cluster then commits under a stable leader', () => {
     const cluster = new CoreCluster({ learners: ['l'], disks: { l: diskOf([], 21, 'l') } })
     cluster.crash('l')
     cluster.elect('a')
@@ -75,8 +75,8 @@ describe('a learner whose term is ahead', () => {
   })
 })
 
-describe('questions without end', () => {
-  it('from a leader that sends no heartbeats any more keep nobody from electing another one', () => {
+describe('endless pre-votes', () => {
+  it('repeated pre-votes from a leader whose heartbeats are lost do not prevent the election of a new leader', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.run(100)

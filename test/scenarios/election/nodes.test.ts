@@ -13,7 +13,7 @@ const ELECTION_TIMEOUT_MS = 150
 const HEARTBEAT_INTERVAL_MS = 50
 
 describe('a leader that lost its only follower', () => {
-  test('gives up at the heartbeat after an election timeout, says so, and neither names a leader afterwards', async () => {
+  test('a leader that loses its only follower steps down after an election timeout, and both nodes report no leader', async () => {
     cluster = await new TestCluster({ ids: ['a', 'b'] }).start()
     const { leader, network, clock } = cluster
     const [follower] = cluster.followers
@@ -39,8 +39,8 @@ describe('a leader that lost its only follower', () => {
   })
 })
 
-describe('every change of leadership', () => {
-  test('is told on each node in the order of the terms, and the latest is what status says', async () => {
+describe('leadership change events', () => {
+  test('every node emits leader events in term order, and the latest event matches status()', async () => {
     cluster = new TestCluster()
     const { nodes, network, clock, ids } = cluster
     const leaders = new Map<number, string>()
@@ -75,7 +75,7 @@ describe('every change of leadership', () => {
   })
 })
 
-describe('votes that are slow on their way', () => {
+describe('delayed vote messages', () => {
   const isVote = ({ message: { type } }: Sent): boolean => type === 'requestVote' || type === 'preVote'
   const isAnswer = ({ message: { type } }: Sent): boolean => type.endsWith('VoteResponse')
   const rows: readonly { readonly what: string; readonly isSlow: (sent: Sent) => boolean }[] = [
@@ -84,49 +84,52 @@ describe('votes that are slow on their way', () => {
     { what: 'answers of three of five', isSlow: (sent) => isAnswer(sent) && ['b', 'd', 'e'].includes(sent.from) },
   ]
 
-  test.each(rows)('($what) cost neither leader nor writes, also when the leader is lost', async ({ isSlow }) => {
-    cluster = new TestCluster({ ids: ['a', 'b', 'c', 'd', 'e'] })
-    const { network, clock, ids } = cluster
-    let lost: string | null = null
-    network.isLost = (sent) => {
-      if (sent.from === lost || sent.to === lost) return true
-      if (!isSlow(sent)) return false
-      // Up to two timeouts late: behind the next question of the same node, and sometimes behind its term.
-      const delayMs = ELECTION_TIMEOUT_MS / 3 + ((network.sent.length * 37) % (2 * ELECTION_TIMEOUT_MS))
-      clock.schedule(clock.now() + delayMs, () => {
-        if (sent.from !== lost && sent.to !== lost) network.inject(sent.from, sent.to, sent.message)
-      })
-      return true
-    }
-    for (const node of cluster.nodes.values()) await node.start()
-    let total = 0
-    for (let round = 0; round < 4; round++) {
-      await cluster.runUntil(
-        () => [...(cluster?.nodes.values() ?? [])].some((node) => node.isLeader && node.id !== lost),
-        20_000,
-      )
-      const writer = [...cluster.nodes.values()].find((node) => node.isLeader && node.id !== lost)
-      for (let at = 1; at <= 25; at++) {
-        const write = writer?.propose(bytes(1)) as Promise<unknown>
-        await cluster.settled(write)
-        total += 1
+  test.each(rows)(
+    'leaders are elected and no write is lost across failovers, despite delayed vote $what',
+    async ({ isSlow }) => {
+      cluster = new TestCluster({ ids: ['a', 'b', 'c', 'd', 'e'] })
+      const { network, clock, ids } = cluster
+      let lost: string | null = null
+      network.isLost = (sent) => {
+        if (sent.from === lost || sent.to === lost) return true
+        if (!isSlow(sent)) return false
+        // Up to two timeouts late: behind the next question of the same node, and sometimes behind its term.
+        const delayMs = ELECTION_TIMEOUT_MS / 3 + ((network.sent.length * 37) % (2 * ELECTION_TIMEOUT_MS))
+        clock.schedule(clock.now() + delayMs, () => {
+          if (sent.from !== lost && sent.to !== lost) network.inject(sent.from, sent.to, sent.message)
+        })
+        return true
       }
-      lost = round < 3 ? (writer?.id ?? null) : null
-      await clock.run(500)
-    }
-    await cluster.runUntil(() => ids.every((id) => cluster?.machine(id).total === total), 20_000)
-    const orders = ids.map((id) =>
-      cluster
-        ?.machine(id)
-        .calls.map(({ index, term }) => `${index}/${term}`)
-        .join(' '),
-    )
-    expect(new Set(orders).size).toBe(1)
-  })
+      for (const node of cluster.nodes.values()) await node.start()
+      let total = 0
+      for (let round = 0; round < 4; round++) {
+        await cluster.runUntil(
+          () => [...(cluster?.nodes.values() ?? [])].some((node) => node.isLeader && node.id !== lost),
+          20_000,
+        )
+        const writer = [...cluster.nodes.values()].find((node) => node.isLeader && node.id !== lost)
+        for (let at = 1; at <= 25; at++) {
+          const write = writer?.propose(bytes(1)) as Promise<unknown>
+          await cluster.settled(write)
+          total += 1
+        }
+        lost = round < 3 ? (writer?.id ?? null) : null
+        await clock.run(500)
+      }
+      await cluster.runUntil(() => ids.every((id) => cluster?.machine(id).total === total), 20_000)
+      const orders = ids.map((id) =>
+        cluster
+          ?.machine(id)
+          .calls.map(({ index, term }) => `${index}/${term}`)
+          .join(' '),
+      )
+      expect(new Set(orders).size).toBe(1)
+    },
+  )
 })
 
-describe('a cluster of one', () => {
-  test('applies what is proposed at once and one by one, in order, and reads it on every level', async () => {
+describe('a single-node cluster', () => {
+  test('a single node applies concurrent and sequential proposals in order, and serves reads at every consistency level', async () => {
     cluster = await new TestCluster({ ids: ['a'] }).start()
     const { leader, clock } = cluster
     const together = Array.from({ length: 50 }, () => leader.propose(bytes(1)))
