@@ -1,4 +1,4 @@
-// Clocks that run too slowly or stand still, and tasks that ignore their signal. See docs/explanation/assumptions.md.
+// Clocks that run too slowly or stop, and tasks that ignore their abort signal. See docs/explanation/assumptions.md.
 import type { ReadOptions } from 'helios-raft'
 import type { Held } from 'helios-raft/cluster'
 import { describe, expect, it } from 'vitest'
@@ -9,10 +9,13 @@ const LEASE = { consistency: 'lease', timeoutMs: 1_000 } as const
 const LINEARIZABLE = { consistency: 'linearizable', timeoutMs: 1_000 } as const
 const REFUSED = { code: expect.stringMatching(/^RAFT_(TIMEOUT|NO_LEADER)$/) }
 
-/** The leader a has a lease, and is cut off while its clocks run at `rate`. Resolves when its successor has confirmed a write. */
+/**
+ * Isolates leader a, which holds a lease, while its clocks run at `rate`. Resolves when the next leader has
+ * acknowledged a write.
+ */
 async function replaceLeader(rate: number, maxClockDriftRatio?: number): Promise<World> {
   const world = await World.ofThree({ maxClockDriftRatio })
-  // So b campaigns soon after its promise to a ends.
+  // A short election timeout makes b campaign soon after its lease promise to a expires.
   world.at('b').node.reconfigure({ electionTimeoutMs: 150, heartbeatIntervalMs: 30 })
   await world.write('a', 'old')
   await world.read('a', LEASE)
@@ -31,7 +34,7 @@ interface Holder {
   isWorking: boolean
 }
 
-/** c has a lock, and b waits for it. Each task ends when its signal aborts, or `lingersMs` later. */
+/** Lets c acquire a lock while b waits for it. Each task exits `lingersMs` after its signal aborts. */
 async function contend(lingersMs = 0): Promise<{ world: World; first: Holder; second: Holder }> {
   const world = await World.empty()
   const [, b, c] = [await world.open('a'), await world.open('b'), await world.open('c')]
@@ -43,7 +46,7 @@ async function contend(lingersMs = 0): Promise<{ world: World; first: Holder; se
       await new Promise<void>((resolve) => machine.schedule(machine.now() + lingersMs, resolve))
       holder.isWorking = false
     }
-    // The end of the test closes the cluster under it.
+    // Closing the cluster at the end of the test may reject this promise.
     void Promise.allSettled([cluster.lock('stock').run(task)])
     return holder
   }
@@ -55,7 +58,7 @@ async function contend(lingersMs = 0): Promise<{ world: World; first: Holder; se
   return { world, first, second }
 }
 
-/** The holder is cut off while its clocks run at `rate`. Resolves when the other process has the lock. */
+/** Isolates the lock holder while its clocks run at `rate`. Resolves when the other process has acquired the lock. */
 async function replaceHolder(rate: number, lingersMs = 0): ReturnType<typeof contend> {
   const { world, first, second } = await contend(lingersMs)
   first.machine.rate = rate
@@ -110,7 +113,7 @@ describe('paused-vm', () => {
 
   it('a deposed leader whose monotonic and wall clocks were both paused serves a stale lease read', async () => {
     const world = await resumeLeader({ isWallClockSet: false })
-    // The network works again, but the read comes first.
+    // The partition heals, but the read runs before any message arrives.
     world.heal()
     expect(await world.read('a', LEASE)).toEqual(['old'])
     await world.run(200)

@@ -1,4 +1,4 @@
-// Two real processes on one log, with the built package. See docs/explanation/assumptions.md.
+// Two real processes that share one log, using the built package. See docs/explanation/assumptions.md.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { link, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 
 const built = (path: string): string => JSON.stringify(new URL(`../../dist/${path}index.js`, import.meta.url).href)
 
-/** A cluster of one voter. Prints its state when it is ready and after each line of input, which it writes. */
+/** A single-voter cluster that proposes each input line. Prints its state at startup and after each proposal. */
 const PROGRAM = `
   import { createInterface } from 'node:readline'
   import { MemoryNetwork, RaftNode } from ${built('')}
@@ -36,7 +36,7 @@ const PROGRAM = `
 `
 
 interface Process {
-  /** Its state, or the code of its error. */
+  /** The state printed at startup, or the error code if startup failed. */
   readonly atStart: string
   write(item: string): Promise<string>
   kill(): Promise<void>
@@ -67,7 +67,7 @@ async function temporary(): Promise<string> {
   return directory
 }
 
-/** The same log files without the owner's files, as on a shared file system that shows new files too late. */
+/** Links the log files but not the lock files, like a shared file system on which new files appear late. */
 async function viewWithoutLock(directory: string): Promise<string> {
   const view = await temporary()
   await mkdir(join(view, 'wal'))
@@ -78,7 +78,7 @@ async function viewWithoutLock(directory: string): Promise<string> {
 }
 
 describe('failed-lock', () => {
-  /** Both confirm writes, the first one `count` of them. Resolves with what the next start finds. */
+  /** Writes through both processes, `count` times through the first. Resolves with the state after a restart. */
   async function writeInBoth(count: number): Promise<string> {
     const directory = await temporary()
     const first = await start(directory)

@@ -1,4 +1,4 @@
-// Disks that don't keep what they have confirmed. See docs/explanation/assumptions.md.
+// Disks that lose or alter acknowledged writes. See docs/explanation/assumptions.md.
 import { copyFile, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -17,7 +17,7 @@ async function change(disk: string, edit: (segment: Buffer<ArrayBuffer>) => void
   return disk
 }
 
-/** All three lose power, and start again with what `left` makes of their disks. */
+/** Cuts power to all three nodes, then restarts each on the disk that `left` returns for it. */
 async function powerCut(world: World, left: (disk: string, id: string) => Promise<string> | string): Promise<void> {
   const disks = await Promise.all(IDS.map((id) => world.powerOff(id)))
   await world.run(A_WHILE_MS)
@@ -25,7 +25,7 @@ async function powerCut(world: World, left: (disk: string, id: string) => Promis
 }
 
 describe('old-disk', () => {
-  /** Only a and b have the write. Then a is cut off, and b restarts. */
+  /** Commits a write on a and b only, then isolates a and restarts b. */
   async function failTwice({ isPutBack }: { isPutBack: boolean }): Promise<World> {
     const world = await World.ofThree()
     const old = await world.copyDisk('b')
@@ -52,7 +52,7 @@ describe('old-disk', () => {
     })
     expect(world.at('a').list.items).toEqual(['confirmed'])
 
-    // A restart brings it back, and overwrites the last copy of the write.
+    // A restart recovers a, but overwrites the last copy of the write.
     await world.run(100)
     await world.start('a', { disk: await world.powerOff('a') })
     expect(await world.read('a')).toEqual(['later'])
@@ -77,7 +77,7 @@ describe('old-disk', () => {
 })
 
 describe('old-clock', () => {
-  /** b proposes after a restart, is put back to before that restart, and proposes again. */
+  /** Proposes on b after a restart, rolls b's disk back to before that restart, and proposes again. */
   async function proposeTwice({ isClockBack }: { isClockBack: boolean }): Promise<{ world: World; result: string }> {
     const world = await World.ofThree()
     await world.run(A_WHILE_MS)
@@ -88,7 +88,7 @@ describe('old-clock', () => {
     await world.run(A_WHILE_MS)
     await world.powerOff('b')
     await world.start('b', { disk: old, wallOffsetMs: isClockBack ? copiedAtMs - world.nowMs : 0 })
-    // Before the leader has found out that b has forgotten something.
+    // Propose before the leader detects that b's disk was rolled back.
     const { result } = await world.settle(world.at('b').node.propose('second'))
     return { world, result }
   }
@@ -106,7 +106,7 @@ describe('old-clock', () => {
 })
 
 describe('no-sync', () => {
-  /** The copies are what has reached the disks. What follows stays in their caches. */
+  /** Copies each disk as its synced state, then makes a write that stands for data left in the disk caches. */
   async function writeIntoCaches(): Promise<{ world: World; synced: Record<string, string> }> {
     const world = await World.ofThree()
     await world.write('a', 'synced')
@@ -141,7 +141,7 @@ describe('no-sync', () => {
 describe('torn-sector', () => {
   const ITEMS = Array.from({ length: 12 }, (_, at) => `write ${at}`)
 
-  /** The power fails while the next write begins, and the disk zeroes that whole sector. */
+  /** Simulates a power cut at the start of the next write, which zeroes the whole sector. */
   const tear = (disk: string): Promise<string> =>
     change(disk, (segment) => {
       const last = segment.findLastIndex((byte) => byte !== 0)
@@ -180,7 +180,7 @@ describe('torn-sector', () => {
 })
 
 describe('valid-checksum', () => {
-  /** As bad memory does, before the checksum is computed. */
+  /** Recomputes the checksums, as if faulty memory had corrupted the data before it was checksummed. */
   function sealAgain(segment: Buffer<ArrayBuffer>): void {
     const mark = segment.readUInt32BE(SEGMENT_HEADER_BYTES)
     let batch = segment.subarray(SEGMENT_HEADER_BYTES)

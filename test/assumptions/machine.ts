@@ -1,5 +1,6 @@
-// One machine of a `World`: a clock that a test can slow down or stop, a real append-only log in a directory, and a transport of
-// the kind that a user might write. Nothing happens on it except in `step`, so a run doesn't depend on the speed of the real machine.
+// One machine of the test cluster: a clock that a test can slow down or stop, a real write-ahead log in a directory,
+// and a transport like one that a user might write. All work happens in `step`, so a run doesn't depend on the speed of
+// the host.
 import { cp } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -19,34 +20,34 @@ import { DirectoryFiles } from '../../src/stores/wal/directory-files.js'
 
 const EPOCH_MS = 1_700_000_000_000
 const SEGMENT_BYTES = 65_536
-/** As in `DirectoryFiles`. */
+/** The interval at which `DirectoryFiles` persists the high-water mark. */
 const NOTE_EVERY_MS = 1_000
 
 interface Network {
   readonly nowMs: number
-  /** The running machine at an address, if `from` reaches it. */
+  /** Returns the running machine at an address, if `from` can reach it. */
   find(from: Machine, address: string): Machine | undefined
 }
 
 export class Machine implements Clock {
   readonly address: string
   readonly directory: string
-  /** Warnings and errors of its node. */
+  /** Warnings and errors logged by this machine's node. */
   readonly warnings: string[] = []
-  /** Milliseconds that both of its clocks count in one of the world. At 0 it is paused, and what is sent to it is lost. */
+  /** Speed of both clocks relative to virtual time. At 0 the machine is paused, and messages sent to it are lost. */
   rate = 1
-  /** Added to its wall clock. */
+  /** Offset added to the wall clock. */
   wallOffsetMs = 0
-  /** What it sends in place of a message; null for nothing. */
+  /** Rewrites an outgoing message, or returns null to drop it. */
   says: (message: Message, to: string) => Message | null = (message) => message
-  /** What arrives of the bytes of a message. */
+  /** Rewrites the bytes of an incoming message. */
   hears: (bytes: Uint8Array) => Uint8Array = (bytes) => bytes
-  /** Codes of the errors with which `decodeMessage` refused what arrived. */
+  /** Error codes with which `decodeMessage` rejected incoming messages. */
   readonly refused: unknown[] = []
   readonly #network: Network
   readonly #timers = new Set<{ readonly atMs: number; readonly fire: () => void }>()
   readonly #work: (() => unknown)[] = []
-  /** Open connections, by the id of the peer. */
+  /** Open connections, by peer id. */
   readonly #links = new Map<string, Machine>()
   #local: TransportLocal | null = null
   #nowMs: number
@@ -76,7 +77,7 @@ export class Machine implements Clock {
     return { cancel: () => void this.#timers.delete(timer) }
   }
 
-  /** One millisecond of the world. Messages and disk calls run one at a time, in the order in which they came. */
+  /** Advances virtual time by one millisecond. Messages and disk calls run one at a time, in arrival order. */
   async step(): Promise<void> {
     if (this.rate === 0) return
     this.#nowMs += this.rate
@@ -85,7 +86,7 @@ export class Machine implements Clock {
       await work()
       await nextTurn()
     }
-    // A set also visits what is added meanwhile.
+    // Iterating over a Set also visits timers that are added during the loop.
     for (const timer of this.#timers) {
       if (timer.atMs > this.#nowMs) continue
       this.#timers.delete(timer)
@@ -94,7 +95,7 @@ export class Machine implements Clock {
     }
   }
 
-  /** What a node needs of this machine. */
+  /** Returns the clock, logger, transport and stores for a node on this machine. */
   parts(): {
     clock: Clock
     logger: Logger
@@ -108,12 +109,12 @@ export class Machine implements Clock {
     return { clock: this, logger, transport: this.#transport(), ...stores }
   }
 
-  /** Copies the log as a power cut at this moment would leave it on a sound disk. */
+  /** Copies the log as a power cut at this moment would leave it on a healthy disk. */
   async copyDiskTo(directory: string): Promise<void> {
     await cp(this.directory, directory, { recursive: true, filter: (path) => !/^(owner|lock)-/.test(basename(path)) })
   }
 
-  /** Closes the connections to the machines that it no longer reaches. */
+  /** Closes the connections to machines that are no longer reachable. */
   #dropLostLinks(): void {
     for (const [id, peer] of this.#links) {
       if (this.#network.find(this, peer.address) === peer) continue
@@ -131,7 +132,7 @@ export class Machine implements Clock {
     const files = new DirectoryFiles(directory)
     const store = new WalLogStore({ directory, files, segmentBytes: SEGMENT_BYTES })
     files.inAWhile = (note) => {
-      // The note gives no promise. A compaction of nothing waits for it, or is refused by a store that has closed.
+      // `note` returns no promise, so wait for it with a no-op compaction, which a closed store rejects.
       const noteAndWait = (): Promise<void> => Promise.resolve(note()).then(() => store.compact(0).catch(() => {}))
       this.schedule(this.#nowMs + NOTE_EVERY_MS, () => void this.#later(noteAndWait))
     }
@@ -161,7 +162,7 @@ export class Machine implements Clock {
     }
   }
 
-  /** Exchanges hellos. Throws if nobody is there, or if one end refuses the other. */
+  /** Performs the hello handshake. Throws if no machine is listening, or if either end rejects the other. */
   #greet(address: string): { readonly peer: Machine; readonly id: string } {
     const peer = this.#network.find(this, address)
     const [own, theirs] = [this.#local, peer && peer.#local]

@@ -1,9 +1,10 @@
-// Members that are cloned, lie, differ or are away together, and messages that arrive damaged. See docs/explanation/assumptions.md.
+// Members that are cloned, lie, diverge or are down at the same time, and corrupt messages. See
+// docs/explanation/assumptions.md.
 import type { Message } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { A_WHILE_MS, ComparedList, IDS, List, World } from './world.js'
 
-/** The leader a names b as the member that differs. */
+/** Waits until leader a reports b as the divergent member. */
 async function expectOutvoted(world: World): Promise<void> {
   await world.until(() => world.at('a').node.status().divergence !== null, 30_000)
   expect(world.at('a').node.status().divergence?.groups).toEqual([['a', 'c'], ['b']])
@@ -39,7 +40,7 @@ describe('cut-off-clone', () => {
 })
 
 describe('lying-member', () => {
-  /** Only a and b have the write, and a is cut off. c answers no request for its vote, so only c can win. */
+  /** Commits a write on a and b only, then isolates a. c drops its vote responses, so only c can win. */
   async function campaign(lie: (message: Message) => Message): Promise<World> {
     const world = await World.ofThree()
     world.partition(['a', 'b'])
@@ -73,7 +74,7 @@ describe('lying-member', () => {
 })
 
 describe('damaged-message', () => {
-  /** The first message that brings the write to b is damaged, on a transport without a checksum. */
+  /** Corrupts the first message that carries the write to b. The transport has no checksum. */
   async function deliver(world: World, damage: (bytes: Buffer, at: number) => Uint8Array): Promise<void> {
     const { machine } = world.at('b')
     machine.hears = (heard) => {
@@ -111,7 +112,7 @@ describe('damaged-message', () => {
 })
 
 describe('different-state', () => {
-  /** b runs a program that applies commands in another way. */
+  /** Makes b apply commands differently from the other members. */
   async function differ(world: World): Promise<void> {
     const { list } = world.at('b')
     list.apply = (item) => List.prototype.apply.call(list, item.toUpperCase())
@@ -145,7 +146,7 @@ describe('different-state', () => {
 })
 
 describe('two-upgrades', () => {
-  /** Stops those members together, and returns a function that starts them with version 2 of the program. */
+  /** Stops the given members concurrently. Returns a function that restarts them with state machine version 2. */
   async function takeDown(world: World, ids: readonly string[]): Promise<() => Promise<void>> {
     await world.settle(Promise.all(ids.map((id) => world.at(id).node.stop())))
     return async () => {

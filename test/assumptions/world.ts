@@ -1,5 +1,5 @@
-// Real nodes with real log files, on virtual time. Unlike SimulatedCluster, which keeps its faults within what the library
-// tolerates and fails at the first violation, it lets a test break an assumption and watch what follows.
+// Real nodes with real log files, on virtual time. SimulatedCluster keeps its faults within what the library tolerates
+// and fails at the first violation. This fixture instead lets a test break an assumption and observe the consequences.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ export const IDS = ['a', 'b', 'c'] as const
 export const A_WHILE_MS = 4_000
 const PATIENCE_MS = 60_000
 
-/** Keeps every command. */
+/** A state machine that appends every command to a list. */
 export class List implements StateMachine<string, string> {
   items: string[] = []
 
@@ -34,7 +34,7 @@ export class List implements StateMachine<string, string> {
   }
 }
 
-/** The same, and the leader can compare the members. */
+/** A `List` with a digest, so that the leader can compare the members' states. */
 export class ComparedList extends List {
   digest(): string {
     return this.items.join()
@@ -45,12 +45,12 @@ export interface Member {
   readonly machine: Machine
   readonly node: RaftNode<string, string>
   readonly list: List
-  /** Why the node stopped by itself. */
+  /** The error from the node's `fatal` event, if any. */
   fatal: RaftError | null
 }
 
 interface Start extends Partial<Omit<RaftNodeOptions<string, string>, 'stateMachine'>> {
-  /** From `copyDisk` or `powerOff`. @defaultValue an empty one */
+  /** A directory from `copyDisk` or `powerOff`. @defaultValue an empty directory */
   readonly disk?: string
   /** @defaultValue the id */
   readonly address?: string
@@ -78,7 +78,7 @@ export class World {
     return new World(await mkdtemp(join(tmpdir(), 'helios-assumptions-')), usual)
   }
 
-  /** Voters a, b and c with the default timings. a leads. */
+  /** Starts voters a, b and c with the default timings, and makes a the leader. */
   static async ofThree(usual: Start = {}): Promise<World> {
     const world = await World.empty(usual)
     for (const id of IDS) await world.start(id)
@@ -86,12 +86,12 @@ export class World {
     return world
   }
 
-  /** The latest process at that address. */
+  /** Returns the most recently started member at the address. */
   at(address: string): Member {
     return this.#members.get(address)!
   }
 
-  /** What the latest processes of the three have logged as warnings and errors. */
+  /** Warnings and errors logged by the current incarnations of a, b and c. */
   get warnings(): string[] {
     return IDS.flatMap((id) => this.at(id).machine.warnings)
   }
@@ -114,7 +114,7 @@ export class World {
     return member
   }
 
-  /** One of three processes of `openCluster`, with the default timings. */
+  /** Opens one member of a three-member cluster with `openCluster` and the default timings. */
   async open(id: string): Promise<{ readonly machine: Machine; readonly cluster: Cluster }> {
     const machine = this.#boot(id)
     const { clock, logger, transport, ...storage } = machine.parts()
@@ -133,7 +133,7 @@ export class World {
 
   /** Resolves when the write is acknowledged. */
   async write(address: string, item: string): Promise<void> {
-    // A read waits out a change of the leader, which would leave the outcome of a write unknown.
+    // Read first to wait out any leader change, which would leave the outcome of the write unknown.
     await this.read(address)
     await this.settle(this.at(address).node.propose(item))
   }
@@ -149,13 +149,13 @@ export class World {
     return disk
   }
 
-  /** The machine stops at once, and tells nobody. Resolves with its disk. */
+  /** Halts the machine immediately, without notifying its peers. Resolves with a copy of its disk. */
   powerOff(address: string): Promise<string> {
     this.at(address).machine.rate = 0
     return this.copyDisk(address)
   }
 
-  /** What an operator does with a member whose data can't be trusted. */
+  /** Removes a member and adds it back with an empty disk, as an operator would when its data can't be trusted. */
   async replace(id: string, via: string): Promise<void> {
     await this.powerOff(id)
     const { node } = this.at(via)
@@ -164,7 +164,7 @@ export class World {
     await this.settle(node.addMember({ id, address: id }))
   }
 
-  /** Only addresses in the same group reach each other. */
+  /** Partitions the network so that only addresses in the same group can reach each other. */
   partition(...groups: readonly (readonly string[])[]): void {
     this.#groups = groups
   }

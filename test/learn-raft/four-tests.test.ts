@@ -1,5 +1,5 @@
-// Raft in four tests, to be read one after the other. Each plays with real nodes in simulated time, so that seconds take a moment and each
-// run is the same. `npx vitest run -t TestRaft` runs them.
+// Raft in four tests, meant to be read in order. Each runs real nodes in simulated time, so it is fast and
+// deterministic. Run them with `npx vitest run -t TestRaft`.
 import type { StateMachine } from 'helios-raft'
 import { SimulatedCluster } from 'helios-raft/testing'
 import { expect, test } from 'vitest'
@@ -9,7 +9,7 @@ interface SetCommand {
   readonly value: string
 }
 
-/** What is replicated: keys with their values. */
+/** The replicated state machine: a key-value map. */
 class Store implements StateMachine<SetCommand, string> {
   values = new Map<string, string>()
 
@@ -49,7 +49,7 @@ test('TestRaftLogReplication: a command proposed on one node is replicated to ev
   await using cluster = start(3)
   await cluster.advance(5_000)
 
-  // Any node takes a command. A follower passes it on to the leader.
+  // Any node accepts a command. A follower forwards it to the leader.
   const n2 = cluster.nodes.get('n2')
   const { result, index } = (await cluster.settle(Promise.resolve(n2?.propose({ key: 'colour', value: 'red' }))))!
   expect(result).toBe('colour is red')
@@ -75,7 +75,7 @@ test('TestRaftLeaderFailover: when the leader crashes, another node takes over a
   expect(second.status().currentTerm).toBeGreaterThan(currentTerm)
   expect(cluster.stateMachines.get(second.id)?.values.get('colour')).toBe('red')
 
-  // The two that are left are a majority of three, so they go on.
+  // The two remaining nodes are a majority of three, so the cluster stays available.
   await cluster.settle(second.propose({ key: 'colour', value: 'blue' }))
   await cluster.inject({ type: 'restart', node: first.id })
   await cluster.advance(5_000)
@@ -92,7 +92,7 @@ test('TestRaftSnapshot: a node that missed 100 writes catches up from a snapshot
   for (let number = 1; number <= 100; number++) {
     await cluster.settle(leader.propose({ key: `key ${number % 10}`, value: String(number) }))
   }
-  // The leader has given up waiting for the one that is down: its log no longer begins at entry 1.
+  // The leader no longer retains entries for the crashed node, and has compacted its log.
   await cluster.advance(5_000)
   expect(cluster.look().find(({ id }) => id === leader.id)?.firstIndex).toBeGreaterThan(80)
 

@@ -1,5 +1,5 @@
-// Figure 2, box by box: what each RPC's receiver implements and the rules for servers. The sections that explain them
-// have files of their own; this one is to be read beside the page.
+// Figure 2 of the Raft paper, box by box: each RPC's receiver implementation and the rules for servers. Read this file
+// alongside the figure. The sections that explain the rules have their own test files.
 import { describe, expect, it } from 'vitest'
 import {
   append,
@@ -136,7 +136,7 @@ describe('figure 2: all servers', () => {
       for (const [role, become] of Object.entries(roles)) {
         const node = new SoloCore()
         become(node)
-        // A leader helps nobody to replace it (thesis 4.2.3): see stickiness.
+        // A leader ignores RequestVote because of leader stickiness (thesis 4.2.3).
         if (role === 'leader' && message.type === 'requestVote') continue
         node.receive('b', message)
         expect(node.state, `${role} and ${message.type}`).toMatchObject({ currentTerm: 9, role: 'follower' })

@@ -1,4 +1,4 @@
-// §5.2, leader election: heartbeats, timeouts, votes, and how split votes end.
+// §5.2, leader election: heartbeats, timeouts, votes, and how split votes are resolved.
 import { describe, expect, it } from 'vitest'
 import { CoreCluster, ofType } from '../support/core-cluster.js'
 import { heartbeat, requestVote, SoloCore } from '../support/solo-core.js'
@@ -88,7 +88,8 @@ describe('§5.2: leader election', () => {
     const node = new SoloCore()
     node.persistence = 'later'
     node.becomeCandidate()
-    // No request leaves before that, and a grant that came by a miracle elects nobody.
+    // No RequestVote is sent until the vote is durable, and even unsolicited votes cannot elect the candidate before
+    // then.
     expect(node.take('requestVote')).toEqual([])
     node.receive('b', grant(1))
     node.receive('c', grant(1))
@@ -117,7 +118,7 @@ describe('§5.2: leader election', () => {
   it('H8: after a split vote, randomized election timeouts let the cluster elect a leader', () => {
     for (let seed = 1; seed <= 50; seed++) {
       const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd'], seed, checkFreshness: false })
-      // Both ask at once: a gets b's vote, d gets c's.
+      // a and d campaign concurrently: a gets b's vote, and d gets c's.
       for (const id of ['a', 'd']) cluster.campaign(id)
       cluster.settle(ofType('preVote', 'preVoteResponse'))
       const votes = cluster.network.filter(ofType('requestVote'))

@@ -1,4 +1,4 @@
-// §5.3, log replication: the consistency check, the log matching property, and followers brought to the leader's log
+// §5.3, log replication: the consistency check, the Log Matching Property, and how a leader repairs its followers' logs
 // (figure 7).
 import fc from 'fast-check'
 import type { Term } from 'helios-raft/core'
@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { CoreCluster, diskOf, ofType, to } from '../support/core-cluster.js'
 import { append, entriesOf, SoloCore } from '../support/solo-core.js'
 
-/** Figure 7: the log of the leader of term 8, and what its followers may hold. */
+/** Figure 7: the log of the leader of term 8, followed by the possible logs of its followers. */
 const LEADER: readonly Term[] = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6]
 const FIGURE_7: Readonly<Record<string, readonly Term[]>> = {
   a: [1, 1, 1, 4, 4, 5, 5, 6, 6],
@@ -17,7 +17,9 @@ const FIGURE_7: Readonly<Record<string, readonly Term[]>> = {
   f: [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3],
 }
 
-/** The seven servers of the figure, the leader elected for term 8 by those whose logs are not ahead of it. */
+/**
+ * Creates the seven servers of figure 7. Followers whose logs are not ahead of the leader's can elect it for term 8.
+ */
 function figure7(): CoreCluster {
   const names = Object.keys(FIGURE_7)
   const disks = Object.fromEntries(names.map((id) => [id, diskOf(FIGURE_7[id] as Term[], 7)]))
@@ -92,7 +94,7 @@ describe('§5.3: log replication', () => {
   it('H24: a rejected AppendEntries never advances matchIndex', () => {
     const cluster = figure7()
     cluster.elect('leader')
-    // checkStep watches every step; here the end of it: everybody holds the leader's log.
+    // checkStep checks matchIndex after every step. This checks the end result: every node has the leader's log.
     for (const node of cluster.up) expect(node.log).toEqual(cluster.node('leader').log)
   })
 
@@ -127,14 +129,15 @@ describe('§5.3: log replication', () => {
         id,
       ).toEqual([...LEADER, 8])
     }
-    // c and d hold the entry before the leader's no-op; one refusal of the others names where the logs meet.
+    // c and d already have the entry before the leader's no-op. For the others, one rejection locates the last common
+    // entry.
     expect(rounds).toEqual({ a: 2, b: 2, c: 1, d: 1, e: 2, f: 2 })
   })
 
   it('log matching: two logs with the same term at an index are identical up to that index', () => {
     const append = fc.record({ from: fc.nat(6), length: fc.nat(4), drop: fc.boolean() })
     const property = fc.property(fc.array(append, { maxLength: 20 }), (steps) => {
-      // Each node leads once in a while and its entries get through or don't; the harness compares every entry.
+      // Nodes take turns as leader, and their entries are delivered or dropped. The harness compares every entry.
       const cluster = new CoreCluster({ checkFreshness: false })
       for (const { from, length, drop } of steps) {
         const id = ['a', 'b', 'c'][from % 3] as string

@@ -1,5 +1,5 @@
-// §5.4.2, committing entries from previous terms (figure 8): a majority of replicas commits nothing that is of an older
-// term; it is committed with the first entry of the leader's own term behind it (H21).
+// §5.4.2, committing entries from previous terms (figure 8): an entry from an earlier term is not committed just
+// because a majority has it. It commits together with the first entry of the leader's own term that follows it (H21).
 import { RULES, type Rules } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { SafetyViolation } from '../support/cluster-checks.js'
@@ -7,9 +7,10 @@ import { CoreCluster, diskOf } from '../support/core-cluster.js'
 import { SoloCore } from '../support/solo-core.js'
 
 /**
- * Figure 8. In (b), S5 was elected for term 3 and holds an entry of its own at index 2. In (c), S1 leads term 4 and brings
- * its entry 2 of term 2 to a majority, S3 and S4 here, while its own no-op at index 3 gets to nobody. In (d), it has
- * crashed, and S5 is elected with the votes of S2, S3 and S4 and overwrites entry 2 everywhere.
+ * Sets up figure 8. In (b), S5 was elected for term 3 and has its own entry at index 2. In (c), S1 is leader of term 4
+ * and replicates its entry 2 from term 2 to a majority (here S3 and S4), while its no-op at index 3 reaches no
+ * follower. In (d), S1 has crashed, and S5 is elected with the votes of S2, S3 and S4 and overwrites entry 2
+ * everywhere.
  */
 function figure8(rules: Rules): CoreCluster {
   const voters = ['s1', 's2', 's3', 's4', 's5']
@@ -19,7 +20,7 @@ function figure8(rules: Rules): CoreCluster {
   cluster.partition(['s1', 's2', 's3', 's4'], ['s5'])
   cluster.campaign('s1')
   const holdsTwo = (id: string) => cluster.node(id).entry(2) !== undefined
-  // A probe that is refused gets through, and entry 2; what follows it does not.
+  // Deliver the rejected probe and entry 2, but no later entries.
   cluster.settle((packet) => {
     const { message } = packet
     return message.type !== 'appendEntries' || message.prevLogIndex < 2 || !holdsTwo(packet.to)
@@ -32,7 +33,7 @@ function overwrite(cluster: CoreCluster): void {
   cluster.drop()
   cluster.heal()
   for (const node of cluster.up) node.clock += 100
-  // S5 was cut off since term 3 and learns of term 4 from the first that refuses it.
+  // S5 has been isolated since term 3, and learns of term 4 from the first rejection.
   for (let attempt = 0; attempt < 2 && cluster.node('s5').state.role !== 'leader'; attempt++) {
     cluster.campaign('s5')
     cluster.settle()

@@ -1,5 +1,6 @@
-// §5.6, timing and availability: broadcastTime << electionTimeout. The timings of a cluster are changed node by node, so that
-// for a while its nodes differ: what holds meanwhile, and in what order nobody loses a leader that lives.
+// §5.6, timing and availability: broadcastTime << electionTimeout. Timings are changed one node at a time, so the nodes
+// differ for a while. These tests check what holds meanwhile, and which order of changes keeps a healthy leader in
+// place.
 import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../support/core-cluster.js'
 
@@ -16,7 +17,7 @@ function change(cluster: CoreCluster, id: string, timings: Timings): void {
   node.step({ type: 'reconfigure', now: node.clock, ...timings, appendEntries: 1_024, inflightMessages: 256 })
 }
 
-/** One node after the other, a while apart; in every order of the nodes. */
+/** Changes the timings of one node at a time, in the given order, with a pause after each. */
 function changeAll(cluster: CoreCluster, ids: readonly string[], timings: Timings): void {
   for (const id of ids) {
     change(cluster, id, timings)
@@ -68,7 +69,7 @@ describe('§5.6: timing and availability', () => {
     cluster.run(5_000)
     expect(cluster.leader?.state.currentTerm).toBeGreaterThan(1)
     expect(cluster.leader?.id).not.toBe('a')
-    // The checks of the cluster saw one leader a term, and the same log everywhere.
+    // The cluster's invariant checks have already verified one leader per term and matching logs.
     expect(cluster.up.every((node) => node.committed >= 2)).toBe(true)
   })
 

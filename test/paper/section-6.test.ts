@@ -1,5 +1,6 @@
-// §6 and thesis §4: cluster membership changes. Joint consensus, learners that catch up first, and the three problems of
-// the paper: new servers without a log, a leader that is left out, and removed servers that disrupt.
+// §6 and thesis §4: cluster membership changes. Covers joint consensus, learners that catch up first, and the paper's
+// three problems: new servers with an empty log, a leader outside the new configuration, and disruptive removed
+// servers.
 import { CATCH_UP_ROUNDS, type Message, RULES } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { CoreCluster, ofType, type Packet, to } from '../support/core-cluster.js'
@@ -9,7 +10,7 @@ const nextOf = (cluster: CoreCluster, matches: (message: Message) => boolean): P
   if (packet === undefined) throw new Error('nothing is left')
   return packet
 }
-/** Whether a message says nothing of the entry at `index`. */
+/** Returns whether a message neither carries nor acknowledges the entry at `index`. */
 const leavesOut = (message: Message, index: number): boolean => {
   if (message.type === 'appendEntries') return message.entries.every((entry) => entry.index < index)
   return message.type !== 'appendEntriesResponse' || message.index < index
@@ -93,7 +94,7 @@ describe('§6: joint consensus', () => {
     const leader = cluster.elect('a')
     leader.change('set', ['d', 'e', 'f'])
     while (cluster.node('b').voters !== 'def/abc') cluster.deliver()
-    // The old leader dies with the joint configuration in the log of b alone.
+    // The old leader crashes when b is the only follower that has the joint configuration.
     cluster.crash('a')
     cluster.network = []
     cluster.run(1_500)
@@ -160,7 +161,7 @@ describe('thesis §4.2.1: catching up new servers', () => {
     expect(leader.state.commitIndex).toBe(leader.state.log.lastIndex)
     cluster.run(300)
     expect(leader.changes.at(-1)).toEqual({ type: 'ended', id, reason: 'unreachable', member: 'd' })
-    // It is a learner now, and the same call goes on from there.
+    // d remains a learner, and repeating the call resumes from there.
     cluster.restart('d')
     const again = leader.change('add', ['d'])
     cluster.run(300)
@@ -207,7 +208,7 @@ describe('thesis §4.2.1: catching up new servers', () => {
     leader.change('add', ['b?'])
     cluster.settle()
     leader.change('promote', ['b'])
-    // It has acknowledged everything but the entry that makes it a voter.
+    // b has acknowledged everything except the entry that makes it a voter.
     expect(leader.voters).toBe('ab/')
     expect(cluster.node('b').voters).toBe('a/')
     cluster.network = []
@@ -236,7 +237,7 @@ describe('§6: a leader outside the new configuration', () => {
     cluster.settle(to('b'))
     expect(leader.state.role).toBe('leader')
     cluster.settle(to('a'))
-    // b alone is no majority of b and c, however durable the entry is on a.
+    // b alone is not a majority of b and c, and a's own copy of the entry does not count.
     expect(leader.state.commitIndex).toBe(1)
     cluster.settle()
     expect(leader.state.role).toBe('follower')

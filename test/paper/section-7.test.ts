@@ -1,11 +1,13 @@
-// §7, log compaction: a snapshot replaces the prefix of the log; the last included index and term stand for it in every
-// comparison of logs, and a restarted server begins from it.
+// §7, log compaction: a snapshot replaces a prefix of the log. Its last included index and term represent that prefix
+// in every log comparison, and a restarted server starts from the snapshot.
 import { describe, expect, it } from 'vitest'
 import { between, configurationOf, CoreCluster, ofType, type Packet } from '../support/core-cluster.js'
 import { installSnapshot } from '../support/core-node.js'
 import { append, entriesOf, heartbeat, SoloCore } from '../support/solo-core.js'
 
-/** A follower of term 3 whose log was 1:1 2:1 3:2 4:2 5:3, with a snapshot of the first three entries. */
+/**
+ * Creates a follower in term 3 with the log 1:1 2:1 3:2 4:2 5:3 (index:term) and a snapshot of the first three entries.
+ */
 function compactedFollower(): SoloCore {
   const node = new SoloCore({ terms: [1, 1, 2, 2, 3], currentTerm: 3 })
   node.receive('b', append({ term: 3, prevLogIndex: 5, prevLogTerm: 3, leaderCommit: 3 }))
@@ -238,7 +240,10 @@ describe('§7: log compaction', () => {
   })
 })
 
-/** c missed entries that a has compacted since: a has sent it its snapshot, and the entry behind that. */
+/**
+ * Creates a cluster in which c missed entries that a has since compacted, and caught up from a's snapshot plus one
+ * entry.
+ */
 function laggard(onDeliver: (packet: Packet, network: Packet[]) => void = () => {}): CoreCluster {
   const cluster = new CoreCluster()
   cluster.elect('a')

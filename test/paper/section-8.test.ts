@@ -1,5 +1,5 @@
-// §8, client interaction, as far as the core goes: reads that write nothing, and where commands go. The details of
-// ReadIndex are in test/unit/core/read-index.test.ts.
+// §8, client interaction, as far as it concerns the core: reads without log writes, and the routing of commands.
+// ReadIndex is tested in detail in test/unit/core/read-index.test.ts.
 import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../support/core-cluster.js'
 import { heartbeat, heartbeatResponse, SoloCore } from '../support/solo-core.js'

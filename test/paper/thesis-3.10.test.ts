@@ -1,5 +1,6 @@
-// Thesis §3.10, leadership transfer, and the exemption of §4.2.3: 1. the leader stops taking proposals, 2. brings the
-// target up to date, 3. sends TimeoutNow; an election timeout later it gives up and goes on (H20).
+// Thesis §3.10, leadership transfer, and its exemption from leader stickiness (§4.2.3). The leader 1. stops accepting
+// proposals, 2. brings the target up to date, and 3. sends TimeoutNow. After one election timeout it aborts the
+// transfer and resumes (H20).
 import { type Message, RULES } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { between, CoreCluster, ofType } from '../support/core-cluster.js'
@@ -13,7 +14,7 @@ import {
   SoloCore,
 } from '../support/solo-core.js'
 
-/** Leads term 1 with a log of one entry, which 'b' and 'c' have. */
+/** Creates the leader of term 1 with a one-entry log, which 'b' and 'c' have acknowledged. */
 function leaderOf(options: ConstructorParameters<typeof SoloCore>[0] = {}): SoloCore {
   const leader = new SoloCore(options)
   leader.becomeLeader()

@@ -1,5 +1,5 @@
-// Thesis §4.2.3 and §6.2: a node that hears a leader helps nobody replace it, and a leader that hears no quorum steps
-// down (H9, H13-H16, H105).
+// Thesis §4.2.3 and §6.2: a node with a live leader does not vote to replace it, and a leader that loses contact with a
+// quorum steps down (H9, H13-H16, H105).
 import { RULES } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../support/core-cluster.js'

@@ -1,12 +1,12 @@
-// Thesis §6.4.1, leases, as promises of the voters: 1. a leader asks while somebody reads by lease, 2. a voter that
-// promised elects nobody until its time is over, 3. the lease counts from when the leader sent what a quorum answered,
-// less the drift of clocks, 4. a promise outlives the restart of its voter.
+// Thesis §6.4.1, leases, implemented as promises by the voters: 1. a leader requests promises while lease reads are in
+// use, 2. a voter elects no other leader until its promise expires, 3. the lease runs from the send time of the
+// heartbeat that a quorum acknowledged, minus clock drift, 4. a promise survives a restart of its voter.
 import type { Heartbeat } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { between, CoreCluster, ofType } from '../support/core-cluster.js'
 import { heartbeat, heartbeatResponse, preVote, requestVote, SoloCore } from '../support/solo-core.js'
 
-/** A follower of 'b' in term 1, whose promise of 100 ms from 20 on is durable and was given. */
+/** Creates a follower of 'b' in term 1 that has persisted and sent a 100 ms lease promise, starting at time 20. */
 function boundVoter(options: ConstructorParameters<typeof SoloCore>[0] = {}): SoloCore {
   const voter = new SoloCore({ terms: [1], currentTerm: 1, ...options })
   voter.tick(10)
@@ -18,7 +18,7 @@ function boundVoter(options: ConstructorParameters<typeof SoloCore>[0] = {}): So
   return voter
 }
 
-/** Leads term 1 with one entry, which is committed; somebody read by lease, and nobody has promised anything yet. */
+/** Creates the leader of term 1 with one committed entry. It has seen a lease read, but has no promises yet. */
 function askingLeader(options: ConstructorParameters<typeof SoloCore>[0] = {}): SoloCore {
   const leader = new SoloCore(options)
   leader.becomeLeader()
@@ -31,13 +31,13 @@ function askingLeader(options: ConstructorParameters<typeof SoloCore>[0] = {}): 
   return leader
 }
 
-/** The last heartbeat that left. */
+/** Returns the most recently sent heartbeat. */
 function newest(leader: SoloCore): Heartbeat {
   const beats = leader.sent.map(({ message }) => message).filter((message) => message.type === 'heartbeat')
   return beats.at(-1)!
 }
 
-/** A peer promises, in answer to the newest heartbeat. Returns when that was sent. */
+/** Acknowledges the latest heartbeat with a lease promise from a peer. Returns that heartbeat's send time. */
 function promise(leader: SoloCore, from = 'b', leaseMs = 100): number {
   const { sentMs, round } = newest(leader)
   leader.receive(from, heartbeatResponse({ term: leader.state.currentTerm, round, echoMs: sentMs, leaseMs }))
@@ -45,7 +45,7 @@ function promise(leader: SoloCore, from = 'b', leaseMs = 100): number {
   return sentMs
 }
 
-/** Whether a read by lease is answered at once. */
+/** Returns whether a lease read is served immediately. */
 function reads(leader: SoloCore): boolean {
   leader.reads = []
   leader.read(true)

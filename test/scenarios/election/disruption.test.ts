@@ -1,5 +1,5 @@
-// Nodes that disturb a cluster which works: candidates that nobody needs, terms that ran ahead, questions without end. A
-// leader that a quorum hears stays one, or makes one step to the term that it was told of (thesis §4.2.3, §9.6; H9, H10).
+// Nodes that disrupt a healthy cluster: needless candidates, terms that ran ahead, and endless pre-votes. A leader in
+// contact with a quorum stays leader, or the cluster moves once to the higher term (thesis §4.2.3, §9.6; H9, H10).
 import { describe, expect, it } from 'vitest'
 import { CoreCluster, diskOf } from '../../support/core-cluster.js'
 import { preVote, requestVote } from '../../support/solo-core.js'

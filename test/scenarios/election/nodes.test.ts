@@ -1,5 +1,5 @@
-// Elections as the application sees them: whole nodes on a clock of the test. What is told of each change of leader, how
-// soon a leader without followers gives up, votes that are slow on their way, and the cluster of one.
+// Elections as the application sees them, with full nodes on a test clock: events on leader changes, how soon a leader
+// without followers steps down, delayed votes, and a single-node cluster.
 import { afterEach, describe, expect, test } from 'vitest'
 import { bytes, type Sent, TestCluster } from '../../support/test-cluster.js'
 
@@ -22,7 +22,7 @@ describe('a leader that lost its only follower', () => {
     network.isolate(follower?.id ?? '')
     const since = clock.now()
     await cluster.runUntil(() => !leader.isLeader)
-    // It looks once in each heartbeat interval; what was under way takes a millisecond.
+    // The quorum is checked once per heartbeat interval, and messages in flight take one more millisecond.
     expect(clock.now() - since).toBeLessThanOrEqual(ELECTION_TIMEOUT_MS + HEARTBEAT_INTERVAL_MS + 1)
     expect(told).toEqual([null])
     await clock.run(1_000)
@@ -30,7 +30,7 @@ describe('a leader that lost its only follower', () => {
       expect(node?.isLeader).toBe(false)
       expect(node?.status()).toMatchObject({ leader: null, quorumOk: false, ready: false })
     }
-    // Without a quorum nobody speaks as a leader any more.
+    // Without a quorum, no node sends heartbeats.
     const late = network.sent.filter(({ from, message }) => from === leader.id && message.type === 'heartbeat')
     network.sent.length = 0
     await clock.run(1_000)
@@ -67,7 +67,7 @@ describe('leadership change events', () => {
       expect(heard.map(({ term }) => term)).toEqual(heard.map(({ term }) => term).toSorted((a, b) => a - b))
       for (const { id: leader, term } of heard) if (leader !== null) expect(leader).toBe(leaders.get(term))
       expect(heard.at(-1)).toEqual({ id: node.status().leader?.id, term: node.status().currentTerm })
-      // Nothing is said twice: each event differs from the one before.
+      // No duplicates: each event differs from the previous one.
       heard.forEach((event, at) => expect(event).not.toEqual(heard[at - 1]))
       expect(roles.get(id)?.at(-1)).toBe(node.status().role)
     }
@@ -93,7 +93,8 @@ describe('delayed vote messages', () => {
       network.isLost = (sent) => {
         if (sent.from === lost || sent.to === lost) return true
         if (!isSlow(sent)) return false
-        // Up to two timeouts late: behind the next question of the same node, and sometimes behind its term.
+        // Delay by about two timeouts at most, so the message can arrive after the node's next request, or in a later
+        // term.
         const delayMs = ELECTION_TIMEOUT_MS / 3 + ((network.sent.length * 37) % (2 * ELECTION_TIMEOUT_MS))
         clock.schedule(clock.now() + delayMs, () => {
           if (sent.from !== lost && sent.to !== lost) network.inject(sent.from, sent.to, sent.message)
