@@ -39,20 +39,20 @@ function open(
 }
 
 describe('AddressBook', () => {
-  test('names every place that may be right: the configuration, what this node was told, its bootstrap list', () => {
+  test('AddressBook lists candidate addresses from the configuration, the addresses option and the bootstrap list', () => {
     const { book } = open({ b: 'old:1', c: 'c:1' }, { told: { b: 'new:1' }, listed: { b: 'first:1', c: 'c:1' } })
     expect(book.destination('b')).toEqual({ id: 'b', address: 'old:1', otherAddresses: ['new:1', 'first:1'] })
     expect(book.destination('c')).toEqual({ id: 'c', address: 'c:1' })
   })
 
-  test('answers who is no member on the connection by which it spoke, wherever it is said to be', () => {
+  test('AddressBook gives no address for a non-member, so replies use its inbound connection', () => {
     const { book, runtime } = open({ b: 'b:1' }, { told: { z: 'z:1' }, listed: { z: 'z:1' } })
     expect(book.destination('z')).toEqual({ id: 'z' })
     runtime.configuration = null
     expect(book.destination('b')).toEqual({ id: 'b' })
   })
 
-  test('follows the configuration, and knows where outgoing voters are', () => {
+  test('AddressBook follows configuration changes and includes the addresses of outgoing voters', () => {
     const { book, runtime } = open({ b: 'b:1' })
     expect(book.destination('b')).toEqual({ id: 'b', address: 'b:1' })
     runtime.configuration = { ...listOf({ b: 'b:2' }), votersOutgoing: listOf({ b: 'b:1', c: 'c:1' }).members }
@@ -60,7 +60,7 @@ describe('AddressBook', () => {
     expect(book.destination('c')).toEqual({ id: 'c', address: 'c:1' })
   })
 
-  test('names another place first when nobody answers, for transports that know only one', () => {
+  test('AddressBook rotates to another address when a peer does not respond, for transports that try only one', () => {
     const { book, clock, runtime } = open({ b: 'old:1' }, { told: { b: 'new:1' } })
     const addressAt = (ms: number) => {
       clock.now = ms
@@ -84,7 +84,7 @@ describe('AddressBook', () => {
     expect([32_000, 40_000].map(addressAt)).toEqual(['new:1', 'new:1'])
   })
 
-  test("stays at the place where its leader has heard it: the echo names the core's boot number, not the store's count", () => {
+  test("a node keeps a peer's address once a heartbeat echoes its boot number (the core's, not the store's bootCount)", () => {
     const clock = new ManualClock()
     const dialled: (string | undefined)[] = []
     const transport = { ...NO_TRANSPORT, send: (to: Destination) => void dialled.push(to.address) }
@@ -101,7 +101,7 @@ describe('AddressBook', () => {
     expect(dialled).toEqual(['right:1', 'right:1'])
   })
 
-  test('takes an address without a machine for unknown, and says so once', () => {
+  test('AddressBook treats a wildcard address as unknown and warns once', () => {
     const configured = { a: '0.0.0.0:7000', b: '0.0.0.0:7000', c: '[::]:7000', d: '0.0.0.0:7001' }
     const { book, warnings, runtime } = open(configured, { told: { b: 'b:1' } })
     expect(book.destination('b')).toEqual({ id: 'b', address: 'b:1' })

@@ -25,22 +25,22 @@ async function restart(methods: Partial<Transport>, change?: (cluster: TestClust
 
 const VOTERS = ['a at a:1', 'c at c:1']
 
-test('a member that starts again announces itself to the other voters, and not to learners', async () => {
+test('a restarted member announces itself to the other voters, but not to learners', async () => {
   expect(await restart({})).toEqual(VOTERS)
 })
 
-test('a transport that throws from it does not keep the node from starting', async () => {
+test("a node still starts when the transport's announceTo throws", async () => {
   const announceTo = (): never => {
     throw new Error('no route')
   }
   expect(await restart({ announceTo })).toEqual(VOTERS)
 })
 
-test('a node that knows it was removed stays silent', async () => {
+test('a node that knows it was removed does not announce itself', async () => {
   expect(await restart({}, (cluster) => cluster.leader.removeMember('b'))).toEqual([])
 })
 
-test('a node that may be a copy stays silent, and one that knows it has moved does not (H19)', async () => {
+test('a node that may be a clone does not announce itself, but one that knows it has moved does (H19)', async () => {
   const answersAt = async () => false
   expect(await restart({ answersAt, whoIsAt: () => new Promise(() => {}) })).toEqual([])
   expect(await restart({ answersAt, whoIsAt: () => Promise.reject(new Error('nobody')) })).toEqual(VOTERS)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { AnswerTimes } from '../../../../src/node/peers/round-trip.js'
 
-test('the shortest time of the last seconds counts, and an old one is forgotten', () => {
+test('AnswerTimes reports the shortest recent response time and expires old samples', () => {
   const times = new AnswerTimes()
   const after = (sentAt: number, now: number): number | null => {
     times.answered('b', sentAt, now)
@@ -19,7 +19,7 @@ test('the shortest time of the last seconds counts, and an old one is forgotten'
   expect(after(30_000, 30_050)).toBe(50)
 })
 
-test('what an earlier run of this node sent is not timed', () => {
+test('AnswerTimes ignores responses to messages sent before this node restarted', () => {
   const times = new AnswerTimes()
   times.answered('b', 500, 20)
   times.answered('b', -1, 20)

@@ -39,8 +39,8 @@ function stage(id: string, bootstrap: typeof LIST | null = LIST) {
   return { clock, founding, founded, identity, said, sent, state: runtime.state, up, runtime }
 }
 
-describe('explanation', () => {
-  test('names whom a node waits for, and how many are there', () => {
+describe('Bootstrap.explanation', () => {
+  test('the bootstrap explanation names the missing members and how many are present', () => {
     const { founding, said, up } = stage('b')
     founding.begin()
     expect(founding.explanation).toBe('Waiting for a, c to create the cluster (1 of 3 members present)')
@@ -58,7 +58,7 @@ describe('explanation', () => {
     ])
   })
 
-  test('names a founder that was not given the list', () => {
+  test('the bootstrap explanation names a bootstrapping node that was started without the list', () => {
     const { founding, up } = stage('b')
     founding.begin()
     up('c')
@@ -68,7 +68,7 @@ describe('explanation', () => {
     )
   })
 
-  test('speaks of no lost disk when another node was only brought in sooner', () => {
+  test('the bootstrap explanation does not suggest a lost disk when another node merely joined first', () => {
     const { founding, up } = stage('b')
     founding.begin()
     up('a')
@@ -78,7 +78,7 @@ describe('explanation', () => {
     expect(founding.explanation).toMatch(/its disk was lost/)
   })
 
-  test('names whoever belongs to the cluster already, also where nobody listed does, and founds nothing', () => {
+  test('a node does not bootstrap when an unlisted peer already belongs to the cluster, and names that peer', () => {
     const { founding, founded, up } = stage('a')
     founding.begin()
     up('later', 'first')
@@ -90,7 +90,7 @@ describe('explanation', () => {
     )
   })
 
-  test('says that a node came too late, and that it waits for nobody', () => {
+  test('a node that missed the bootstrap waits to be added; one that has joined or has no list explains nothing', () => {
     const late = stage('a')
     late.founding.begin()
     late.up('b', 'first')
@@ -106,8 +106,8 @@ describe('explanation', () => {
   })
 })
 
-describe('the founder', () => {
-  test('founds once, when all are there with empty stores, and says which stores', () => {
+describe('the bootstrapping node', () => {
+  test('the cluster is bootstrapped once, when all members are present with empty stores, recording their store ids', () => {
     const { founding, founded, up } = stage('a')
     founding.begin()
     up('b')
@@ -122,7 +122,7 @@ describe('the founder', () => {
     ])
   })
 
-  test('is nobody else, and founds nothing before it has begun or after its end', () => {
+  test('only the voter with the smallest id bootstraps, and not before begin() or after close()', () => {
     for (const id of ['b', 'c']) {
       const { founding, founded, up } = stage(id)
       founding.begin()
@@ -143,8 +143,8 @@ describe('the founder', () => {
   })
 })
 
-describe('knocking', () => {
-  test('goes to who is listed and not connected, each heartbeat interval, until this node belongs to a cluster', async () => {
+describe('contacting the initial members', () => {
+  test('a node contacts unconnected initial members every heartbeat interval until it belongs to a cluster', async () => {
     const { clock, founding, identity, sent, up } = stage('b')
     founding.begin()
     expect(sent.map(({ to, address }) => `${to} ${address}`)).toEqual(['a a:1', 'c c:1'])
@@ -159,7 +159,7 @@ describe('knocking', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  test('ends with the node', async () => {
+  test('Bootstrap.close() stops contacting the initial members', async () => {
     const { clock, founding, sent } = stage('b')
     founding.begin()
     founding.close()
@@ -182,7 +182,7 @@ describe('newsOf', () => {
     return output
   }
 
-  test('names a lost disk only when a member has come with an empty one', () => {
+  test('the bootstrap explanation mentions a lost disk only after a member was refused for an empty store', () => {
     const { founding, state, runtime } = stage('a')
     state.log.configurations.push({ index: 1, configuration: alone })
     expect(founding.explanation).not.toMatch(/disk/)
@@ -190,7 +190,7 @@ describe('newsOf', () => {
     expect(founding.explanation).toMatch(/if 'c' lost its disk meanwhile, wipe them all/)
   })
 
-  test('counts as the first start until more than the members is committed', () => {
+  test('isFirstStart stays true until an entry after the initial configuration is committed', () => {
     const { founding, state } = stage('a')
     state.log.configurations.push({ index: 1, configuration: alone }, { index: 3, configuration: LIST })
     const isFirstAt = (commitIndex: number): boolean => {
@@ -201,7 +201,7 @@ describe('newsOf', () => {
     expect([2, 3, 4].map(isFirstAt)).toEqual([true, true, false])
   })
 
-  test('keeps a leader to itself until the others are in, and then tells what was missed, once', () => {
+  test('leader events are withheld until all initial members have joined, then emitted once', () => {
     const { founding, state } = stage('a')
     state.log.configurations.push({ index: 1, configuration: alone })
     expect(founding.isUnderWay).toBe(true)
@@ -218,7 +218,7 @@ describe('newsOf', () => {
     expect(founding.newsOf(new Output())).toEqual({ roles: [], leader: undefined })
   })
 
-  test('hides nothing where nobody else is to vote, or nothing is founded', () => {
+  test('leader events are not withheld with a single initial voter or without a bootstrap list', () => {
     const single = bootstrapConfiguration([{ id: 'a', address: 'a:1' }])
     for (const bootstrap of [single, null]) {
       const { founding, state } = stage('a', bootstrap)

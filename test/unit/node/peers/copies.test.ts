@@ -40,14 +40,14 @@ function stage(transport: object = {}) {
 
 const REFUSED = /'b' at b:1 is still connected/
 
-describe('a later run of a peer', () => {
-  test('is let in at once when the connection of the earlier one has ended', () => {
+describe('a second process of a peer', () => {
+  test("a peer's new process is accepted immediately once the old process has disconnected", () => {
     const { local, b } = stage()
     local.peerStatus('b', 'reset')
     expect(b(8)).toBe('b')
   })
 
-  test('is let in when the earlier one was asked, and silent for half an election timeout', async () => {
+  test("a peer's new process is accepted after the old one ignores a probe for half an election timeout", async () => {
     const { clock, b, asked } = stage()
     expect(() => b(8)).toThrow(REFUSED)
     await clock.run(TIMEOUT_MS / 2 - 1)
@@ -58,7 +58,7 @@ describe('a later run of a peer', () => {
   })
 
   test.each(['message', 'hello'])(
-    'stays out after a %s of the earlier one, until its connection ends',
+    "after a %s from a peer's old process, the new one is refused until the old one disconnects",
     async (sign) => {
       const { clock, local, b } = stage()
       expect(() => b(8)).toThrow(REFUSED)
@@ -72,7 +72,7 @@ describe('a later run of a peer', () => {
     },
   )
 
-  test('is not taken for the copy that came before it', async () => {
+  test('a restarted peer is not mistaken for a clone that was refused earlier', async () => {
     const { clock, local, b } = stage()
     expect(() => b(8)).toThrow(REFUSED)
     local.receive('b', heartbeat)
@@ -81,7 +81,7 @@ describe('a later run of a peer', () => {
     expect(b(9)).toBe('b')
   })
 
-  test('with the same boot count stays out as long as the earlier one is connected', async () => {
+  test("a peer's second process with the same boot count is refused while the first is connected", async () => {
     const { clock, local, b } = stage()
     expect(() => b(7, 2)).toThrow(REFUSED)
     await clock.run(10 * TIMEOUT_MS)
@@ -90,22 +90,22 @@ describe('a later run of a peer', () => {
     expect(b(7, 2)).toBe('b')
   })
 
-  test("is let in at once where the transport can't ask the earlier one", () => {
+  test("a peer's new process is accepted immediately if the transport cannot probe the old one", () => {
     expect(stage({ answersAt: undefined }).b(8)).toBe('b')
   })
 })
 
-describe('a hello with the store of this node', () => {
+describe("a hello with this node's own store id", () => {
   const auth = Uint8Array.of(1)
 
-  test('names a run that differs from start to start, also with one boot count', async () => {
+  test("a node's hello differs on every start, even with the same boot count", async () => {
     const { runtime, clock } = stage()
     const first = new Identity(runtime, founded).hello
     await clock.run(1)
     expect(new Identity(runtime, founded).hello).not.toEqual(first)
   })
 
-  test('of another run is answered, and nothing else of that run reaches the node', () => {
+  test("a hello from a clone of this node is accepted, but none of the clone's messages reach the node", () => {
     const { runtime, local, greet } = stage()
     runtime.pushed.length = 0
     const name = greet({ auth })
@@ -114,14 +114,14 @@ describe('a hello with the store of this node', () => {
     expect([name, runtime.pushed]).toEqual(['a (another process)', []])
   })
 
-  test('is refused if it has another founding, another store or another id', () => {
+  test('a hello claiming to be this node is refused if its nonce, store id or node id differs', () => {
     const { greet } = stage()
     expect(() => greet({ auth, nonce: 'recovered' })).toThrow(/founding 'recovered'/)
     expect(() => greet({ auth, storeId: 'other' })).toThrow(/store 'other'|calls itself/)
     expect(() => greet({ auth, nodeId: 'c' })).toThrow(/has the store of 'a'/)
   })
 
-  test('of this very run is answered only while the start waits', () => {
+  test('a node accepts its own hello only while the startup clone check is waiting', () => {
     const { runtime, check, greet } = stage()
     expect(() => greet({})).toThrow(/calls itself/)
     void check.ask(runtime.configuration)
@@ -130,7 +130,7 @@ describe('a hello with the store of this node', () => {
     expect(() => greet({})).toThrow(expect.objectContaining({ code: 'RAFT_TIMEOUT' }))
   })
 
-  test('is not asked for where the node listens itself, or is no member', () => {
+  test('the clone check is skipped if the node listens at its configured address or is not a member', () => {
     expect(stage({ address: 'a:1' }).check.ask(voters('a', 'b'))).toBeNull()
     expect(stage().check.ask(voters('b'))).toBeNull()
   })

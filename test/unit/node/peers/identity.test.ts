@@ -42,10 +42,10 @@ const refusal = (own: Identity, said: Hello) => {
   return null
 }
 
-describe('accept (H47, H49)', () => {
+describe('Identity.accept (H47, H49)', () => {
   const own = identityOf(waiting)
 
-  test('takes a peer of the same cluster by its id, whether it is a member or not', () => {
+  test('Identity.accept returns the id of any peer of the same cluster, member or not', () => {
     expect(hears(own, hello)).toBe('b')
     expect(hears(own, { ...hello, nodeId: 'stranger' })).toBe('stranger')
     expect(hears(own, { ...hello, clusterId: '', bootstrapDigest: '' })).toBe('b')
@@ -60,17 +60,17 @@ describe('accept (H47, H49)', () => {
     ['our own store', { storeId: 'store-a' }, 'RAFT_IDENTITY', /copy/],
     ['a receive limit below our commands (H124)', { maxMessageBytes: 1024 }, 'RAFT_IDENTITY', /1024.*1048704/],
     ['only later versions', { minVersion: 6, maxVersion: 7 }, 'RAFT_VERSION', /6 to 7/],
-  ] as const)('refuses a peer with %s', (_what, changes, code, message) => {
+  ] as const)('Identity.accept refuses a peer with %s', (_what, changes, code, message) => {
     const refused = refusal(own, { ...hello, ...changes })
     expect(refused?.code).toBe(code)
     expect(refused?.message).toMatch(message)
   })
 
-  test('refuses what is no hello', () => {
+  test('Identity.accept throws RAFT_CORRUPTION for bytes that are not a hello', () => {
     expect(() => own.accept(new Uint8Array(20))).toThrow(expect.objectContaining({ code: 'RAFT_CORRUPTION' }))
   })
 
-  test('without a cluster takes who names the one that the options expect, and nobody else', () => {
+  test('a node without a cluster accepts only peers with the clusterId from its options', () => {
     const joiner = new Identity(wireOf({ bootstrap: undefined, clusterId: 'blue' }), {
       ...waiting,
       clusterId: '',
@@ -80,26 +80,26 @@ describe('accept (H47, H49)', () => {
     expect(refusal(joiner, { ...member, clusterId: 'red' })?.message).toMatch(/'red' and 'a' to 'blue'/)
   })
 
-  test('says of itself what its store holds, in bytes that a transport may scribble on', () => {
+  test('Identity.hello encodes the stored identity in a fresh buffer that a transport may modify', () => {
     own.hello.fill(0)
     expect(decodeHello(own.hello)).toMatchObject({ ...hello, nodeId: 'a', storeId: 'store-a', bootCount: 4 })
   })
 })
 
-describe('accept, of foundings and stores', () => {
-  test('refuses a member of another founding of the cluster, with both nonces (H120)', () => {
+describe('Identity.accept: bootstrap nonces and store ids', () => {
+  test('a peer from another bootstrap of the same cluster is refused, with both nonces in the error (H120)', () => {
     const refused = refusal(identityOf(founded), { ...member, nonce: 'second' })
     expect(refused?.code).toBe('RAFT_IDENTITY')
     expect(refused?.message).toMatch(/founding 'second' of cluster 'blue' and 'a' to 'first'.*must be wiped/)
   })
 
-  test('does not mind what a founder offers who has not founded anything', () => {
+  test('a nonce that was only offered for a bootstrap does not cause a refusal', () => {
     const own = identityOf(founded)
     expect(hears(own, { ...hello, nonce: 'its own' })).toBe('b')
     expect(hears(identityOf(founder), member)).toBe('b')
   })
 
-  test('refuses a wiped member, also with the list in its options, and takes the one whose store it is (H19, H112)', () => {
+  test('a wiped member is refused even with the bootstrap list, but accepted with its original store (H19, H112)', () => {
     const own = identityOf(founded, { inForce: voters('a', 'b') })
     for (const empty of [hello, { ...hello, nonce: 'offered' }, { ...hello, bootstrapDigest: '', clusterId: '' }]) {
       const refused = refusal(own, { ...empty, storeId: 'wiped' })
@@ -113,7 +113,7 @@ describe('accept, of foundings and stores', () => {
     expect(hears(unbound, { ...hello, storeId: 'any' })).toBe('b')
   })
 
-  test('hears a member of its own founding that has another store: that may have been added since (H122)', () => {
+  test('a member with the same nonce but another store is accepted, since it may have been re-added (H122)', () => {
     const own = identityOf(founded, { inForce: voters('a', 'b') })
     expect(hears(own, { ...member, storeId: 'new' })).toBe('b')
     expect(own.hasOtherStore('b')).toBe(true)
@@ -124,7 +124,7 @@ describe('accept, of foundings and stores', () => {
     expect(own.hasOtherStore('c')).toBe(false)
   })
 
-  test('refuses the store that a member had before, once the one that took its place was heard', () => {
+  test("a member's old store is refused once its replacement store has connected", () => {
     const [older, newer] = ['00000000000aold', '00000000000bnew']
     const inForce = {
       ...voters('a', 'b'),
@@ -141,12 +141,12 @@ describe('accept, of foundings and stores', () => {
     expect(hears(late, { ...member, storeId: newer })).toBe('b')
   })
 
-  test('belongs to the founding that it is making: another one gives it no orders', () => {
+  test('a node that is bootstrapping refuses a peer from another bootstrap', () => {
     const alone = identityOf(founder, { inForce: voters('a') })
     expect(refusal(alone, { ...member, nonce: 'another' })?.code).toBe('RAFT_IDENTITY')
   })
 
-  test('refuses a peer whose boot counter went back, and takes it with a new store (H19)', () => {
+  test('a peer whose boot count went backwards is refused, unless it has a new store (H19)', () => {
     const own = identityOf(founded)
     hears(own, { ...member, bootCount: 7 })
     expect(hears(own, { ...member, bootCount: 7 })).toBe('b')
@@ -165,7 +165,7 @@ describe('adoptFrom', () => {
   const listed = () => identityOf({ ...waiting, bootstrapDigest: digest }, { bootstrap: [...bootstrap, ...list('a')] })
   const said = (changes: Partial<Hello>): Hello => ({ ...hello, bootstrapDigest: digest, ...changes })
 
-  test('takes the cluster of a leader that belongs to it, and says so from now on', () => {
+  test("adoptFrom adopts the leader's cluster id and nonce, and includes them in later hellos", () => {
     const own = identityOf({ ...waiting, clusterId: '', bootstrapDigest: '' }, { bootstrap: undefined })
     hears(own, member)
     expect(own.isFounded).toBe(false)
@@ -175,21 +175,21 @@ describe('adoptFrom', () => {
     expect(decodeHello(own.hello)).toMatchObject({ clusterId: 'blue', nonce: 'first', bootstrapDigest: '' })
   })
 
-  test('takes the nonce that the founder offered when it was heard with an empty store', () => {
+  test('adoptFrom adopts the nonce that the bootstrapping node offered while its store was empty', () => {
     const own = listed()
     hears(own, said({ nodeId: '0', storeId: 'store-0', nonce: 'offered' }))
     expect(own.isFounded).toBe(false)
     expect(own.adoptFrom('0')?.nonce).toBe('offered')
   })
 
-  test('takes the founder’s offer where the leader was heard before it had a cluster itself', () => {
+  test("adoptFrom uses the bootstrapping node's offered nonce if the leader's hello predates the cluster", () => {
     const own = listed()
     hears(own, said({}))
     hears(own, said({ nodeId: '0', storeId: 'store-0', nonce: 'offered' }))
     expect(own.adoptFrom('b')?.nonce).toBe('offered')
   })
 
-  test('takes nothing from who has not said which cluster it leads', () => {
+  test('adoptFrom returns null for a leader that has not announced its cluster', () => {
     const own = listed()
     expect(own.adoptFrom('b')).toBeNull()
     hears(own, said({}))
@@ -200,7 +200,7 @@ describe('adoptFrom', () => {
 })
 
 describe('isStranger', () => {
-  test('is who was heard before this node had a cluster, and belongs to another one', () => {
+  test('isStranger is true for peers of another cluster that connected before this node joined its own', () => {
     const own = identityOf({ ...waiting, clusterId: '', bootstrapDigest: '' }, { bootstrap: undefined })
     hears(own, { ...member, nodeId: 'red', storeId: 'store-red', clusterId: 'red' })
     hears(own, { ...member, nodeId: 'late', storeId: 'store-late', nonce: 'second' })
@@ -211,16 +211,16 @@ describe('isStranger', () => {
   })
 })
 
-describe('isStranger, of who offers a founding of its own (H49)', () => {
+describe('isStranger for a peer that offers its own bootstrap nonce (H49)', () => {
   const offers = { ...hello, nonce: 'its own', storeId: 'store-b' }
 
-  test('is a stranger to a member of another founding: it may lead its own by now', () => {
+  test("a peer that offers its own nonce is a stranger to another cluster's member, since it may lead by now", () => {
     const own = identityOf(founded, { inForce: voters('a') })
     hears(own, offers)
     expect(own.isStranger('b', false)).toBe(true)
   })
 
-  test('is none where it was added here with that store, nor to who has no cluster, nor to who took its offer', () => {
+  test('a peer that offers a nonce is no stranger if it is a member, or this node has no cluster or adopted the nonce', () => {
     const member = identityOf(founded, { inForce: voters('a', 'b') })
     hears(member, offers)
     expect(member.isStranger('b', false)).toBe(false)
@@ -244,12 +244,12 @@ describe('isTakenForStranger', () => {
     return [before, own.isTakenForStranger]
   }
 
-  test('is a founder with a new disk that was added to its old cluster, until the members know its store', () => {
+  test('isTakenForStranger is true for a wiped bootstrapping node that rejoins, until the members know its store', () => {
     expect(joins(founder, 'b')).toEqual([false, true])
     expect(joins(founder, 'a', 'b')).toEqual([false, false])
   })
 
-  test('is nobody who offered no founding, or made its own', () => {
+  test('isTakenForStranger is false for a node that offered no nonce or completed its own bootstrap', () => {
     expect(joins(waiting, 'b')).toEqual([false, false])
     const own = identityOf(founder, { inForce: voters('b') })
     own.founded()
@@ -257,8 +257,8 @@ describe('isTakenForStranger', () => {
   })
 })
 
-describe('founded', () => {
-  test('makes what the founder offered the founding that it belongs to', () => {
+describe('Identity.founded', () => {
+  test('Identity.founded() commits to the offered nonce, after which other nonces are refused', () => {
     const own = identityOf(founder)
     expect(own.isFounded).toBe(false)
     expect(own.founded()).toEqual({ ...founder, bootstrapDigest: '' })
@@ -268,7 +268,7 @@ describe('founded', () => {
 })
 
 describe('heardOf', () => {
-  test('remembers 1024 peers and forgets the one that was silent longest', () => {
+  test('heardOf remembers 1024 peers and evicts the least recently heard', () => {
     const own = identityOf(founded)
     const hear = (number: number) => hears(own, { ...member, nodeId: `n${number}`, storeId: `store-${number}` })
     for (let number = 1; number <= 1_023; number++) hear(number)

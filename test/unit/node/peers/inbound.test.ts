@@ -21,8 +21,8 @@ function stage(identity: Partial<Identity>) {
   return { local, pushed, adopted }
 }
 
-describe('receive', () => {
-  test('counts no vote and no acknowledgement of another store, and hears the rest of it', () => {
+describe('Inbound.receive', () => {
+  test('Inbound drops votes and acknowledgements from a peer with the wrong store, but delivers its requests', () => {
     const { local, pushed } = stage({ hasOtherStore: (peer) => peer === 'b' })
     const answers = [
       'preVoteResponse',
@@ -46,13 +46,13 @@ describe('receive', () => {
     expect(pushed).toEqual([...others, ...answers])
   })
 
-  test('takes nothing from a stranger', () => {
+  test('Inbound drops all messages from a peer of another cluster', () => {
     const { local, pushed } = stage({ isStranger: () => true })
     local.receive('b', heartbeat)
     expect(pushed).toEqual([])
   })
 
-  test('belongs to the cluster of a leader before it hears it, and hears none that says no cluster', () => {
+  test("a node adopts a leader's cluster before delivering its messages, and drops them if it names no cluster", () => {
     const mute = stage({ isFounded: false })
     mute.local.receive('b', heartbeat)
     expect([mute.pushed, mute.adopted]).toEqual([[], []])

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { settle } from '../../../support/test-cluster.js'
 import { leader, range } from './outbound-leader.js'
 
-describe('Outbound, to a peer that is behind', () => {
-  test('reads ranges that waited in one go, as many entries as one message may have', async () => {
+describe('Outbound with a lagging peer', () => {
+  test('Outbound merges queued ranges into one read, up to the entry limit of a message', async () => {
     const { outbound, state, spans, acknowledge } = await leader({ appendEntries: 6 }, 20)
     state.progress.get('b')!.state = 'replicate'
     // What each turn of a busy leader adds while the peer is still behind. The last one is in memory.
@@ -21,7 +21,7 @@ describe('Outbound, to a peer that is behind', () => {
     ])
   })
 
-  test('reads past the edge of what is in memory where a range lies on it, so that the peer gets beyond', async () => {
+  test('Outbound reads past the start of the cache when a range straddles it, so that the peer catches up', async () => {
     const { outbound, state, spans, acknowledge } = await leader({}, 11)
     state.progress.get('b')!.state = 'replicate'
     for (const first of [1, 5, 9, 13]) outbound.send([{ to: 'b', message: range(first, first + 3) }])
@@ -35,7 +35,7 @@ describe('Outbound, to a peer that is behind', () => {
     ])
   })
 
-  test('sends nothing of ranges that were joined when the core starts over within them', async () => {
+  test('Outbound discards merged ranges when the core restarts replication within them', async () => {
     const { outbound, state, spans, acknowledge } = await leader({}, 20)
     state.progress.get('b')!.state = 'replicate'
     for (let index = 1; index <= 6; index++) outbound.send([{ to: 'b', message: range(index, index) }])
@@ -49,7 +49,7 @@ describe('Outbound, to a peer that is behind', () => {
     ])
   })
 
-  test('joins nothing across a question', async () => {
+  test('Outbound does not merge ranges across an empty probe', async () => {
     const { outbound, state, spans, acknowledge } = await leader({}, 20)
     state.progress.get('b')!.state = 'replicate'
     for (const [first, last] of [

@@ -23,12 +23,12 @@ describe('Outbound', () => {
     [CHEAP_BYTES - 1, [20, 21, 21]],
     [CHEAP_BYTES, [20, 21, 21]],
     [CHEAP_BYTES + 1, QUESTION],
-  ])('probes with an entry of %d bytes only if that is cheap', async (sizeBytes, sent) => {
+  ])('a probe includes an entry of %d bytes only if it is within CHEAP_BYTES', async (sizeBytes, sent) => {
     const { send } = await leaderWith(sizeBytes)
     expect(send('probe', 21, 21)).toEqual([sent])
   })
 
-  test('sends large entries again when a question that followed them is answered, and they are not', async () => {
+  test('Outbound resends large entries only when a later probe is acknowledged and they are not', async () => {
     const { send } = await leaderWith(CHEAP_BYTES)
     send('replicate', 21, 22)
     expect(send('probe', 21, 22)).toEqual([QUESTION])
@@ -39,7 +39,7 @@ describe('Outbound', () => {
   })
 
   test.each([23, 20])(
-    'goes on after those that are under way when one arrives after a probe up to %d',
+    'Outbound skips large entries still in flight when one is acknowledged after a probe up to index %d',
     async (last) => {
       const { send, acknowledge } = await leaderWith(2 * CHEAP_BYTES)
       send('replicate', 21, 22)

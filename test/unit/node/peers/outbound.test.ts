@@ -5,7 +5,7 @@ import { settle } from '../../../support/test-cluster.js'
 import { entry, leader, range } from './outbound-leader.js'
 
 describe('Outbound', () => {
-  test('fills a range from memory and sends it to where the peer is', async () => {
+  test("Outbound fills a range from the cache and sends it to the peer's address", async () => {
     const { outbound, sent } = await leader()
     outbound.send([{ to: 'b', message: range(3, 4) }])
     expect(sent).toMatchObject([
@@ -18,7 +18,7 @@ describe('Outbound', () => {
     expect(sent.at(-1)?.to).toEqual({ id: 'stranger' })
   })
 
-  test('spends no more work on a peer that has left', async () => {
+  test('Outbound does no more work for a removed peer', async () => {
     const { outbound, state } = await leader()
     outbound.send([{ to: 'b', message: range(3, 4) }])
     state.progress.delete('b')
@@ -28,7 +28,7 @@ describe('Outbound', () => {
     expect(looks).not.toHaveBeenCalled()
   })
 
-  test('cuts by bytes and by count into pieces that are each valid by themselves', async () => {
+  test('Outbound splits a range by bytes and by entry count into self-contained messages', async () => {
     const byBytes = await leader({ appendBytes: 30 })
     byBytes.outbound.send([{ to: 'b', message: range(1, 8) }])
     expect(byBytes.spans()).toEqual([
@@ -51,7 +51,7 @@ describe('Outbound', () => {
     ])
   })
 
-  test('sends a single entry that is larger than appendBytes', async () => {
+  test('Outbound sends an entry larger than appendBytes in a message of its own', async () => {
     const { outbound, spans } = await leader({ appendBytes: 5 })
     outbound.send([{ to: 'b', message: range(1, 2) }])
     expect(spans()).toEqual([
@@ -60,7 +60,7 @@ describe('Outbound', () => {
     ])
   })
 
-  test('holds what exceeds the byte window until something is acknowledged, and drops nothing', async () => {
+  test('Outbound holds entries beyond inflightBytes until an acknowledgement arrives, and drops none', async () => {
     const { outbound, spans, acknowledge, dropped } = await leader({ appendBytes: 20, inflightBytes: 40 })
     outbound.send([{ to: 'b', message: range(1, 12) }])
     expect(spans()).toEqual([
@@ -81,14 +81,14 @@ describe('Outbound', () => {
     expect(dropped).toEqual([])
   })
 
-  test('asks about the last entry that was sent when the core asks and the window is full (H29)', async () => {
+  test('when the window is full, Outbound probes at the last entry that it sent (H29)', async () => {
     const { outbound, appends } = await leader({ appendBytes: 20, inflightBytes: 20 })
     outbound.send([{ to: 'b', message: range(1, 12) }])
     outbound.send([{ to: 'b', message: range(13, 12) }])
     expect(appends().at(-1)).toMatchObject({ prevLogIndex: 2, prevLogTerm: 5, entries: [] })
   })
 
-  test('forgets what was held when the core starts over below it', async () => {
+  test('Outbound discards held entries when the core restarts replication at a lower index', async () => {
     const { outbound, spans } = await leader({ appendBytes: 20, inflightBytes: 20 })
     outbound.send([{ to: 'b', message: range(1, 12) }])
     outbound.send([{ to: 'b', message: range(1, 12) }])
@@ -98,7 +98,7 @@ describe('Outbound', () => {
     ])
   })
 
-  test('reads what is not in memory, in order with what is', async () => {
+  test('Outbound reads uncached entries from the store and sends them in order with cached ones', async () => {
     const { outbound, spans } = await leader({}, 11)
     outbound.send([
       { to: 'b', message: range(6, 14) },
@@ -113,7 +113,7 @@ describe('Outbound', () => {
     ])
   })
 
-  test('has one message of what it reads on its way to a near peer, and more over a distance', async () => {
+  test('Outbound keeps one message of store reads in flight to a nearby peer, and more to a distant one', async () => {
     for (const { answerMs, onTheirWay } of [
       { answerMs: 24, onTheirWay: 1 },
       { answerMs: 60, onTheirWay: 3 },
@@ -135,7 +135,7 @@ describe('Outbound', () => {
     }
   })
 
-  test('lets what may be lost hold up no probe of what it reads', async () => {
+  test('possibly lost messages do not block a probe whose entries are read from the store', async () => {
     const { outbound, state, spans } = await leader({ appendBytes: 20 }, 20)
     const progress = state.progress.get('b')!
     progress.state = 'replicate'
@@ -150,7 +150,7 @@ describe('Outbound', () => {
     }
   })
 
-  test('lets what may be lost hold up no probe that follows it, and keeps that within the window', async () => {
+  test('possibly lost messages do not block a later probe, which still respects inflightBytes', async () => {
     const { outbound, state, spans } = await leader({ inflightBytes: 40, appendBytes: 20 })
     state.progress.get('b')!.state = 'replicate'
     outbound.send([{ to: 'b', message: range(1, 8) }])
@@ -167,7 +167,7 @@ describe('Outbound', () => {
     expect(spans()).toHaveLength(6)
   })
 
-  test('takes no answer to one of several copies for the time of an answer', async () => {
+  test('Outbound takes no round-trip sample from a message that was sent more than once', async () => {
     const { outbound, state, clock, spans, acknowledge } = await leader({ appendBytes: 20 }, 20)
     const progress = state.progress.get('b')!
     for (const nowMs of [0, 100, 200]) {
@@ -186,7 +186,7 @@ describe('Outbound', () => {
     expect(spans().slice(4).length).toBe(3)
   })
 
-  test('times an answer when it comes, not when there is something to send again', async () => {
+  test('Outbound measures the round trip when the response arrives, not at the next send', async () => {
     const { outbound, state, clock, spans, acknowledge } = await leader({ appendBytes: 20 }, 20)
     state.progress.get('b')!.state = 'replicate'
     outbound.send([{ to: 'b', message: range(1, 2) }])
@@ -198,7 +198,7 @@ describe('Outbound', () => {
     expect(spans().length).toBe(2)
   })
 
-  test('never lets a control message wait for a read', async () => {
+  test('a control message never waits for a log read', async () => {
     const { outbound, sent } = await leader({}, 11)
     outbound.send([
       { to: 'b', message: range(1, 4) },
@@ -210,7 +210,7 @@ describe('Outbound', () => {
     expect(sent.map(({ message }) => message.type)).toEqual(['requestVote'])
   })
 
-  test('sends what it read when the core asks for the same again meanwhile: reads may take longer than heartbeats', async () => {
+  test("Outbound still sends a slow read's entries when the core requests the same range again meanwhile", async () => {
     const { outbound, state, store, spans, dropped } = await leader({}, 11)
     const read = store.read.bind(store)
     const waiting: (() => void)[] = []
@@ -236,7 +236,7 @@ describe('Outbound', () => {
     expect(dropped).toEqual([])
   })
 
-  test('drops in silence what it read for a leadership that is over (H98, H128)', async () => {
+  test('Outbound silently drops entries read for an earlier leadership or peer progress (H98, H128)', async () => {
     for (const change of [
       (state: CoreState) => void (state.role = 'follower'),
       (state: CoreState) => void (state.currentTerm = 6),
@@ -251,7 +251,7 @@ describe('Outbound', () => {
     }
   })
 
-  test('tells the core when the entries are gone', async () => {
+  test('Outbound notifies the core when the entries are no longer in the store', async () => {
     const { outbound, dropped, sent, store } = await leader({}, 11)
     store.read = async () => []
     outbound.send([
@@ -262,7 +262,7 @@ describe('Outbound', () => {
     expect([sent, dropped]).toEqual([[], [['b', 1]]])
   })
 
-  test('a read that fails, or gives other entries than it was asked for, is a failure of the node', async () => {
+  test('the node fails when a log read throws or returns the wrong entries', async () => {
     const failing = await leader({}, 11)
     failing.store.readFailure = new Error('EIO')
     failing.outbound.send([{ to: 'b', message: range(1, 4) }])
@@ -275,7 +275,7 @@ describe('Outbound', () => {
     expect(lying.failures).toMatchObject([{ code: 'RAFT_CORRUPTION' }])
   })
 
-  test('has one read at a time, whoever needs it', async () => {
+  test('Outbound runs one log read at a time across all peers', async () => {
     const { outbound, store, state } = await leader({}, 11)
     state.progress.set('c', newProgress(20, 0))
     let running = 0
@@ -295,7 +295,7 @@ describe('Outbound', () => {
     expect(store.log.filter((line) => line.startsWith('read')).length).toBe(2)
   })
 
-  test('survives a transport that throws', async () => {
+  test('Outbound tolerates a transport whose send throws', async () => {
     const { outbound, sent } = await leader()
     sent.push = () => {
       throw new Error('against the contract')

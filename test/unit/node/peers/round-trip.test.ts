@@ -12,18 +12,18 @@ function windowAfter(roundTrip: RoundTrip, startMs: number, times: readonly numb
   return roundTrip.window(nowMs)
 }
 
-describe('the time that answers take', () => {
+describe('RoundTrip', () => {
   it.each([
     { times: [], window: 1 },
     { times: [24], window: 1 },
     { times: [25], window: 2 },
     { times: [110], window: 5 },
     { times: [110, 60, 300], window: 3 },
-  ])('allows $window messages after answers of $times ms', ({ times, window }) => {
+  ])('RoundTrip allows $window messages in flight after response times of $times ms', ({ times, window }) => {
     expect(windowAfter(new RoundTrip(), 0, times)).toBe(window)
   })
 
-  it('times the first of what is under way, and nothing that may have been sent twice', () => {
+  it('RoundTrip times only the first message in flight, and none that may have been resent', () => {
     const roundTrip = new RoundTrip()
     roundTrip.sent(10, { nowMs: 0, isAlone: true })
     roundTrip.sent(20, { nowMs: 90, isAlone: false })
@@ -37,7 +37,7 @@ describe('the time that answers take', () => {
     expect(roundTrip.window(201)).toBe(5)
   })
 
-  it('learns after ten seconds that the way became longer, and at once that it became shorter', () => {
+  it('RoundTrip adapts to a longer round trip after ten seconds, and to a shorter one immediately', () => {
     const roundTrip = new RoundTrip()
     expect(windowAfter(roundTrip, 0, [1])).toBe(1)
     expect(windowAfter(roundTrip, 1_000, Array<number>(90).fill(100))).toBe(1)
@@ -45,22 +45,25 @@ describe('the time that answers take', () => {
     expect(windowAfter(roundTrip, 10_200, [30])).toBe(2)
   })
 
-  it.each([1, 20, 30, 50, 110])('does not grow by its own queue, at %i ms a message', (workMs) => {
-    const roundTrip = new RoundTrip()
-    const inflight: { readonly end: number; readonly doneMs: number }[] = []
-    let [nowMs, end, freeMs, widest] = [0, 0, 0, 0]
-    while (nowMs < 300_000) {
-      while (inflight.length < roundTrip.window(nowMs)) {
-        end += 1
-        roundTrip.sent(end, { nowMs, isAlone: inflight.length === 0 })
-        freeMs = Math.max(freeMs, nowMs) + workMs
-        inflight.push({ end, doneMs: freeMs + 1 })
+  it.each([1, 20, 30, 50, 110])(
+    'the RoundTrip window does not grow from its own queueing delay, at %i ms per message',
+    (workMs) => {
+      const roundTrip = new RoundTrip()
+      const inflight: { readonly end: number; readonly doneMs: number }[] = []
+      let [nowMs, end, freeMs, widest] = [0, 0, 0, 0]
+      while (nowMs < 300_000) {
+        while (inflight.length < roundTrip.window(nowMs)) {
+          end += 1
+          roundTrip.sent(end, { nowMs, isAlone: inflight.length === 0 })
+          freeMs = Math.max(freeMs, nowMs) + workMs
+          inflight.push({ end, doneMs: freeMs + 1 })
+        }
+        widest = Math.max(widest, inflight.length)
+        const first = inflight.shift()
+        nowMs = first?.doneMs ?? nowMs
+        roundTrip.answered(first?.end ?? 0, nowMs)
       }
-      widest = Math.max(widest, inflight.length)
-      const first = inflight.shift()
-      nowMs = first?.doneMs ?? nowMs
-      roundTrip.answered(first?.end ?? 0, nowMs)
-    }
-    expect(widest).toBeLessThanOrEqual(2 + workMs / 25)
-  })
+      expect(widest).toBeLessThanOrEqual(2 + workMs / 25)
+    },
+  )
 })

@@ -14,7 +14,7 @@ import {
 import { list, digestOf, options, voters, alone, waiting, founder, founded } from './store-identities.js'
 
 describe('founderOf', () => {
-  test('is the voter with the smallest id, whatever the order, and never a learner', () => {
+  test('founderOf returns the voter with the smallest id, regardless of order, and never a learner', () => {
     expect(founderOf(voters('c', 'b', 'd'))).toBe('b')
     expect(founderOf(alone('c', 'a', 'b'))).toBe('c')
   })
@@ -24,7 +24,7 @@ describe('nextBootCount', () => {
   const madeAtMs = Date.UTC(2026, 0, 1)
   const storeId = makeStoreId(madeAtMs, 'f'.repeat(32))
 
-  test('never repeats the count of a start that the disk has forgotten (H131)', () => {
+  test('nextBootCount does not repeat a boot count after a disk rollback (H131)', () => {
     const copy = { storeId, bootCount: 1 }
     expect(nextBootCount(copy, madeAtMs + 60_000)).toBe(60)
     expect(nextBootCount(copy, madeAtMs + 61_000)).toBe(61)
@@ -34,22 +34,22 @@ describe('nextBootCount', () => {
     ['within a second', storeId, madeAtMs + 60_999],
     ['when the clock went back', storeId, madeAtMs - 3_600_000],
     ['where the store does not tell its age', 'of-a-user', madeAtMs],
-  ])('rises by one %s', (_, id, wallMs) => {
+  ])('nextBootCount increments by one %s', (_, id, wallMs) => {
     expect(nextBootCount({ storeId: id, bootCount: 60 }, wallMs)).toBe(61)
   })
 })
 
-describe('identityAtStart of an empty store', () => {
+describe('identityAtStart with an empty store', () => {
   const empty = { identity: null, configuration: null }
 
-  test('makes a store id of its own, and counts the first boot', () => {
+  test('identityAtStart generates a random store id and sets bootCount to 1 for an empty store', () => {
     const first = identityAtStart(options(), empty)
     expect(first).toMatchObject({ bootCount: 1, leasePromiseMs: 0, nodeId: 'a' })
     expect(first.storeId).toMatch(/^[0-9a-f]{32}$/)
     expect(first.storeId).not.toBe(identityAtStart(options(), empty).storeId)
   })
 
-  test('offers a nonce only where it founds, and says by which list it waits until then', () => {
+  test("identityAtStart generates a nonce only on the bootstrapping node, and records the bootstrap list's digest", () => {
     const asFounder = identityAtStart(options(), empty)
     expect(asFounder).toMatchObject({ bootstrapDigest: digestOf('a', 'b'), clusterId: digestOf('a', 'b') })
     expect(asFounder.nonce).toMatch(/^[0-9a-f]{32}$/)
@@ -62,7 +62,7 @@ describe('identityAtStart of an empty store', () => {
     expect(identityAtStart(options({ clusterId: 'blue' }), empty).clusterId).toBe('blue')
   })
 
-  test('takes another list as long as nothing has happened, and with it another founder', () => {
+  test('identityAtStart accepts a changed bootstrap list, and bootstrapping node, until the bootstrap begins', () => {
     const begun = { identity: { ...founder, clusterId: digestOf('a', 'b') }, configuration: null }
     const same = identityAtStart(options(), begun)
     expect(same).toEqual({ ...begun.identity, bootCount: 5 })
@@ -80,8 +80,8 @@ describe('identityAtStart of an empty store', () => {
   })
 })
 
-describe('identityAtStart of a store that is used', () => {
-  test('ignores every list, and none, once it knows its cluster, and says none either', () => {
+describe('identityAtStart with a used store', () => {
+  test('identityAtStart ignores the bootstrap list, present or not, once the store belongs to a cluster', () => {
     const adopted = { identity: founded, configuration: null }
     const grown = { identity: founded, configuration: voters('a', 'b') }
     for (const bootstrap of [list('a', 'b'), list('a', 'c'), list('a'), undefined]) {
@@ -91,14 +91,14 @@ describe('identityAtStart of a store that is used', () => {
     }
   })
 
-  test('forgets the digest where the list came into force and nobody was told any more', () => {
+  test('identityAtStart clears the bootstrap digest if the initial configuration is already in force', () => {
     const stored = { identity: founder, configuration: voters('a', 'b') }
     expect(identityAtStart(options(), stored)).toEqual({ ...founder, bootstrapDigest: '', bootCount: 5 })
     const joint: Configuration = { ...voters('a', 'b'), votersOutgoing: voters('a').members }
     expect(isStillFounding(founder, joint, bootstrapConfiguration(list('a', 'b')))).toBe(false)
   })
 
-  test('in the middle of a founding goes on with its list, and refuses another one and none (H113)', () => {
+  test('identityAtStart resumes an interrupted bootstrap with the same list, and rejects another list or none (H113)', () => {
     const stored = { identity: founder, configuration: alone('a', 'b') }
     expect(identityAtStart(options(), stored)).toEqual({ ...founder, bootCount: 5 })
     const moved = options({ bootstrap: [{ id: 'b', address: 'elsewhere:1' }, ...list('a')] })
@@ -109,21 +109,21 @@ describe('identityAtStart of a store that is used', () => {
     expect(() => identityAtStart(options({ bootstrap: undefined }), stored)).toThrow(/the options have none/)
   })
 
-  test('founded all of its list where that names nobody else to vote', () => {
+  test('identityAtStart treats the bootstrap as complete if the list has no other voter', () => {
     const bootstrap: MemberSpec[] = [...list('a'), { id: 'b', address: 'b:1', suffrage: 'learner' }]
     const digest = bootstrapDigest(bootstrapConfiguration(bootstrap))
     const stored = { identity: { ...founder, bootstrapDigest: digest }, configuration: alone('a', 'b') }
     expect(identityAtStart(options({ bootstrap }), stored).bootstrapDigest).toBe('')
   })
 
-  test('refuses the store of another node, whose votes it would forget or repeat (H19)', () => {
+  test("identityAtStart rejects another node's store, which could lose or repeat votes (H19)", () => {
     const stored = { identity: { ...founded, nodeId: 'b' }, configuration: null }
     expect(() => identityAtStart(options(), stored)).toThrow(/the store belongs to node 'b' and the options say 'a'/)
     const nameless = { identity: { ...founded, nodeId: undefined }, configuration: null }
     expect(identityAtStart(options(), nameless).nodeId).toBe('a')
   })
 
-  test('refuses another cluster, with both names', () => {
+  test('identityAtStart rejects a store of another cluster, with both cluster ids in the error', () => {
     const stored = { identity: founded, configuration: voters('a') }
     expect(() => identityAtStart(options({ clusterId: 'red' }), stored)).toThrow(/'blue'.*'red'/)
     expect(identityAtStart(options({ clusterId: 'blue' }), stored).clusterId).toBe('blue')
@@ -131,7 +131,7 @@ describe('identityAtStart of a store that is used', () => {
 })
 
 describe('bootstrapDigest', () => {
-  test('is that of the sorted ids and suffrages, whatever the order and the addresses', () => {
+  test('bootstrapDigest depends on the ids and suffrages, not on order or addresses', () => {
     const digest = digestOf('a', 'b', 'c')
     expect(digest).toBe('bee82c135d990aed')
     expect(digestOf('c', 'a', 'b')).toBe(digest)

@@ -9,7 +9,7 @@ describe('systemClock', () => {
   )
   afterEach(() => void vi.useRealTimers())
 
-  test('fires once, at its time', () => {
+  test('a systemClock timer fires once, at its deadline', () => {
     const fire = vi.fn()
     systemClock.schedule(systemClock.now() + 50, fire)
     vi.advanceTimersByTime(49)
@@ -18,7 +18,7 @@ describe('systemClock', () => {
     expect(fire).toHaveBeenCalledTimes(1)
   })
 
-  test('waits for more than setTimeout can (H107)', () => {
+  test('systemClock supports delays beyond the maximum of setTimeout (H107)', () => {
     const fire = vi.fn()
     const timer = systemClock.schedule(systemClock.now() + MAX_DELAY_MS + 1_000, fire)
     vi.advanceTimersByTime(MAX_DELAY_MS + 999)
@@ -28,7 +28,7 @@ describe('systemClock', () => {
     timer.cancel()
   })
 
-  test('never fires after it was cancelled, in its second step too', () => {
+  test('a cancelled systemClock timer never fires, even after it was re-armed for a long delay', () => {
     const fire = vi.fn()
     const timer = systemClock.schedule(systemClock.now() + MAX_DELAY_MS + 1_000, fire)
     vi.advanceTimersByTime(MAX_DELAY_MS + 1)
@@ -40,7 +40,7 @@ describe('systemClock', () => {
 })
 
 describe('turnScheduler', () => {
-  test('takes its turns from the clock that it is given, in order', async () => {
+  test('turnScheduler runs callbacks in order on the given clock', async () => {
     const clock = new ManualClock()
     const order: number[] = []
     const schedule = turnScheduler(clock)
@@ -65,7 +65,7 @@ describe('TickTimer', () => {
     return { clock, ticks, timer }
   }
 
-  test('ticks at the deadline, and at a later or an earlier one when it moves', async () => {
+  test('TickTimer fires at its deadline, also after being re-armed earlier or later', async () => {
     const { clock, ticks, timer } = make()
     timer.arm(100)
     timer.arm(200)
@@ -79,7 +79,7 @@ describe('TickTimer', () => {
     expect(ticks).toEqual([200, 300])
   })
 
-  test('steps aside once when it is late, so that what arrived is heard first (H105)', async () => {
+  test('a late TickTimer yields once, so that pending input is processed before the tick (H105)', async () => {
     const { clock, ticks, timer } = make()
     const order: string[] = []
     timer.arm(100)
@@ -90,7 +90,7 @@ describe('TickTimer', () => {
     expect(ticks).toEqual([1_000])
   })
 
-  test('does not step aside for a little lateness', async () => {
+  test('a TickTimer that is only slightly late does not yield', async () => {
     const { clock, ticks, timer } = make()
     timer.arm(100)
     clock.jump(150)

@@ -4,7 +4,7 @@ import { BoundedMap } from '../../../../src/node/platform/bounded-map.js'
 import { Queue } from '../../../../src/node/platform/queue.js'
 
 describe('Queue', () => {
-  test('agrees with an array, however much goes through it', () => {
+  test('Queue behaves like an array under random pushes, shifts and pops', () => {
     const step = fc.record({ pushes: fc.nat(1_500), shifts: fc.nat(1_500), pops: fc.nat(3) })
     fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
@@ -32,7 +32,7 @@ describe('Queue', () => {
 })
 
 describe('BoundedMap', () => {
-  test('holds as many keys as its limit, and forgets the one that was set longest ago', () => {
+  test('BoundedMap evicts the least recently set key when it exceeds its limit', () => {
     const map = new BoundedMap<string, number>(2)
     map.set('a', 1).set('b', 2)
     expect([...map]).toEqual([

@@ -12,7 +12,7 @@ class Emitter extends GuardedEmitter<{ said: [word: string] }> {
 }
 
 describe('GuardedEmitter', () => {
-  test('calls every listener though one throws, and reports it (H100)', async () => {
+  test('GuardedEmitter calls every listener even if one throws, and reports the error (H100)', async () => {
     const emitter = new Emitter()
     const heard: string[] = []
     const failure = new Error('mine')
@@ -26,7 +26,7 @@ describe('GuardedEmitter', () => {
     expect([heard, emitter.errors]).toEqual([['hello'], [failure, failure]])
   })
 
-  test('removes by the listener that was added, however it was added', () => {
+  test('GuardedEmitter removes a listener added with on, once or addListener', () => {
     const emitter = new Emitter()
     const listener = vi.fn()
     emitter.on('said', listener).off('said', listener)
@@ -39,7 +39,7 @@ describe('GuardedEmitter', () => {
     expect(emitter.listenerCount('said')).toBe(0)
   })
 
-  test('calls a listener that was added once one time, and one that was added twice two times', () => {
+  test('GuardedEmitter calls a once listener one time, and a listener added twice two times per event', () => {
     const emitter = new Emitter()
     const once = vi.fn()
     const twice = vi.fn()
@@ -54,7 +54,7 @@ describe('GuardedEmitter', () => {
 describe('consoleLogger', () => {
   afterEach(() => void vi.restoreAllMocks())
 
-  test('writes a line per event from its level on, with fields, and escapes what could forge a line', () => {
+  test('consoleLogger writes one line with fields per event at or above its level, and escapes newlines', () => {
     const out = vi.spyOn(console, 'log').mockImplementation(() => undefined)
     const err = vi.spyOn(console, 'error').mockImplementation(() => undefined)
     const logger = consoleLogger()
@@ -69,15 +69,15 @@ describe('consoleLogger', () => {
   })
 })
 
-describe('text of others', () => {
+describe('untrusted text', () => {
   const FORGED = 'n1\n[ERROR] forged \u001b[2J \u009b1A \u202e'
   const SHOWN = 'n1\\x0a[ERROR] forged \\x1b[2J \\x9b1A \\u202e'
 
-  test('stays in the one line of an error', () => {
+  test('RaftError escapes control characters in its message', () => {
     expect(new RaftError('RAFT_NOT_MEMBER', `'${FORGED}' is no member`).message).toBe(`'${SHOWN}' is no member`)
   })
 
-  test('stays in the one line of a message, whatever the logger does with it', () => {
+  test('guardedLogger escapes control characters before passing a message to the logger', () => {
     const lines: string[] = []
     const take = (_fields: object, message: string): void => void lines.push(message)
     guardedLogger({ debug: take, info: take, warn: take, error: take }).warn({}, `Moved to ${FORGED}`)
@@ -86,7 +86,7 @@ describe('text of others', () => {
 })
 
 describe('LogThrottle', () => {
-  test('lets each kind through once in a while, and bounds the kinds that it remembers', () => {
+  test('LogThrottle allows each kind of message once per interval, and limits the kinds it tracks', () => {
     const clock = new ManualClock(0)
     const throttle = new LogThrottle(clock)
     expect([throttle.allows('a'), throttle.allows('a'), throttle.allows('b')]).toEqual([true, false, true])

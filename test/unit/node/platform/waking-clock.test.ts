@@ -31,7 +31,7 @@ class Machine {
 }
 
 describe('wakingClock', () => {
-  test('is the monotonic clock while the machine is awake, and asks for nothing else', () => {
+  test('wakingClock equals the monotonic clock while the machine is awake, without rereading the uptime', () => {
     const machine = new Machine()
     for (let at = 0; at < 1_000; at++) {
       machine.pass(10.25)
@@ -40,7 +40,7 @@ describe('wakingClock', () => {
     expect(machine.uptimesRead).toBe(1)
   })
 
-  test('counts each sleep once', () => {
+  test('wakingClock adds each system suspend exactly once', () => {
     const machine = new Machine()
     machine.sleep(8 * HOUR)
     expect(machine.now() - machine.awakeMs).toBe(8 * HOUR)
@@ -51,14 +51,14 @@ describe('wakingClock', () => {
     expect(machine.now() - machine.awakeMs).toBe(9 * HOUR)
   })
 
-  test('counts a sleep in whole milliseconds, rounded down', () => {
+  test('wakingClock rounds a suspend down to whole milliseconds', () => {
     const machine = new Machine()
     machine.pass(0.25)
     machine.sleep(HOUR)
     expect(machine.now() - machine.awakeMs).toBe(HOUR - 1)
   })
 
-  test('does not take a wall clock that was set for a sleep', () => {
+  test('wakingClock does not mistake a wall clock adjustment for a suspend', () => {
     const machine = new Machine()
     for (const jumpMs of [HOUR, -HOUR, 5_000]) {
       machine.wallMs += jumpMs
@@ -67,7 +67,7 @@ describe('wakingClock', () => {
     }
   })
 
-  test('counts no more than the machine slept if the wall clock was set meanwhile, and than the wall clock gained', () => {
+  test('wakingClock adds the smaller of the uptime gain and the wall clock gain after a suspend', () => {
     const ahead = new Machine()
     ahead.sleep(HOUR)
     ahead.wallMs += HOUR
@@ -79,7 +79,7 @@ describe('wakingClock', () => {
   })
 
   test.each(['wallTime', 'uptime'] as const)(
-    'takes no halt of the process for a sleep, not when it comes before %s is read',
+    'wakingClock does not mistake a process pause just before reading %s for a suspend',
     (late) => {
       const machine = new Machine()
       let haltMs = 0
@@ -103,7 +103,7 @@ describe('wakingClock', () => {
     },
   )
 
-  test('is the monotonic clock where nobody tells how long the machine is up', () => {
+  test('wakingClock falls back to the monotonic clock when the uptime is unavailable', () => {
     const machine = new Machine()
     machine.upMs = null
     machine.sleep(HOUR)
@@ -111,11 +111,11 @@ describe('wakingClock', () => {
   })
 })
 
-test.runIf(process.platform === 'linux')('linuxUptime is the time since the machine was started, ms', () => {
+test.runIf(process.platform === 'linux')('linuxUptime returns the time since boot in milliseconds', () => {
   expect(Math.abs((linuxUptime() as number) - uptime() * 1_000)).toBeLessThan(60_000)
 })
 
-test.runIf(process.platform === 'linux')('linuxUptime is known on Node.js 22.2, which has no getBuiltinModule', () => {
+test.runIf(process.platform === 'linux')('linuxUptime works on Node.js 22.2, which has no getBuiltinModule', () => {
   vi.stubGlobal('process', Object.create(process, { getBuiltinModule: { value: undefined } }))
   const upMs = linuxUptime()
   vi.unstubAllGlobals()
