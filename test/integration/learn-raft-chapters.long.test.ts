@@ -18,14 +18,14 @@ describe('Learn Raft here', () => {
     ['1-elections.md', 'election.mjs'],
     ['2-log.md', 'log.mjs'],
     ['4-in-practice.md', 'try-store.mjs'],
-  ])('%s: %s prints what the page says', async (name, program) => {
+  ])('tutorial chapter %s: %s prints the documented output', async (name, program) => {
     const page = join(FOLDER, name)
     const [expected] = textsOf(page)
     const { code, printed } = await run(samplesOf(page), [program])
     expect([code, shapeOf(printed)]).toEqual([0, shapeOf(expected ?? '')])
   })
 
-  it('the last chapter notices a store that restores nothing', async () => {
+  it("the simulation in the tutorial's last chapter detects a store whose restore is a no-op", async () => {
     const directory = samplesOf(join(FOLDER, '4-in-practice.md'))
     const script =
       "import { Store } from './store.mjs'\nStore.prototype.restore = async () => {}\nawait import('./try-store.mjs')"
@@ -38,7 +38,7 @@ describe('Learn Raft here', () => {
     ])
   })
 
-  it('the store of the last chapter runs in the program of the first tutorial', async () => {
+  it("the store from the last chapter works in the first tutorial's program", async () => {
     const page = join(FOLDER, '4-in-practice.md')
     const directory = samplesOf(page)
     samplesOf('docs/tutorial/first-cluster.md', directory)
@@ -65,7 +65,7 @@ describe('Learn Raft here', () => {
   })
 
   it.each(['2-log.md', '3-safety.md'])(
-    '%s: without the rule the model checker finds what the page says',
+    'tutorial chapter %s: with the rule disabled, the model checker finds the documented violation',
     async (name) => {
       const page = join(FOLDER, name)
       const command = commandsOf(page).find((text) => text.startsWith(MODEL_CHECK)) ?? ''
@@ -76,7 +76,7 @@ describe('Learn Raft here', () => {
     },
   )
 
-  it('names only scripts, tests, commands and situations that exist', () => {
+  it('every script, test, command and playground scene that the tutorial mentions exists', () => {
     const text = pages.map((page) => readFileSync(join(root, page), 'utf8')).join('\n')
     const all = (pattern: RegExp): readonly string[] => [...text.matchAll(pattern)].map(([, name = '']) => name)
     const scripts = all(/test\/scenarios\/scripts\.test\.ts -t ([\w-]+)/g)

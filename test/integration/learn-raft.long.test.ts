@@ -21,7 +21,7 @@ describe('Learn Raft here', () => {
     expect(await outputOf('npx vitest run -t TestRaft')).toMatch(/Tests +4 passed \(4\)/)
   }, 360_000)
 
-  it('the simulator finds nothing in the library as it is, and soon something without a rule', async () => {
+  it("the tutorial's simulation finds no violation in the library, and finds one when a rule is disabled", async () => {
     const [sound = '', broken = ''] = ['npm run sim', 'npm run bugs'].map((start) => {
       return commands.find((command) => command.startsWith(start))
     })

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { run } from './lease-reads/run.mjs'
 
-test('no read by lease is stale, whoever is stopped, suspended, killed or reconfigured', {
+test('no lease read is stale while nodes are paused, suspended, killed or reconfigured', {
   timeout: 180_000,
 }, async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-leases-'))

@@ -6,8 +6,8 @@ import { describe, expect, it } from 'vitest'
 
 const program = fileURLToPath(new URL('../../examples/lock/dist/main.js', import.meta.url))
 
-describe('the example of a lock', () => {
-  it('gives the lock to another process, and refuses the write of a holder that woke up late', async () => {
+describe('the lock example', () => {
+  it('the lock passes to another process, and a late write from the previous holder is rejected', async () => {
     const { stdout } = await promisify(execFile)(process.execPath, [program])
     const lines = stdout.trimEnd().split('\n')
     const [, first, token] = /^(ann|bob|cat) holds the lock under token (\d+), writes, and falls asleep$/.exec(

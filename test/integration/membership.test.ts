@@ -53,8 +53,8 @@ class Cluster {
   }
 }
 
-describe('a cluster that changes', () => {
-  it('grows from one node to three, and each of them has everything', async () => {
+describe('membership changes', () => {
+  it('a cluster grows from one node to three, and every node has the full state', async () => {
     const cluster = new Cluster()
     const first = await cluster.found('a')
     await first.propose(1)
@@ -75,7 +75,7 @@ describe('a cluster that changes', () => {
     expect([...cluster.machines.values()].map(({ total }) => total)).toEqual([3, 3, 3])
   })
 
-  it('may be asked anywhere, and answers when it is so', async () => {
+  it('membership changes can be requested on a follower, and resolve once they have taken effect', async () => {
     const cluster = new Cluster()
     const leader = await cluster.found('a', 'b', 'c')
     const follower = [...cluster.nodes.values()].find((node) => node !== leader)!
@@ -104,7 +104,7 @@ describe('a cluster that changes', () => {
     }
   })
 
-  it('lets its leader go, which hands over, and loses nothing', async () => {
+  it('a leader that removes itself transfers leadership, and no write is lost', async () => {
     const cluster = new Cluster()
     const leader = await cluster.found('a', 'b', 'c')
     const writes = Array.from({ length: 50 }, () => leader.propose(1))
@@ -116,7 +116,7 @@ describe('a cluster that changes', () => {
     expect((await left.propose(1)).result).toBe(51)
   })
 
-  it('is replaced as a whole, under writes', async () => {
+  it('changeMembership replaces all members during writes without losing an acknowledged one', async () => {
     const cluster = new Cluster()
     const leader = await cluster.found('a', 'b', 'c')
     for (const id of ['d', 'e', 'f']) await cluster.start(id)
@@ -139,7 +139,7 @@ describe('a cluster that changes', () => {
     expect(next.status().configuration).toMatchObject({ votersOutgoing: [] })
   })
 
-  it('says what is wrong with what it is asked for', async () => {
+  it('invalid, conflicting, stalled and aborted membership changes fail with specific errors', async () => {
     const cluster = new Cluster()
     const leader = await cluster.found('a')
     await expect(leader.removeMember('a')).rejects.toMatchObject({ code: 'RAFT_INVALID_CONFIGURATION' })
@@ -161,8 +161,8 @@ describe('a cluster that changes', () => {
   })
 })
 
-describe('a member that comes back as another one', () => {
-  it('with a wiped disk is refused by name, and served once it was removed and added again', async () => {
+describe('a member that returns with a different store', () => {
+  it('a member with a wiped disk is refused with RAFT_IDENTITY until it is removed and added again', async () => {
     const cluster = new Cluster()
     const first = await cluster.found('a')
     for (const id of ['b', 'c']) {
@@ -186,8 +186,8 @@ describe('a member that comes back as another one', () => {
   })
 })
 
-describe('a joiner over TCP', () => {
-  it('is dialled at the address that it was added with, and found again at another one', async () => {
+describe('adding a member over TCP', () => {
+  it('a new member is dialled at the address it was added with, and can update that address after moving', async () => {
     const start = async (
       id: string,
       isFirst: boolean,

@@ -59,8 +59,8 @@ async function writtenDown(node: RaftNode<number, number> | undefined, addresses
 
 const ANYWHERE = IDS.map(() => '127.0.0.1:0')
 
-describe('members that all come back', () => {
-  it('at new addresses elect a leader, serve, and write down where they are', async () => {
+describe('restarting all members', () => {
+  it('members that all restart at new addresses elect a leader, accept writes and update their addresses', async () => {
     const machines = new Machines()
     const before = await machines.start(ANYWHERE)
     await before.nodes[0]?.propose(5)
@@ -70,7 +70,7 @@ describe('members that all come back', () => {
     await writtenDown(nodes[2], addresses)
   })
 
-  it("at each other's addresses elect a leader, serve, and write down where they are", async () => {
+  it("members that restart at each other's addresses elect a leader, accept writes and update their addresses", async () => {
     const machines = new Machines()
     const { nodes, addresses } = await machines.start(ANYWHERE)
     await nodes[0]?.propose(5)
@@ -82,8 +82,8 @@ describe('members that all come back', () => {
   })
 })
 
-describe('a member that comes back elsewhere', () => {
-  it('is written down by those that ran on and knew nothing of it', async () => {
+describe('restarting one member at a new address', () => {
+  it('the running members record the new address of a member that moved', async () => {
     const machines = new Machines()
     const { nodes, addresses } = await machines.start(ANYWHERE)
     const [moving, leader] = [nodes.find((node) => !node.isLeader), nodes.find((node) => node.isLeader)]

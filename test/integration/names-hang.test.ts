@@ -12,7 +12,7 @@ afterEach(async () => {
   await Promise.all(open.splice(0).map((node) => node.stop()))
 })
 
-it('commits at once after its leader has died while lookups neither succeed nor fail', async () => {
+it('the cluster commits promptly after its leader stops, even while DNS lookups hang', async () => {
   const ids = ['a', 'b', 'c']
   const transports = ids.map(() => new TcpTransport({ listen: 'localhost:0' }))
   const addresses = await Promise.all(transports.map((transport) => transport.listen()))

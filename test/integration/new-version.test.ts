@@ -13,7 +13,7 @@ const LARGE = { cents: 10_000 }
 
 afterEach(cleanUp)
 
-it('a command gets a new rule at one index on all nodes, and no read is wrong meanwhile', async () => {
+it('a new state machine version takes effect at the same index on all nodes, and reads stay correct during the upgrade', async () => {
   const samples = samplesOf('docs/how-to/deploy-a-new-version.md')
   const disks = await mkdtemp(join(tmpdir(), 'helios-version-'))
   onTestFinished(() => rm(disks, { recursive: true, force: true }))

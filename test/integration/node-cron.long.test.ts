@@ -82,7 +82,7 @@ async function untilClockShows(ms: number): Promise<void> {
 
 const isRun = ({ begun }: Event): boolean => begun !== undefined
 
-it('begins each run once, and tells of one that was broken off and of those that nobody was there for', async () => {
+it('node-cron never starts a run twice across kills, and reports interrupted and missed runs', async () => {
   const office = new Office(await freePorts(3))
   for (const id of IDS) office.start(id)
   await office.next(isRun)

@@ -96,8 +96,8 @@ async function putBack(directory: string): Promise<void> {
 describe.each([
   ['wal', walStorage],
   ['level', levelStorage],
-])('a follower whose %s store is put back', (_, storage) => {
-  it('is repaired by its leader, and the two write on when the other follower dies', async () => {
+])('a follower whose %s store is rolled back', (_, storage) => {
+  it('the leader repairs a rolled-back follower, and the two keep committing when the other follower stops', async () => {
     const machines = await Machines.found(storage)
     const leader = machines.node('a')
     const { currentTerm } = leader.status()
@@ -113,7 +113,7 @@ describe.each([
     expect(leader.status()).toMatchObject({ role: 'leader', currentTerm })
   })
 
-  it('gets the result of its own proposal, not that of one from the run that it forgot', async () => {
+  it('a rolled-back follower gets the result of its new proposal, not of one made before the rollback', async () => {
     const machines = await Machines.found(storage)
     await machines.restart('b', copy)
     expect(await machines.node('b').propose(5, PATIENT)).toMatchObject({ result: 5 })

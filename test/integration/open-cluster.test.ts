@@ -49,7 +49,7 @@ const votersOf = ({ node }: Opened): string =>
     .join('')
 
 describe('openCluster', () => {
-  it('founds a cluster of those that are listed, who find each other again at new addresses', async () => {
+  it('openCluster bootstraps a cluster from the listed members, which reconnect after restarting at new addresses', async () => {
     const members = await membersAt()
     const before = await Promise.all(['a', 'b', 'c'].map((id) => start({ id, members })))
     const tokens = await Promise.all(
@@ -64,7 +64,7 @@ describe('openCluster', () => {
     expect(held).toBeGreaterThan(Math.max(...tokens))
   })
 
-  it('works alone at once, and takes in others that know its address', async () => {
+  it('openCluster works immediately as a single node, and other processes can join by its address', async () => {
     const first = await start({})
     await first.sync()
     const { address = '' } = first.node.status()
@@ -80,7 +80,7 @@ describe('openCluster', () => {
     expect(holder).toBe('a')
   })
 
-  it('replaces a process that comes back without its disk', async () => {
+  it('a process that restarts without its disk is re-added as a voter', async () => {
     const members = await membersAt()
     const [a, b, c] = await Promise.all(['a', 'b', 'c'].map((id) => start({ id, members })))
     if (a === undefined || b === undefined || c === undefined) throw new Error('three were started')
@@ -93,7 +93,7 @@ describe('openCluster', () => {
     expect(votersOf(anew)).toBe('abc')
   })
 
-  it('founds no second cluster when its only founder comes back without its disk', async () => {
+  it('the only initial member joins the existing cluster after losing its disk, instead of bootstrapping a second one', async () => {
     const [a = '', b = '', c = ''] = await freeAddresses(3)
     const first = await start({ id: 'a', members: { a } })
     const others = [await start({ id: 'b', listen: b, join: a }), await start({ id: 'c', listen: c, join: a })]
@@ -108,7 +108,7 @@ describe('openCluster', () => {
     expect(again.map('any').get('key')).toBe(1)
   })
 
-  it('keeps states of the application beside its own', async () => {
+  it("openCluster runs the application's state machines alongside its own", async () => {
     let sum = 0
     const machine = {
       apply: (by: number) => (sum += by),
@@ -119,7 +119,7 @@ describe('openCluster', () => {
     expect(await cluster.state<number, number>('sum').propose(3)).toBe(3)
   })
 
-  it('aborts what is held when the node fails for good, and ends the process unless somebody listens', async () => {
+  it("a fatal node error aborts held locks, and exits the process if there is no 'fatal' listener", async () => {
     const storage = memoryStorage()
     const write = storage.logStore.write.bind(storage.logStore)
     let isFull = false
@@ -147,7 +147,7 @@ describe('openCluster', () => {
     expect(printed).toMatch(/^RaftError: the store failed: ENOSPC/m)
   })
 
-  it('leaves no port open when it can not start', async () => {
+  it('openCluster leaves no port open when it fails to start', async () => {
     const [address = ''] = await freeAddresses(1)
     const broken = { id: 'a', members: { a: address }, node: { electionTimeoutMs: -1 } }
     await expect(start(broken)).rejects.toThrow('electionTimeoutMs')

@@ -8,7 +8,7 @@ import { cleanUp, removeLater, root, run } from './docs-samples.js'
 
 afterEach(cleanUp)
 
-it('starts on each durable store in another realm, and takes commands that were cloned outside', async () => {
+it('a node starts on each durable store in another realm, and accepts commands cloned outside that realm', async () => {
   const directory = removeLater(mkdtempSync(join(tmpdir(), 'realm-')))
   const program = fileURLToPath(new URL('other-realm/main.mjs', import.meta.url))
   const args = ['--experimental-vm-modules', '--no-warnings', program, directory, root]
