@@ -20,7 +20,7 @@ const heartbeat = (echo: Pick<Heartbeat, 'echoMs' | 'echoBoot'>): Heartbeat => (
   ...echo,
 })
 
-/** The book of node 'a', which listens on port 7000. */
+/** Builds the AddressBook of node 'a', which listens on port 7000. */
 function open(
   configured: Record<string, string>,
   { told = {}, listed }: { told?: Record<string, string>; listed?: Record<string, string> } = {},
@@ -66,15 +66,15 @@ describe('AddressBook', () => {
       clock.now = ms
       return book.destination('b').address
     }
-    // Nothing was sent for long: that is no reason to look elsewhere.
+    // A long time without sending anything is no reason to rotate.
     expect([10_000, 11_999, 12_000, 13_999].map(addressAt)).toEqual(['old:1', 'old:1', 'new:1', 'new:1'])
     expect(book.destination('b').otherAddresses).toEqual(['old:1'])
-    // It speaks, and may be reached there or not.
+    // A request from the peer doesn't prove that it is reachable at this address.
     book.heard('b', { type: 'preVote', term: 1, round: 1, lastLogIndex: 0, lastLogTerm: 0 })
     expect(addressAt(14_000)).toBe('old:1')
     book.heard('b', { type: 'preVoteResponse', term: 1, round: 1, voteGranted: false })
     expect([20_000, 21_999].map(addressAt)).toEqual(['old:1', 'old:1'])
-    // A leader tells its followers what it has heard of them, and when they sent it.
+    // A leader's heartbeat echoes the send time of the last message that it received from the follower.
     book.heard('b', heartbeat({ echoMs: 19_999, echoBoot: 7 }))
     book.heard('b', heartbeat({ echoMs: 20_000, echoBoot: 6 }))
     expect(addressAt(22_000)).toBe('new:1')
@@ -106,7 +106,7 @@ describe('AddressBook', () => {
     const { book, warnings, runtime } = open(configured, { told: { b: 'b:1' } })
     expect(book.destination('b')).toEqual({ id: 'b', address: 'b:1' })
     expect(book.destination('c')).toEqual({ id: 'c' })
-    // Another port of this machine may be that of another node.
+    // A different port on this machine may belong to another node.
     expect(book.destination('d')).toEqual({ id: 'd', address: '0.0.0.0:7001' })
     runtime.configuration = listOf(configured)
     book.destination('b')

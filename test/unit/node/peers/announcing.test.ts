@@ -1,11 +1,14 @@
-// A node that is back tells the voters, so that the leader needn't find out by dialling.
+// A restarted node announces itself to the voters, so that the leader doesn't have to discover it by redialling.
 import { memoryStorage, type Transport } from 'helios-raft'
 import { expect, onTestFinished, test } from 'vitest'
 import { TestCluster } from '../../../support/test-cluster.js'
 
-/** Restarts b after `change`, with a transport that has these methods too. Resolves with the peers that it announced itself to. */
+/**
+ * Restarts 'b' after `change`, with `methods` added to its transport. Resolves to the peers that it announced itself
+ * to.
+ */
 async function restart(methods: Partial<Transport>, change?: (cluster: TestCluster) => Promise<unknown>) {
-  // The stores of the harness forget configurations.
+  // The test cluster's own stores don't persist configurations.
   const storage = memoryStorage()
   const cluster = await new TestCluster({ perNode: { b: storage } }).start()
   onTestFinished(() => cluster.stop())

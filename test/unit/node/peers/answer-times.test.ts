@@ -11,7 +11,7 @@ test('AnswerTimes reports the shortest recent response time and expires old samp
   expect(after(1_000, 1_008)).toBe(8)
   expect(after(1_100, 1_102)).toBe(2)
   expect(after(1_200, 1_220)).toBe(2)
-  // The span before still counts, and then no longer.
+  // The previous window still counts at first, then expires.
   expect(after(7_000, 7_030)).toBe(2)
   expect(after(12_100, 12_140)).toBe(30)
   expect(times.shortestMs('b', 21_000)).toBe(30)

@@ -1,4 +1,5 @@
-// Founding with fakes: whom a listed node waits for and says so, how it makes itself heard, and what listeners are told.
+// Bootstrap, tested with fakes: which members a listed node waits for, what it logs, how it contacts them, and which
+// events it emits.
 import { type CoreState, type Message, Output } from 'helios-raft/core'
 import { describe, expect, test } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
@@ -10,7 +11,7 @@ import { FakeRuntime, NO_TRANSPORT, SILENT } from '../../../support/fake-runtime
 
 const LIST = bootstrapConfiguration(['a', 'b', 'c'].map((id) => ({ id, address: `${id}:1` })))
 
-/** A founding whose peers a test lets come and go. */
+/** Builds a Bootstrap whose peers the test can connect and disconnect. */
 function stage(id: string, bootstrap: typeof LIST | null = LIST) {
   const clock = new ManualClock()
   const heard = new Map<string, Pick<Heard, 'nonce' | 'storeId' | 'hasList' | 'offeredNonce'>>()

@@ -1,4 +1,4 @@
-// Two runs on one store (H19): what a node makes of another run of itself, and of a second one of a peer.
+// Clones, that is, two processes with the same store (H19): how a node handles a clone of itself or of a peer.
 import { describe, expect, test } from 'vitest'
 import { decodeHello, encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import type { Message } from '../../../../src/core/messages.js'
@@ -12,7 +12,7 @@ import { founded, voters, wireOf } from './store-identities.js'
 const heartbeat = { type: 'heartbeat', term: 1 } as Message
 const TIMEOUT_MS = 1_000
 
-/** Node a, to which boot 7 of b is connected. */
+/** Builds node 'a', with 'b' connected at boot count 7. */
 function stage(transport: object = {}) {
   const asked: string[] = []
   const clock = new ManualClock()

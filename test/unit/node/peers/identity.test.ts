@@ -18,7 +18,7 @@ const hello: Hello = {
   bootstrapDigest: digestOf('a', 'b'),
   maxMessageBytes: 8 * 1024 * 1024,
 }
-/** The hello of `b` as a member of the cluster that was founded first. */
+/** The hello of `b` as a member of the cluster with the nonce 'first'. */
 const member: Hello = { ...hello, nonce: 'first', bootstrapDigest: '' }
 
 function identityOf(
@@ -107,7 +107,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
       expect(refused?.message).toMatch(/'b' was added with store 'store-b' .* 'wiped'.* remove 'b' .* add it again/)
       expect(hears(own, empty)).toBe('b')
     }
-    // Who is no member, or not bound to a store yet, may come with any.
+    // A non-member, or a member that isn't bound to a store yet, may have any store id.
     expect(hears(own, { ...hello, nodeId: 'c', storeId: 'any' })).toBe('c')
     const unbound = identityOf(founded, { inForce: bootstrapConfiguration(list('a', 'b')) })
     expect(hears(unbound, { ...hello, storeId: 'any' })).toBe('b')
@@ -134,7 +134,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     expect(hears(own, { ...member, storeId: newer })).toBe('b')
     expect(refusal(own, { ...member, storeId: older })?.message).toMatch(/older than that of the member/)
     expect(own.hasOtherStore('b')).toBe(false)
-    // Whose configuration is older hears the newer one, which may be its leader (H122).
+    // A node with an outdated configuration accepts the newer store, which may be its leader's (H122).
     const behind = { ...inForce, members: [{ ...inForce.members[0], storeId: older }] }
     const late = identityOf(founded, { inForce: behind })
     expect(hears(late, { ...member, storeId: older })).toBe('b')
@@ -153,7 +153,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     expect(refusal(own, { ...member, bootCount: 6 })?.message).toMatch(
       /boot count 6 and was heard with 7 .* restart it/,
     )
-    // What was refused was not heard.
+    // A refused hello is not recorded.
     expect(own.heardOf('b')?.bootCount).toBe(7)
     expect(hears(own, { ...member, bootCount: 1, storeId: 'new' })).toBe('b')
   })
@@ -233,7 +233,7 @@ describe('isStranger for a peer that offers its own bootstrap nonce (H49)', () =
 })
 
 describe('isTakenForStranger', () => {
-  /** A node with an empty log that `b` adds to its cluster, whose members then know these stores. */
+  /** Has `b` add a node with an empty log to its cluster, whose configuration then lists the stores of `known`. */
   const joins = (identity: StoreIdentity, ...known: string[]) => {
     const runtime = wireOf()
     const own = new Identity(runtime, identity)

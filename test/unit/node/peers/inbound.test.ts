@@ -1,4 +1,5 @@
-// What of a peer reaches the core: nothing that counts from a store that is not the member's, nothing of another cluster.
+// Which peer messages reach the core: no votes or acknowledgements from a store that isn't the member's, and nothing
+// from another cluster.
 import type { Message } from 'helios-raft/core'
 import { describe, expect, test } from 'vitest'
 import type { Identity } from '../../../../src/node/peers/identity.js'

@@ -6,7 +6,7 @@ describe('Outbound with a lagging peer', () => {
   test('Outbound merges queued ranges into one read, up to the entry limit of a message', async () => {
     const { outbound, state, spans, acknowledge } = await leader({ appendEntries: 6 }, 20)
     state.progress.get('b')!.state = 'replicate'
-    // What each turn of a busy leader adds while the peer is still behind. The last one is in memory.
+    // A busy leader adds one range per turn while the peer is lagging. Only the last entry is cached.
     for (let index = 1; index <= 20; index++) outbound.send([{ to: 'b', message: range(index, index) }])
     for (const acknowledged of [1, 7, 13, 19]) {
       await settle()

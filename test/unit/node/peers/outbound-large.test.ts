@@ -1,11 +1,12 @@
-// Large entries are never sent on a guess, and again only when they are known to be lost: the line may be slow (H93).
+// Large entries are never sent speculatively, and are resent only when known to be lost, because the link may be slow
+// (H93).
 import { describe, expect, test } from 'vitest'
 import { CHEAP_BYTES } from '../../../../src/node/peers/outbound.js'
 import { entry, leader, range } from './outbound-leader.js'
 
 const QUESTION = [20, undefined, undefined]
 
-/** Entries 21 to 23 have that size, and each is a message of its own. */
+/** Builds a leader whose entries 21 to 23 have `sizeBytes` each and are sent one per message. */
 async function leaderWith(sizeBytes: number) {
   const made = await leader({ appendEntries: 1 })
   made.cache.append([21, 22, 23].map((index) => entry(index, 5, sizeBytes)))

@@ -1,4 +1,4 @@
-// A leader whose messages to one peer are looked at.
+// Fixture: a leader's Outbound, with its messages to one peer recorded.
 import type { LogEntry, Message } from 'helios-raft'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import type { AppendEntries, AppendRange } from '../../../../src/core/messages.js'
@@ -32,7 +32,7 @@ export const range = (first: number, last: number, changes: Partial<AppendRange>
   }
 }
 
-/** A leader of term 5 with entries 1..20 of 10 bytes; those from `cachedFrom` on are in memory. */
+/** Builds a term-5 leader with entries 1..20 of 10 bytes each. Entries from `cachedFrom` on are cached. */
 export async function leader(limits: Partial<ResolvedLimits> = {}, cachedFrom = 1, maxMessageBytes = 1e6) {
   const store = new TestLogStore()
   await store.open()

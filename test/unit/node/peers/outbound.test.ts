@@ -127,7 +127,7 @@ describe('Outbound', () => {
       acknowledge(2)
       for (let turn = 0; turn < 5; turn++) await settle()
       expect(spans().length).toBe(1 + onTheirWay)
-      // An answer that waited for others says nothing about the distance.
+      // A response delayed by queueing is no measure of the round-trip time.
       clock.nowMs += 1_000
       acknowledge(4)
       for (let turn = 0; turn < 5; turn++) await settle()
@@ -141,7 +141,7 @@ describe('Outbound', () => {
     progress.state = 'replicate'
     outbound.send([{ to: 'b', message: range(1, 4) }])
     await settle()
-    // The peer answers that it holds 1 and 2, and by that not that they are durable: the core begins behind them.
+    // The peer reports that it has entries 1 and 2, but not that they are durable, so the core resumes after them.
     progress.state = 'probe'
     for (let heartbeat = 1; heartbeat <= 3; heartbeat++) {
       outbound.send([{ to: 'b', message: range(3, 4) }])
@@ -155,7 +155,8 @@ describe('Outbound', () => {
     state.progress.get('b')!.state = 'replicate'
     outbound.send([{ to: 'b', message: range(1, 8) }])
     expect(spans().at(-1)).toEqual([2, 3, 4])
-    // The peer says that it holds 4, and not that this is durable: the core begins behind it, and asks by nothing else.
+    // The peer reports that it has entry 4, but not that it is durable. The core resumes after it and sends no other
+    // probe.
     state.progress.get('b')!.state = 'probe'
     for (let probe = 0; probe < 2; probe++) {
       outbound.send([{ to: 'b', message: range(5, 12) }])
@@ -226,7 +227,7 @@ describe('Outbound', () => {
       expect(spans().at(-1)).toEqual([0, 1, last])
     }
     expect(waiting).toEqual([])
-    // A question, which needs no entries, in the place of what is read.
+    // An empty probe replaces the range that is being read.
     outbound.send([{ to: 'b', message: range(1, 4) }])
     await settle()
     outbound.send([{ to: 'b', message: range(1, 0) }])

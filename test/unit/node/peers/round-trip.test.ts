@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { RoundTrip } from '../../../../src/node/peers/round-trip.js'
 
-/** Messages one after the other, each sent when the one before was answered, after so many ms. */
+/** Sends messages one at a time, with the response times `times` (ms), and returns the resulting window. */
 function windowAfter(roundTrip: RoundTrip, startMs: number, times: readonly number[]): number {
   let nowMs = startMs
   for (const [end, time] of times.entries()) {

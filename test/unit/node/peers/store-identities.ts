@@ -1,4 +1,4 @@
-// Bootstrap lists, configurations and identities of stores, for the tests of who belongs to whom.
+// Bootstrap lists, configurations and store identities for the cluster identity tests.
 import type { MemberSpec, StoreIdentity } from 'helios-raft'
 import type { Configuration } from 'helios-raft/core'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
@@ -10,12 +10,12 @@ export const digestOf = (...ids: string[]) => bootstrapDigest(bootstrapConfigura
 export const wireOf = (changes: object = {}) => new FakeRuntime({ bootstrap: list('a', 'b'), ...changes })
 export const options = (changes: object = {}) => wireOf(changes).options
 
-/** Voters with the stores that they were added with: `store-a` of `a`. */
+/** Builds a configuration of voters, each bound to a store: `store-a` for `a`. */
 export const voters = (...ids: string[]): Configuration => ({
   members: ids.map((id) => ({ id, address: `${id}:1`, suffrage: 'voter', storeId: `store-${id}` })),
   votersOutgoing: [],
 })
-/** What the founder's log begins with. */
+/** Builds the first configuration in the bootstrapping node's log: itself as the voter, the others as learners. */
 export const alone = (founder: string, ...others: string[]): Configuration => ({
   members: [
     ...voters(founder).members,
@@ -24,7 +24,7 @@ export const alone = (founder: string, ...others: string[]): Configuration => ({
   votersOutgoing: [],
 })
 
-/** Of a node that waits for its cluster to be founded, and will not found it. */
+/** Identity of a node that waits for another node to bootstrap the cluster. */
 export const waiting: StoreIdentity = {
   clusterId: 'blue',
   nonce: '',
@@ -34,7 +34,7 @@ export const waiting: StoreIdentity = {
   nodeId: 'a',
   bootstrapDigest: digestOf('a', 'b'),
 }
-/** Of the founder before it has founded. */
+/** Identity of the bootstrapping node before the bootstrap. */
 export const founder: StoreIdentity = { ...waiting, nonce: 'offered' }
 export const founded: StoreIdentity = { ...waiting, nonce: 'first', bootstrapDigest: '' }
 

@@ -57,7 +57,7 @@ describe('identityAtStart with an empty store', () => {
     const asOther = identityAtStart(options({ id: 'b', bootstrap: list('b', 'a') }), empty)
     expect(asOther).toMatchObject({ nonce: '', bootstrapDigest: digestOf('a', 'b') })
     const asJoiner = identityAtStart(options({ bootstrap: undefined, clusterId: 'blue' }), empty)
-    // It says no cluster before one has taken it.
+    // A joining node announces no cluster id until a cluster has added it.
     expect(asJoiner).toMatchObject({ nonce: '', bootstrapDigest: '', clusterId: '' })
     expect(identityAtStart(options({ clusterId: 'blue' }), empty).clusterId).toBe('blue')
   })

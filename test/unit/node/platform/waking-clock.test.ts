@@ -4,7 +4,7 @@ import { linuxUptime, wakingClock } from '../../../../src/node/platform/waking-c
 
 const HOUR = 3_600_000
 
-/** A machine whose monotonic clock stands still while it sleeps. */
+/** A fake machine whose monotonic clock stops while it is suspended. */
 class Machine {
   awakeMs = 100.5
   wallMs = 1_700_000_000_000
@@ -93,7 +93,7 @@ describe('wakingClock', () => {
         wallTime: () => read('wallTime', () => machine.wallMs),
         uptime: () => read('uptime', () => machine.upMs as number),
       })
-      // A wall clock that is set makes it ask for the uptime.
+      // A wall clock jump makes wakingClock read the uptime.
       if (late === 'uptime') machine.wallMs += HOUR
       haltMs = 30_000
       now()
