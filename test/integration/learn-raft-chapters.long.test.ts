@@ -1,5 +1,5 @@
-// The tutorial "Learn Raft here": its programs print what the pages say, and each command and situation that it names exists. The commands
-// that run tests are run in learn-raft.long.test.ts.
+// Tests the tutorial "Learn Raft here": its programs print the documented output, and every command and playground
+// scene that it mentions exists. The commands that run tests are covered by learn-raft.long.test.ts.
 import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -96,7 +96,10 @@ function textsOf(page: string): readonly string[] {
   return [...readFileSync(join(root, page), 'utf8').matchAll(/```text\n([^]*?)```/g)].map(([, text = '']) => text)
 }
 
-/** The lines without their numbers and nodes. A later version may draw other timeouts, and elect another node. */
+/**
+ * Returns the lines with numbers and node ids masked, because a later version may draw different timeouts and elect
+ * another node.
+ */
 function shapeOf(text: string): readonly string[] {
   const lines = text.trim().split('\n')
   return lines

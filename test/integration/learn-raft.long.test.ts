@@ -1,4 +1,4 @@
-// The commands of the tutorial "Learn Raft here" that run tests, simulations and hunts, as a reader types them.
+// Runs the test, simulation and bug search commands of the tutorial "Learn Raft here" as a reader would type them.
 import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'

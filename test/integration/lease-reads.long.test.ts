@@ -1,5 +1,6 @@
-// Reads by lease on leaders and followers that are stopped, cut off, suspended, killed, told to hand over and given other timings,
-// on real processes, disks and sockets: none is stale (H117). `lease-reads/main.mjs` runs it for as long as one likes.
+// Lease reads are never stale while leaders and followers are paused, partitioned, suspended, killed, reconfigured or
+// asked to transfer leadership, with real processes, disks and sockets (H117). `lease-reads/main.mjs` runs this for any
+// duration.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +17,7 @@ test('no lease read is stale while nodes are paused, suspended, killed or reconf
   expect(verdict).toBe('ok')
   expect(counts.unsettled).toBe(0)
   expect(Object.keys(codes)).not.toContain('ERROR')
-  // Each fault was done, and hurt: leases were held, and the stopped leaders lost them.
+  // Every fault was injected and had an effect: leases were held, and the paused leaders lost them.
   expect(counts.leaseReads).toBeGreaterThan(0)
   expect(counts.followerReads).toBeGreaterThan(0)
   expect(counts.localReads).toBeGreaterThan(0)

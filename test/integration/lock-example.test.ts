@@ -1,4 +1,4 @@
-// The example of a lock, as a program: it ends with 0 only if the late write was refused.
+// Runs the lock example, which exits with 0 only if the stale holder's write was rejected.
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'

@@ -1,4 +1,4 @@
-// A cluster of whole nodes that grows, is replaced and shrinks, over the memory network and over TCP.
+// A cluster of real nodes grows, is replaced and shrinks, over the memory network and over TCP.
 import { type Configuration, type Member, memoryStorage, MemoryNetwork, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
@@ -90,7 +90,7 @@ describe('membership changes', () => {
     await follower.waitFor(() => told.length >= 6)
     expect(told.map(({ members }) => members.map(nameOf).join(' '))).toEqual([
       'a b c d?',
-      // Its store is known.
+      // The store id of d is recorded.
       'a b c d?',
       'a b c d',
       'a b c d?',

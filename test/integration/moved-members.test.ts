@@ -1,4 +1,4 @@
-// Members that come back with their stores and with other addresses, all at once, over TCP.
+// Members restart with their stores but at new addresses, all at the same time, over TCP.
 import { memoryStorage, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -22,7 +22,7 @@ async function portsOf(transports: readonly TcpTransport[]): Promise<string[]> {
 class Machines {
   readonly #stores = IDS.map(() => memoryStorage())
 
-  /** Starts one member elsewhere, beside the others that still run. It is told where it is. */
+  /** Restarts one member at a new address, which it is given, while the others keep running. */
   async restart(id: string): Promise<string> {
     const transport = new TcpTransport({ listen: '127.0.0.1:0' })
     const address = await transport.listen()
@@ -34,7 +34,7 @@ class Machines {
     return address
   }
 
-  /** Starts all members; each is told where all of them listen now. */
+  /** Starts all members, each with the current addresses of all. */
   async start(listen: readonly string[]): Promise<{ nodes: RaftNode<number, number>[]; addresses: string[] }> {
     const transports = listen.map((place) => new TcpTransport({ listen: place }))
     const addresses = await portsOf(transports)
@@ -50,7 +50,7 @@ class Machines {
   }
 }
 
-/** Waits until the configuration has every member but the leader, which nobody could ask, where it is now. */
+/** Waits until the configuration has the current address of every member except the leader, which no node could ask. */
 async function writtenDown(node: RaftNode<number, number> | undefined, addresses: readonly string[]): Promise<void> {
   await node?.waitFor(({ configuration, leader }) =>
     configuration.members.every(({ id, address }) => id === leader?.id || address === addresses[IDS.indexOf(id)]),

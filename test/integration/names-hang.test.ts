@@ -1,4 +1,4 @@
-// A cluster whose members know each other by name, on the day when no name is looked up any more.
+// A cluster whose members use host names, when DNS lookups start to hang.
 import dns from 'node:dns'
 import { memoryStorage, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'

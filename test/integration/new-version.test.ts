@@ -1,5 +1,5 @@
-// The guide to deploying a new version, with its own state machines: three processes change from the old program to the new one, one
-// after the other, while orders come and the total is read on each node.
+// Tests the guide to deploying a new version with its own state machines: three processes are upgraded one by one,
+// while orders arrive and the total is read on every node.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -29,7 +29,7 @@ it('a new state machine version takes effect at the same index on all nodes, and
 
   let total = 0
   const dues: number[] = []
-  /** Orders on each node that is up, and reads the total on all of them after each order. */
+  /** Places an order on each running node, and reads the total on all of them after each order. */
   const order = async (): Promise<void> => {
     const up = members.filter(({ isUp }) => isUp)
     for (const member of up) {

@@ -1,4 +1,5 @@
-// node-cron with `distributed: true` in three processes: each run is begun once, whoever dies, and those that are lost are told.
+// node-cron with `distributed: true` in three processes: each run starts at most once, whichever process is killed, and
+// lost runs are reported.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync } from 'node:fs'
@@ -21,7 +22,7 @@ interface Event {
 }
 
 const IDS = ['a', 'b', 'c']
-/** Between two runs of the job. */
+/** Interval between runs of the job. */
 const EACH_MS = 1000
 const program = fileURLToPath(new URL('node-cron.mjs', import.meta.url))
 
@@ -66,7 +67,7 @@ class Office {
     )
   }
 
-  /** The first event from `after` on for which it holds. */
+  /** Resolves with the first matching event at or after position `after`. */
   async next(holds: (event: Event) => boolean, after = this.events.length): Promise<Event> {
     for (;;) {
       const found = this.events.slice(after).find(holds)
@@ -105,7 +106,7 @@ it('node-cron never starts a run twice across kills, and reports interrupted and
   await office.next(isRun)
   await Promise.all(IDS.map((id) => office.kill(id)))
   const last = Math.max(...office.events.flatMap(({ begun }) => begun ?? []))
-  // A run may have been taken and not told. The one after it is due while nobody is there.
+  // A run may have been claimed but not reported. The one after it falls due while all processes are down.
   await untilClockShows(last + 2 * EACH_MS + 1)
   for (const id of IDS) office.start(id)
   const missed = await office.next(({ reason }) => reason === 'missed')

@@ -1,5 +1,5 @@
-// A job of node-cron, each second, in one process of a cluster. Says what happens in lines of JSON; a run takes a quarter of a second, and
-// one after a SIGUSR2 never ends.
+// One process of a cluster with a node-cron job that runs every second. Prints events as JSON lines. A run takes 250
+// ms, except that the first run after a SIGUSR2 never finishes.
 import cron from 'node-cron'
 import { openCluster, runCoordinator } from 'helios-raft/cluster'
 

@@ -1,23 +1,23 @@
-/** A node in a process of its own, as its parent sees it. */
+/** The parent's handle to a node that runs in a child process. */
 export class NodeProcess {
   constructor(options: {
     readonly id: string
     readonly directory: string
-    /** The file that it runs. */
+    /** The file that the child runs. */
     readonly program: string
     readonly args?: readonly string[]
   })
   readonly id: string
   readonly address: string
-  /** Answers calls: started, and not killed. */
+  /** True once started and until killed, while the process accepts calls. */
   readonly isUp: boolean
-  /** Of its command line, from the next start on. */
+  /** Command-line arguments, used from the next start. */
   args: readonly string[]
   listen(): Promise<void>
-  /** Starts the node in it. */
+  /** Starts the node in the child process. */
   run(settings: object): Promise<void>
   ask(type: string, args?: object): Promise<unknown>
   stop(): Promise<void>
-  /** For good, in whatever state it is. */
+  /** Kills the process, whatever its state. */
   end(): void
 }

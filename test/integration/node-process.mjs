@@ -1,10 +1,10 @@
-// A node in a process of its own, as its parent sees it: asked by IPC, stopped and continued, killed and started again.
+// The parent's handle to a node in a child process, which it can call over IPC, pause, resume, kill and restart.
 import { fork } from 'node:child_process'
 import { join } from 'node:path'
 
 export class NodeProcess {
   address = '127.0.0.1:0'
-  /** Answers calls: started, and not killed. It may be stopped. */
+  /** True once started and until killed, even while paused. */
   isUp = false
   isStopped = false
   #child
@@ -12,8 +12,9 @@ export class NodeProcess {
   #lastCall = 0
 
   /**
-   * @param program - the file that it runs, which answers `{ call, type, …args }` by `{ call, value }` or `{ call, error }`
-   * @param args - of its command line
+   * @param program - the file to run, which responds to `{ call, type, …args }` with `{ call, value }` or
+   * `{ call, error }`
+   * @param args - its command-line arguments
    */
   constructor({ id, directory, program, args = [] }) {
     Object.assign(this, { id, directory: join(directory, id), program, args })
@@ -41,7 +42,7 @@ export class NodeProcess {
     this.address = await this.ask('listen', { listen: this.address })
   }
 
-  /** Starts the node in it, with what its program wants to know besides. */
+  /** Starts the node in the child process, passing any extra settings that its program needs. */
   async run(settings) {
     const { id, directory } = this
     await this.ask('start', { id, directory, ...settings })
@@ -57,7 +58,7 @@ export class NodeProcess {
     })
   }
 
-  /** From here on it does nothing; what is asked waits. */
+  /** Pauses the process; calls wait until it resumes. */
   sigstop() {
     this.isStopped = true
     this.#child.kill('SIGSTOP')
@@ -75,7 +76,7 @@ export class NodeProcess {
     await exit
   }
 
-  /** As a service is stopped for an upgrade. */
+  /** Stops the process gracefully, as for an upgrade. */
   async stop() {
     this.isUp = false
     const exit = new Promise((resolve) => this.#child.once('exit', resolve))
@@ -84,13 +85,13 @@ export class NodeProcess {
     await exit
   }
 
-  /** For good, in whatever state it is. */
+  /** Kills the process, whatever its state. */
   end() {
     this.#child?.kill('SIGKILL')
   }
 }
 
-/** Nobody knows what became of the call. */
+/** Returns the error for a call whose outcome is unknown because the process exited. */
 function gone() {
   return Object.assign(new Error('the process was killed'), { code: 'KILLED', outcome: 'unknown' })
 }

@@ -1,4 +1,4 @@
-// A follower's directory is put back to an earlier moment (H131), with real stores and TCP.
+// A follower's directory is rolled back to an earlier state (H131), with real stores and TCP.
 import { cp, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,11 +13,14 @@ import { Counter } from '../support/counter.js'
 type Node = RaftNode<number, number>
 type Storage = typeof levelStorage | typeof walStorage
 
-/** A new leader would bring the old disk back without any repair, so a busy machine must not cause an election. */
+/**
+ * A new leader would catch up the rolled-back disk without needing a repair, so a busy machine must not cause an
+ * election.
+ */
 const TIMINGS = { electionTimeoutMs: 10_000, heartbeatIntervalMs: 50 }
 const PATIENT = { timeoutMs: 30_000 }
 
-/** Members a, b and c. Each restart takes a minute by their wall clock, and no time by the others. */
+/** Members a, b and c. Each restart advances their wall clock by a minute; the other clocks are unaffected. */
 class Machines {
   readonly #directory: string
   readonly #storage: Storage
@@ -28,7 +31,7 @@ class Machines {
     now: () => performance.now(),
     wallTime: () => this.#wallMs,
     schedule: (atMs, fire) => {
-      // A timer of Node may fire a little early, which a clock must not.
+      // A Node.js timer may fire slightly early, which a Clock must not do.
       const check = (): void => {
         if (performance.now() >= atMs) fire()
         else timer = setTimeout(check, 1)
@@ -43,7 +46,7 @@ class Machines {
     this.#storage = storage
   }
 
-  /** Resolves when a leads, as the founder does, and all are ready. */
+  /** Resolves when a, which bootstraps the cluster, is leader and all nodes are ready. */
   static async found(storage: Storage): Promise<Machines> {
     const machines = new Machines(await mkdtemp(join(tmpdir(), 'helios-old-disk-')), storage)
     onTestFinished(() => machines.#end())

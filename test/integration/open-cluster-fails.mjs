@@ -1,4 +1,4 @@
-// A server whose disk gets full.
+// A server whose disk fills up.
 import { memoryStorage } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
 

@@ -1,4 +1,4 @@
-// Clusters as applications open them: over TCP, with their data on disk.
+// Opens clusters the way applications do: over TCP, with data on disk.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -70,7 +70,7 @@ describe('openCluster', () => {
     const { address = '' } = first.node.status()
     const later = await start({ id: 'later', join: address ?? '' })
     await later.node.waitFor(({ suffrage }) => suffrage === 'voter')
-    // The change is over when something behind it is in the log.
+    // The membership change is complete once a later entry is in the log.
     await later.map('any').set('key', 1)
     await first.node.demote('later')
     await stop(later)
@@ -138,7 +138,7 @@ describe('openCluster', () => {
     expect((await failed).message).toContain('ENOSPC')
     expect(await aborted).toContain('the node of this process failed')
 
-    // Nobody listens here.
+    // This program has no 'fatal' listener.
     const program = new URL('open-cluster-fails.mjs', import.meta.url)
     const child = spawn(process.execPath, [fileURLToPath(program)], { stdio: ['ignore', 'ignore', 'pipe'] })
     let printed = ''

@@ -1,6 +1,6 @@
-// Loaded before a program, it makes this process one of another machine: it can make sockets in a shared directory, but nobody
-// answers on those of others, it has no memory in common with them, and it doesn't see their processes. With NO_SOCKETS the
-// directory lies on a share that knows no sockets.
+// Preloaded to make a process behave as if it were on another machine: it can create sockets in a shared directory but
+// can't connect to those of others, shares no memory with them, and can't see their processes. With NO_SOCKETS, the
+// directory is on a network share that doesn't support sockets.
 import { createRequire, syncBuiltinESMExports } from 'node:module'
 
 const require = createRequire(import.meta.url)

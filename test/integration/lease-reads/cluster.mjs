@@ -1,4 +1,5 @@
-// Five processes and who leads them. Every wait is for a condition; one with a bound says whether it came true.
+// A cluster of five processes, with helpers to find its leader. Every wait polls for a condition; bounded waits report
+// whether it was met.
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { NodeProcess } from '../node-process.mjs'
@@ -6,7 +7,7 @@ import { NodeProcess } from '../node-process.mjs'
 const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
 const POLL_MS = 5
 
-/** Of every node when a fault begins. */
+/** The timings of every node at the start of a fault. */
 export const TIMINGS = Object.freeze({ electionTimeoutMs: 300, heartbeatIntervalMs: 60 })
 
 export class Cluster {
@@ -26,7 +27,7 @@ export class Cluster {
     await Promise.all(this.processes.map((each) => this.#run(each, TIMINGS)))
   }
 
-  /** Started again after a kill, with these timings in its options. */
+  /** Restarts a killed process with the given timings. */
   async restart(process, timings) {
     await process.listen()
     await this.#run(process, timings)
@@ -36,7 +37,7 @@ export class Cluster {
     return this.processes.filter((each) => !processes.includes(each))
   }
 
-  /** Whoever leads the newest term of those that answer; undefined for nobody. */
+  /** Returns the leader of the highest term among the responding nodes, or undefined if there is none. */
   async leader(among = this.processes, isLeader = () => true) {
     const asked = among.filter(({ isUp, isStopped }) => isUp && !isStopped)
     const answers = await Promise.all(asked.map((process) => statusOf(process)))
@@ -45,7 +46,7 @@ export class Cluster {
     return answers.find(isIt)?.process
   }
 
-  /** The leader, when it answers reads without a round. */
+  /** Resolves with the leader once it holds a lease, and so serves reads without a heartbeat round. */
   async leaseholder() {
     return await settled(() => this.leader(this.processes, holdsLease))
   }
@@ -54,7 +55,10 @@ export class Cluster {
     await Promise.all(processes.map((each) => each.ask('reconfigure', { timings })))
   }
 
-  /** Nothing of a term above that passes between the two sides; told to the one side only, because the other may be stopped. */
+  /**
+   * Drops messages with a term above `aboveTerm` between the two sides. Only `side` is configured, because the other
+   * may be paused.
+   */
   async cut(side, from, aboveTerm = -1) {
     await Promise.all(side.map((each) => each.ask('cut', { peers: from.map(({ id }) => id), aboveTerm })))
   }
@@ -74,12 +78,12 @@ export class Cluster {
   }
 }
 
-/** Its monotonic clock doesn't count how long it was suspended. */
+/** The monotonic clock of this node doesn't advance while it is suspended. */
 function isSuspendable({ id }) {
   return id === 'e'
 }
 
-/** Asks until there is an answer: anything but undefined or false. */
+/** Polls until `ask` returns something other than undefined or false. */
 export async function settled(ask) {
   for (;;) {
     const answer = await ask()
@@ -88,19 +92,19 @@ export async function settled(ask) {
   }
 }
 
-/** Asks until there is an answer or the time is over, which is null then. */
+/** Polls until `ask` returns a truthy value; resolves with null on timeout. */
 export async function settledWithin(limitMs, ask) {
   const endsAt = performance.now() + limitMs
   return await settled(async () => (await ask()) || (performance.now() >= endsAt ? null : undefined))
 }
 
-/** Also of one that was killed. */
+/** Returns the status of a process, or a placeholder if it was killed. */
 export async function statusOf(process) {
   const gone = { role: 'gone', currentTerm: 0, leaseRemainingMs: 0 }
   return { process, ...(await process.ask('status').catch(() => gone)) }
 }
 
-/** Of a status. */
+/** Returns whether a status shows a valid lease. */
 export function holdsLease({ leaseRemainingMs }) {
   return leaseRemainingMs > 0
 }

@@ -1,5 +1,5 @@
-// A transport that loses what goes to some peers and what comes from them, as long as it is told to: all of it, or only what
-// would tell them of a newer term.
+// A transport that drops messages to and from selected peers on demand: either all of them, or only those that would
+// reveal a newer term.
 
 export class CutTransport {
   #inner
@@ -18,7 +18,7 @@ export class CutTransport {
     return this.#inner.address
   }
 
-  /** From these peers and to them nothing of a term above that arrives any more; from and to all others everything does. */
+  /** Drops messages to and from these peers whose term is above `aboveTerm`. Other peers are unaffected. */
   cut(peers, aboveTerm) {
     this.#peers = new Set(peers)
     this.#aboveTerm = aboveTerm

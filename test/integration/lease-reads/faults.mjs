@@ -1,17 +1,17 @@
-// What is done to the cluster while clients read and write. Each fault begins with a leader that holds a lease and ends with
-// nobody stopped, nothing cut and the timings of the beginning. What a fault waits for makes it likely to hurt, no more: whether
-// a read is stale is for the history to say.
+// Faults injected while clients read and write. Each starts with a leader that holds a lease, and ends with no paused
+// node, no partition and the initial timings. The waits only make a fault more likely to expose a bug; the history
+// decides whether a read was stale.
 import { setTimeout as pause } from 'node:timers/promises'
 import { holdsLease, settled, settledWithin, statusOf, TIMINGS } from './cluster.mjs'
 
 const BURST = 20
-/** Longer than anything that a fault waits for, where it is to keep its opinion of who leads. */
+/** Longer than any wait in a fault, for nodes that must keep their view of who the leader is. */
 const PATIENT = Object.freeze({ electionTimeoutMs: 2_000, heartbeatIntervalMs: 60 })
 /** Longer than it takes to start processes, on a busy machine too. */
 const ENDURING = Object.freeze({ electionTimeoutMs: 5_000, heartbeatIntervalMs: 60 })
 const QUICK = Object.freeze({ electionTimeoutMs: 150, heartbeatIntervalMs: 50 })
 const SLOW = Object.freeze({ electionTimeoutMs: 600, heartbeatIntervalMs: 200 })
-/** How long nobody may be elected where a lease forbids it, with the margin of a slow machine. */
+/** How long to watch for an election that a lease should prevent, with a margin for slow machines. */
 const WITHIN_LEASE_MS = 900
 
 export class Faults {
@@ -24,7 +24,7 @@ export class Faults {
     this.#history = history
   }
 
-  /** All of them once, by name, in the order in which they are done. */
+  /** Returns all faults by name, in the order in which they are injected. */
   all() {
     return {
       stopsTheLeader: () => this.#stopsTheLeader(),
@@ -41,8 +41,8 @@ export class Faults {
   }
 
   /**
-   * Until somebody else leads and has written each key. Where it is cut off it finds on waking nobody who tells it so, but a
-   * follower that still believes in it and sends its reads there.
+   * Pauses the leader until another node leads and has written every key. With `isCut`, the old leader resumes in a
+   * partition with one follower that still recognizes it and forwards reads to it, so it can't learn of the new leader.
    */
   async #stopsTheLeader({ isCut = false, leader: chosen } = {}) {
     const leader = chosen ?? (await this.#cluster.leaseholder())
@@ -60,7 +60,7 @@ export class Faults {
     await early
   }
 
-  /** Its monotonic clock says that hardly any time went by. */
+  /** Suspends the leader, so that its monotonic clock shows almost no elapsed time. */
   async #suspendsTheLeader() {
     const { suspendable } = this.#cluster
     await settled(async () => {
@@ -73,7 +73,10 @@ export class Faults {
     await this.#stopsTheLeader({ isCut: true, leader: suspendable })
   }
 
-  /** Reads wait for the one that is stopped, and those that it answers on waking were asked for long after its last news. */
+  /**
+   * Pauses a voter while reads queue up for it. It serves them on resuming, although they were sent long after its last
+   * contact with the leader.
+   */
   async #stopsAVoter() {
     const leader = await this.#cluster.leaseholder()
     const voter = oneOf(this.#cluster.others(leader))
@@ -87,7 +90,7 @@ export class Faults {
     await Promise.all([early, late])
   }
 
-  /** About as long as its lease: whoever wants to lead asks just then. */
+  /** Pauses the leader for about one lease, so that it resumes just as candidates request votes. */
   async #stopsForAMoment() {
     for (let times = 0; times < 3; times += 1) {
       const leader = await this.#cluster.leaseholder()
@@ -100,7 +103,7 @@ export class Faults {
     }
   }
 
-  /** One after the other, so that for a while each has its own; then their leader is stopped. */
+  /** Gives the nodes random timings one by one, so that they differ for a while, then pauses the leader. */
   async #reconfiguresEachDifferently() {
     for (const each of this.#cluster.processes) {
       await this.#reconfigure([each], oneOf([QUICK, TIMINGS, SLOW, PATIENT]))
@@ -118,7 +121,10 @@ export class Faults {
     await this.#cluster.heal()
   }
 
-  /** Timeouts before heartbeats: followers campaign against a leader that lives, and only their promises hold them. */
+  /**
+   * Shortens timeouts before heartbeats: followers campaign against a live leader, and only their lease promises hold
+   * them back.
+   */
   async #reconfiguresInTheWrongOrder() {
     await this.#reconfigure(this.#cluster.processes, SLOW)
     const leader = await this.#cluster.leaseholder()
@@ -132,7 +138,7 @@ export class Faults {
     await this.#cluster.heal()
   }
 
-  /** Its voters would have elected another one long ago by their own timeout, and it awakes with its lease. */
+  /** Pauses the leader for longer than its voters' election timeout, but resumes it while its lease is still valid. */
   async #stopsTheLeaderWithinItsLease() {
     const leader = await this.#longLease()
     const rest = this.#cluster.others(leader)
@@ -154,7 +160,10 @@ export class Faults {
     await this.#transfersUnheard()
   }
 
-  /** The old leader hears nothing of the new one: its lease ended when it told it to take over. */
+  /**
+   * Transfers leadership while the old leader can't hear from the new one. Its lease must end when it starts the
+   * transfer.
+   */
   async #transfersUnheard() {
     const leader = await this.#longLease()
     const { currentTerm } = await statusOf(leader)
@@ -169,7 +178,7 @@ export class Faults {
     this.counts.transfers += 1
   }
 
-  /** A majority is killed and comes back with shorter timeouts, while the leader to which it promised time is stopped. */
+  /** Kills a majority and restarts it with shorter timeouts, while the leader that it granted a lease to is paused. */
   async #killsVoters() {
     const leader = await this.#longLease(ENDURING)
     const voters = this.#cluster.others(leader).slice(0, 3)
@@ -185,24 +194,33 @@ export class Faults {
     await early
   }
 
-  /** A leader whose voters have promised it more time than a fault of this kind takes: of 0.8 timeouts at most, by the default drift. */
+  /**
+   * Resolves with a leader whose lease outlasts a fault of this kind. With the default drift, a lease is at most 0.8
+   * election timeouts.
+   */
   async #longLease(timings = PATIENT) {
     const holdsMost = ({ leaseRemainingMs }) => leaseRemainingMs > 0.7 * timings.electionTimeoutMs
     await this.#reconfigure(this.#cluster.processes, timings)
     return await settled(() => this.#cluster.leader(this.#cluster.processes, holdsMost))
   }
 
-  /** If there is somebody who leads although another one holds a lease, it writes each key: then the lease lies. */
+  /**
+   * If another node becomes leader during the lease, writes every key through it, so that the leaseholder's reads are
+   * stale.
+   */
   async #writesOfUsurper(among) {
     const usurper = await settledWithin(WITHIN_LEASE_MS, () => this.#cluster.leader(among))
     const endsAt = performance.now() + WITHIN_LEASE_MS
     if (usurper !== null) await this.#history.writeAll(usurper, () => performance.now() > endsAt)
   }
 
-  /** Reads wait for it when it awakes, and come from its follower, if it has one on its side; then it hears of the others. */
+  /**
+   * Resumes the leader with reads queued for it, including reads forwarded by a follower on its side, then heals the
+   * partition.
+   */
   async #wakes({ leader, side, isCut }) {
     const late = this.#bursts(side)
-    // A call to a process that runs ends when those before it were sent on to the leader.
+    // A running process responds to this call only after it has forwarded the earlier ones to the leader.
     await Promise.all(side.filter(({ isStopped }) => !isStopped).map((each) => each.ask('status')))
     leader.sigcont()
     if (isCut) await settledWithin(WITHIN_LEASE_MS, async () => (await statusOf(leader)).role !== 'leader')

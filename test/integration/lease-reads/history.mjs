@@ -1,4 +1,4 @@
-// What clients asked for and were told, by the clock of the process that they are in, and its judge.
+// Records client operations and their results, timed by the clients' process, and checks them for linearizability.
 import { checkLinearizability, models } from 'helios-raft/testing'
 
 const CALL_TIMEOUT_MS = 2_000
@@ -6,13 +6,13 @@ const KEYS = ['w', 'x', 'y', 'z']
 
 export class History {
   counts = { reads: 0, leaseReads: 0, followerReads: 0, localReads: 0, writes: 0, unknownWrites: 0 }
-  /** What calls failed with, and how often. */
+  /** Number of failed calls per error code. */
   codes = new Map()
   #strict = []
   #bounded = []
   #lastValue = 0
 
-  /** Settles alike whatever becomes of it; true if it was written. */
+  /** Writes a key, and resolves with true if the write was acknowledged. Never rejects. */
   async write(process, client, key = anyKey()) {
     this.#lastValue += 1
     const input = { op: 'set', key, value: `${this.#lastValue}` }
@@ -31,13 +31,16 @@ export class History {
     return await this.#read(process, { list: this.#strict, client, key, options: { consistency } })
   }
 
-  /** May see what was so at any time since `maxStalenessMs` before it was asked for: as if it had begun then. */
+  /**
+   * A local read may return any value from the last `maxStalenessMs`, so it is recorded as if it had started that much
+   * earlier.
+   */
   async readLocal(process, client, maxStalenessMs) {
     const options = { consistency: 'local', maxStalenessMs }
     return await this.#read(process, { list: this.#bounded, client, key: anyKey(), options })
   }
 
-  /** Lease reads of each key, and local ones; when all have settled. */
+  /** Sends lease reads for every key plus some local reads, and resolves when all have settled. */
   async burst(process, count) {
     const reads = Array.from({ length: count }, (_, at) => {
       const client = `burst-${at}`
@@ -47,7 +50,7 @@ export class History {
     await Promise.all(reads)
   }
 
-  /** Writes each key by that process until it was acknowledged, or `isOver`. */
+  /** Writes every key through this process, retrying until the write is acknowledged or `isOver` returns true. */
   async writeAll(process, isOver = () => false) {
     const writeOne = async (key) => {
       while (!(await this.write(process, 'parent', key)) && !isOver());
@@ -60,7 +63,7 @@ export class History {
     return await Promise.all(KEYS.map(read))
   }
 
-  /** First without the local reads, which would hide nothing but make the counterexample longer. */
+  /** Checks the history, first without the local reads, which would only make a counterexample longer. */
   judge() {
     const strict = checkLinearizability(models.kv(), this.#strict)
     if (strict.verdict !== 'ok') return strict

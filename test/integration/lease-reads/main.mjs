@@ -1,6 +1,6 @@
-// Reads by lease while leaders and voters are stopped, suspended, killed and reconfigured: `node
-// test/integration/lease-reads/main.mjs [SECONDS]`, on a built package. Exit code 0 only if no read was stale, some were
-// answered without a round, and each call was settled.
+// Runs lease reads while leaders and voters are paused, suspended, killed and reconfigured:
+// `node test/integration/lease-reads/main.mjs [SECONDS]`, on a built package. Exits with 0 only if no read was stale,
+// some were served from a lease, and every call settled.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

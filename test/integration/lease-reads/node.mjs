@@ -1,5 +1,5 @@
-// One node of a map of strings, in a process of its own, over LevelDB, files and TCP; it does what it is told by IPC. Run on the
-// built package, by its public names.
+// One node of a string map in a child process, on LevelDB, files and TCP, controlled over IPC. Uses only the public API
+// of the built package.
 import { RaftNode } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
@@ -41,7 +41,10 @@ const handlers = {
   async set({ key, value, timeoutMs }) {
     await node.propose([key, value], { timeoutMs })
   },
-  /** The value, and whether it is certain that it was answered without a round: a lease doesn't end and begin again by itself. */
+  /**
+   * Returns the value, and whether it was definitely served from the lease: a lease can't expire and renew itself in
+   * between.
+   */
   async get({ key, ...options }) {
     const before = node.status()
     const { value } = await node.read(() => machine.values.get(key) ?? null, options)

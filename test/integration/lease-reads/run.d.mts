@@ -1,29 +1,29 @@
-/** What became of a run. */
+/** The result of a run. */
 export interface LeaseRun {
   readonly seconds: number
-  /** Answered, of any consistency. */
+  /** Successful reads of any consistency. */
   readonly reads: number
-  /** Of which for certain by the lease of the node that was asked, without a round. */
+  /** Reads that were definitely served from the node's own lease, without a heartbeat round. */
   readonly leaseReads: number
-  /** Of which with consistency `lease`, on a node that did not lead. */
+  /** Reads with consistency `lease` on a node that was not the leader. */
   readonly followerReads: number
-  /** Of which `local`, with a `maxStalenessMs`. */
+  /** Reads with consistency `local` and a `maxStalenessMs`. */
   readonly localReads: number
   readonly writes: number
   readonly unknownWrites: number
   readonly stops: number
   readonly suspends: number
-  /** Leaders that found on waking that somebody else had led and written. */
+  /** Times that another node became leader and wrote while the old leader was paused. */
   readonly takeovers: number
   readonly kills: number
   readonly reconfigurations: number
   readonly transfers: number
-  /** Calls that never ended. */
+  /** Calls that never settled. */
   readonly unsettled: number
-  /** What calls failed with, and how often. */
+  /** Number of failed calls per error code. */
   readonly codes: Readonly<Record<string, number>>
   readonly verdict: 'ok' | 'illegal' | 'undecided'
-  /** The operations that no order explains. */
+  /** The operations that can't be linearized. */
   readonly text: string | null
 }
 

@@ -1,5 +1,5 @@
-// Clients of five nodes read by lease, by rounds and what is there, and write, while the faults come one after the other. Then the
-// history is judged.
+// Clients of five nodes write and do lease, linearizable and local reads while faults are injected one by one. The
+// history is then checked.
 import { setTimeout as pause } from 'node:timers/promises'
 import { Cluster, settled } from './cluster.mjs'
 import { Faults } from './faults.mjs'
@@ -22,7 +22,7 @@ async function client({ name, process, history, isOver }) {
   }
 }
 
-/** At least all faults once, and from the first again until `seconds` have passed. */
+/** Injects every fault at least once, and repeats them until `seconds` have passed. */
 export async function run({ directory, seconds, onFault = () => {} }) {
   const cluster = new Cluster(directory)
   const history = new History()

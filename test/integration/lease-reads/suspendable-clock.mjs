@@ -1,12 +1,12 @@
-// A clock for a process that plays a machine which may be suspended: its monotonic clock doesn't count what its process slept by
-// SIGSTOP, its wall clock does. Else the clock of the platform.
+// A clock that simulates machine suspension: time spent under SIGSTOP advances the wall clock but not the monotonic
+// clock. Otherwise it behaves like the platform clock.
 
-/** Whoever doesn't look at the clock for so long was suspended, ms. A process that runs looks far more often. */
+/** A longer gap between clock reads counts as a suspension, in ms. A running process reads the clock far more often. */
 const SUSPENDED_MS = 60
 const LOOK_MS = 5
 
 export class SuspendableClock {
-  /** What was slept through, each longer than SUSPENDED_MS. */
+  /** Total length of all gaps longer than SUSPENDED_MS. */
   sleptMs = 0
   #seenAt = performance.now()
 

@@ -1,6 +1,6 @@
-// Loaded into a process before its program: makes it believe that it runs on a machine of its own. That machine is an address of
-// loopback. All interfaces and 127.0.0.1 mean it, and the names of other machines are those in a file, which may change. No name is ever
-// asked for outside, and no other address is dialled.
+// Preloaded into a process to simulate a separate machine, identified by a loopback address. Wildcard addresses and
+// 127.0.0.1 map to that address, and other machines' names come from a file that may change. It never queries real DNS
+// or dials outside loopback.
 import dgram from 'node:dgram'
 import dns from 'node:dns'
 import { readFileSync } from 'node:fs'
@@ -19,7 +19,7 @@ function addressOf(host) {
   return JSON.parse(readFileSync(hosts, 'utf8'))[host]
 }
 
-/** For a host that isn't looked up, as it is no name. */
+/** Maps a host that needs no DNS lookup because it is not a name. */
 const numbered = (host) => (HERE.has(host) || isIP(host) !== 0 ? addressOf(host) : undefined)
 
 dns.lookup = (host, options, done = options) => {
@@ -43,7 +43,7 @@ Server.prototype.listen = function (first, ...rest) {
   return listen.call(this, { ...place, host: numbered(place.host) ?? place.host }, done)
 }
 
-// Every route of this machine begins at its address.
+// Every route from this machine uses its address as the source.
 const { connect: route } = dgram.Socket.prototype
 dgram.Socket.prototype.connect = function (port, host, done) {
   if (!host.startsWith('127.')) return process.nextTick(() => this.emit('error', refusal('ENETUNREACH', host)))
@@ -52,7 +52,7 @@ dgram.Socket.prototype.connect = function (port, host, done) {
 
 const { connect } = Socket.prototype
 Socket.prototype.connect = function (...args) {
-  // Node's own modules hand over one list, which they mark as checked already.
+  // Node's own modules pass a single array, marked as already normalized.
   const list = Array.isArray(args[0]) ? args[0] : args
   const place =
     typeof list[0] === 'object' ? list[0] : { port: list[0], host: typeof list[1] === 'string' ? list[1] : '' }

@@ -1,5 +1,5 @@
-// A machine or container of a deployment, played by processes on this one: its own address, its own names of others, and its own
-// places for the folders that the command lines name.
+// Simulates a machine or container of a deployment with local processes. It has its own address, its own DNS view, and
+// its own locations for the directories that command lines name.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,10 @@ import { poll } from '../../support/poll.js'
 
 const PRELOAD = new URL('hosts.mjs', import.meta.url).href
 
-/** Of this test run alone, so that the fixed ports of a deployment are free. Only Linux has them without being told. */
+/**
+ * A subnet unique to this test run, so that a deployment's fixed ports are free. Only Linux provides these addresses
+ * without configuration.
+ */
 const NETWORK = `127.${64 + (process.pid % 64)}.${(process.pid >> 6) % 256}`
 export const hasMachines: boolean = process.platform === 'linux'
 
@@ -28,7 +31,7 @@ async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<number 
   return child.exitCode
 }
 
-/** The names that all machines of a deployment know. */
+/** The DNS records shared by all machines of a deployment. */
 export class Network {
   readonly #file: string
   readonly #addresses: Record<string, string | readonly string[]> = {}
@@ -50,13 +53,13 @@ export class Network {
     return `${NETWORK}.${this.#machines}`
   }
 
-  /** From now on the name is found, and there: at one address, or at several. */
+  /** Makes a name resolve to one or more addresses. */
   publish(name: string, address: string | readonly string[]): void {
     this.#addresses[name] = address
     this.#write()
   }
 
-  /** Whole or not at all: the machines read it all the time. */
+  /** Writes atomically, because the machines read the file constantly. */
   #write(): void {
     writeFileSync(`${this.#file}.new`, JSON.stringify(this.#addresses))
     renameSync(`${this.#file}.new`, this.#file)
@@ -66,10 +69,10 @@ export class Network {
 export interface MachineOptions {
   readonly network: Network
   readonly name: string
-  /** Where folders of the machine are on this one: `/data`. The parent folders are made. */
+  /** Maps directories of the simulated machine, such as `/data`, to local paths. Parent directories are created. */
   readonly folders: Readonly<Record<string, string>>
   readonly environment?: Readonly<Record<string, string>>
-  /** Folders whose programs are found by their names, besides Node and those of the system. */
+  /** Directories to put on the PATH, in addition to those of Node and the system. */
   readonly programs?: readonly string[]
 }
 
@@ -92,7 +95,7 @@ export class Machine {
     }
   }
 
-  /** As it is run there, with the exit code and what it printed. */
+  /** Runs a command on the machine, and resolves with its exit code and output. */
   async run(command: readonly string[]): Promise<{ readonly code: number | null; readonly output: string }> {
     let output = ''
     const child = this.#spawn(command, (text) => (output += text))
@@ -101,7 +104,7 @@ export class Machine {
     return { code, output }
   }
 
-  /** A server; the last one is its own for `stop` and `ready`. */
+  /** Starts a server. `stop` and `ready` apply to the most recent one. */
   start(command: readonly string[]): void {
     this.#server = this.#spawn(command, (text) => (this.output += text))
   }
@@ -110,7 +113,7 @@ export class Machine {
     return this.#server === null ? null : await end(this.#server, signal)
   }
 
-  /** As a container that is made anew: nobody is at the old address any more. */
+  /** Assigns a new address, as when a container is recreated. Nothing listens at the old one. */
   move(): void {
     this.address = this.#options.network.newAddress()
   }
@@ -123,7 +126,7 @@ export class Machine {
     await this.#until(async () => text.test(this.output))
   }
 
-  /** Rejects when the server ends instead. */
+  /** Polls until the condition holds; rejects if the server exits first. */
   async #until(holds: () => Promise<boolean>): Promise<void> {
     const hasEnded = (): boolean => typeof this.#server?.exitCode === 'number'
     await poll(async () => hasEnded() || (await holds()))
@@ -150,7 +153,7 @@ export class Machine {
     return child
   }
 
-  /** A text of that machine, with its folders where they are on this one. */
+  /** Replaces the simulated machine's directories in a text with their local paths. */
   textThere(text: string): string {
     return Object.keys(this.#options.folders).reduce(
       (line, folder) => line.replaceAll(new RegExp(`(?<![\\w./])${folder}(?![\\w-])`, 'g'), join(this.#root, folder)),

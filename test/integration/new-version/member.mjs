@@ -1,4 +1,4 @@
-// One member in a process of its own, with the state machine of the guide that its arguments name: folder, then file.
+// One member in a child process. Its arguments are the directory and file of the guide's state machine.
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { RaftNode } from 'helios-raft'
@@ -8,7 +8,7 @@ import { answerCalls } from '../answer-calls.mjs'
 
 const { Orders } = await import(pathToFileURL(join(process.argv[2], process.argv[3])))
 const orders = new Orders()
-/** Place in the log of each command that this process applied, and the version that it got. */
+/** Log index and state version of each command that this process applied. */
 const versions = []
 let transport
 let node
