@@ -12,8 +12,8 @@ afterEach(() => stage.stop())
 
 const codeOf = (promise: Promise<unknown>): Promise<unknown> => promise.then(String, ({ code }) => code)
 
-describe('a process', () => {
-  it('goes on with another session when its own has expired, and keeps what it holds', async () => {
+describe('Liveness', () => {
+  it('a process opens a new session when its session expires, and keeps its locks', async () => {
     const { engine, cluster } = all[0]!
     const held = await stage.settled(cluster.lock('door').tryAcquire())
     const { session, process } = await engine.liveness.registered({})
@@ -27,7 +27,7 @@ describe('a process', () => {
     expect(cluster.lock('door').holder).toBeNull()
   })
 
-  it('has its place at once when it is started again, and what it held is free', async () => {
+  it('a restarted process registers immediately, which releases the locks of its previous incarnation', async () => {
     await stage.settled(all[0]!.cluster.lock('door').tryAcquire())
     const waiting = all[1]!.cluster.lock('door').run({}, () => stage.clock.now())
     await stage.run(100)
@@ -37,7 +37,7 @@ describe('a process', () => {
     expect((await stage.settled(waiting)) - startedAt).toBeLessThan(1_000)
   })
 
-  it('tells whoever waits when its node stops, and aborts what it holds', async () => {
+  it('stopping the node rejects waiting calls with RAFT_STOPPED and aborts the signals of held locks', async () => {
     const { cluster, node } = all[0]!
     const held = await stage.settled(cluster.lock('door').tryAcquire())
     const waiting = codeOf(cluster.lock('door').run({}, () => 'ran'))
@@ -50,7 +50,7 @@ describe('a process', () => {
     expect(await stage.settled(codeOf(cluster.lock('gate').tryAcquire()))).toBe('RAFT_STOPPED')
   })
 
-  it('says what it waits for when the others are not there in time', async () => {
+  it('a call that times out before the process is registered explains what it was waiting for', async () => {
     const alone = new Stage()
     const { cluster } = await alone.start('a')
     const failed = cluster.map('settings').set('key', 1).then(String, String)
@@ -58,7 +58,7 @@ describe('a process', () => {
     await alone.stop()
   })
 
-  it('closes although a task does not end, and although nobody answers', async () => {
+  it('close completes even if a task never ends or the cluster is unreachable', async () => {
     void all[0]!.cluster.lock('door').run({}, () => new Promise(() => {}))
     await stage.run(200)
     let hasRun = false
@@ -74,7 +74,7 @@ describe('a process', () => {
     expect(all[1]!.node.status().role).toBe('stopped')
   })
 
-  it('leaves no timer behind when it is closed, which would keep the program from ending', async () => {
+  it('close leaves no timer behind that would keep the program from exiting', async () => {
     const forever = (): Promise<never> => new Promise(() => {})
     const { cluster } = stage.followers[0]!
     void cluster.lock('door').run({}, forever)

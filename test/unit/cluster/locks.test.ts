@@ -35,8 +35,8 @@ const codeOf = (promise: Promise<unknown>): Promise<unknown> =>
     ),
   )
 
-describe('a lock', () => {
-  it('runs one task at a time, in the order of the asking, and its tokens grow', async () => {
+describe('locks', () => {
+  it('lock.run runs one task at a time, in request order, with increasing fencing tokens', async () => {
     const ran: string[] = []
     const tokens: number[] = []
     const tasks: Promise<unknown>[] = []
@@ -59,7 +59,7 @@ describe('a lock', () => {
     expect([a!, b!, c!].map(({ cluster }) => cluster.lock('door').holder)).toEqual([null, null, null])
   })
 
-  it('gives what the task returns or throws, and is free after both', async () => {
+  it("lock.run passes on the task's result or error, and releases the lock in both cases", async () => {
     const lock = a!.cluster.lock('door')
     expect(await stage.settled(lock.run(() => 7))).toBe(7)
     const failed = lock.run({}, () => Promise.reject(new Error('of the task')))
@@ -67,7 +67,7 @@ describe('a lock', () => {
     expect(lock.holder).toBeNull()
   })
 
-  it('can be tried, and says who has it', async () => {
+  it('tryAcquire returns null while the lock is held, and lock.holder names the holder', async () => {
     const held = await stage.settled(a!.cluster.lock('door').tryAcquire())
     expect(held?.signal.aborted).toBe(false)
     expect(await stage.settled(b!.cluster.lock('door').tryAcquire())).toBeNull()
@@ -78,7 +78,7 @@ describe('a lock', () => {
     expect(await stage.settled(b!.cluster.lock('door').run({ waitMs: 0 }, () => 7))).toBe(7)
   })
 
-  it('is not given to who waits no longer', async () => {
+  it('a lock is not granted to a waiter that has timed out or been aborted', async () => {
     const { held } = await hold(a!)
     const abort = new AbortController()
     const late = codeOf(b!.cluster.lock('door').run({ waitMs: 300 }, () => 'late'))
@@ -91,7 +91,7 @@ describe('a lock', () => {
     expect(await stage.settled(last)).toBeGreaterThan(held.token)
   })
 
-  it('goes on at once when its holder closes the cluster, and its task has ended', async () => {
+  it('a lock passes to the next waiter promptly once its holder closes and the task has ended', async () => {
     const { held } = await hold(a!)
     const next = b!.cluster.lock('door').run({}, () => held.signal.aborted)
     await stage.run(100)
@@ -102,7 +102,7 @@ describe('a lock', () => {
     await stage.settled(closed)
   })
 
-  it('goes on when its holder is killed', async () => {
+  it('a lock passes to the next waiter when its holder is killed', async () => {
     const { held } = await hold(a!)
     const next = b!.cluster.lock('door').run({}, ({ token }) => token)
     await stage.run(100)
@@ -110,7 +110,7 @@ describe('a lock', () => {
     expect(await stage.settled(next)).toBeGreaterThan(held.token)
   })
 
-  it('is lost by a process that stood still, which then asks anew', async () => {
+  it('a paused process loses its lock, and can acquire it again after resuming', async () => {
     const { held, ended } = await hold(a!)
     const other = hold(b!)
     await stage.run(100)
@@ -126,7 +126,7 @@ describe('a lock', () => {
     expect(await stage.settled(again)).toBeGreaterThan(next.token)
   })
 
-  it('stays with its holder when the leader changes, and log time jumps by a year', async () => {
+  it('a lock stays with its holder when the leader changes and log time jumps by a year', async () => {
     const { held } = await hold(stage.followers[0]!)
     stage.clock.wallOffset += 31_536_000_000
     await stage.kill(stage.leader)
@@ -136,39 +136,45 @@ describe('a lock', () => {
   })
 })
 
-describe('a call that does not get its lock', () => {
+describe('failing to acquire a lock', () => {
   const failureOf = async (call: Promise<unknown>): Promise<RaftError> =>
     (await stage.settled(call.catch((error: unknown) => error))) as RaftError
 
   it.each([
     [3_000, /^the lock 'door' was not free within 3000 ms: 'a' has had it for 12(\.1)? s$/],
     [0, /^the lock 'door' is not free: 'a' has had it for 9(\.1)? s$/],
-  ])('within %i ms says who has it and since when, and keeps the code of a timeout', async (waitMs, text) => {
-    await hold(a!)
-    await stage.run(9_000)
-    async function restock(): Promise<void> {
-      await b!.cluster.lock('door').run({ waitMs }, () => {})
-    }
-    const error = await failureOf(restock())
-    expect(error.message).toMatch(text)
-    expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', subcode: 'RAFT_BUSY', retryable: true })
-    expect([isRaftError(error, 'RAFT_BUSY'), isRaftError(error, 'RAFT_TIMEOUT')]).toEqual([true, true])
-    expect(error.stack).toContain('restock')
-  })
+  ])(
+    'lock.run with waitMs %i rejects with RAFT_TIMEOUT/RAFT_BUSY, naming the holder and the hold time',
+    async (waitMs, text) => {
+      await hold(a!)
+      await stage.run(9_000)
+      async function restock(): Promise<void> {
+        await b!.cluster.lock('door').run({ waitMs }, () => {})
+      }
+      const error = await failureOf(restock())
+      expect(error.message).toMatch(text)
+      expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', subcode: 'RAFT_BUSY', retryable: true })
+      expect([isRaftError(error, 'RAFT_BUSY'), isRaftError(error, 'RAFT_TIMEOUT')]).toEqual([true, true])
+      expect(error.stack).toContain('restock')
+    },
+  )
 
-  it.each(['before', 'after'])('is not busy if the majority was lost %s it asked', async (when) => {
-    await hold(a!)
-    if (when === 'before') stage.cutOff(b!)
-    const failure = b!.cluster.lock('door').run({ waitMs: 1_000 }, () => {})
-    await stage.run(100)
-    stage.cutOff(b!)
-    const error = await failureOf(failure)
-    expect(error.message).toMatch(/^lock 'door': run failed: /)
-    expect(error.message).not.toContain('session')
-    expect([isRaftError(error, 'RAFT_BUSY'), isRaftError(error, 'RAFT_TIMEOUT')]).toEqual([false, true])
-  })
+  it.each(['before', 'after'])(
+    'lock.run does not report RAFT_BUSY if the quorum was lost %s the request',
+    async (when) => {
+      await hold(a!)
+      if (when === 'before') stage.cutOff(b!)
+      const failure = b!.cluster.lock('door').run({ waitMs: 1_000 }, () => {})
+      await stage.run(100)
+      stage.cutOff(b!)
+      const error = await failureOf(failure)
+      expect(error.message).toMatch(/^lock 'door': run failed: /)
+      expect(error.message).not.toContain('session')
+      expect([isRaftError(error, 'RAFT_BUSY'), isRaftError(error, 'RAFT_TIMEOUT')]).toEqual([false, true])
+    },
+  )
 
-  it('inside the same lock says that it waits for itself: in its error, and once in the log', async () => {
+  it('a nested run on the same lock reports the self-deadlock in its error, and logs it once', async () => {
     const warn = vi.spyOn(a!.engine.logger, 'warn')
     const lock = a!.cluster.lock('door')
     const nested = (): Promise<RaftError> => failureOf(lock.run(() => lock.run({ waitMs: 6_000 }, () => {})))
@@ -178,13 +184,13 @@ describe('a call that does not get its lock', () => {
     warn.mockRestore()
   })
 
-  it('at once, because the task that made it has the lock, gets it after that task', async () => {
+  it("a run started, but not awaited, inside the same lock's task acquires the lock after that task", async () => {
     const lock = a!.cluster.lock('door')
     const { later } = await stage.settled(lock.run(() => ({ later: lock.run(() => 7) })))
     expect(await stage.settled(later)).toBe(7)
   })
 
-  it('because its options come after its task is told so', async () => {
+  it('lock.run rejects swapped arguments and shows the correct order', async () => {
     const swapped = a!.cluster.lock('door').run((() => {}) as never, { waitMs: 1 } as never)
     await expect(swapped).rejects.toThrow('write run(options, task)')
   })

@@ -36,7 +36,7 @@ async function one(options: object = {}) {
 }
 
 describe('watch', () => {
-  it('warns once of a signal in place of its options, and works without it', async () => {
+  it('watch warns once if given an AbortSignal instead of options, and ignores the signal', async () => {
     const { map, maps } = await one()
     const warn = vi.spyOn(maps.engine.logger, 'warn')
     onTestFinished(() => warn.mockRestore())
@@ -47,7 +47,7 @@ describe('watch', () => {
     expect(await next(changes, 1)).toEqual([['set', 'a', undefined, 1]])
   })
 
-  it('tells each change from the call on, also before anybody reads', async () => {
+  it('watch yields every change since the call, including those made before iteration starts', async () => {
     const { map } = await one()
     await map.set('early', 1)
     const changes = map.watch()
@@ -67,7 +67,7 @@ describe('watch', () => {
     expect(await waiting).not.toEqual(['end'])
   })
 
-  it('goes on behind a version, by a prefix, until it is ended', async () => {
+  it('watch resumes after a version, filters by prefix, and ends on abort, return or close', async () => {
     const { map, engine } = await one()
     const first = (await map.set('a/1', 1)) ?? 0
     await map.set('b/1', 2)
@@ -87,7 +87,7 @@ describe('watch', () => {
     expect(await closed).toEqual(['end'])
   })
 
-  it('gives everything at once to who reads too slowly, and goes on from there', async () => {
+  it('a slow watcher gets a reset with the full contents, followed by later changes', async () => {
     const { map } = await one()
     const slow = [map.watch(), map.watch()]
     const large = 'x'.repeat(900_000)
@@ -114,7 +114,7 @@ describe('watch', () => {
     }
   })
 
-  it('lets a reader sleep through whatever is not for it', async () => {
+  it('a prefix watcher is not reset by any number of changes to other keys', async () => {
     const { map } = await one()
     const waiting = next(map.watch({ prefix: 'small' }), 1)
     const large = 'x'.repeat(900_000)
@@ -124,7 +124,7 @@ describe('watch', () => {
     expect(await waiting).toEqual([['set', 'small', undefined, 1]])
   })
 
-  it('misses nothing while its node gets a snapshot from the leader', async () => {
+  it('a watcher stays consistent, with one reset, when its node installs a snapshot from the leader', async () => {
     const processes = new MapProcesses(['a', 'b', 'c'])
     const all = await processes.startAll({ snapshot: { everyEntries: 20, trailingEntries: 5 } })
     const [away, ...others] = [...all].sort((one, other) => Number(one.node.isLeader) - Number(other.node.isLeader))
@@ -162,7 +162,7 @@ describe('watch', () => {
       if (at > 0 && type !== 'reset') expect(version).toBe((seen[at - 1]?.[1] ?? 0) + 1)
   })
 
-  it('goes on where a process stopped, when it runs again', async () => {
+  it('watch({ from }) resumes at the given version after a process restart', async () => {
     const { processes, process, map } = await one()
     const seen = (await map.set('before', 1)) ?? 0
     await map.set('unseen', 2)
@@ -177,7 +177,7 @@ describe('watch', () => {
     ])
   })
 
-  it('begins anew on a backup that was restored, whatever came behind it in the old cluster', async () => {
+  it('watch yields a reset after a backup is restored if from is a later version of the old cluster', async () => {
     const { process, map } = await one()
     await map.set('in the backup', 1)
     const backup: Uint8Array[] = []
@@ -198,13 +198,13 @@ describe('watch', () => {
     ])
   })
 
-  it('begins anew where a version is from a cluster that had come further', async () => {
+  it("watch yields a reset if from is higher than the cluster's current version", async () => {
     const { map } = await one()
     await map.set('key', 1)
     expect(await next(map.watch({ from: 1_000 }), 1)).toEqual([['reset', ['key', 1]]])
   })
 
-  it('waits for a quorum before it takes a version for that of another cluster', async () => {
+  it('watch waits for a quorum before concluding that from belongs to another cluster', async () => {
     const stage = new Stage()
     onTestFinished(() => stage.stop())
     const all = await stage.startAll()
@@ -224,7 +224,7 @@ describe('watch', () => {
     expect(await stage.settled(waiting)).toEqual([['set', 'key', 2, 3]])
   })
 
-  it('throws what has ended the node', async () => {
+  it('a watch iterator throws the error that stopped the node', async () => {
     const { process, map } = await one()
     const waiting = next(map.watch(), 1)
     const error = new RaftError('RAFT_STOPPED', 'the node failed', { cause: new Error('the disk is gone') })

@@ -13,7 +13,7 @@ async function three<V = unknown>(name = 'settings') {
 }
 
 describe('a replicated map', () => {
-  it('is the same in all processes', async () => {
+  it('a replicated map has the same entries and versions in all processes', async () => {
     const { a, b, c, sync } = await three()
     expect([a.size, a.get('theme'), a.has('theme'), a.entryOf('theme')]).toEqual([0, undefined, false, undefined])
     const first = await a.set('theme', 'dark')
@@ -33,7 +33,7 @@ describe('a replicated map', () => {
     expect([c.size, c.has('theme')]).toEqual([1, false])
   })
 
-  it('writes only over the version that was read', async () => {
+  it('set and delete with ifVersion succeed only if the version matches', async () => {
     const { a, b } = await three<number>()
     const first = await a.set('count', 1, { ifVersion: 0 })
     expect(first).not.toBeNull()
@@ -44,7 +44,7 @@ describe('a replicated map', () => {
     expect(await a.delete('count', { ifVersion: second ?? 0 })).toBe(true)
   })
 
-  it('lets go of what hangs on a process when that one closes', async () => {
+  it('a whileAlive key expires when the process that set it closes', async () => {
     const processes = new MapProcesses(['a', 'b', 'c'])
     const [leaver, stayer] = await processes.startAll()
     if (leaver === undefined || stayer === undefined) throw new Error('there are three')
@@ -63,7 +63,7 @@ describe('a replicated map', () => {
     expect([...seen]).toEqual([['kept', 2]])
   })
 
-  it('loses no update of many processes', async () => {
+  it('concurrent map.update calls from several processes lose no update', async () => {
     const { a, b, c, sync } = await three<{ count: number }>()
     const counts = [a, b, c].flatMap((map) =>
       Array.from({ length: 100 }, () => map.update('visits', (seen) => ({ count: (seen?.count ?? 0) + 1 }))),
@@ -74,7 +74,7 @@ describe('a replicated map', () => {
     expect(a.get('visits')).toEqual({ count: 300 })
   })
 
-  it('rejects the one update that throws, or makes what no map holds', async () => {
+  it('of several concurrent updates, only those that throw or return an unsupported value are rejected', async () => {
     const { a } = await three<unknown>()
     const results = await Promise.allSettled([
       a.update('list', () => ['first']),
@@ -89,7 +89,7 @@ describe('a replicated map', () => {
     expect(a.get('list')).toEqual(['first', 'last'])
   })
 
-  it('gives values that no caller can change for the others', async () => {
+  it('map values are copied or frozen, so one caller cannot mutate them for others', async () => {
     const { a } = await three<{ deep: { list: number[] }; bytes?: Uint8Array }>()
     const value = { deep: { list: [1] } }
     const written = a.set('frozen', value)
@@ -103,7 +103,7 @@ describe('a replicated map', () => {
     expect(a.get('bytes')?.bytes).toEqual(Uint8Array.of(1, 2))
   })
 
-  it('holds plain values, and names the part of another one', async () => {
+  it('map.set accepts plain values, and names the offending part of any other value', async () => {
     const { a } = await three<unknown>()
     const plain = {
       text: 'é\u{1f600}',
@@ -136,7 +136,7 @@ describe('a replicated map', () => {
     expect(a.has('odd')).toBe(false)
   })
 
-  it('refuses what is too large or makes no sense, and says what to do', async () => {
+  it('a map rejects oversized values and invalid keys and options', async () => {
     const { a } = await three<unknown>()
     await expect(a.set('large', 'x'.repeat(1_000_000))).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })
     await a.set('just fits', 'x'.repeat(999_000))

@@ -147,7 +147,7 @@ function changesOf(maps: Maps, map: string, from: number): readonly string[] {
   }
 }
 
-test('maps answer, change and end as plain maps do, on each node alike', () => {
+test('Maps matches the reference model in results, changes and expirations, also after a snapshot restore', () => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(steps, fc.nat({ max: 20 })), { maxLength: 40 }),
@@ -203,7 +203,7 @@ const ofMaps: fc.Arbitrary<ClusterCommand> = fc.oneof(
 )
 void testStateMachine(machine, { command: ofMaps, numRuns: 50 }, test)
 
-test('keys that end at once leave in parts, in the same order on each node', () => {
+test('keys that expire simultaneously are removed in batches, in the same order on every node', () => {
   const maps = new Maps(() => {})
   const count = 2 * MAX_ENDS_AT_ONCE + 1
   for (let at = 0; at < count; at++) {
@@ -221,7 +221,7 @@ test('keys that end at once leave in parts, in the same order on each node', () 
   expect(changesOf(copy, 'cache', count)).toEqual(changesOf(maps, 'cache', count))
 })
 
-test('a command that is none changes nothing, and stops nobody', () => {
+test('a malformed map command changes nothing and does not throw', () => {
   const maps = new Maps(() => {})
   const value = Uint8Array.of(1)
   const broken = [
@@ -238,7 +238,7 @@ test('a command that is none changes nothing, and stops nobody', () => {
   expect(maps.digest).toBe(new Maps(() => {}).digest)
 })
 
-test('nobody goes on from a version of another cluster that began with the same backup', () => {
+test('a cluster restored from a backup skips map versions ahead, so that versions of the old cluster are not reused', () => {
   const state = new ClusterState()
   let index = 0
   const apply = (command: ClusterCommand) =>

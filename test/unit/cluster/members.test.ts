@@ -18,8 +18,8 @@ function changesAt(id: string): () => number {
   return () => count
 }
 
-describe('processes with a disk that join', () => {
-  it('make an odd number of voters, up to five', async () => {
+describe('joining processes with a disk', () => {
+  it('joining processes are promoted so that the number of voters grows to three and then to five', async () => {
     await fleet.found(['a'])
     const counts: number[] = []
     for (const id of ['b', 'c', 'd', 'e', 'f', 'g']) {
@@ -31,14 +31,14 @@ describe('processes with a disk that join', () => {
     expect(fleet.warnings).toEqual([])
   })
 
-  it('get no vote beyond the option voters, and none with votes: false', async () => {
+  it('no process is promoted beyond the voters option, or if it has votes: false', async () => {
     await fleet.found(['a'], () => ({ voters: 3 }))
     await fleet.add('never', { voters: 3, votes: false })
     for (const id of ['b', 'c', 'd', 'e']) await fleet.add(id, { voters: 3 })
     expect(fleet.voters).toEqual(['a', 'b', 'c'])
   })
 
-  it('take no vote from seven founders, unless the option says so', async () => {
+  it('seven initial voters all keep their votes unless the voters option is set lower', async () => {
     const ids = [...'abcdefg']
     await fleet.found(ids)
     await fleet.run(GONE_MS)
@@ -53,7 +53,7 @@ describe('processes with a disk that join', () => {
     )
   })
 
-  it('spread the votes so that a whole zone may fail', async () => {
+  it('votes are spread across zones so that a whole zone can fail', async () => {
     await fleet.found(['a', 'b', 'c'], () => ({ zone: 'north', voters: 3 }))
     await fleet.add('south', { zone: 'south', voters: 3 })
     await fleet.add('west', { zone: 'west', voters: 3 })
@@ -63,7 +63,7 @@ describe('processes with a disk that join', () => {
     expect([fleet.voters.length, changes()]).toEqual([3, 0])
   })
 
-  it('lose the mark of an option that is gone at the next start, and then change nothing', async () => {
+  it('a member tag is removed when the process restarts without the option, with no further changes', async () => {
     await fleet.found(['a', 'b', 'c'], () => ({ zone: 'north' }))
     const [id = ''] = fleet.followers
     await fleet.close(id)
@@ -74,7 +74,7 @@ describe('processes with a disk that join', () => {
     expect([members.find((member) => member.id === id)?.metadata, changes()]).toEqual([{ 'helios.votes': 'may' }, 0])
   })
 
-  it('keep their marks when the program replaces their metadata', async () => {
+  it("member tags are preserved when the application replaces the member's metadata", async () => {
     await fleet.found(['a', 'b'], () => ({ zone: 'north' }))
     await fleet.run(ALIVE_MS)
     const { members } = await fleet.settled(fleet.of('a').node.updateMember('b', { metadata: { rack: '7' } }))
@@ -82,8 +82,8 @@ describe('processes with a disk that join', () => {
   })
 })
 
-describe('a voter', () => {
-  it('changes nothing by a restart', async () => {
+describe('voters', () => {
+  it('restarting a voter does not change the configuration', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.run(ALIVE_MS)
     const configuration = (): unknown => fleet.leader.node.status().configuration
@@ -97,7 +97,7 @@ describe('a voter', () => {
     expect(fleet.warnings).toEqual([])
   })
 
-  it.each(['leads', 'follows'])('that %s gives its vote to a spare before it has closed', async (role) => {
+  it.each(['leads', 'follows'])('a voter that %s passes its vote to a spare before close resolves', async (role) => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.add('spare')
     const id = role === 'leads' ? fleet.leader.node.id : fleet.followers[0]!
@@ -108,7 +108,7 @@ describe('a voter', () => {
     await fleet.until(() => fleet.leader.health().bears === 1, 100)
   })
 
-  it('that closes stays until the change that takes its vote is committed, since others may still need it to elect a leader', async () => {
+  it('a closing voter stays up until its demotion is committed, since an election may still need its vote', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.add('spare')
     const { node } = fleet.leader
@@ -129,7 +129,7 @@ describe('a voter', () => {
     await fleet.settled(closed)
   })
 
-  it('that closes gives its vote to the next spare if the first has just failed', async () => {
+  it('a closing voter passes its vote to the next spare if the first has just failed', async () => {
     await fleet.found(['a', 'b', 'c'], () => ({ voters: 3 }))
     for (const id of ['next', 'first']) await fleet.add(id, { voters: 3 })
     const [id = ''] = fleet.followers
@@ -140,7 +140,7 @@ describe('a voter', () => {
     expect(fleet.clock.now() - beganAt).toBeLessThan(ALIVE_MS)
   })
 
-  it('that has closed without a spare keeps its vote until one comes', async () => {
+  it('a voter that closed without a spare remains a voter until a spare joins', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.close('c')
     await fleet.run(LONG_GONE_MS + ALIVE_MS)
@@ -149,7 +149,7 @@ describe('a voter', () => {
     expect(fleet.voters).toEqual(['a', 'b', 'd'])
   })
 
-  it('that is killed is replaced when a restart would be over, and forgotten much later', async () => {
+  it('a killed voter is replaced after the restart grace period, and removed much later', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.add('spare')
     const [id = ''] = fleet.followers
@@ -170,7 +170,7 @@ describe('a voter', () => {
     expect([fleet.members.includes(id), fleet.voters.length]).toEqual([true, 3])
   })
 
-  it('that founded the cluster and was forgotten while it was cut off comes in again without a restart', async () => {
+  it('an initial member that was removed while partitioned rejoins without a restart', async () => {
     await fleet.found(['a', 'b', 'c'])
     const [id = ''] = fleet.followers
     await fleet.add('spare', { join: fleet.leader.node.id })
@@ -181,7 +181,7 @@ describe('a voter', () => {
     await fleet.until(() => fleet.members.includes(id))
   })
 
-  it('of five is not merely lost for its silence, until two stay away for long', async () => {
+  it('five voters shrink to three only after two have been down for a long time', async () => {
     await fleet.found([...'abcde'])
     const gone = fleet.followers.slice(0, 2)
     for (const id of gone) await fleet.kill(id)
@@ -193,7 +193,7 @@ describe('a voter', () => {
     expect(fleet.leader.health()).toMatchObject({ voters: 5, bears: 2 })
   })
 
-  it('of five goes sooner if two were closed on purpose', async () => {
+  it('five voters shrink to three sooner if two were closed gracefully', async () => {
     await fleet.found([...'abcde'])
     for (const id of ['d', 'e']) await fleet.close(id)
     await fleet.run(GONE_MS - ALIVE_MS)
@@ -202,7 +202,7 @@ describe('a voter', () => {
     expect(fleet.voters).toEqual(['a', 'b', 'c'])
   })
 
-  it('that comes back without its disk gives its vote to a spare at once, and comes in as a new process', async () => {
+  it('a voter that returns without its disk is replaced by a spare immediately and rejoins as a new member', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.add('spare')
     const [id = ''] = fleet.followers
@@ -213,7 +213,7 @@ describe('a voter', () => {
     expect(anew.map('arrivals').has('spare')).toBe(true)
   })
 
-  it('that founded the cluster comes in again without its disk, also if it is removed before a leader has spoken to it', async () => {
+  it('a wiped initial member rejoins even if it was removed before any leader contacted it', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.kill('a')
     await fleet.run(2 * ALIVE_MS)
@@ -224,7 +224,7 @@ describe('a voter', () => {
     expect(fleet.voters).toEqual(['a', 'b', 'c'])
   })
 
-  it('that is started with votes: false gives its vote up', async () => {
+  it('a voter restarted with votes: false is demoted', async () => {
     await fleet.found(['a'])
     for (const id of ['b', 'c']) await fleet.add(id)
     await fleet.close('c')
@@ -232,7 +232,7 @@ describe('a voter', () => {
     await fleet.until(() => fleet.voters.join() === 'a,b')
   })
 
-  it('hands the leadership to one that should rather lead, and never to one that should seldom', async () => {
+  it("leadership moves to a voter with leadership 'prefer', and away from one with 'avoid'", async () => {
     await fleet.found(['a', 'b', 'c'], (id) => ({ a: { leads: 'seldom' }, c: { leads: 'rather' } })[id] as object)
     await fleet.until(() => fleet.leader.node.id === 'c')
     await fleet.settled(fleet.of('c').node.transferLeadership('a'))
@@ -243,12 +243,12 @@ describe('a voter', () => {
   })
 })
 
-describe('deployments under new names', () => {
+describe('rolling deployments with new process ids', () => {
   it.each([
     ['one more at a time', [1, -1, 1, -1, 1, -1]],
     ['one less at a time', [-1, 1, -1, 1, -1, 1]],
     ['all new ones first', [1, 1, 1, -1, -1, -1]],
-  ])('%s: no write fails, and the list of members stays short', async (_, steps) => {
+  ])('a rolling deployment (%s) fails no write and leaves no stale members', async (_, steps) => {
     await fleet.found(['a', 'b', 'c'])
     let serial = 0
     for (let round = 0; round < 6; round++) {
@@ -263,7 +263,7 @@ describe('deployments under new names', () => {
     expect(fleet.warnings).toEqual([])
   })
 
-  it('leave three voters when the last old process has closed, so that the next one may begin by stopping a process', async () => {
+  it('a finished rollout leaves three voters, so the next one can begin by stopping a process', async () => {
     await fleet.found(['a', 'b', 'c'])
     for (const id of ['d', 'e', 'f']) await fleet.add(id)
     for (const id of ['a', 'b', 'c']) await fleet.close(id)
@@ -272,14 +272,14 @@ describe('deployments under new names', () => {
     expect(fleet.voters).toEqual(['e', 'f', 'g'])
   })
 
-  it('survive that all five voters close at the same moment', async () => {
+  it('the cluster survives all five voters closing simultaneously when five spares exist', async () => {
     await fleet.found([...'abcde'])
     for (const id of [...'fghij']) await fleet.add(id)
     await Promise.all([...'abcde'].map((id) => fleet.close(id)))
     await fleet.until(() => fleet.leader.health().bears === 2, ALIVE_MS)
   })
 
-  it('survive that six of nine close at the same moment', async () => {
+  it('the cluster survives six of nine processes closing simultaneously', async () => {
     await fleet.found(['a', 'b', 'c'])
     for (const id of [...'defghi']) await fleet.add(id)
     await Promise.all([...'abchie'].map((id) => fleet.close(id)))
@@ -289,8 +289,8 @@ describe('deployments under new names', () => {
   })
 })
 
-describe('a process without a disk', () => {
-  it('has locks and maps, never a vote, and takes itself off the list when it closes', async () => {
+describe('diskless processes', () => {
+  it('a diskless process uses locks and maps, never votes, and leaves the membership on close', async () => {
     await fleet.found(['a'])
     const pod = await fleet.add('pod', DISKLESS)
     const holder = await fleet.settled(pod.lock('one').run({}, () => pod.lock('one').holder?.id))
@@ -299,7 +299,7 @@ describe('a process without a disk', () => {
     expect(fleet.members).toEqual(['a'])
   })
 
-  it('gives up a silent leader as a voter does, and keeps its calls for the next one', async () => {
+  it('a diskless process drops an unresponsive leader as a voter does, and holds its proposals for the next', async () => {
     await fleet.found(['a', 'b', 'c'])
     const { node } = await fleet.add('pod', DISKLESS)
     fleet.cutOff('pod')
@@ -314,7 +314,7 @@ describe('a process without a disk', () => {
     await fleet.settled(kept)
   })
 
-  it('comes and goes with twenty others at once', async () => {
+  it('twenty diskless processes can join and close concurrently', async () => {
     await fleet.found(['a', 'b', 'c'])
     const ids = Array.from({ length: 20 }, (_, at) => `pod-${at}`)
     await Promise.all(ids.map((id) => fleet.open(id, { ...DISKLESS, join: 'b' })))
@@ -323,7 +323,7 @@ describe('a process without a disk', () => {
     expect([fleet.members, fleet.warnings]).toEqual([['a', 'b', 'c'], []])
   })
 
-  it('is forgotten while it is cut off, and comes in again by itself', async () => {
+  it('a diskless process is removed while partitioned, and rejoins automatically with its metadata', async () => {
     await fleet.found(['a', 'b', 'c'])
     const pod = await fleet.add('pod', DISKLESS)
     await fleet.settled(pod.node.updateMember('pod', { metadata: { rack: '7' } }))
@@ -336,7 +336,7 @@ describe('a process without a disk', () => {
     expect(pod.node.status().configuration.members[3]?.metadata).toEqual({ 'helios.votes': 'diskless', rack: '7' })
   })
 
-  it('comes in again, too, if it heard that it was forgotten while nobody heard it', async () => {
+  it('a diskless process also rejoins if it learned of its removal during a one-way partition', async () => {
     await fleet.found(['a', 'b', 'c'])
     const pod = await fleet.add('pod', DISKLESS)
     for (const id of ['a', 'b', 'c']) fleet.network.cut('pod', id)
@@ -347,8 +347,8 @@ describe('a process without a disk', () => {
   })
 })
 
-describe('a process that somebody removes', () => {
-  it('stays out until its next start', async () => {
+describe('manually removed processes', () => {
+  it('a manually removed process stays out of the cluster until it restarts', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.settled(fleet.of('a').node.removeMember('c'))
     await fleet.run(2 * GONE_MS)

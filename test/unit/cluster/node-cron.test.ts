@@ -92,8 +92,8 @@ async function forgetJobs(): Promise<void> {
   for (const key of ['x', 'y', 'z']) await stage.settled(all[2].cluster.once(key, { forMs: 1 }, () => {}))
 }
 
-describe('a run of node-cron', () => {
-  it('is given to one process, and leaves no lock behind', async () => {
+describe('node-cron runs', () => {
+  it('a cron run is granted to exactly one process, and leaves no lock behind', async () => {
     const each = servers()
     const answers = await stage.settled(Promise.all(each.map((server) => server.ask(1))))
     expect(answers.filter(Boolean)).toHaveLength(1)
@@ -101,14 +101,14 @@ describe('a run of node-cron', () => {
     expect([all[2].cluster.runOf(keyOf(1))?.outcome, all[2].state.parts.locks.save()]).toEqual(['done', []])
   })
 
-  it('is not given again to a process whose clock is behind by more than the lease', async () => {
+  it('a cron run is not granted again to a process whose clock lags by more than the lease', async () => {
     const [one, late] = servers()
     await one.run(1)
     await forgetJobs()
     expect([all[1].cluster.runOf(keyOf(1)), await late.run(1)]).toEqual([null, false])
   })
 
-  it('is remembered until 64 others have come', async () => {
+  it('the coordinator remembers the last 64 runs of a task', async () => {
     const [one] = servers()
     const past = Array.from({ length: 64 }, (_, at) => (at + 1) * MINUTE_MS)
     await stage.settled(all[0].cluster.map<Runs>('node-cron').set('billing', { open: [], nextAt: null, past }))
@@ -120,14 +120,14 @@ describe('a run of node-cron', () => {
     ])
   })
 
-  it('runs although the maps are full, unless it must not overlap', async () => {
+  it('a cron run starts even if the maps are full, unless the task has noOverlap', async () => {
     const update = () => Promise.reject(new RaftError('RAFT_OVERLOADED', 'full'))
     const full = changed(all[0], { map: () => ({ get: () => undefined, update }) as never })
     expect(await new Server(full).run(1)).toBe(true)
     await expect(new Server(full, { noOverlap: true }).run(2)).rejects.toThrow('full')
   })
 
-  it('is shared with a process of an earlier release, which knows only once and two fields', async () => {
+  it('the coordinator interoperates with an older release that uses only once and two record fields', async () => {
     const [old] = all
     const [, one] = servers({ noOverlap: true })
     void old.cluster.once(keyOf(1), { forMs: MINUTE_MS }, () => new Promise(() => {}))
@@ -139,7 +139,7 @@ describe('a run of node-cron', () => {
     expect(await stage.settled(all[2].cluster.once(keyOf(3), { forMs: TTL_MS }, () => {}))).toBe(false)
   })
 
-  it('needs only once, runOf and map of a cluster', async () => {
+  it("runCoordinator needs only the cluster's once, runOf and map methods", async () => {
     const [one, other] = all.map((process) => {
       const { once, runOf, map } = changed(process, {})
       return new Server({ once, runOf, map })
@@ -150,17 +150,17 @@ describe('a run of node-cron', () => {
     expect([await other.run(3), lost]).toEqual([true, ['broken 2']])
   })
 
-  it('runs under a key of another form, too', async () => {
+  it('a run key without a date suffix is also granted to exactly one process', async () => {
     const asked = all.map(({ cluster }) => runCoordinator(cluster).shouldRun('billing', TTL_MS))
     expect((await stage.settled(Promise.all(asked))).filter(Boolean)).toHaveLength(1)
   })
 
-  it('is refused with a lease of no length', async () => {
+  it('shouldRun rejects a lease of 0 ms', async () => {
     await expect(servers()[0].ask(1, 0)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
   })
 })
 
-describe('a process whose close waits for the job of a queue', () => {
+describe('while close() waits for a queue job', () => {
   beforeEach(async () => {
     const queue = all[0].cluster.queue('mails')
     let isRunning = false
@@ -169,7 +169,7 @@ describe('a process whose close waits for the job of a queue', () => {
     await stage.runUntil(() => isRunning)
   })
 
-  it('says that it closes and is not ready, while its maps still work', async () => {
+  it('a closing process reports isClosing and not ready, while its maps still work', async () => {
     const { cluster } = all[0]
     expect([cluster.health().ready, cluster.health().isClosing]).toEqual([true, undefined])
     void cluster.close()
@@ -177,44 +177,52 @@ describe('a process whose close waits for the job of a queue', () => {
     expect(cluster.health()).toMatchObject({ ready: false, isClosing: true, bears: 1 })
   })
 
-  it('leaves a job of once to the others', async () => {
+  it('a closing process rejects once with RAFT_STOPPED and leaves the job to other processes', async () => {
     const ask = ({ cluster }: Process) => stage.settled(cluster.once('report', { forMs: MINUTE_MS }, () => {}))
     void all[0].cluster.close()
     await expect(ask(all[0])).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
     expect(await ask(all[1])).toBe(true)
   })
 
-  it.each(['after', 'right before'])('leaves a run to the others that it is asked for %s the close', async (when) => {
-    const [closing, other] = servers()
-    if (when === 'after') void all[0].cluster.close()
-    const asked = closing.ask(1)
-    void all[0].cluster.close()
-    expect(await stage.settled(asked)).toBe(false)
-    expect([await other.run(1), await other.run(2), lost]).toEqual([true, true, []])
-  })
+  it.each(['after', 'right before'])(
+    'a closing process leaves a cron run to the others if it is requested %s the close',
+    async (when) => {
+      const [closing, other] = servers()
+      if (when === 'after') void all[0].cluster.close()
+      const asked = closing.ask(1)
+      void all[0].cluster.close()
+      expect(await stage.settled(asked)).toBe(false)
+      expect([await other.run(1), await other.run(2), lost]).toEqual([true, true, []])
+    },
+  )
 })
 
 describe('noOverlap', () => {
   it.each([
     ['a function', {}],
     ['a file', { file: fileURLToPath(import.meta.url) }],
-  ])('of the task of %s holds over all processes, also after the lease', async (_, options) => {
-    const [one, other] = servers({ noOverlap: true, ...options })
-    await one.begin(1)
-    expect(await other.run(2)).toBe(false)
-    await forgetJobs()
-    expect(await other.run(3)).toBe(false)
-    await one.complete(1)
-    expect([await one.run(3), await other.run(4), lost]).toEqual([false, true, []])
-    expect(warnings[0]).toMatch(/'billing' at \S+00:02:00.000Z was skipped: that of \S+00:01:00.000Z is still at work/)
-  })
+  ])(
+    'noOverlap of a task given as %s applies across all processes, even after the lease expires',
+    async (_, options) => {
+      const [one, other] = servers({ noOverlap: true, ...options })
+      await one.begin(1)
+      expect(await other.run(2)).toBe(false)
+      await forgetJobs()
+      expect(await other.run(3)).toBe(false)
+      await one.complete(1)
+      expect([await one.run(3), await other.run(4), lost]).toEqual([false, true, []])
+      expect(warnings[0]).toMatch(
+        /'billing' at \S+00:02:00.000Z was skipped: that of \S+00:01:00.000Z is still at work/,
+      )
+    },
+  )
 
-  it('is not assumed of other tasks', async () => {
+  it('runs of a task without noOverlap may overlap', async () => {
     const [one, other] = servers()
     expect([await one.begin(1), await other.begin(2)]).toEqual([true, true])
   })
 
-  it('does not tell as missed what node-cron has left out by itself', async () => {
+  it('runs that node-cron itself skipped because of noOverlap are not reported as missed', async () => {
     const [one] = servers({ noOverlap: true })
     await one.begin(1)
     minute = 3
@@ -222,7 +230,7 @@ describe('noOverlap', () => {
     expect([await one.run(4), lost]).toEqual([true, []])
   })
 
-  it('ends with the child process of a task, which is told', async () => {
+  it("when a task's child process dies, noOverlap is released and the run is reported as broken", async () => {
     const [one, other] = servers({ noOverlap: true })
     await one.begin(1)
     one.emit('task:failed')
@@ -230,7 +238,7 @@ describe('noOverlap', () => {
     expect([await other.run(2), lost]).toEqual([true, ['broken 1']])
   })
 
-  it('lasts only for the lease in a task that was stopped, and may never complete', async () => {
+  it('noOverlap lasts only for the lease once a task is stopped, since its run may never complete', async () => {
     const [one, other] = servers({ noOverlap: true })
     await one.begin(1)
     one.emit('task:stopped')
@@ -240,11 +248,11 @@ describe('noOverlap', () => {
   })
 })
 
-describe('a lost run', () => {
+describe('lost runs', () => {
   it.each([
     ['before it was granted', false],
     ['right after it was granted', true],
-  ])('is told when its process died %s, also the first of a task', async (_, isGranted) => {
+  ])("a run is reported as broken if its process died %s, even the task's first run", async (_, isGranted) => {
     const never = (): Promise<never> => new Promise(() => {})
     const { cluster } = all[0]
     const once = isGranted ? (key: string, options: { forMs: number }) => cluster.once(key, options, never) : never
@@ -256,7 +264,7 @@ describe('a lost run', () => {
     expect([await one.run(2), await other.run(3), lost]).toEqual([true, true, ['broken 1']])
   })
 
-  it('is told once when runs that have waited begin together', async () => {
+  it('a lost run is reported only once when several delayed runs start together', async () => {
     const [dying, ...others] = servers()
     await dying.begin(1)
     await stage.kill(all[0])
@@ -270,20 +278,20 @@ describe('a lost run', () => {
     expect(lost).toEqual(['broken 1', 'missed 2'])
   })
 
-  it('does not come late after it was told as missed', async () => {
+  it('a run that was reported as missed is not started later', async () => {
     const [one, late] = servers()
     await one.run(1)
     await one.run(3)
     expect([await late.run(2), lost]).toEqual([false, ['missed 2']])
   })
 
-  it('is not one that this process still waits for', async () => {
+  it('a run whose request is still pending in this process is not reported as missed', async () => {
     const [one] = servers()
     await one.run(1)
     expect([await stage.settled(Promise.all([one.ask(3), one.ask(2)])), lost]).toEqual([[true, true], []])
   })
 
-  it('is not one that takes longer than the lease, until its process dies', async () => {
+  it('a run that outlasts the lease is not reported as lost until its process dies', async () => {
     const [slow, other] = servers()
     await slow.begin(1)
     await forgetJobs()
@@ -295,7 +303,7 @@ describe('a lost run', () => {
     expect(lost).toEqual(['broken 1'])
   })
 
-  it('is not one that ended while there was no majority', async () => {
+  it('a run that completed while there was no quorum is not reported as lost', async () => {
     const [one, other] = servers()
     await one.begin(1)
     for (const process of all) stage.cutOff(process)
@@ -312,7 +320,7 @@ describe('a lost run', () => {
     expect([await other.run(2), lost]).toEqual([true, []])
   })
 
-  it('is not one that ended right before its process closed', async () => {
+  it('a run that completed just before its process closed is not reported as lost', async () => {
     const [one, other] = servers()
     await one.begin(1)
     one.coordinator.onComplete(keyOf(1))
@@ -320,7 +328,7 @@ describe('a lost run', () => {
     expect([await other.run(2), lost]).toEqual([true, []])
   })
 
-  it('does not begin in a process that was taken for dead after it had taken it', async () => {
+  it('a run does not start in a process that was declared dead after claiming it', async () => {
     const { cluster } = all[0]
     let goOn = (): void => {}
     const woken = new Promise<void>((resolve) => (goOn = resolve))
@@ -335,7 +343,7 @@ describe('a lost run', () => {
     expect(lost).toEqual(['broken 1'])
   })
 
-  it('becomes a warning when onLost fails, and the next run begins', async () => {
+  it('if onLost throws, a warning is emitted and the next run still starts', async () => {
     await servers()[0].begin(1)
     await stage.settled(all[0].cluster.close())
     const onLost = (): never => {

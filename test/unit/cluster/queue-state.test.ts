@@ -41,8 +41,8 @@ class Log {
   }
 }
 
-describe('the bounds of queues', () => {
-  it('refuse the job that passes 256 MiB, and all of a write with it, but not an id that is there', () => {
+describe('queue limits', () => {
+  it('a job that exceeds the 256 MiB total is rejected, as is its whole write, but a duplicate id is not', () => {
     const log = new Log()
     const answers = Array.from({ length: 269 }, (_, at) => log.ask({ type: 'add', id: `${at}`, data: MEGABYTE }))
     expect(answers.slice(267)).toMatchObject([{ isNew: true }, { type: 'full', limit: 'openBytes' }])
@@ -54,7 +54,7 @@ describe('the bounds of queues', () => {
     expect(log.apply(['writes', 1, { type: 'write', changes, jobs: [job] }])).toMatchObject({ type: 'written' })
   })
 
-  it('refuse queue 1,001 until one is empty, and schedule 10,001', () => {
+  it('the 1,001st queue is rejected until one is empty, and so is the 10,001st schedule', () => {
     const log = new Log()
     const answers = Array.from({ length: 1_001 }, (_, at) => log.ask({ type: 'add', queue: `q${at}`, id: 'x', data }))
     expect(answers.slice(999)).toMatchObject([{ isNew: true }, { type: 'full', limit: 'queues' }])
@@ -68,13 +68,13 @@ describe('the bounds of queues', () => {
     expect(log.table!.counts.waiting).toBe(1_000)
   })
 
-  it('cut the room of a process at 1,000 jobs', () => {
+  it('the total worker capacity of a process is capped at 1,000 jobs', () => {
     const log = new Log()
     const rooms = [600, 600, 1].map((room, worker) => log.ask({ type: 'room', worker, room }).room)
     expect([...rooms, log.ask({ type: 'room', worker: 0, room: 600 }, 2).room]).toEqual([600, 400, 0, 600])
   })
 
-  it('forget done jobs after a day, and failed ones after 30', () => {
+  it('done jobs are evicted after one day, and failed jobs after 30 days', () => {
     const log = new Log()
     log.ask({ type: 'room', worker: 1, room: 1 })
     log.run('done', { how: 'done' })
@@ -87,7 +87,7 @@ describe('the bounds of queues', () => {
     expect(left).toEqual(['done,failed', 'failed', 'failed', ''])
   })
 
-  it('forget the oldest beyond 64 MiB, and no flood of done jobs pushes out a failed one', () => {
+  it('the oldest finished jobs are evicted beyond 64 MiB, but done jobs never displace a failed one', () => {
     const log = new Log()
     log.ask({ type: 'room', worker: 1, room: 1 })
     log.run('failed', { how: 'failed', isFinal: true })
@@ -97,7 +97,7 @@ describe('the bounds of queues', () => {
   })
 })
 
-it('runs still get tokens of their own after a clock has taken log time to the year 2300', () => {
+it('job runs still get unique tokens after a wrong clock has moved log time to the year 2300', () => {
   const log = new Log()
   log.timestamp = Date.UTC(2300, 0)
   log.ask({ type: 'room', worker: 1, room: 2 })
@@ -106,13 +106,13 @@ it('runs still get tokens of their own after a clock has taken log time to the y
   expect(new Set(tokens.filter(Number.isSafeInteger)).size).toBe(2)
 })
 
-it('a queue command is refused while version 1 is in force, and leaves no trace in its snapshots', async () => {
+it('at state version 1, queue commands are rejected and snapshots contain no queue data', async () => {
   const state = new ClusterState()
   expect(() => state.beforePropose(['queues', 1, { type: 'add', queue: 'q', data }])).toThrow('not a command')
   for await (const chunk of state.snapshot()) expect(Buffer.from(chunk).toString()).not.toMatch(/queues|writes/)
 })
 
-it('a node that began with a snapshot does what the others do', async () => {
+it('queue state restored from a snapshot behaves identically to the original', async () => {
   const [id, name, small] = [fc.constantFrom('x', 'y', 'z', 'u', 'v'), fc.constantFrom('s', 't'), fc.nat(2)]
   const some = (fields: Record<string, fc.Arbitrary<unknown>>, ...types: string[]) =>
     fc.record({ type: fc.constantFrom(...types), queue: fc.constantFrom('q', 'q', 'r'), ...fields })
@@ -170,7 +170,7 @@ it('a node that began with a snapshot does what the others do', async () => {
   await fc.assert(property, { seed: 44, numRuns: 100 })
 })
 
-it('sorted blocks give the least item while thousands come and go', () => {
+it('SortedBlocks returns the smallest item after thousands of insertions and deletions', () => {
   const blocks = new SortedBlocks<number>((one, other) => one - other)
   const items = Array.from({ length: 5_000 }, (_, at) => (at * 7_919) % 5_000)
   for (const item of items) blocks.add(item)

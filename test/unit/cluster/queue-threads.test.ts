@@ -9,7 +9,7 @@ const MODULE = `export default ({ data, progress }) => {
   return new Promise(() => {})
 }`
 
-it('a thread that tells its progress in a tight loop floods nobody, and its last word arrives', async () => {
+it('progress reports from a tight loop in a worker thread are throttled, and the last one is delivered', async () => {
   const threads = new Threads(new URL(`data:text/javascript,${encodeURIComponent(MODULE)}`), new ManualClock())
   onTestFinished(() => threads.close())
   let heard = 0
