@@ -1,4 +1,4 @@
-// The life of a process in the cluster: what it is told when its session, its node or the cluster ends.
+// Process liveness: what callers observe when the session expires, the node stops or the cluster closes.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type Process, Stage } from './stage.js'
 
@@ -65,7 +65,7 @@ describe('Liveness', () => {
     void all[1]!.cluster.lock('door').run({}, () => {
       hasRun = true
     })
-    // As with `await using`, and a handler of SIGTERM beside it.
+    // Two concurrent calls, as from `await using` and a SIGTERM handler.
     await stage.settled(Promise.all([all[0]!.cluster.close(), all[0]!.cluster.close()]))
     await stage.run(100)
     expect(hasRun).toBe(true)

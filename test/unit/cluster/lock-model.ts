@@ -1,4 +1,4 @@
-// What ClusterState promises of processes and locks, written as plainly as can be: one list for each lock, and the first in it has it.
+// A minimal reference model of processes and locks in ClusterState: each lock has a list, whose first entry holds it.
 import type { ClusterCommand } from '../../../src/cluster/state/cluster-state.js'
 import type { LockCommand } from '../../../src/cluster/state/locks.js'
 import type { ProcessCommand } from '../../../src/cluster/state/processes.js'
@@ -79,7 +79,7 @@ export class LockModel {
     }
   }
 
-  /** Gives what nobody has to who is next. */
+  /** Grants each free lock to its next waiter. */
   #grant(part: 'locks' | 'roles'): void {
     for (const lock of ['x', 'y']) {
       if (this.holderOf(part, lock) !== undefined) continue

@@ -1,4 +1,4 @@
-// Locks in whole clusters of three processes, whose holders are closed, killed, cut off or stand still.
+// Locks on full three-process clusters, with holders that are closed, killed, partitioned or paused.
 import { isRaftError, type RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Held } from '../../../src/cluster/types.js'
@@ -12,11 +12,11 @@ beforeEach(async () => {
 })
 afterEach(() => stage.stop())
 
-/** Never ends by itself. */
+/** A task that ends only when its signal is aborted. */
 const untilAborted = ({ signal }: Held): Promise<void> =>
   new Promise((resolve) => signal.addEventListener('abort', () => resolve()))
 
-/** Takes the lock for as long as it may. */
+/** Acquires the lock and holds it until the signal is aborted. */
 async function hold({ cluster }: Process): Promise<{ readonly held: Held; readonly ended: Promise<unknown> }> {
   let held: Held | undefined
   const ended = cluster.lock('door').run({}, (given) => {

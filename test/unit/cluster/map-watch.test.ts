@@ -1,11 +1,11 @@
-// Watching a replicated map: every change once and in order, whatever happens to the node that is watched on.
+// Watching a replicated map delivers every change exactly once and in order, whatever happens to the watching node.
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { RaftError, restoreBackup } from '../../../src/index.js'
 import type { Change, ReplicatedMap } from '../../../src/cluster/index.js'
 import { MapProcesses } from '../../support/map-processes.js'
 import { Stage } from './stage.js'
 
-/** The next changes, each in few words. */
+/** Reads the next `count` changes and returns them in compact form. */
 async function next(changes: AsyncIterable<Change<unknown>>, count: number): Promise<unknown[]> {
   const iterator = changes[Symbol.asyncIterator]()
   const all: unknown[] = []
@@ -19,7 +19,7 @@ async function next(changes: AsyncIterable<Change<unknown>>, count: number): Pro
   return all
 }
 
-/** What a follower of all changes has. */
+/** Applies a change to a watcher's local copy of the map. */
 function follow<V>(copy: Map<string, V>, change: Change<V>): void {
   if (change.type === 'set') copy.set(change.key, change.value as V)
   else if (change.type === 'reset') {
@@ -62,7 +62,7 @@ describe('watch', () => {
       ['set', 'short', undefined, 1],
     ])
     const waiting = next(changes, 1)
-    // Log time passes with the entries.
+    // Log time advances only with new entries.
     while (map.has('short')) await map.set('other', 1)
     expect(await waiting).not.toEqual(['end'])
   })
@@ -146,7 +146,7 @@ describe('watch', () => {
       [away.node.id],
       others.map(({ node }) => node.id),
     )
-    // A leader keeps its log for a peer that it has heard lately, so how many writes it takes depends on the machine.
+    // A leader retains its log for a recently active peer, so the number of writes needed depends on the machine.
     const isLeftBehind = (): boolean =>
       others.every(({ node }) => node.status().firstIndex > away.node.status().lastIndex + 1)
     for (let at = 0; at < 100 || !isLeftBehind(); at++) await map.set(`key ${at % 7}`, at)

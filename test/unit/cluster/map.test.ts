@@ -1,4 +1,4 @@
-// Replicated maps on three nodes: what one process writes, the others read, and nobody can change what is read.
+// Replicated maps on three nodes: every process reads what the others write, and returned values are immutable.
 import { describe, expect, it } from 'vitest'
 import { MapProcesses } from '../../support/map-processes.js'
 

@@ -1,4 +1,5 @@
-// The replicated maps against plain ones: the same answers, changes and ends, also on a node that began with a snapshot.
+// Compares the replicated maps with a simple model: same results, changes and expirations, also on a node restored from
+// a snapshot.
 import fc from 'fast-check'
 import { testStateMachine } from 'helios-raft/testing'
 import { expect, test } from 'vitest'
@@ -22,7 +23,7 @@ interface PlainEntry {
   readonly owner: number
 }
 
-/** What maps do, without a thought for speed. */
+/** An unoptimized reference model of the maps. */
 class PlainMaps {
   readonly entries = new Map<string, Map<string, PlainEntry>>(MAPS.map((map) => [map, new Map()]))
   readonly versions = new Map(MAPS.map((map) => [map, 0]))
@@ -122,7 +123,7 @@ function step(maps: Maps, given: Step, now: number): MapAnswer | null {
   return null
 }
 
-/** As another node gets it. */
+/** Copies the maps through a snapshot, as another node would receive them. */
 function copyOf(maps: Maps): Maps {
   const copy = new Maps(() => {})
   for (const record of maps.save()) copy.load(msgpackCodec.decode(msgpackCodec.encode(record)) as object)
@@ -188,7 +189,7 @@ test('Maps matches the reference model in results, changes and expirations, also
   )
 })
 
-/** Two processes live. */
+/** Returns a state with two registered processes. */
 function machine(): ClusterState {
   const state = new ClusterState()
   for (const id of ['a', 'b'])

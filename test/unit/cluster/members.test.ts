@@ -1,4 +1,4 @@
-// Processes that come and go under openCluster: who votes, and who is forgotten.
+// Automatic membership under `openCluster`: which processes vote, and which are removed.
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ALIVE_MS, Fleet, GONE_MS, LONG_GONE_MS } from './fleet.js'
@@ -11,7 +11,7 @@ beforeEach(() => {
 })
 afterEach(() => fleet.stop())
 
-/** Counts the configurations that a process hears of from now on. */
+/** Returns a counter of the configuration changes that the process sees from now on. */
 function changesAt(id: string): () => number {
   let count = 0
   fleet.of(id).node.on('configuration', () => (count += 1))
@@ -117,7 +117,7 @@ describe('voters', () => {
       if (votersOutgoing.length > 0) for (const from of [other, 'spare']) fleet.network.cut(from, node.id)
     })
     const closing = fleet.of(id).node
-    // So that it still votes when it has said goodbye.
+    // Keeps the process a voter after its `bye` command.
     fleet.network.cut(node.id, 'spare')
     const closed = fleet.of(id).close()
     await fleet.run(10)
@@ -303,7 +303,7 @@ describe('diskless processes', () => {
     await fleet.found(['a', 'b', 'c'])
     const { node } = await fleet.add('pod', DISKLESS)
     fleet.cutOff('pod')
-    // Up to two election timeouts, and then its next tick: a learner sets no timer for that moment.
+    // Up to two election timeouts plus one tick, because a learner sets no timer for that deadline.
     await fleet.run(600)
     expect(node.status().leader).toBeNull()
     const tick = { part: 'cluster', command: ['tick'] }

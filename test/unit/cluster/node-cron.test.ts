@@ -1,4 +1,5 @@
-// The coordinator for node-cron in whole clusters, with the tasks of node-cron itself. The test stands in for its timers.
+// The node-cron run coordinator on full clusters, with real node-cron tasks. The test takes the place of node-cron's
+// timers.
 import { fileURLToPath } from 'node:url'
 import cron, { type ScheduledTask, type TaskOptions } from 'node-cron'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -12,10 +13,10 @@ const MINUTE_MS = 60_000
 
 let stage: Stage
 let all: [Process, Process, Process]
-/** Such as `broken 3`. */
+/** Reason and minute of each lost run, such as `broken 3`. */
 let lost: string[]
 let warnings: string[]
-/** Of the wall clock that the tasks go by. */
+/** Current minute of the wall clock that the tasks use. */
 let minute: number
 
 beforeEach(async () => {
@@ -34,7 +35,7 @@ afterEach(async () => {
 
 const keyOf = (at: number): string => `billing:${new Date(at * MINUTE_MS).toISOString()}`
 
-/** One process's task, which is due each minute. */
+/** A node-cron task in one process, due every minute. */
 class Server {
   readonly task: ScheduledTask
   readonly coordinator: RunCoordinator
@@ -79,14 +80,14 @@ class Server {
 const servers = (options?: ConstructorParameters<typeof Server>[1]): [Server, Server, Server] =>
   all.map(({ cluster }) => new Server(cluster, options)) as [Server, Server, Server]
 
-/** The cluster of a process, with some calls replaced. */
+/** Returns the process's cluster with some methods replaced. */
 function changed({ cluster }: Process, calls: Partial<Parameters<typeof runCoordinator>[0]>) {
   const [once, runOf, map, lock] = [cluster.once, cluster.runOf, cluster.map, cluster.lock]
   const own = { once: once.bind(cluster), runOf: runOf.bind(cluster), map: map.bind(cluster), lock: lock.bind(cluster) }
   return { ...own, ...calls }
 }
 
-/** Lets the time of `once` pass, and has it forget what is over. */
+/** Lets the `once` claims expire, then triggers their eviction. */
 async function forgetJobs(): Promise<void> {
   await stage.run(TTL_MS + 500)
   for (const key of ['x', 'y', 'z']) await stage.settled(all[2].cluster.once(key, { forMs: 1 }, () => {}))
@@ -308,7 +309,7 @@ describe('lost runs', () => {
     await one.begin(1)
     for (const process of all) stage.cutOff(process)
     await stage.run(1_000)
-    // Somebody else's write is under way, so that a single attempt would be lost with it.
+    // Another write is in flight, so a single attempt to record completion would be lost with it.
     void all[0].cluster
       .map<Runs>('node-cron')
       .update('billing', (runs) => runs!)

@@ -1,4 +1,4 @@
-// The replicated queues by their commands: their bounds, and that a snapshot changes nothing of what they do next.
+// The replicated queue state, driven by commands: its limits, and identical behaviour after a snapshot restore.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ClusterCommand, ClusterState } from '../../../src/cluster/state/cluster-state.js'
@@ -34,7 +34,7 @@ class Log {
     return this.state.parts.queues.table('q')
   }
 
-  /** Adds a job for a free worker, and ends it. */
+  /** Adds a job, which a free worker takes, and finishes it. */
   run(id: string, end: object, bytes: Uint8Array = data): void {
     this.ask({ type: 'add', id, data: bytes })
     this.ask({ type: 'finish', id, token: this.table!.jobs.get(id)!.run!.token, ...end })
@@ -161,7 +161,7 @@ it('queue state restored from a snapshot behaves identically to the original', a
     for (const [given, by] of before) step(original, given, by)
     const chunks = original.state.snapshot()
     restored.timestamp = original.timestamp
-    // The snapshot is read only after the state has gone on.
+    // The snapshot is read only after the state has changed further.
     const answers = after.map(([given, by]) => [step(original, given, by), original.state.digest()])
     await restored.state.restore(chunks, { configuration: { stateVersion: 2 } } as never)
     expect(after.map(([given, by]) => [step(restored, given, by), restored.state.digest()])).toEqual(answers)

@@ -1,4 +1,4 @@
-// What a worker thread sends to the event loop of its process.
+// Messages from a worker thread to the main thread.
 import { expect, it, onTestFinished } from 'vitest'
 import { Threads } from '../../../src/cluster/queues/threads.js'
 import { ManualClock } from '../../support/test-cluster.js'
