@@ -245,9 +245,9 @@ describe('voters', () => {
 
 describe('rolling deployments with new process ids', () => {
   it.each([
-    ['one more at a time', [1, -1, 1, -1, 1, -1]],
-    ['one less at a time', [-1, 1, -1, 1, -1, 1]],
-    ['all new ones first', [1, 1, 1, -1, -1, -1]],
+    ['start one, then stop one', [1, -1, 1, -1, 1, -1]],
+    ['stop one, then start one', [-1, 1, -1, 1, -1, 1]],
+    ['start all, then stop all', [1, 1, 1, -1, -1, -1]],
   ])('a rolling deployment (%s) fails no write and leaves no stale members', async (_, steps) => {
     await fleet.found(['a', 'b', 'c'])
     let serial = 0
