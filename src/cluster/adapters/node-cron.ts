@@ -1,6 +1,7 @@
-// Runs each node-cron 4 job in one process. A process that is asked for a run takes a lock of its own, which shows that
-// it is alive for as long as the run takes, and then tries to write the run into the task's `Runs`. The one that
-// succeeds runs it under `once`, where `runOf` and processes of earlier releases see it.
+// Runs each node-cron 4 job in one process. When node-cron offers a run, the process acquires a private lock, which
+// proves that it is alive for the duration of the run, and then tries to write the run into the task's `Runs`. The
+// process that succeeds executes the run under `once`, which makes it visible to `runOf` and to processes on earlier
+// releases.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { checkFunction, checkKeys } from '../../option-checks.js'
 import {
@@ -19,9 +20,9 @@ import type { Cluster, Lock } from '../types.js'
 
 /** The interface that node-cron calls, using its names. */
 export interface RunCoordinator {
-  /** Resolves with whether this process runs it. */
+  /** Resolves with true if this process should execute the run. */
   shouldRun(key: string, ttlMs: number): Promise<boolean>
-  /** The run has ended, successfully or not. */
+  /** Called when the run has finished, successfully or not. */
   onComplete(key: string): void
 }
 
@@ -29,18 +30,18 @@ export interface RunCoordinator {
 export interface LostRun {
   /** The name of the task. */
   readonly name: string
-  /** When it was due. Consecutive missed runs are reported as one, with the time of the first. */
+  /** The run's due time. Consecutive missed runs are reported as one, with the due time of the first. */
   readonly date: Date
   /**
-   * `broken`: its process ended, or was silent for too long, after it had taken the run. `missed`: no process was
-   * running, or there was no majority.
+   * `broken`: the process that claimed the run exited or missed its heartbeats for too long. `missed`: no process was
+   * running, or there was no quorum.
    */
   readonly reason: 'broken' | 'missed'
 }
 
-/** The parts of a node-cron task that are used. */
+/** The subset of a node-cron task that the coordinator uses. */
 export interface CronTask {
-  /** Names the task in the whole cluster. */
+  /** Identifies the task across the cluster. */
   readonly name?: string | undefined
   getNextRun(): Date | null
   match(date: Date): boolean
@@ -50,37 +51,39 @@ export interface CronTask {
 /** Options of `runCoordinator`. */
 export interface RunCoordinatorOptions {
   /**
-   * `cron.getTasks`: only the tasks know when a run was due that nobody started, and whether they have `noOverlap`.
+   * Pass `cron.getTasks`. Only the tasks know the due times of runs that no process started, and whether `noOverlap` is
+   * set.
    * @defaultValue missed runs are not reported, and `noOverlap` applies within each process only
    */
   readonly tasks?: (() => ReadonlyMap<string, CronTask>) | undefined
-  /** Called in the process that takes the next run of the task. @defaultValue a process warning */
+  /** Called for each lost run, in the process that claims the task's next run. @defaultValue a process warning */
   readonly onLost?: ((run: LostRun) => void) | undefined
 }
 
 type CronCluster = Parameters<typeof runCoordinator>[0]
 
-/** A run that this process asks for, or has. */
+/** A run that this process is claiming or executing. */
 interface OwnRun extends Run {
   readonly task: CronTask | undefined
-  /** None if the coordinator was given a cluster without `lock`: then only `once` shows that the run is in progress. */
-  readonly lock: string | undefined
   /**
-   * Called on node-cron's events for the run. If the run has not started yet, any of them prevents it from starting.
+   * Name of the run's liveness lock. Undefined if the cluster object has no `lock`; then only `once` shows that the run
+   * is in progress.
    */
+  readonly lock: string | undefined
+  /** Handlers for node-cron's events on this run. Any event that arrives before the run starts cancels it. */
   readonly on: Record<'complete' | 'task:stopped' | 'task:failed', () => void>
   isCalledOff: boolean
 }
 
 const MAP = 'node-cron'
 const LOST = { broken: 'was broken off: its process ended while it ran', missed: 'was missed: nobody was there' }
-/** Thrown to end an `update` without a write. */
+/** Sentinel thrown to abort an `update` without writing. */
 const DECIDED = new Error('another process has decided the run')
 
 /**
- * For `cron.setRunCoordinator(...)` of node-cron 4. Then a task with a `name` and `distributed: true` runs in one
- * process each time it is due. With `noOverlap: true` a run is skipped while an earlier one is in progress in any
- * process.
+ * Creates a coordinator for node-cron 4's `cron.setRunCoordinator(...)`. A task with a `name` and `distributed: true`
+ * then runs in one process each time it is due. With `noOverlap: true`, a run is skipped while an earlier one is in
+ * progress in any process.
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function runCoordinator(
@@ -91,7 +94,7 @@ export function runCoordinator(
   const { tasks, onLost = warnOfLost } = options
   checkFunction('onLost', onLost, 'a function that is called for each lost run')
   if (typeof tasks === 'function') return new Coordinator(cluster, tasks, onLost)
-  // What `cron.getTasks()` returns is kept up to date, and serves as well.
+  // The map returned by `cron.getTasks()` is live, so it works as well as the function.
   return new Coordinator(cluster, () => tasks ?? new Map(), onLost)
 }
 
@@ -100,7 +103,7 @@ class Coordinator implements RunCoordinator {
   readonly #tasks: () => ReadonlyMap<string, CronTask>
   readonly #onLost: (run: LostRun) => void
   readonly #own = new Map<string, OwnRun>()
-  /** One listener for each, however many of its runs overlap. */
+  /** Tasks that already have listeners. Each task is subscribed to once, however many of its runs overlap. */
   readonly #followed = new WeakSet<CronTask>()
 
   constructor(cluster: CronCluster, tasks: () => ReadonlyMap<string, CronTask>, onLost: (run: LostRun) => void) {
@@ -116,7 +119,7 @@ class Coordinator implements RunCoordinator {
 
   readonly onComplete = (key: string): void => this.#own.get(key)?.on.complete()
 
-  /** Calls `begin` if this process runs it, and resolves when that run has ended. */
+  /** Tries to claim the run. If this process wins, calls `begin` and resolves when the run has finished. */
   async #ask(asked: Run, forMs: number, begin: () => void): Promise<void> {
     const { key, name } = asked
     const waitMs = longestWaitMs(forMs)
@@ -130,7 +133,7 @@ class Coordinator implements RunCoordinator {
     const attempt = async (): Promise<void> => {
       if (run.isCalledOff || this.#isClosing || !(await this.#take(run))) return
       if (await this.#cluster.once(key, { forMs }, ({ signal }) => this.#work(run, signal, begin))) return
-      // A process of an earlier release was faster. While it is working, the run stays open for it.
+      // A process on an earlier release got there first. Keep the run open while that process is executing it.
       if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
     }
     try {
@@ -140,7 +143,7 @@ class Coordinator implements RunCoordinator {
     }
   }
 
-  /** Then it would take a run from the others, and not begin it. */
+  /** Whether the cluster is closing. A closing process must not claim a run, because it would never start it. */
   get #isClosing(): boolean {
     return this.#cluster.health?.().isClosing === true
   }
@@ -161,7 +164,7 @@ class Coordinator implements RunCoordinator {
     return task
   }
 
-  /** Resolves with whether this process has the run. */
+  /** Resolves with true if this process has claimed the run. */
   async #take(run: OwnRun): Promise<boolean> {
     // A key that doesn't come from node-cron identifies neither the task nor the due time.
     if (Number.isNaN(run.dueAt) || run.name === '') return true
@@ -174,7 +177,8 @@ class Coordinator implements RunCoordinator {
       })
     } catch (error) {
       if (error === DECIDED) return false
-      // The maps are full. The run matters more than what is remembered of it, and `once` still gives it to one process.
+      // The maps are full. Running matters more than recording the run, and `once` still assigns it to a single
+      // process.
       if (isRaftError(error, 'RAFT_OVERLOADED', 'RAFT_TOO_LARGE') && !hasNoOverlap(run.task)) return true
       throw error
     }
@@ -193,10 +197,11 @@ class Coordinator implements RunCoordinator {
       stateOf: (key, its) => {
         const outcome = cluster.runOf(key)?.outcome
         if (outcome === 'running' || this.#lockOf(its)?.holder) return 'running'
-        // `failed` says only that `once` gave up on it. Without a lock nothing shows that it has ended badly.
+        // `failed` means only that `once` gave up on the run. Without a lock there is no evidence that the run was
+        // interrupted.
         return outcome === 'done' || (outcome === 'failed' && its === undefined) ? 'ended' : 'broken'
       },
-      // The schedule may have changed by now.
+      // Check the date against the task, because its schedule may have changed since.
       isMissed: ({ key, dueAt }) =>
         !this.#own.has(key) && cluster.runOf(key) === null && task?.match(new Date(dueAt)) === true,
     }
@@ -212,29 +217,32 @@ class Coordinator implements RunCoordinator {
   }
 
   /**
-   * Resolves when the run has ended and that is written. If it rejects, the run stays open, and the next one reports
-   * it.
+   * Starts the run, and resolves when it has finished and that is recorded. On rejection the run stays open, and the
+   * next run reports it as lost.
    */
   #work(run: OwnRun, signal: AbortSignal, begin: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       const fail = (text: string): void => reject(new RaftError('RAFT_ABORTED', `the run '${run.key}' ${text}`))
       if (run.isCalledOff) return fail('did not begin: its task was stopped')
-      // Another process may have reported it, or started the next run concurrently.
+      // Another process may have reported this run as broken, or started the next run concurrently.
       if (this.#lockOf(run.lock)?.holder === null) return fail('did not begin: this process was silent for too long')
       let ended: Promise<void> | null = null
       const end = (): void => resolve((ended ??= this.#end(run)))
       run.on.complete = end
       run.on['task:failed'] = () => fail('has lost its child process')
-      // node-cron never completes a run that was stopped in its random delay. Such a run must not block the others
+      // node-cron never completes a run that was stopped during its random delay. Such a run must not block later runs
       // forever.
       run.on['task:stopped'] = () => (signal.aborted ? end() : signal.addEventListener('abort', end))
       begin()
     })
   }
 
-  /** Waits as long as the cluster is unreachable: a run that stays open is reported as broken. */
+  /**
+   * Marks the run as finished. Retries for as long as the cluster is unreachable, because a run left open is reported
+   * as broken.
+   */
   async #end(run: OwnRun): Promise<void> {
-    // While it ran, node-cron left out the runs of this process without asking.
+    // During the run, node-cron skipped this process's due runs without consulting the coordinator.
     const skippedUntil = hasNoOverlap(run.task) ? nextAtOf(run.task) : null
     for (;;) {
       try {
@@ -247,7 +255,10 @@ class Coordinator implements RunCoordinator {
   }
 }
 
-/** node-cron has no call for it. A function's task keeps it in its runner, that of a file in its options. */
+/**
+ * Reads `noOverlap` from node-cron's internals, since there is no API for it. A function task keeps it in its runner, a
+ * file task in its options.
+ */
 function hasNoOverlap(task: CronTask | undefined): boolean {
   const { runner, options } = (task ?? {}) as Record<string, { readonly noOverlap?: unknown } | undefined>
   return Boolean(runner?.noOverlap ?? options?.noOverlap)

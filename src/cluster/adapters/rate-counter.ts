@@ -1,5 +1,6 @@
-// One limiter in one process. It draws blocks of numbers from the cluster's counter of a key, and gives each request the next one. A
-// request may pass if its number is within the limit, so the numbers of a process that dies are lost, but never used twice.
+// The per-process side of one rate limiter. It reserves blocks of sequence numbers from the cluster's counter for a key
+// (a `draw` command) and gives each request the next number. A request is allowed if its number is within the limit, so
+// the numbers of a crashed process are lost but never used twice.
 import { RaftError } from '../../errors.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { show } from '../../option-checks.js'
@@ -13,20 +14,20 @@ import { type Count, FallbackCounts } from './fallback-counts.js'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.js'
 
 export interface Rule {
-  /** Infinity if the caller doesn't say. */
+  /** Requests allowed per window; Infinity if the caller doesn't specify it. */
   readonly limit: number
   readonly windowMs: number
 }
 
-/** What this process has of one window. */
+/** This process's reserved block of numbers for one window. */
 interface Block {
   next: number
   last: number
-  /** Numbers that it has given out. */
+  /** Count of numbers handed out to requests. */
   used: number
-  /** Requests that it refused without drawing. */
+  /** Count of requests rejected locally, without reserving a number. */
   beyond: number
-  /** By its own clock, counted from when it sent the draw. */
+  /** End of the window on this process's clock, measured from when the `draw` was sent. */
   endsAt: number
 }
 
@@ -36,13 +37,16 @@ interface Waiter {
   readonly reject: (error: unknown) => void
 }
 
-/** A block has up to a dozen numbers, or this fraction of the limit if that is more. */
+/** A block holds up to `BLOCK` numbers, or 1/`BLOCKS_IN_LIMIT` of the limit if that is larger. */
 const BLOCK = 12
 const BLOCKS_IN_LIMIT = 100
 const WARNING_MS = 60_000
 const FOREVER = { timeoutMs: Number.POSITIVE_INFINITY }
 
-/** What the limiters of one process share. A gate listens to the state for as long as the process runs. */
+/**
+ * State shared by all limiters of a process. The version gate is shared because it stays subscribed for the life of the
+ * process.
+ */
 const OF_PROCESS = new WeakMap<Engine, { readonly gate: VersionGate; readonly counters: Map<string, RateCounter> }>()
 
 export class RateCounter {
@@ -51,15 +55,19 @@ export class RateCounter {
   readonly #gate: VersionGate
   readonly #outage: CircuitBreaker
   readonly #lone: FallbackCounts
-  /** By the counter in the state, so a block goes when that ends, is reset or is forgotten, and no more are kept than the state's bound. */
+  /**
+   * Blocks, weakly keyed by the replicated counter. A block is dropped when its counter expires, is reset or is
+   * evicted, so the state's limit bounds this map too.
+   */
   readonly #blocks = new WeakMap<Readonly<Counter>, Block>()
-  /** By key, while a draw is under way: the requests that arrived after it was sent. */
+  /** Requests that arrived while a `draw` for their key was in flight, by key. */
   readonly #lines = new Map<string, Waiter[]>()
-  /** By the text of the warning. */
+  /** Time at which each warning was last logged, by message text. */
   readonly #warnedAt = new Map<string, number>()
 
   /**
-   * The same one for the same arguments. Otherwise a store that is made for each request would begin at zero whenever it counts alone.
+   * Returns the cached counter for these arguments, or creates one. Without the cache, a store created per request
+   * would restart from zero whenever it counts locally.
    * @throws RaftError RAFT_INVALID_OPTION
    */
   static of(engine: Engine, name: string, options: OutageOptions): RateCounter {
@@ -87,11 +95,14 @@ export class RateCounter {
       const fields = { limiter: name, reason: message }
       this.#warn(fields, 'A rate limit is counted in this process alone until the cluster answers')
     })
-    // Now, so that the first request needn't wait for it. If this fails, that request asks again.
+    // Open the gate eagerly, so that the first request needn't wait for it. If this fails, that request retries.
     this.#gate.opened(() => FOREVER).catch(() => {})
   }
 
-  /** Counts a request. @throws RaftError as `propose` of the engine, RAFT_VERSION */
+  /**
+   * Counts a request.
+   * @throws RaftError RAFT_VERSION, and the errors of `Engine.propose`
+   */
   async hit(key: string, rule: Rule): Promise<Count> {
     return (
       this.#atOnce(key, rule) ??
@@ -103,18 +114,21 @@ export class RateCounter {
     )
   }
 
-  /** Includes the numbers that other processes have drawn and not used yet. Null outside a window. */
+  /**
+   * Returns the key's count, including numbers that other processes have reserved but not used. Null if no window is
+   * open.
+   */
   async read(key: string): Promise<Count | null> {
     const { node, clock } = this.#engine
     await this.#outage.attempt(() => node.read(() => undefined, { timeoutMs: this.#outage.waitMs }))
     return this.#outage.isOn ? this.#lone.read(key, this.#known(key, clock.now())) : this.#known(key, clock.now())
   }
 
-  /** One request doesn't count after all. Resolves with the count after that. */
+  /** Refunds one request, and resolves with the new count. */
   async refund(key: string): Promise<Count | null> {
     const counter = this.#counterOf(key)
     const block = counter && this.#blocks.get(counter)
-    // What the cluster never counted must not be taken from its counter.
+    // A request that the cluster never counted must not be subtracted from the cluster's counter.
     if (block !== undefined && block.beyond > 0) block.beyond -= 1
     else if (!this.#lone.refund(key) && counter !== undefined) {
       const command = { type: 'refund', name: this.#name, key, window: counter.window } as const
@@ -123,7 +137,7 @@ export class RateCounter {
     return this.#known(key, this.#engine.clock.now())
   }
 
-  /** Ends the window. While this process counts alone, only its own count is reset. */
+  /** Ends the key's window. During an outage, only the local count is reset. */
   async reset(key: string): Promise<void> {
     this.#lone.reset(key)
     await this.#outage.attempt(() => this.#propose({ type: 'reset', name: this.#name, key }))
@@ -133,7 +147,7 @@ export class RateCounter {
     return this.#engine.state.parts.rates.get(this.#name, key)
   }
 
-  /** Null if a draw is needed. */
+  /** Counts a request without contacting the cluster. Returns null if a new block must be reserved. */
   #atOnce(key: string, rule: Rule): Count | null {
     const now = this.#engine.clock.now()
     const counter = this.#counterOf(key)
@@ -149,7 +163,7 @@ export class RateCounter {
     return this.#outage.isOn ? this.#lone.hit(key, rule.windowMs, this.#known(key, now)) : null
   }
 
-  /** What this process has heard of the key. */
+  /** Returns the key's count as last seen by this process. */
   #known(key: string, now: number): Count | null {
     const counter = this.#counterOf(key)
     if (counter === undefined) return null
@@ -160,7 +174,7 @@ export class RateCounter {
     return leftMs > 0 ? { count: Math.max(0, counter.drawn + own), leftMs } : null
   }
 
-  /** One draw for all waiters, repeated until there are none. */
+  /** Serves all queued requests with one `draw`, and repeats until none are left. */
   async #serve(key: string, first: Waiter[]): Promise<void> {
     for (let served = first; served[0] !== undefined; ) {
       const line: Waiter[] = served.splice(RATE_LIMITS.want)
@@ -184,7 +198,10 @@ export class RateCounter {
     this.#lines.delete(key)
   }
 
-  /** Returns the first of `needed` consecutive numbers, and keeps the rest of the block. Null without an answer. */
+  /**
+   * Reserves a block, returns the first of `needed` consecutive numbers and keeps the rest. Returns null if the cluster
+   * doesn't respond.
+   */
   async #draw(key: string, rule: Rule, needed: number): Promise<Count | null> {
     const { clock } = this.#engine
     const want = Math.max(needed, this.#blockSize(key, rule))
@@ -208,8 +225,8 @@ export class RateCounter {
   }
 
   /**
-   * What one process holds is unavailable to the others. So blocks grow with their use, and shrink again near the
-   * limit.
+   * Returns the size of the next block. Numbers reserved by one process are unavailable to the others, so blocks grow
+   * with use and shrink near the limit.
    */
   #blockSize(key: string, { limit }: Rule): number {
     const counter = this.#counterOf(key)
@@ -234,7 +251,7 @@ export class RateCounter {
     this.#warn(fields, 'Rate limits have too many keys: windows are ended early. Use shorter windows, or fewer keys')
   }
 
-  /** Once a minute at most, because under a flood each request has a reason. */
+  /** Logs a warning at most once a minute, because under a flood every request would trigger it. */
   #warn(fields: object, text: string): void {
     const { clock, logger, node } = this.#engine
     if (clock.now() < (this.#warnedAt.get(text) ?? Number.NEGATIVE_INFINITY) + WARNING_MS) return

@@ -1,5 +1,5 @@
-// A cluster-wide rate limit as a store for express-rate-limit and @fastify/rate-limit. Neither is a dependency. One
-// wants an object and the other a class, so the store is a class with static methods.
+// A cluster-wide rate-limit store for express-rate-limit and @fastify/rate-limit. Neither is a dependency. The first
+// expects an object and the second a class, so the store is a class with static methods.
 import { createHash } from 'node:crypto'
 import { isWellFormed } from '../../codec/plain-value.js'
 import { checkCount, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
@@ -12,11 +12,11 @@ import type { Count } from './fallback-counts.js'
 import type { OutageOptions } from './circuit-breaker.js'
 import { RateCounter, type Rule } from './rate-counter.js'
 
-/** What `rateLimitStore` returns. Pass it to one middleware as `store`, or call `take`. */
+/** The store returned by `rateLimitStore`. Pass it to one middleware as `store`, or call `take`. */
 export interface RateLimitStore {
   /**
    * Counts a request for `key`. The first one starts a window of `windowMs`, in which `limit` requests are allowed.
-   * @throws RaftError RAFT_INVALID_OPTION, RAFT_STOPPED; with `alone: false` also RAFT_TIMEOUT, RAFT_NO_LEADER and RAFT_VERSION
+   * @throws RaftError RAFT_INVALID_OPTION, RAFT_STOPPED; with `failOpen: false` also RAFT_TIMEOUT, RAFT_NO_LEADER and RAFT_VERSION
    */
   take(
     key: string,
@@ -24,13 +24,13 @@ export interface RateLimitStore {
   ): Promise<{ readonly allowed: boolean; readonly remaining: number; readonly leftMs: number }>
   /** Ends the window of `key` in all processes. */
   resetKey(key: string): Promise<void>
-  /** The name of the limiter. It and the methods that follow are for express-rate-limit. */
+  /** The name of the limiter. This property and the methods below are for express-rate-limit. */
   readonly prefix: string
   init(options: { readonly windowMs: number; readonly limit?: unknown }): void
   increment(key: string): Promise<{ totalHits: number; resetTime: Date }>
   decrement(key: string): Promise<void>
   get(key: string): Promise<{ totalHits: number; resetTime: Date } | undefined>
-  /** For @fastify/rate-limit. */
+  /** Constructor signature for @fastify/rate-limit. */
   new (options: object): RouteLimitStore
 }
 
@@ -45,7 +45,7 @@ export interface RouteLimitStore {
 /** The callback through which @fastify/rate-limit receives a count. */
 export type RouteLimitCallback = (error: Error | null, result?: { current: number; ttl: number }) => void
 
-/** The settings of @fastify/rate-limit that matter here. */
+/** The @fastify/rate-limit settings that this store reads. */
 interface RouteSettings {
   readonly continueExceeding?: boolean
   readonly exponentialBackoff?: boolean
@@ -56,8 +56,8 @@ interface RouteSettings {
 }
 
 /**
- * A rate limit shared by all processes, with fixed windows. At most `limit` requests per key pass in a window, even if
- * processes die. A process that gets no answer from the cluster allows its share of what is left, unless `alone` is
+ * Creates a rate limiter shared by all processes, with fixed windows. At most `limit` requests per key pass in a window, even if
+ * processes crash. A process that can't reach the cluster allows its share of the remaining quota, unless `failOpen` is
  * false.
  * @param name - the same in all processes, and different for each limiter
  * @throws RaftError RAFT_INVALID_OPTION
@@ -142,7 +142,10 @@ function routeStoreOf(counter: RateCounter): new (options: object) => RouteLimit
   }
 }
 
-/** Which routes count together. It has to be the same in every process, so limits without a route are told apart by their numbers. */
+/**
+ * Returns the key prefix that determines which routes share a counter. It must be the same in every process, so limits
+ * without a route are distinguished by `max` and `timeWindow`.
+ */
 function scopeOf({ routeInfo, groupId, max, timeWindow }: RouteSettings): string {
   if (routeInfo === undefined) return '\n'
   if (groupId) return `group ${groupId}\n`
@@ -154,7 +157,9 @@ function answer(done: RouteLimitCallback, call: () => Promise<Count | null>): vo
   call().then((result) => done(null, { current: result?.count ?? 0, ttl: Math.ceil(result?.leftMs ?? 0) }), done)
 }
 
-/** Keys are untrusted. A key that is long, or wouldn't come back from the log unchanged, is replaced by its hash. */
+/**
+ * Sanitizes an untrusted key. A key that is too long, or wouldn't round-trip through the log, is replaced by its hash.
+ */
 function keyOf(given: unknown): string {
   const key = String(given)
   if (key.length < RATE_LIMITS.keyLength && isWellFormed(key)) return key

@@ -1,5 +1,5 @@
-// Login sessions in a replicated map, as a store for express-session and @fastify/session. Neither is a dependency. A session is kept as
-// JSON, because both change what they get, and the values of a map are frozen.
+// A session store for express-session and @fastify/session, backed by a replicated map. Neither is a dependency.
+// Sessions are stored as JSON, because both libraries mutate the objects they receive and map values are frozen.
 import { RaftError } from '../../errors.js'
 import { checkCount, checkFunction, checkGivenKeys, checkObject, refuse } from '../../option-checks.js'
 import { withoutKey } from '../engine/call-errors.js'
@@ -12,12 +12,12 @@ import { isCurrent, isOvertaken, isRenewal, type Stored, sessionOf } from './sto
 
 const DEFAULTS = { map: 'sessions', ttlMs: 86_400_000, maxSessions: 250_000 }
 const OPTIONS = ['Store', 'map', 'ttlMs', 'maxSessions', 'waitMs', 'alone']
-/** A later expiry is written once it has moved by this fraction of the session's lifetime. */
+/** An extended expiry is written only once it has moved by this fraction of the session's lifetime. */
 const RENEWED_AFTER = 0.1
 const CLEARED_AT_ONCE = 256
 
 /**
- * A store for express-session and @fastify/session. Whichever process gets the next request has the session as it was last saved.
+ * Creates a store for express-session and @fastify/session. Every process sees a session as it was last saved.
  * @throws RaftError RAFT_INVALID_OPTION
  * @example
  * import { MemoryNetwork, memoryStorage } from 'helios-raft'
@@ -39,7 +39,7 @@ export function sessionStore<Base extends object = object>(
   checkGivenKeys(options, OPTIONS, 'option of sessionStore')
   const { Store = Bare } = options
   checkFunction('Store', Store, 'session.Store of express-session')
-  // The middleware itself is a function too, and has the class as a property.
+  // Catch the middleware being passed by mistake: it is also a function, and has the class as a property.
   if (Store.prototype === undefined || Object.hasOwn(Store, 'Store'))
     refuse('Store is a function, but not a store class: write { Store: session.Store }')
   const sessions = new Sessions(cluster, options)
@@ -68,7 +68,10 @@ export function sessionStore<Base extends object = object>(
   return Object.assign(new (Store as new () => Base)(), store)
 }
 
-/** express-session calls `on` first, and would only say that it isn't a function. */
+/**
+ * Default base class. express-session calls `on` first, so this throws a helpful error instead of "on is not a
+ * function".
+ */
 class Bare {
   on(): never {
     const text = 'express-session needs its own base class: write sessionStore(cluster, { Store: session.Store })'
@@ -95,7 +98,7 @@ class Sessions {
   }
 
   async get(id: string): Promise<object | null> {
-    // Even when the session is here: the middleware would write an old one back.
+    // Sync even if the session is present locally: the middleware would write a stale session back.
     await this.#outage.attempt(this.#sync)
     const stored = this.#map.get(id)
     return stored !== undefined && isCurrent(stored) ? sessionOf(stored) : null
@@ -104,7 +107,8 @@ class Sessions {
   async set(id: string, session: object): Promise<void> {
     const next = this.#storedOf(session)
     if (!isCurrent(next)) return this.destroy(id)
-    // @fastify/session saves at every request. What looks unchanged here may have been changed elsewhere a moment ago.
+    // @fastify/session saves on every request. A session that looks unchanged locally may just have been changed by
+    // another process.
     if (this.#map.get(id)?.data === next.data) await this.#outage.attempt(this.#sync)
     const stored = this.#map.get(id)
     if (stored?.data === next.data && isRenewal(stored, next)) return this.#renew(id, stored, next)
@@ -119,7 +123,8 @@ class Sessions {
     const stored = this.#map.get(id)
     if (stored === undefined) return
     const next = this.#storedOf(session)
-    // A slow request has the cookie it started with, which would undo a later login, or end a session that is in use.
+    // A slow request still carries the cookie it started with. Writing that could undo a later login or expire a
+    // session that is in use.
     if (next.data !== stored.data || isOvertaken(stored, next)) return
     if (!isCurrent(next)) return this.destroy(id)
     if (isRenewal(stored, next)) return this.#renew(id, stored, next)
@@ -142,12 +147,12 @@ class Sessions {
   }
 
   /**
-   * Only the expiry changes. If that fails, the next request tries again: one that only reads must not fail because of
-   * it.
+   * Extends only the expiry. Errors are ignored, because a read-only request must not fail over a renewal; the next
+   * request retries.
    */
   async #renew(id: string, stored: Stored, next: Stored): Promise<void> {
     if (this.#outage.isOn || next.until - stored.until < (next.until - Date.now()) * RENEWED_AFTER) return
-    // With the version, or a request that is still under way would bring back a login that was just ended.
+    // Write conditionally on the version, or an in-flight request could resurrect a session that was just logged out.
     await this.#write(id, next, this.#map.entryOf(id)?.version).catch(() => {})
   }
 
@@ -164,11 +169,14 @@ class Sessions {
   }
 }
 
-/** Outside the promise, so that what the callback throws is an exception, as it is with other stores. */
+/**
+ * Passes the result to the callback outside the promise chain, so that a throwing callback raises an uncaught
+ * exception, as with other stores.
+ */
 function answer<T>(call: Promise<T>, done?: (error: Error | null, result?: T) => void): void {
   call.then(
     (result) => queueMicrotask(() => done?.(null, result)),
-    // Frameworks log these errors, and anyone who reads an id can take over its session.
+    // Strip the session id: frameworks log these errors, and anyone who reads an id can hijack the session.
     (error: unknown) => queueMicrotask(() => done?.(withoutKey(error) as Error)),
   )
 }

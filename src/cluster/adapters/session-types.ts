@@ -1,9 +1,10 @@
-// The public types of `sessionStore`. They fit those of express-session and @fastify/session without importing either.
+// The public types of `sessionStore`. They are compatible with express-session and @fastify/session without importing
+// either.
 import type { OutageOptions } from './circuit-breaker.js'
 
 /** Options of `sessionStore`. */
 export interface SessionStoreOptions<Base> extends OutageOptions {
-  /** `session.Store` of express-session, which needs its stores to extend it. Leave it out for @fastify/session. */
+  /** express-session's `session.Store`, which its stores must extend. Omit it for @fastify/session. */
   readonly Store?: (abstract new () => Base) | undefined
   /** The map that holds the sessions. @defaultValue 'sessions' */
   readonly map?: string | undefined
@@ -19,20 +20,20 @@ export interface SessionStoreOptions<Base> extends OutageOptions {
 
 /** The methods that the middlewares call. Errors go to `done`. The caller specifies the type of its sessions. */
 export interface SessionStore {
-  /** Passes null if the session doesn't exist or has expired. */
+  /** Loads a session. Passes null to `done` if the session doesn't exist or has expired. */
   get<Session>(id: string, done: (error: Error | null, session?: Session | null) => void): void
-  /** The session ends at its `cookie.expires`. Its values are kept as JSON. */
+  /** Saves a session as JSON. It expires at its `cookie.expires`. */
   set(id: string, session: object, done?: (error: Error | null) => void): void
   /**
-   * Updates the cookie and its expiry. It does nothing if the session is gone, has different values by now, or was
-   * renewed by a later request.
+   * Updates the cookie and its expiry. Does nothing if the session no longer exists, has changed, or was renewed by a
+   * later request.
    */
   touch(id: string, session: object, done?: (error: Error | null) => void): void
   destroy(id: string, done?: (error: Error | null) => void): void
-  /** Each session with its `id`. */
+  /** Lists all sessions, each with its `id`. */
   all<Session>(done: (error: Error | null, sessions?: (Session & { id: string })[]) => void): void
   ids(done: (error: Error | null, ids?: string[]) => void): void
   length(done: (error: Error | null, length?: number) => void): void
-  /** Ends all sessions. */
+  /** Destroys all sessions. */
   clear(done?: (error: Error | null) => void): void
 }

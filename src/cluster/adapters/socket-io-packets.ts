@@ -1,13 +1,14 @@
-// What an application emits, carried as Socket.IO carries it to clients: as JSON, with binary data attached separately.
-// The rules of maps would refuse a Date, an instance of a class, and half a character that a client has sent.
+// Serializes emitted values the way Socket.IO does for clients: as JSON, with binary data attached separately. The
+// plain-value rules for maps would reject a Date, a class instance, or a lone surrogate sent by a client.
 import { isArrayBuffer } from '../../values.js'
 
 /**
- * The mark is a placeholder for bytes in the text. It is random for each packet, so a client's text can't imitate it.
+ * A serialized packet. `mark` is the placeholder for binary data in the text. It is random per packet, so a client
+ * can't forge it.
  */
 export type Packed = readonly [text: string, mark: string, bytes: readonly Uint8Array[]]
 
-/** @throws what `JSON.stringify` throws */
+/** @throws the errors of `JSON.stringify` */
 export function pack(value: object): Packed {
   const bytes: Uint8Array[] = []
   let mark = ''
@@ -17,7 +18,8 @@ export function pack(value: object): Packed {
     mark ||= globalThis.crypto.randomUUID()
     return `${mark}${bytes.push(new Uint8Array(view.buffer, view.byteOffset, view.byteLength)) - 1}`
   }
-  // Bytes are replaced in their parent: JSON would turn a Buffer into an array of numbers before it asks.
+  // Replace binary values from their parent: JSON.stringify turns a Buffer into an array of numbers before it calls the
+  // replacer.
   const text = JSON.stringify(value, (_, part: unknown) => {
     if (typeof part !== 'object' || part === null || isBinary(part)) return marked(part)
     if (!Object.values(part).some(isBinary)) return part
@@ -27,7 +29,7 @@ export function pack(value: object): Packed {
   return [text, mark, bytes]
 }
 
-/** Bytes come back as a Buffer, as they do from a client. */
+/** Deserializes a packet. Binary data is returned as a Buffer, as it is when it comes from a client. */
 export function unpack([text, mark, bytes]: Packed): unknown {
   if (bytes.length === 0) return JSON.parse(text)
   return JSON.parse(text, (_, part: unknown) =>

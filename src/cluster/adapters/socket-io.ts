@@ -1,5 +1,5 @@
-// An adapter for Socket.IO over a channel. Socket.IO is not a dependency: the caller passes its class, which handles
-// rooms, acknowledgements and `fetchSockets`, and leaves it to a subclass to carry what the servers tell each other.
+// A Socket.IO adapter on top of a channel. Socket.IO is not a dependency: the caller passes in its base class, which
+// handles rooms, acknowledgements and `fetchSockets`. The subclass here only transports the messages between servers.
 import { isRaftError, textOf } from '../../errors.js'
 import { checkGivenKeys, checkMs, refuse, show } from '../../option-checks.js'
 import { checkCluster } from '../engine/check-cluster.js'
@@ -7,7 +7,7 @@ import type { Cluster } from '../types.js'
 import { type Packed, pack, unpack } from './socket-io-packets.js'
 import type { Channel, SocketIoAdapterOptions } from '../channels/types.js'
 
-/** The parts of `ClusterAdapterWithHeartbeat` that are used. */
+/** The subset of `ClusterAdapterWithHeartbeat` that this adapter uses. */
 interface BaseAdapter {
   readonly uid: string
   readonly nsp: { readonly name: string }
@@ -20,8 +20,8 @@ interface BaseAdapter {
 type BaseClass = new (namespace: object, options: object) => BaseAdapter
 
 /**
- * An adapter that makes the Socket.IO servers of all processes act as one: broadcasts, rooms, acknowledgements, `fetchSockets` and
- * `serverSideEmit`. What is lost between two processes isn't sent again: the adapter of each namespace then emits `missed`.
+ * Creates an adapter that makes the Socket.IO servers of all processes act as one: broadcasts, rooms, acknowledgements, `fetchSockets` and
+ * `serverSideEmit`. Messages lost between two processes aren't resent; each namespace's adapter then emits `missed`.
  * @param Base - `ClusterAdapterWithHeartbeat` of `socket.io-adapter` 2.5
  * @throws RaftError RAFT_INVALID_OPTION
  * @example
@@ -54,7 +54,7 @@ export function socketIoAdapter<Adapter>(
   const exchanges = new WeakMap<object, Exchange>()
 
   class ChannelAdapter extends (Base as BaseClass) {
-    /** With the id of the process, so that a request says where its answer goes. */
+    /** Includes the process id, so that a response can be routed back to the requester. */
     override readonly uid: string = `${cluster.node.id}/${globalThis.crypto.randomUUID()}`
     readonly #exchange: Exchange
 
@@ -71,7 +71,10 @@ export function socketIoAdapter<Adapter>(
       this.#exchange.remove(this)
     }
 
-    /** Resolves with the offset from which a client could get missed packets. None are kept. */
+    /**
+     * Socket.IO expects an offset from which a client could recover missed packets. No packets are kept, so the offset
+     * is empty.
+     */
     async doPublish(message: object): Promise<string> {
       this.#exchange.send(this, message)
       return ''
@@ -82,7 +85,7 @@ export function socketIoAdapter<Adapter>(
     }
   }
 
-  // Socket.IO calls it with `new`, which an arrow function refuses.
+  // Socket.IO calls this with `new`, so it can't be an arrow function.
   return function adapterOf(namespace) {
     return new ChannelAdapter(namespace) as Adapter
   }
@@ -95,13 +98,19 @@ function warnOfRecovery({ _opts }: { readonly _opts?: { readonly connectionState
   process.emitWarning(text, 'HeliosRaftWarning')
 }
 
-/** One listener for all namespaces of a server: clients can make any number of dynamic ones. */
+/**
+ * One channel listener shared by all namespaces of a server, because clients can create any number of dynamic
+ * namespaces.
+ */
 class Exchange {
   readonly #node: Cluster['node']
   readonly #channel: Channel<unknown>
   readonly #adapters = new Map<string, BaseAdapter>()
   #listening: AbortController | null = null
-  /** A process that has just started knew nobody when it first said that it is there. */
+  /**
+   * Announces the adapters again after a configuration change: a process that has just started knew no peers at its
+   * first announcement.
+   */
   readonly #greet = (): void => this.#adapters.forEach((adapter) => adapter.init())
 
   constructor({ node }: Cluster, channel: Channel<unknown>) {
@@ -116,7 +125,7 @@ class Exchange {
     if (this.#listening !== null) return
     this.#listening = new AbortController()
     this.#node.on('configuration', this.#greet)
-    // It rejects only when the node has stopped or failed, which the cluster reports itself.
+    // This rejects only when the node has stopped or failed, which the cluster already reports.
     this.#listen(this.#listening.signal).catch(() => {})
   }
 
@@ -129,7 +138,7 @@ class Exchange {
   }
 
   send({ uid, nsp }: BaseAdapter, message: object, to?: string): void {
-    // The name is JSON too: that of a dynamic namespace comes from a client.
+    // JSON-encode the name too, because a dynamic namespace's name comes from a client.
     guarded('was not sent', () => this.#channel.send([uid, JSON.stringify(nsp.name), pack(message)], { to }))
   }
 
@@ -146,7 +155,10 @@ class Exchange {
   }
 }
 
-/** Socket.IO would swallow a failure to send, and a listener of the application that throws would end the loop (H100). */
+/**
+ * Runs `act` and turns errors into warnings. Otherwise Socket.IO would swallow a send failure, and a throwing
+ * application listener would end the receive loop (H100).
+ */
 function guarded(what: string, act: () => void): void {
   try {
     act()

@@ -1,14 +1,14 @@
-// A session as its map holds it, and how two states of one session relate. Pure, except for the wall clock.
+// The stored form of a session, and comparisons between two versions of it. Pure, except for reading the wall clock.
 
 export interface Stored {
-  /** Both as JSON. */
+  /** The session's data and its cookie, both as JSON. */
   readonly data: string
   readonly cookie: string
-  /** Wall clock, ms since 1970. */
+  /** Expiry time on the wall clock, in ms since the epoch. */
   readonly until: number
 }
 
-/** Of a cookie that was kept as JSON. */
+/** The time fields of a cookie stored as JSON. */
 interface Times {
   readonly expires?: string | null
   readonly originalMaxAge?: number | null
@@ -16,27 +16,37 @@ interface Times {
 
 /** The fields of a cookie that change with each request. */
 const TIMES = ['expires', 'originalExpires', 'originalMaxAge']
-/** express-session computes `originalMaxAge` from the clock again at each request, so it may lose this much, ms. */
+/**
+ * express-session recomputes `originalMaxAge` from the clock on each request, so the value may drift by this much, in
+ * ms.
+ */
 const MAX_AGE_DRIFT_MS = 100
 
-/** The key ends by log time, which doesn't advance without a majority. */
+/**
+ * Checks the expiry against the wall clock. The map key expires by log time, which doesn't advance without a quorum.
+ */
 export function isCurrent({ until }: Stored): boolean {
   return until > Date.now()
 }
 
-/** Whether the cookie is the same, except for an expiry that is no earlier. */
+/** Returns whether the cookie is unchanged except for an equal or later expiry. */
 export function isRenewal(stored: Stored, next: Stored): boolean {
   return next.until >= stored.until && settingsOf(stored) === settingsOf(next)
 }
 
-/** Whether the cookie and its `maxAge` are the same, and its end is earlier only because it was counted from an earlier moment. */
+/**
+ * Returns whether `next` is a stale renewal: the same cookie and `maxAge`, but an earlier expiry because it was
+ * computed earlier.
+ */
 export function isOvertaken(stored: Stored, next: Stored): boolean {
   if (next.until >= stored.until || settingsOf(stored) !== settingsOf(next)) return false
   const maxAgeOf = ({ cookie }: Stored): number => (JSON.parse(cookie) as Times).originalMaxAge ?? Number.NaN
   return Math.abs(maxAgeOf(stored) - maxAgeOf(next)) <= MAX_AGE_DRIFT_MS
 }
 
-/** What stays the same from one request to the next. That includes whether the cookie has an end at all. */
+/**
+ * Serializes the cookie settings that are stable across requests, including whether the cookie has an expiry at all.
+ */
 function settingsOf({ cookie }: Stored): string {
   const fields = JSON.parse(cookie) as Times
   return JSON.stringify([Boolean(fields.expires), Object.entries(fields).filter(([name]) => !TIMES.includes(name))])

@@ -1,4 +1,4 @@
-// A channel as an application holds it: checks what is sent, and encodes it. The node carries the bytes.
+// The application's handle on a channel. It validates and encodes messages; the node transports the bytes.
 import { encodePlain, MSGPACK_RULES } from '../../codec/msgpack.js'
 import type { PlainValueRules } from '../../codec/plain-value.js'
 import type { Channels } from '../../node/channels/channels.js'
@@ -28,7 +28,7 @@ export class ClusterChannel<M> implements Channel<M> {
     const { to } = options
     if (to !== undefined && typeof to !== 'string') refuse(`to is ${show(to)}: give the id of a process`)
     if (message === undefined) refuse(`channel '${this.#name}' can't carry undefined: send null`)
-    // A copy: the encoder returns a view, which would keep its whole buffer while the message waits (H96).
+    // Copy the bytes: the encoder returns a view, which would pin its whole buffer while the message is queued (H96).
     const data = new Uint8Array(encodePlain(message, this.#rules))
     this.#channels().send(this.#name, data, to ?? null)
   }

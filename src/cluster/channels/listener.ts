@@ -1,5 +1,5 @@
-// One reader of a channel. It buffers unread messages, up to a bound. Beyond that the oldest are dropped and count as
-// missed: a slow reader holds up neither the senders nor the other readers.
+// One reader of a channel, with a bounded buffer of unread messages. On overflow the oldest are dropped and counted as
+// missed, so a slow reader blocks neither the senders nor the other readers.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import type { Channels, Receiver } from '../../node/channels/channels.js'
 import { CHANNEL_LIMITS, weightOf } from '../../node/channels/limits.js'
@@ -23,11 +23,11 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
   readonly #onAbort = (): void => this.end(undefined)
   #unread = new Queue<Unread>()
   #unreadBytes = 0
-  /** What was dropped here since the last read, by sender. */
+  /** Number of messages dropped from the buffer since the last read, by sender. */
   readonly #dropped = new Map<string, number>()
-  /** Losses that are reported before the next message. */
+  /** Loss notices to deliver before the next message. */
   #losses: Delivery<M>[] = []
-  /** Calls of `next` that wait. */
+  /** Resolvers of the pending `next` calls. */
   readonly #wakers: (() => void)[] = []
   #isOver = false
   #failure: unknown
@@ -102,7 +102,8 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
     const { from, data } = oldest
     const missed = oldest.missed + (this.#dropped.get(from) ?? 0)
     if (this.#dropped.size > 0) {
-      // The losses of other senders come after this message. If they came first, a reader that is always behind would get only losses.
+      // Report other senders' losses after this message. If they came first, a reader that always lags would receive
+      // nothing but loss notices.
       this.#dropped.delete(from)
       this.#losses = [...this.#dropped].map(([sender, count]) => ({ from: sender, missed: count }))
       this.#dropped.clear()
@@ -111,7 +112,8 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
     try {
       return { from, message: msgpackCodec.decode(data) as M, missed }
     } catch {
-      // No release sends such bytes. They must not end the loop of the application.
+      // No release sends undecodable bytes, but they must not break the application's loop. Count the message as
+      // missed.
       return { from, missed: missed + 1 }
     }
   }

@@ -1,7 +1,10 @@
 // The public types of channels, and what each call guarantees.
 import type { Plain } from '../value-types.js'
 
-/** Messages to the processes that are currently running, from `cluster.channel(name)`. They are never stored. */
+/**
+ * Delivers messages to the processes that are currently running. Returned by `cluster.channel(name)`. Messages are
+ * never stored.
+ */
 export interface Channel<M> {
   /**
    * Sends to all processes, including this one, and returns immediately. Each receives the message at most once, in the
@@ -19,24 +22,24 @@ export interface Channel<M> {
   listen(options?: ListenOptions): AsyncIterable<Delivery<M>>
 }
 
-/** Options of `send` of a channel. */
+/** Options of `Channel.send`. */
 export interface SendOptions {
   /**
-   * The id of the only process to send to. If no process has that id, nobody receives the message.
+   * The id of the only process to send to. If no process has that id, the message is dropped.
    * @defaultValue all
    */
   readonly to?: string | undefined
 }
 
-/** Options of `listen` of a channel. */
+/** Options of `Channel.listen`. */
 export interface ListenOptions {
-  /** Ends the loop. */
+  /** Ends the iteration when aborted. */
   readonly signal?: AbortSignal | undefined
 }
 
 /** A message, or a notice that some were lost. */
 export interface Delivery<M> {
-  /** The id of the process that sent it. */
+  /** The id of the sending process. */
   readonly from: string
   /** This listener's own copy. Absent when there is only a loss to report. */
   readonly message?: M
@@ -46,10 +49,10 @@ export interface Delivery<M> {
 
 /** Options of `socketIoAdapter`. */
 export interface SocketIoAdapterOptions {
-  /** Servers with different channels know nothing of each other. @defaultValue 'socket.io' */
+  /** Name of the channel. Servers on different channels are isolated from each other. @defaultValue 'socket.io' */
   readonly channel?: string | undefined
-  /** How often a quiet server sends a heartbeat, ms. Named as in Socket.IO. @defaultValue 5_000 */
+  /** How often an idle server sends a heartbeat, ms. Named as in Socket.IO. @defaultValue 5_000 */
   readonly heartbeatInterval?: number | undefined
-  /** How long a server may be silent before the others stop waiting for its answers, ms. @defaultValue 10_000 */
+  /** How long a server may be silent before the others stop waiting for its responses, ms. @defaultValue 10_000 */
   readonly heartbeatTimeout?: number | undefined
 }

@@ -1,14 +1,15 @@
-// The error of a call as the application gets it: it names what the call was about, and its stack leads to the caller.
+// Wraps a failed call's error for the application: the message names the operation, and the stack trace leads to the
+// caller.
 import { isRaftError, RaftError } from '../../errors.js'
 
-/** The session is internal to this layer and means nothing to the application. */
+/** Matches the mention of the session, which is internal to this layer and means nothing to the application. */
 const OF_SESSION = /propose of session '[^']*'/g
-/** Greedy, because a key may have any text in it. */
+/** Matches the key in an error message. Greedy, because a key can contain any text. */
 const OF_KEY = / of '.*' failed: /s
 
 /**
- * Call it in an async function, after the `await` that failed. An error created by a timer has no application frames;
- * this one lists all functions that await the call.
+ * Returns a copy of the error that names the call. Use it in an async function, after the `await` that failed: an error
+ * created in a timer has no application frames, whereas the copy lists every function that awaits the call.
  * @param what - the call, such as `map 'pages': set of 'a'`
  */
 export function withCallContext(what: string, error: unknown): unknown {
@@ -18,7 +19,9 @@ export function withCallContext(what: string, error: unknown): unknown {
   return new RaftError(code, message, { outcome, retryable, leader, cause, sequence })
 }
 
-/** For a call of a map whose key is a secret. The error is a new one, since the stack of the given one repeats its message. */
+/**
+ * Removes a secret map key from an error. Creates a new error, because the original's stack trace repeats the message.
+ */
 export function withoutKey(error: unknown): unknown {
   if (!isRaftError(error)) return error
   const { code, message, outcome, retryable, leader, cause, sequence } = error

@@ -2,7 +2,10 @@
 import { isOptions, refuse, show } from '../../option-checks.js'
 import type { Cluster } from '../types.js'
 
-/** @param methods - what the caller needs of it. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * @param methods - the cluster methods that the caller needs
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
 export function checkCluster(caller: string, given: unknown, methods: readonly (keyof Cluster)[]): void {
   const isCluster = isOptions(given) && methods.every((name) => typeof (given as Cluster)[name] === 'function')
   if (!isCluster) refuseCluster(caller, given)

@@ -1,4 +1,4 @@
-// Valid names of locks, roles, jobs and maps. A name is written to the log each time it is used.
+// Validates the names of locks, roles, jobs and maps. A name is written to the log each time it is used.
 import { isWellFormed } from '../../codec/plain-value.js'
 import { refuse, show } from '../../option-checks.js'
 

@@ -1,4 +1,5 @@
-// The base of locks, roles, jobs and maps: the node, its clock, the replicated state, and one way to propose.
+// The foundation for locks, roles, jobs and maps: the node, its clock, the replicated state, and a single path for
+// proposing commands.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
@@ -18,33 +19,42 @@ import { TimeJumps } from './time-jumps.js'
 import type { Held } from '../types.js'
 import { Waiters } from './waiters.js'
 
-/** Default deadline of a call, ms: the same as a node's. */
+/** Default timeout of a call, in ms. Same as the node's default. */
 export const CALL_TIMEOUT_MS = 5_000
 
-/** How long closing waits for tasks whose signal was aborted, and for the others to hear of it, ms. */
+/**
+ * How long closing waits for aborted tasks, and then for the cluster to acknowledge that this process is leaving, in
+ * ms.
+ */
 const TASKS_MS = 1_000
 const LEAVE_MS = 2_000
 
-/** A task that runs this long after its process lost what it held is logged, ms. With the default options others take over by then. */
+/**
+ * A warning is logged if a task keeps running this long after its process lost the lease, in ms. With default options,
+ * another process has taken over by then.
+ */
 const OVERRUN_MS = 2_000
 
-/** Delay before retrying the release of something that nobody else can free, ms. */
+/** Delay before retrying a command, such as a release that no other process can perform, in ms. */
 const RETRY_MS = 250
 
-/** The answer to a command of the cluster may say that the life of its process is over. A `repeatable` one may be applied twice. */
+/**
+ * How a command may be retried. A `repeatable` command is safe to apply twice. The result of a cluster command may
+ * report that the incarnation has ended; a `foreign` (user state) result never does.
+ */
 type CommandKind = 'once' | 'repeatable' | 'foreign'
 
-/** Same as the node's option. */
+/** Default of `maxClockDriftRatio`. Same as the node's default. */
 const DRIFT_RATIO = 0.25
 
 export interface EngineOptions extends Omit<LivenessOptions, 'rules' | 'maxClockDriftRatio'> {
-  /** As given to the node. @defaultValue 0.25 */
+  /** The value passed to the node. @defaultValue 0.25 */
   readonly maxClockDriftRatio?: number | undefined
   /** Only tests override these. */
   readonly rules?: ClusterRules | undefined
 }
 
-/** Create it before the node starts, so that it sees every entry. */
+/** Create the engine before the node starts, so that it sees every entry. */
 export class Engine {
   readonly node: AnyRaftNode
   /** The node's clock. Everything here that waits or measures uses it, so that tests can control time. */
@@ -85,16 +95,17 @@ export class Engine {
   }
 
   /**
-   * Call after the node has started: announces this process as soon as there is a leader. The first call to the cluster
-   * does this too.
+   * Registers this process as soon as there is a leader. Call it after the node has started; the first call to the
+   * cluster also triggers it.
    */
   begin(): void {
     this.liveness.begin()
   }
 
   /**
-   * Resolves with the answer of the part when the command is applied here; it is applied once. A change of leader is a pause.
-   * @throws RaftError as `propose` of a session
+   * Proposes a command to a part of the state, and resolves with the part's result once it is applied locally. The
+   * command is applied only once; a leader change merely delays it.
+   * @throws RaftError, the same as a session's `propose`
    */
   async propose<Name extends PartName>(
     part: Name,
@@ -106,8 +117,9 @@ export class Engine {
   }
 
   /**
-   * The same for a command that may be applied again, and only in this life of the process: null when that is over.
-   * @throws RaftError as `propose` of a session
+   * Like `propose`, but for an idempotent command that is valid only in the given incarnation. Resolves with null if
+   * that incarnation has ended.
+   * @throws RaftError, the same as a session's `propose`
    */
   async proposeIn<Name extends PartName>(
     life: Incarnation,
@@ -121,7 +133,8 @@ export class Engine {
   }
 
   /**
-   * The same, retried until it succeeds. Null when that life of the process is over, or the cluster is closed.
+   * Like `proposeIn`, but retries until it succeeds. Resolves with null if the incarnation has ended or the cluster is
+   * closed.
    * @throws RaftError RAFT_TOO_LARGE
    */
   async proposeUntilApplied<Name extends PartName>(
@@ -141,32 +154,39 @@ export class Engine {
   }
 
   /**
-   * Tells the cluster that something has ended here that nobody else can free. Resolves once the cluster knows, or
-   * after a few seconds. It also works while the cluster closes: see `ShutdownReleases`.
+   * Releases something that only this process can release. Resolves once the command is applied, or after a few
+   * seconds. Also works while the cluster is closing: see `ShutdownReleases`.
    */
   async release<Name extends PartName>(life: Incarnation, part: Name, command: CommandOf<Name>): Promise<void> {
     if (!this.liveness.isClosed)
       await this.liveness.waiters.settled(this.proposeUntilApplied(life, part, command), { timeoutMs: CALL_TIMEOUT_MS })
-    // Listeners of the signals get here before `close` has returned.
+    // Abort listeners reach this point before `close` has returned, so yield to let it finish its setup.
     else if (this.#lastWords === null) await Promise.resolve()
-    // A job that the close has cut short neither failed nor is done: the goodbye marks it as broken.
+    // A job interrupted by the close is neither failed nor done: the `bye` command marks it as broken.
     const session = part === 'orders' ? null : this.liveness.session
     await this.#lastWords?.say(session, this.#options.wrap([part, life, command] as never))
   }
 
-  /** For another state machine of the same node. @param command - as that of the node takes it. @throws RaftError as `propose` of a session */
+  /**
+   * Proposes a command to the application's state machine on the same node.
+   * @param command - in the form that the node's state machine accepts
+   * @throws RaftError, the same as a session's `propose`
+   */
   async proposeToUserState(command: unknown, options: CallOptions = {}): Promise<unknown> {
     return this.#send(() => command, 'foreign', options)
   }
 
-  /** An entry that only lets log time pass. When it resolves, this node has everything that the leader had before. */
+  /**
+   * Proposes a no-op entry that only advances log time. Once it resolves, this node has applied everything that the
+   * leader had before.
+   */
   async tick(options?: CallOptions): Promise<void> {
     await this.node.propose(this.#options.wrap(['tick']), options)
   }
 
   /**
-   * One deadline for a call of several steps: the function returns the options for the next step, with the time that is
-   * left.
+   * Shares one deadline across a multi-step call. The returned function gives the next step's options, with the
+   * remaining time.
    */
   deadline({ timeoutMs = CALL_TIMEOUT_MS, signal }: CallOptions): () => CallOptions {
     const until = this.clock.now() + timeoutMs
@@ -174,14 +194,14 @@ export class Engine {
   }
 
   /**
-   * Runs a task of the application. Closing waits for it, though not for long.
-   * @param name - of the lock, role or job, for the log
+   * Runs an application task. Closing waits for it briefly.
+   * @param name - name of the lock, role or job, for logging
    */
   run<T>(name: string, { token, signal }: Held, task: (held: Held) => Promise<T> | T): Promise<T> {
     const running = (async () => task({ token, signal }))()
     const onAbort = (): void => {
-      // After an abort by the application itself the process still holds the lock, so nobody else can begin. The end of
-      // `forMs` leaves the lease valid too, and isn't reported.
+      // If the application itself aborted, the process still holds the lock, so no other process can start. An expired
+      // `forMs` also leaves the lease valid, and isn't reported.
       if (!this.liveness.lease.isValid) void this.#warnOfOverrun(name, running)
     }
     const forget = (): void => unwatchAbort(signal, onAbort)
@@ -190,7 +210,7 @@ export class Engine {
     return this.track(running)
   }
 
-  /** The same for a task that has already started. */
+  /** Tracks a task that has already started, so that closing waits for it briefly. */
   async track<T>(running: Promise<T>): Promise<T> {
     const settled = running.then(ignore, ignore)
     this.#tasks.add(settled)
@@ -202,9 +222,9 @@ export class Engine {
   }
 
   /**
-   * Aborts what is held, gives its tasks a moment to end, and releases everything with one entry. The node keeps
-   * running.
-   * @param whole - the closing that this is the first step of
+   * Aborts everything this process holds, gives the tasks a moment to finish, and releases everything in one log entry.
+   * The node keeps running.
+   * @param whole - the overall shutdown, of which this is the first step
    */
   close(whole?: Promise<void>): Promise<void> {
     this.#closed ??= this.#close(whole !== undefined)
@@ -212,7 +232,10 @@ export class Engine {
     return this.#closed
   }
 
-  /** Nothing can stop a task that ignores its signal, and no other process can see that it still runs. */
+  /**
+   * Warns if a task outlives its abort signal. Nothing can stop such a task, and no other process can see that it is
+   * still running.
+   */
   async #warnOfOverrun(name: string, running: Promise<unknown>): Promise<void> {
     let hasEnded = false
     const ended = running.then(ignore, ignore).then(() => (hasEnded = true))
@@ -224,13 +247,16 @@ export class Engine {
     )
   }
 
-  /** @param handsVoteOver - a later step does that, and only if the goodbye has counted */
+  /**
+   * @param handsVoteOver - whether a later step transfers this node's vote, which happens only if the `bye` command
+   * took effect
+   */
   async #close(handsVoteOver: boolean): Promise<void> {
     const { isClosed } = this.liveness
     this.liveness.end(new RaftError('RAFT_STOPPED', 'the cluster was closed here'))
     this.#silence.stop()
     this.#ticker.stop()
-    // The node has stopped or failed: it reaches nobody any more.
+    // The node has already stopped or failed, so it can't reach any peer.
     if (isClosed) return
     const tasks = new Waiters(this.clock)
     void Promise.all(this.#tasks).then(() => tasks.end(new RaftError('RAFT_STOPPED', 'all tasks have ended')))
@@ -246,8 +272,9 @@ export class Engine {
   }
 
   /**
-   * The session retries through changes of the leader. This loop only moves a command on to the next session or the next life of the
-   * process. The command is made for those that it goes through; null ends the call.
+   * Sends a command. The session already retries across leader changes; this loop only moves the command to the next
+   * session or incarnation. `commandFor` builds the command for the current registration, or returns null to end the
+   * call.
    */
   async #send(commandFor: (link: Registration) => unknown, kind: CommandKind, call: CallOptions): Promise<unknown> {
     const left = this.deadline(call)
@@ -257,10 +284,11 @@ export class Engine {
       if (command === null) return null
       try {
         const { result } = await link.session.propose(command, left())
-        // The life was over before the command was applied: it did nothing, and there will be another life.
+        // `ended`: the incarnation ended before the command was applied, so the command had no effect. Retry in the
+        // next incarnation.
         if (kind === 'foreign' || (result as ClusterAnswer).type !== 'ended') return result
       } catch (error) {
-        // Somebody stopped the node itself. Callers that retry forever have to learn that it is over.
+        // The node was stopped directly. End liveness, so that callers that retry forever stop too.
         if (isRaftError(error, 'RAFT_STOPPED')) this.liveness.end(error)
         if (this.#isJustRaising(error) && (left().timeoutMs ?? 0) > RETRY_MS) {
           await this.liveness.waiters.pause(RETRY_MS, call.signal)
@@ -273,7 +301,10 @@ export class Engine {
     }
   }
 
-  /** In a new cluster that has asked for queues, a state of the application is refused until the version for both is in force. */
+  /**
+   * Returns whether the error is due to a pending version upgrade. In a new cluster that uses queues, commands for
+   * application state are rejected until the version that supports both is active.
+   */
   #isJustRaising(error: unknown): boolean {
     return isRaftError(error, 'RAFT_VERSION') && error.retryable && this.state.versionInForce < this.state.wantedVersion
   }

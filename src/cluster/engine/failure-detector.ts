@@ -1,5 +1,6 @@
-// Notes when each process was last heard, on this node's own clock, and proposes to declare dead those that were silent
-// for too long. Only the leader does so; the entry takes effect only if the process wasn't heard meanwhile.
+// Records when each process last sent a heartbeat, on this node's own clock, and proposes to declare dead any process
+// that has been silent too long. Only the leader proposes this, and the entry takes effect only if no heartbeat arrived
+// in the meantime.
 import type { Leadership } from '../../node/api/running.js'
 import type { LivenessOptions } from './liveness.js'
 import type { Incarnation } from '../state/part.js'
@@ -7,20 +8,21 @@ import type { ProcessRecord } from '../state/processes.js'
 import { Waiters } from './waiters.js'
 
 /**
- * A new leader gives each process this fraction of its `aliveMs`, because while there was none nobody could be heard.
+ * Grace period that a new leader gives each process, as a fraction of its `aliveMs`: no heartbeat could be committed
+ * while there was no leader.
  */
 const GRACE = 1 / 2
-/** Interval between checks, as a fraction of `aliveMs`. New processes are found by a check. */
+/** Longest and shortest interval between checks, as fractions of `aliveMs`. New processes are discovered by a check. */
 const LONGEST_PAUSE = 1 / 4
 const SHORTEST_PAUSE = 1 / 100
-/** A check that is later than this shows that the leader itself was stalled. */
+/** A check that is late by more than this fraction of `aliveMs` means that the leader itself was stalled. */
 const LATE = 1 / 10
 
 export class FailureDetector {
   readonly #options: LivenessOptions
   readonly #waits: Waiters
   readonly #heardAt = new Map<Incarnation, number>()
-  /** Call it when the cluster is closed. */
+  /** Stops the detector. Call it when the cluster closes. */
   readonly stop: () => void
 
   constructor(options: LivenessOptions) {
@@ -57,13 +59,16 @@ export class FailureDetector {
     }
   }
 
-  /** This leader could hear nobody for that long, so the time doesn't count as their silence. */
+  /** Credits every process with the time that this leader was stalled, since it couldn't receive heartbeats then. */
   #excuse(deafMs: number): void {
     const now = this.#options.clock.now()
     for (const [process, heardAt] of this.#heardAt) this.#heardAt.set(process, Math.min(now, heardAt + deafMs))
   }
 
-  /** One that came with a snapshot counts as heard now: a later time only lets it live longer. */
+  /**
+   * Returns the time of the process's last heartbeat. A process restored from a snapshot counts as heard now, which is
+   * safe: a later time only delays its expiry.
+   */
   #heardAtOf(process: Incarnation): number {
     const heardAt = this.#heardAt.get(process) ?? this.#options.clock.now()
     this.#heardAt.set(process, heardAt)
@@ -77,7 +82,7 @@ export class FailureDetector {
       'A process was silent for too long: what it held is given to others. If a signal ended it, signals: true or close() saves that wait',
     )
     const command = wrap(['processes', { type: 'silent', process, beats }])
-    // Without an answer it is tried again, by this leader or the next one.
+    // If this fails, this leader or the next one retries.
     await node.propose(command, { ifTerm: term, signal, timeoutMs: aliveMs }).catch(() => {})
   }
 }

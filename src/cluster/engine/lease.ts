@@ -1,10 +1,10 @@
-// Tracks how long this process may hold anything. When the lease expires, it aborts everything held without needing a
-// message: a process that is cut off or was suspended receives nothing. Timers don't fire while a process is busy, so a
-// signal also reads the clock when it is checked.
+// Tracks how long this process may hold locks, roles and jobs. When the lease expires, everything held is aborted
+// locally, because a partitioned or suspended process receives no messages. Timers don't fire while the process is
+// busy, so each abort signal also checks the clock when it is read.
 import { RaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
-/** Number of checks per lease. A machine that slept doesn't wake a timer on time. */
+/** Number of expiry checks per lease period. A single timer would fire late after the machine has slept. */
 const LOOKS = 32
 
 type Abort = (reason: RaftError) => void
@@ -15,7 +15,7 @@ export class Lease {
   readonly #held = new Set<Abort>()
   #until = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
-  /** The reason while everything is being aborted: a listener of one signal may check another. */
+  /** The abort reason while `end` is running, because a listener on one signal may read another signal. */
   #ending: RaftError | null = null
 
   constructor(clock: Clock, leaseMs: number) {
@@ -31,7 +31,7 @@ export class Lease {
     this.#until = Math.max(this.#until, beginsAt + this.#leaseMs)
   }
 
-  /** Aborts all that is held. */
+  /** Ends the lease and aborts everything held under it. */
   end(reason: RaftError): void {
     this.#until = Number.NEGATIVE_INFINITY
     this.#timer?.cancel()
@@ -45,8 +45,9 @@ export class Lease {
   }
 
   /**
-   * Makes the signal of a `Held`: abort it in `hold`. Its `aborted`, `reason` and `throwIfAborted` end a lease that is over before they answer.
-   * @param look - called then, too, until the signal aborts: for what has an end of its own
+   * Creates the controller for a `Held`'s signal; abort it from the `hold` callback. Reading `aborted` or `reason`, or
+   * calling `throwIfAborted`, first ends the lease if it has expired.
+   * @param look - an extra check run on each such read until the signal aborts, for holdings with their own deadline
    */
   controller(look?: () => void): AbortController {
     return lookingController(() => {
@@ -55,7 +56,10 @@ export class Lease {
     })
   }
 
-  /** Calls `abort` when the lease is over. Only while it is valid. Returns a function that forgets it. */
+  /**
+   * Registers `abort` to be called when the lease ends. Call this only while the lease is valid. Returns a function
+   * that unregisters it.
+   */
   hold(abort: Abort): () => void {
     this.#held.add(abort)
     this.#watch()
@@ -79,7 +83,10 @@ export class Lease {
   }
 }
 
-/** The signal is a native one with three extra own properties: `fetch` and others reject imitations. */
+/**
+ * Returns a controller whose signal runs a check before it is read. The signal is a native one with three extra own
+ * properties, because `fetch` and other APIs reject imitations.
+ */
 function lookingController(look: () => void): AbortController {
   const controller = new AbortController()
   const { signal } = controller
