@@ -76,7 +76,7 @@ async function take(page: Page, name: string): Promise<void> {
 }
 
 describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_000 }, () => {
-  it('runs from a file by keyboard alone: a leader is elected, killed and replaced', async () => {
+  it('the playground runs from a file with only the keyboard: a leader is elected, killed and replaced', async () => {
     const { page, complaints } = await playground('')
     await stepUntil(page, /leads term 1/)
     const leader = /^(n\d) leads term 1/.exec(await headline(page))?.[1] ?? ''
@@ -103,7 +103,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(complaints).toEqual([])
   })
 
-  it('shows a command on its way to a commit', async () => {
+  it('the playground shows a command being replicated and committed', async () => {
     const { page, complaints } = await playground('#scene=election')
     await stepUntil(page, /Entry 1 is committed/)
     await page.getByRole('textbox', { name: 'Command' }).fill('<b>7</b>')
@@ -114,7 +114,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(complaints).toEqual([])
   })
 
-  it('sends nothing to a dead node', async () => {
+  it('the playground disables sending to a node that is down', async () => {
     const { page } = await playground('#scene=election')
     await stepUntil(page, /Entry 1 is committed/)
     await press(page, 'n1: ')
@@ -124,7 +124,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(await page.getByRole('button', { name: 'Send to n1' }).isEnabled()).toBe(true)
   })
 
-  it('says what an empty box will show, and describes what happens with the rule on and off', async () => {
+  it('the playground shows placeholder text in empty panels, and describes a scene with its rule on and off', async () => {
     const { page } = await playground('#scene=figure-8')
     expect(await page.locator('.story').innerText()).toContain('Elections, commits and failures will be listed here')
     expect(await page.locator('.about').innerText()).toMatch(/still doesn’t commit[^]*Rule on:[^]*Switch the rule off/)
@@ -137,7 +137,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(await headline(page)).toMatch(/^A rule is broken\s+n5 leads term \d without entry/)
   })
 
-  it('moves by itself, but not where that is not wanted', async () => {
+  it('the playground starts running automatically unless reduced motion is preferred', async () => {
     const time = (page: Page): Promise<string> => page.locator('.clock').innerText()
     const moving = await playground('', { viewport: DESK })
     await moving.page.waitForFunction(() => Number.parseInt(document.querySelector('.clock')?.textContent ?? '') > 20)
@@ -147,7 +147,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(await still.page.getByRole('button', { name: '▶ Run' }).count()).toBe(1)
   })
 
-  it('plays a planted bug of the simulator from an address, to the step that broke a rule', async () => {
+  it('the playground loads the trace of a seeded bug from a URL, and jumps to the violation', async () => {
     await tracedBug('any-log-may-lead', join(directory, 'run.ndjson'))
     for (const colorScheme of ['light', 'dark'] as const) {
       const { page, complaints } = await open(`${site}playground.html#run=run.ndjson`, { ...STILL, colorScheme })
@@ -163,7 +163,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     }
   })
 
-  it('opens a file that it saved, and says what is wrong with others', async () => {
+  it('the playground opens a run that it saved, and shows an error for an invalid file', async () => {
     const { page, complaints } = await playground('#scene=forgotten-vote')
     await stepUntil(page, /A rule is broken/)
     const [download] = await Promise.all([
@@ -185,7 +185,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(complaints).toEqual([])
   })
 
-  it('asks for nothing that nobody gave it', async () => {
+  it('the playground fetches only URLs that the user entered', async () => {
     asked.length = 0
     const { page } = await open(`${site}playground.html#scene=nowhere`, STILL)
     expect(await page.getByRole('alert').innerText()).toContain(`no scene called 'nowhere'`)
@@ -197,7 +197,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(asked).toEqual(['playground.html', 'missing.ndjson'])
   })
 
-  it('fits on a phone, and is dark where that is wanted', async () => {
+  it('the playground fits a phone screen and follows the dark color scheme', async () => {
     const phone = { ...STILL, viewport: { width: 360, height: 740 }, colorScheme: 'dark' } as const
     const { page } = await playground('#scene=diverged-log', phone)
     await stepUntil(page, /leads term 8/)
@@ -212,7 +212,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(await page.evaluate(() => getComputedStyle(document.body).backgroundColor)).toBe('rgb(17, 20, 26)')
   })
 
-  it.runIf(TAKES_PICTURES)('takes pictures of a command and of a lost entry', async () => {
+  it.runIf(TAKES_PICTURES)('takes the documentation screenshots of the playground in light and dark mode', async () => {
     for (const colorScheme of ['light', 'dark'] as const) {
       const { page } = await playground('#scene=replication', { viewport: DESK, colorScheme })
       // Paused from inside the page, while the last two commands are in flight.

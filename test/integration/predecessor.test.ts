@@ -37,11 +37,11 @@ const startOther = (options: ClusterOptions = {}): Promise<Cluster> =>
 const waits = (): readonly string[] => said.filter((text) => text.includes('Waiting up to'))
 const untilItWaits = (): Promise<unknown> => poll(async () => waits().length > 0)
 
-describe('a start that overlaps with the end of the process before', () => {
+describe('starting while the previous process is still shutting down', () => {
   it.each([
     ['folder', /^The directory '.*node-a' is in use by process \d+\. Waiting up to 600 s/],
     ['port', /^The port of this process is taken\. Waiting up to 600 s/],
-  ])('waits for the %s, and says so once', async (what, warning) => {
+  ])('openCluster waits for the previous process to release the %s, and warns once', async (what, warning) => {
     const [listen] = what === 'port' ? await freeAddresses(1) : []
     const before = await startOther({ listen })
     const next = start({ listen })
@@ -55,7 +55,7 @@ describe('a start that overlaps with the end of the process before', () => {
     expect(said).not.toContain('Start failed')
   })
 
-  it('gives up when the folder was set aside meanwhile, since it might found an empty cluster', async () => {
+  it('openCluster stops waiting if the directory is quarantined meanwhile, to avoid bootstrapping an empty cluster', async () => {
     const { logStore } = walStorage({ directory: join(directory, 'node-a') })
     await logStore.open()
     onTestFinished(() => logStore.close())
@@ -66,8 +66,8 @@ describe('a start that overlaps with the end of the process before', () => {
   })
 })
 
-describe('a copy with the same settings', () => {
-  it('is told to take an id and members, and then the copies run a job once', async () => {
+describe('a second instance with the same settings', () => {
+  it('a second instance gets RAFT_LOCKED with advice to set id and members; with those, a job runs only once', async () => {
     const first = await startOther()
     const refused = start({ aliveMs: 1_000 })
     await expect(refused).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
@@ -83,24 +83,27 @@ describe('a copy with the same settings', () => {
 })
 
 describe('a second openCluster in one process', () => {
-  it.each(['a free port', 'a fixed port'])('with %s is told at once how to keep the first', async (port) => {
-    const [listen] = port === 'a fixed port' ? await freeAddresses(1) : []
-    const first = await start({ listen })
-    const second = start({ listen })
-    await expect(second).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
-    await expect(second).rejects.toThrow(/^This process has a cluster open in .*globalThis\.cluster \?\?=/)
-    expect(waits()).toEqual([])
-    await first.map('any').set('key', 1)
-  })
+  it.each(['a free port', 'a fixed port'])(
+    'a second openCluster in one process with %s fails immediately, explaining how to reuse the first',
+    async (port) => {
+      const [listen] = port === 'a fixed port' ? await freeAddresses(1) : []
+      const first = await start({ listen })
+      const second = start({ listen })
+      await expect(second).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
+      await expect(second).rejects.toThrow(/^This process has a cluster open in .*globalThis\.cluster \?\?=/)
+      expect(waits()).toEqual([])
+      await first.map('any').set('key', 1)
+    },
+  )
 
-  it('waits for a first one that is closing', async () => {
+  it('a second openCluster in one process waits if the first cluster is closing', async () => {
     const first = await start()
     await new Promise<void>((begun) => first.lead('mailer', () => (begun(), untilItWaits().then(() => {}))))
     void first.close()
     await (await start()).sync()
   })
 
-  it('takes a port that is in use for that of another process, once the node of the first was stopped', async () => {
+  it("openCluster attributes a busy port to another process once this process's earlier node has stopped", async () => {
     const [listen] = await freeAddresses(1)
     await (await start({ listen })).node.stop()
     await startOther({ listen })

@@ -8,8 +8,8 @@ import { describe, expect, it } from 'vitest'
 const pathOf = (name: string) => fileURLToPath(new URL(`../../examples/property-test/dist/${name}.js`, import.meta.url))
 const run = (name = 'main') => promisify(execFile)(process.execPath, [pathOf(name)])
 
-describe('the example of property testing', () => {
-  it('finds each planted bug with a small counterexample, nothing else, and the same again', async () => {
+describe('the property testing example', () => {
+  it('the property testing example deterministically finds each seeded bug, with small counterexamples and no false alarm', async () => {
     const [{ stdout }, again] = await Promise.all([run(), run()])
     expect(again.stdout).toBe(stdout)
     const [right, byClock, withoutToken, lazily, last] = stdout.trimEnd().split('\n\n')
@@ -28,7 +28,7 @@ describe('the example of property testing', () => {
     expect(last).toBe('machines=4 found=3 mistaken=0')
   }, 360_000)
 
-  it('has a sentence of both tools for each fault that is easy to make', async () => {
+  it('both simulate and testStateMachine explain each common state machine mistake', async () => {
     const { stdout } = await run('faults')
     const [, nothing, count, clock] = stdout.split(/^(?=\w)/m)
     for (const tool of ['simulate', 'testStateMachine']) {

@@ -34,7 +34,7 @@ async function opened(aliveMs = 10_000) {
 const resultOf = async (queue: Queue<object, unknown>, data: object, options = {}): Promise<unknown> =>
   (await queue.add(data, { attempts: 1, ...options })).result()
 
-it('gives a thread its job, and brings back results and errors', async () => {
+it('a job runs in a worker thread, and its result or error is returned', async () => {
   const { queue } = await opened()
   queue.work(JOBS, { atOnce: 1 })
   expect(await resultOf(queue, { echo: Uint8Array.of(1) }, { id: 'x' })).toEqual({
@@ -50,7 +50,7 @@ it('gives a thread its job, and brings back results and errors', async () => {
   expect(await resultOf(queue, { echo: 'in a new thread' })).toMatchObject({ echo: 'in a new thread' })
 })
 
-it('hears the progress of a thread that computes, and lets it see that it is cancelled', async () => {
+it('a CPU-bound job in a thread can report progress and see that it was cancelled', async () => {
   const { queue } = await opened()
   queue.work(JOBS, { atOnce: 1 })
   const changes = queue.watch()
@@ -61,7 +61,7 @@ it('hears the progress of a thread that computes, and lets it see that it is can
   expect(await resultOf(queue, { count: true })).toBe(2)
 })
 
-it('keeps the locks of the process while a thread computes for longer than it may be silent', async () => {
+it('the process keeps its locks while a thread computes for longer than aliveMs', async () => {
   const { aliveMs, computeMs } = sized({
     quick: { aliveMs: 2_000, computeMs: 2_500 },
     long: { aliveMs: 10_000, computeMs: 15_000 },
@@ -75,7 +75,7 @@ it('keeps the locks of the process while a thread computes for longer than it ma
 }, 60_000)
 
 it.runIf(sized({ quick: false, long: true }))(
-  'ends a thread that ignores its signal',
+  'a thread that ignores its abort signal is terminated',
   async () => {
     const { queue } = await opened()
     queue.work(JOBS, { atOnce: 1 })
@@ -85,7 +85,7 @@ it.runIf(sized({ quick: false, long: true }))(
   60_000,
 )
 
-it('takes no job if the module is no good, and says why', async () => {
+it('a worker whose module has no default export takes no jobs, and logs why', async () => {
   const { cluster, queue, logged } = await opened()
   const directory = await mkdtemp(join(tmpdir(), 'helios-threads-'))
   onTestFinished(() => rm(directory, { recursive: true }))

@@ -58,7 +58,7 @@ test.each([
   ['a worker is killed', killing(false)],
   ['the leader is killed', killing(true)],
   ['all processes are replaced', deploying],
-])('each of 10,000 jobs is done while %s', { timeout: 600_000 }, async (what, harm) => {
+])('all 10,000 jobs complete when %s', { timeout: 600_000 }, async (what, harm) => {
   const { fleet, file } = await founded()
   const work = (id: string): Promise<void> => fleet.ask(id, 'work', { file, jobMs: 40 })
   const done = async (): Promise<number> =>
@@ -88,7 +88,7 @@ test.each([
 
 // A shallow clone doesn't have the earlier release.
 test.skipIf(!hasRevision(EARLIER))(
-  'a queue waits for the last member of an upgrade, and names it',
+  'queue.add fails with RAFT_VERSION, naming the outdated member, until all members are upgraded',
   { timeout: 600_000 },
   async () => {
     const { fleet, file } = await founded({ release: buildRelease(EARLIER).folder })

@@ -5,7 +5,7 @@ import { describe, expect, it, vi } from 'vitest'
 const program = new URL('../../examples/quickstart/src/main.ts', import.meta.url)
 
 describe('the quick start', () => {
-  it('elects a leader, writes on every node, and goes on when the leader leaves', async () => {
+  it('the quick start elects a leader, writes on every node, and continues after the leader stops', async () => {
     const log = vi.spyOn(console, 'log').mockImplementation(() => {})
     try {
       await import(/* @vite-ignore */ program.href)
@@ -23,7 +23,7 @@ describe('the quick start', () => {
     }
   })
 
-  it('fits on a screen', () => {
+  it('the quick start is at most 60 lines long', () => {
     expect(readFileSync(program, 'utf8').split('\n').length).toBeLessThanOrEqual(60)
   })
 })

@@ -72,8 +72,10 @@ function writing(nodes: readonly RaftNode<number, number>[]): Load {
   }
 }
 
-describe('three nodes over TCP', () => {
-  it('go from lan to wan and back under load: at most one election, nothing lost', { timeout: 180_000 }, async () => {
+describe('reconfigure on three nodes over TCP', () => {
+  it('switching from lan to wan timings and back under load causes at most one election and loses no write', {
+    timeout: 180_000,
+  }, async () => {
     const nodes = (await startAll()).map(({ node }) => node)
     const before = Math.max(...nodes.map((node) => node.status().currentTerm))
     const load = writing(nodes)
@@ -102,7 +104,7 @@ describe('three nodes over TCP', () => {
     for (const { machine } of others) expect(machine.values).toEqual(first!.machine.values)
   })
 
-  it('take other limits and another snapshot policy at once', { timeout: 180_000 }, async () => {
+  it('new limits and a new snapshot policy take effect immediately', { timeout: 180_000 }, async () => {
     const nodes = (await startAll()).map(({ node }) => node)
     const codes = (commands: readonly Promise<unknown>[]) =>
       Promise.all(

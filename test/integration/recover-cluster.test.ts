@@ -73,29 +73,36 @@ describe('recoverCluster', () => {
     ['is lost', (snapshots: string) => rm(snapshots, { recursive: true }), /there is no snapshot/],
     ['has a damaged header', spoil(20), /is damaged/],
     ['fails its digest', spoil(-1), /fails its SHA-256/],
-  ] as const)('refuses a survivor whose snapshot %s and whose log begins behind it', async (_, damage, found) => {
-    const directory = await survivorOf(0, damage)
-    for (const dryRun of [true, false]) {
-      const refused = await recoverCluster({ ...levelStorage({ directory }), member: member('a'), dryRun }).then(
-        () => null,
-        (error: unknown) => error,
-      )
-      expect(refused).toMatchObject({ code: 'RAFT_CORRUPTION', message: expect.stringMatching(found) })
-      expect(refused).toMatchObject({
-        message: expect.stringMatching(/^'a' can't continue alone, and nothing was changed: try another survivor/),
+  ] as const)(
+    'recoverCluster rejects a survivor whose snapshot %s and whose log was compacted',
+    async (_, damage, found) => {
+      const directory = await survivorOf(0, damage)
+      for (const dryRun of [true, false]) {
+        const refused = await recoverCluster({ ...levelStorage({ directory }), member: member('a'), dryRun }).then(
+          () => null,
+          (error: unknown) => error,
+        )
+        expect(refused).toMatchObject({ code: 'RAFT_CORRUPTION', message: expect.stringMatching(found) })
+        expect(refused).toMatchObject({
+          message: expect.stringMatching(/^'a' can't continue alone, and nothing was changed: try another survivor/),
+        })
+      }
+      const log = levelStorage({ directory }).logStore
+      // Nothing was written: the identity, the term and the log are those of before.
+      expect(await log.open()).toMatchObject({
+        lastIndex: 27,
+        identity: { bootCount: 1 },
+        hardState: { votedFor: 'a' },
       })
-    }
-    const log = levelStorage({ directory }).logStore
-    // Nothing was written: the identity, the term and the log are those of before.
-    expect(await log.open()).toMatchObject({ lastIndex: 27, identity: { bootCount: 1 }, hardState: { votedFor: 'a' } })
-    await log.close()
-  })
+      await log.close()
+    },
+  )
 
   it.each([
     ['has a damaged header', spoil(20)],
     ['fails its digest', spoil(-1)],
   ] as const)(
-    'takes a survivor whose snapshot %s and whose log holds everything, as a start does',
+    'recoverCluster accepts a survivor whose snapshot %s if its log is complete, as startup does',
     async (_, damage) => {
       const directory = await survivorOf(10_000, damage)
       const storage = () => levelStorage({ directory })
@@ -107,7 +114,7 @@ describe('recoverCluster', () => {
     },
   )
 
-  it('makes a survivor the only voter, and the old majority that comes back is refused and loses nothing for it', async () => {
+  it('recoverCluster makes the survivor the only voter; the old majority can neither disrupt it nor join until wiped', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'helios-recover-'))
     directories.push(directory)
     const ids = ['a', 'b', 'c']
@@ -145,7 +152,7 @@ describe('recoverCluster', () => {
     expect((await again.read(() => 0)).index).toBeGreaterThan(lastIndex)
   })
 
-  it('knows the members that were added, and refuses an old one that was', async () => {
+  it('recoverCluster reports members added after bootstrap, and an old member that returns is not accepted', async () => {
     const network = new MemoryNetwork({ seed: 2 })
     const [first, second] = [memoryStorage(), memoryStorage()]
     const a = await start(network, 'a', first, ['a'])
@@ -162,7 +169,7 @@ describe('recoverCluster', () => {
     expect(back.status().leader).toBeNull()
   })
 
-  it('refuses stores that have nothing to recover, that are of another node, or of one that runs', async () => {
+  it('recoverCluster rejects stores that are empty, locked or from another node, and a learner as the survivor', async () => {
     await expect(recoverCluster({ ...memoryStorage(), member: member('a') })).rejects.toMatchObject({
       code: 'RAFT_IDENTITY',
     })

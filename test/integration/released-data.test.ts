@@ -28,10 +28,10 @@ const stores: Readonly<Record<string, (directory: string) => RaftStorage>> = {
   level: (directory) => levelStorage({ directory }),
 }
 
-describe.each(readdirSync(RELEASES))('what release %s left', (release) => {
+describe.each(readdirSync(RELEASES))('data written by release %s', (release) => {
   const expected = JSON.parse(readFileSync(join(RELEASES, release, 'expected.json'), 'utf8')) as Expected
 
-  it('on the disks of a killed cluster opens with its state, its answers of sessions and its members', async () => {
+  it("a killed cluster's data from an earlier release opens with its state, session results and members intact", async () => {
     const disks = await temporaryDirectory()
     await cp(join(RELEASES, release), disks, { recursive: true })
     const network = new MemoryNetwork()
@@ -60,7 +60,7 @@ describe.each(readdirSync(RELEASES))('what release %s left', (release) => {
     }
   })
 
-  it.each(Object.keys(stores))('as a backup is restored into %s', async (kind) => {
+  it.each(Object.keys(stores))('a backup from an earlier release is restored into the %s store', async (kind) => {
     const directory = await temporaryDirectory()
     const member = { id: 'alone', address: 'alone' }
     const backup = chunksOf(readFileSync(join(RELEASES, release, 'backup')))

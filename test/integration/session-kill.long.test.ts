@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { run } from './session-kill/cluster.mjs'
 
-test('clients that retry every timeout count each increment once, whichever leader dies', async () => {
+test('each increment is applied exactly once when clients retry after timeouts and leaders are killed', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-sessions-'))
   onTestFinished(() => rm(directory, { recursive: true, force: true }))
   const { acknowledged, attempts, values } = await run({ directory, seconds: 12, leastKills: 3 })

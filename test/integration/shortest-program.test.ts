@@ -22,7 +22,7 @@ afterEach(async () => {
 })
 
 describe('the shortest program with a state machine', () => {
-  it('is one cluster of three processes, which remembers what it counted', async () => {
+  it('the counter sample forms a three-process cluster and keeps its count across a restart', async () => {
     // Inside the package, so that its own name means the built package.
     mkdirSync(join(root, 'data'), { recursive: true })
     directory = mkdtempSync(join(root, 'data', 'shortest-'))
@@ -41,7 +41,7 @@ describe('the shortest program with a state machine', () => {
     noteRun('docs/how-to/embed.md', example())
   })
 
-  it('ends with the error on stderr and exit code 1 when apply throws, though nobody listens or waits', async () => {
+  it('the counter sample prints the error and exits with 1 when apply throws, even without a listener or a pending call', async () => {
     mkdirSync(join(root, 'data'), { recursive: true })
     directory = mkdtempSync(join(root, 'data', 'shortest-'))
     const text = await exampleWithFreePorts()
@@ -56,7 +56,7 @@ describe('the shortest program with a state machine', () => {
     expect(stderr).toMatch(/^TypeError: .*\n +at Object\.apply .*main\.mjs:11/m)
   })
 
-  it('fits 40 lines', () => {
+  it('the counter sample is at most 40 lines long', () => {
     expect(example().split('\n').length).toBeLessThanOrEqual(40)
   })
 })

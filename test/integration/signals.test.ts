@@ -22,19 +22,22 @@ async function started(how = '') {
 }
 
 describe.skipIf(process.platform === 'win32')('signals: true', () => {
-  it.each(['SIGTERM', 'SIGINT'] as const)('closes all clusters, and then ends the process by %s', async (signal) => {
-    const { child, ended } = await started()
-    child.kill(signal)
-    expect(await ended).toEqual({ by: signal, printed: 'runs\na is closed\nb is closed\n' })
-  })
+  it.each(['SIGTERM', 'SIGINT'] as const)(
+    'on %s, all clusters are closed and the process then terminates by that signal',
+    async (signal) => {
+      const { child, ended } = await started()
+      child.kill(signal)
+      expect(await ended).toEqual({ by: signal, printed: 'runs\na is closed\nb is closed\n' })
+    },
+  )
 
-  it('ends a process that has a listener of its own, which hears the signal once', async () => {
+  it('a process with its own signal listener still exits, and the listener is called once', async () => {
     const { child, ended } = await started('listens')
     child.kill('SIGTERM')
     expect(await ended).toEqual({ by: 143, printed: 'runs\nheard\na is closed\nb is closed\n' })
   })
 
-  it('lets a function finish while all clusters serve, and closes them although it fails', async () => {
+  it('a `signals` callback runs while all clusters are still open, and they are closed even if it throws', async () => {
     const { child, ended } = await started('finishes')
     child.kill('SIGINT')
     const { by, printed } = await ended
@@ -43,14 +46,14 @@ describe.skipIf(process.platform === 'win32')('signals: true', () => {
     expect(printed.match(/^(finished|. is closed)$/gm)).toEqual(['finished', 'a is closed', 'b is closed'])
   })
 
-  it('takes a signal that comes twice in a moment for one', async () => {
+  it('two signals in quick succession count as one', async () => {
     const { child, ended } = await started()
     // Both wait for the process, and come together.
     for (const signal of ['SIGSTOP', 'SIGINT', 'SIGTERM', 'SIGCONT'] as const) child.kill(signal)
     expect((await ended).printed).toBe('runs\na is closed\nb is closed\n')
   })
 
-  it('ends at a later signal, although a cluster has not closed', async () => {
+  it('a later signal terminates the process even though a cluster has not finished closing', async () => {
     const { child, ended, says } = await started('hangs')
     child.kill('SIGTERM')
     await says('a is closed')
@@ -58,7 +61,7 @@ describe.skipIf(process.platform === 'win32')('signals: true', () => {
     expect(await ended).toEqual({ by: 'SIGINT', printed: 'runs\na is closed\n' })
   })
 
-  it('listens only if it is asked to, and only until the last cluster has closed', async () => {
+  it('signal listeners are installed only on request, and removed when the last cluster closes', async () => {
     const listeners = (): number => process.listenerCount('SIGTERM') + process.listenerCount('SIGINT')
     const open = (signals?: boolean) => {
       const transport = new MemoryNetwork().transport('a')

@@ -69,8 +69,10 @@ async function expectSame(members: readonly Member[]): Promise<void> {
   for (const { machine } of members) expect(machine.values).toEqual(first?.machine.values)
 }
 
-describe('snapshots that travel', () => {
-  it('bring up a node that was away, while writes go on', { timeout: 180_000 }, async () => {
+describe('snapshot transfer', () => {
+  it("a node that was down catches up from the leader's snapshot while writes continue", {
+    timeout: 180_000,
+  }, async () => {
     const network = new MemoryNetwork()
     const bootstrap = IDS.map((id) => ({ id, address: id }))
     const stores = IDS.map(() => memoryStorage())
@@ -101,7 +103,7 @@ describe('snapshots that travel', () => {
     })
     afterEach(() => rm(directory, { recursive: true, force: true }))
 
-    it('go on where they were when the receiver was restarted', { timeout: 360_000 }, async () => {
+    it('a snapshot transfer resumes from its offset after the receiver restarts', { timeout: 360_000 }, async () => {
       const addresses = await freeAddresses(IDS.length)
       const bootstrap = IDS.map((id, at) => ({ id, address: addresses[at] ?? '' }))
       const start = (at: number, transport?: Transport): Promise<Member> => {

@@ -64,8 +64,10 @@ async function startAll(): Promise<readonly Member[]> {
   return members
 }
 
-describe('snapshots on disks', () => {
-  it('bound the log, and bring every node back', { timeout: 180_000 }, async () => {
+describe('snapshots on disk', () => {
+  it('snapshots keep the log bounded, and every node restores its state from them after a restart', {
+    timeout: 180_000,
+  }, async () => {
     let members = await startAll()
     for (let value = 1; value <= 100; value++) await members[value % 3]?.node.propose(value)
     await Promise.all(
