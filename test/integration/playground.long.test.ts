@@ -1,5 +1,6 @@
-// The playground in a browser: by mouse, by keyboard, on a phone, in the dark, from a file and from a server.
-// `UPDATE_SCREENSHOTS=1 npx vitest run` with the path of this file takes the pictures of docs/how-to/use-the-playground.md again.
+// Tests the playground in a browser: with mouse and keyboard, on a phone, in dark mode, from a file and from a server.
+// Running this file with `UPDATE_SCREENSHOTS=1 npx vitest run` retakes the screenshots of
+// docs/how-to/use-the-playground.md.
 import { execFile } from 'node:child_process'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer, type Server } from 'node:http'
@@ -44,13 +45,13 @@ afterAll(async () => {
   if (directory !== '') await rm(directory, { recursive: true })
 })
 
-/** Nothing moves but by a step. */
+/** With reduced motion, the simulation advances only when stepped. */
 const STILL = { reducedMotion: 'reduce', viewport: DESK } as const
 
 const playground = (hash: string, options: Parameters<typeof open>[1] = STILL): Promise<OpenPage> =>
   open(`${pathToFileURL(join(directory, 'playground.html')).href}${hash}`, options)
 
-/** Presses a button, and waits until the page shows what came of it: it is drawn in the next frame. */
+/** Clicks a button, and waits for the next frame, in which the result is drawn. */
 async function press(page: Page, name: string): Promise<void> {
   await page.getByRole('button', { name }).click()
   await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))))
@@ -94,9 +95,9 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
       await page.keyboard.press('Tab')
     }
     await page.keyboard.press('Enter')
-    // Whoever can't see it hears it.
+    // The change is announced to screen readers.
     await page.getByRole('status').getByText(`${leader} is down.`).waitFor({ state: 'attached' })
-    // The same button brings it back, and has kept the focus.
+    // The same button now restarts the node, and keeps the focus.
     expect(await page.evaluate(() => document.activeElement?.textContent)).toBe(`Restart ${leader}`)
     await stepUntil(page, /leads term [2-9]/)
     expect(await headline(page)).not.toContain(`${leader} leads`)
@@ -227,13 +228,13 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
   })
 })
 
-/** The trace of the first seed that finds the bug, as one gets it from the command line. */
+/** Writes the trace of the first seed that finds the bug, using the simulator's command line. */
 async function tracedBug(bug: string, file: string): Promise<void> {
   const simulator = join(ROOT, 'test/tools/dist/sim/sim-main.js')
   const simulate = (...flags: readonly string[]): Promise<string> =>
     promisify(execFile)(process.execPath, [simulator, '--bug', bug, ...flags]).then(
       () => '',
-      // It ends with 1 after a violation.
+      // The simulator exits with 1 after a violation.
       ({ stderr }: { readonly stderr: string }) => stderr,
     )
   for (let first = 1; first < 100; first += 10) {

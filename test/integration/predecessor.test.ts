@@ -1,4 +1,5 @@
-// `openCluster` where somebody has the folder or the port already: the process before a restart, a copy, or this process itself.
+// `openCluster` when the directory or port is already in use: by the previous process during a restart, by another
+// instance, or by this process itself.
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,7 +22,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true })
 })
 
-/** Unless `aliveMs` is given, it would wait for longer than a test may take. */
+/** Unless `aliveMs` is given, it waits longer than the test timeout. */
 async function start(options: ClusterOptions = {}): Promise<Cluster> {
   const say = (_: object, text: string): void => void said.push(text)
   const logger = { debug() {}, info() {}, warn: say, error: say }
@@ -30,7 +31,7 @@ async function start(options: ClusterOptions = {}): Promise<Cluster> {
   return cluster
 }
 
-/** To `openCluster`, a cluster with a store of its own making is like another process. */
+/** To `openCluster`, a cluster with caller-supplied storage looks like another process. */
 const startOther = (options: ClusterOptions = {}): Promise<Cluster> =>
   start({ directory: undefined, storage: walStorage({ directory: join(directory, 'node-a') }), ...options })
 

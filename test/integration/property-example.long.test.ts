@@ -1,5 +1,5 @@
-// The example of property testing, as a program: it finds exactly the planted bugs, with small counterexamples, and prints
-// the same whenever it runs.
+// Runs the property testing example: it finds exactly the seeded bugs, with small counterexamples, and its output is
+// deterministic.
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'

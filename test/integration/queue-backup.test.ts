@@ -1,4 +1,4 @@
-// A queue beside a state of the application, from the first calls of a new cluster to a cluster that is restored from its backup.
+// A queue alongside an application state, from the first calls on a new cluster to a cluster restored from its backup.
 import { consoleLogger, MemoryNetwork, memoryStorage, restoreBackup } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { expect, it, onTestFinished } from 'vitest'

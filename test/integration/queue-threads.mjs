@@ -1,4 +1,4 @@
-// The jobs of queue-threads.test.ts. Their data says what they do.
+// The job handler for queue-threads.test.ts. A job's data selects its behaviour.
 import { isMainThread } from 'node:worker_threads'
 import { JobError, openCluster } from 'helios-raft/cluster'
 

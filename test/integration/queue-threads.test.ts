@@ -57,7 +57,7 @@ it('a CPU-bound job in a thread can report progress and see that it was cancelle
   const { id } = await queue.add({ computeMs: 600_000, looks: true })
   for await (const { progress } of changes) if (progress === 'computing') break
   await queue.cancel(id)
-  // In the same thread: one that had to be ended would have lost its count.
+  // The thread was reused: a terminated one would have lost its count.
   expect(await resultOf(queue, { count: true })).toBe(2)
 })
 

@@ -1,4 +1,5 @@
-// A queue in real processes with sockets and disks, which are killed, deployed and upgraded. Times are printed, and never judged.
+// A queue in real processes with sockets and disks, which are killed, redeployed and upgraded. Timings are printed but
+// never asserted.
 import { readFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -33,7 +34,7 @@ function linesOf(file: string): { what: string; id: string; by: string; at: numb
     .map(([what = '', id = '', by = '', at]) => ({ what, id, by, at: Number(at) }))
 }
 
-/** Resolves with the process that it has killed, if any. */
+/** Injects a fault, and resolves with the id of the killed process, if any. */
 type Harm = (fleet: Fleet, work: (id: string) => Promise<void>) => Promise<string | null>
 
 const killing =

@@ -1,4 +1,4 @@
-// The quick start, run as it stands in the file that the documentation points to.
+// Runs the quick start file that the documentation links to, unmodified.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it, vi } from 'vitest'
 

@@ -1,5 +1,5 @@
-// Three nodes over TCP whose timings, limits and snapshot policy are changed while they are written to: no acknowledged
-// write is lost, and the leader stays.
+// Changes the timings, limits and snapshot policy of three nodes over TCP during writes: no acknowledged write is lost,
+// and leadership stays stable.
 import { memoryStorage, presets, RaftNode, type StateMachine } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -44,12 +44,12 @@ async function startAll(): Promise<readonly Member[]> {
 
 interface Load {
   readonly acknowledged: number[]
-  /** Of these nobody knows: an election came in between. */
+  /** Writes with an unknown outcome, because of an election. */
   readonly unknown: number[]
   end(): Promise<void>
 }
 
-/** Writes through every node, one value after the other, each value once, until it is told to end. */
+/** Writes distinct values sequentially through every node until `end` is called. */
 function writing(nodes: readonly RaftNode<number, number>[]): Load {
   const [acknowledged, unknown]: [number[], number[]] = [[], []]
   let isEnding = false

@@ -1,5 +1,5 @@
-// A cluster whose majority is lost forever goes on with one survivor, and the old members can no longer take part (H50,
-// H120).
+// A cluster that has permanently lost its majority continues with one survivor, and the old members can no longer
+// participate (H50, H120).
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -46,7 +46,10 @@ async function stop(...nodes: readonly RaftNode<number, number>[]): Promise<void
   }
 }
 
-/** A directory of a stopped node with 20 writes, a snapshot, and 5 writes behind it; then `damage` is done to the snapshot. */
+/**
+ * Returns the directory of a stopped node with 20 writes, a snapshot and 5 later writes, after applying `damage` to the
+ * snapshot.
+ */
 async function survivorOf(trailingEntries: number, damage: (directory: string, file: string) => Promise<void>) {
   const directory = await mkdtemp(join(tmpdir(), 'helios-recover-'))
   directories.push(directory)
@@ -88,7 +91,7 @@ describe('recoverCluster', () => {
         })
       }
       const log = levelStorage({ directory }).logStore
-      // Nothing was written: the identity, the term and the log are those of before.
+      // Nothing was written: the identity, term and log are unchanged.
       expect(await log.open()).toMatchObject({
         lastIndex: 27,
         identity: { bootCount: 1 },
@@ -136,7 +139,7 @@ describe('recoverCluster', () => {
     const survivor = await start(network, 'a', level())
     await survivor.propose(1)
     expect(survivor.status().configuration.members.map(({ id }) => id)).toEqual(['a'])
-    // The old majority is back, under the same names and with the same list.
+    // The old majority returns, with the same ids and the same bootstrap list.
     const old = [await start(network, 'b', storages.get('b')!, ids), await start(network, 'c', storages.get('c')!, ids)]
     const past = await old[0]!.waitFor(({ leader }) => leader !== null)
     expect(['b', 'c']).toContain(past.leader?.id)
@@ -144,7 +147,7 @@ describe('recoverCluster', () => {
     expect(result).toBe(12)
     expect(survivor.status()).toMatchObject({ role: 'leader', leader: { id: 'a' } })
     await expect(survivor.addMember(member('b'))).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
-    // Wiped, and without the list, they are as good as any other joiner.
+    // Once wiped and started without a bootstrap list, an old member can be added like any new node.
     await stop(...old)
     const again = await start(network, 'b', memoryStorage())
     await survivor.addMember(member('b'))

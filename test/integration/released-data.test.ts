@@ -1,5 +1,5 @@
-// What each release left on disks opens in this one, whole: `released-data/make.mjs` wrote it. Never change these files; a new
-// version of a format gets a folder beside them.
+// The on-disk data of every release, written by `released-data/make.mjs`, opens intact in the current one. Never change
+// these files; a new format version gets a new directory next to them.
 import { readdirSync, readFileSync } from 'node:fs'
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -37,7 +37,7 @@ describe.each(readdirSync(RELEASES))('data written by release %s', (release) => 
     const network = new MemoryNetwork()
     const ids = Object.keys(stores)
     const bootstrap = ids.map((id) => ({ id, address: id }))
-    // Twice, so that what this release writes behind it is read, too.
+    // Twice, so that what the current release appends is read back too.
     for (const added of [1, 2]) {
       const nodes = ids.map((id) => make({ id, bootstrap, network, storage: open(id, disks) }))
       await Promise.all(nodes.map(({ node }) => node.start()))

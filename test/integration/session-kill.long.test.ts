@@ -1,5 +1,6 @@
-// Increments through sessions while the leader is killed every two seconds, on real processes, disks and sockets: the counter
-// is what was acknowledged, no more and no less (H114). `session-kill/main.mjs` runs it for as long as one likes.
+// Increments a counter through sessions while the leader is killed every two seconds, with real processes, disks and
+// sockets. The counter must equal the number of acknowledged increments (H114). `session-kill/main.mjs` runs this for
+// any duration.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

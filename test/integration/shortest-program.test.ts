@@ -1,4 +1,5 @@
-// The shortest program of the guide to embedding, run as it stands there but for its ports: three processes, twice.
+// Runs the shortest program of the embedding guide, unmodified except for its ports, as three processes and twice in a
+// row.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -23,7 +24,7 @@ afterEach(async () => {
 
 describe('the shortest program with a state machine', () => {
   it('the counter sample forms a three-process cluster and keeps its count across a restart', async () => {
-    // Inside the package, so that its own name means the built package.
+    // Inside the package, so that importing its name resolves to the built package.
     mkdirSync(join(root, 'data'), { recursive: true })
     directory = mkdtempSync(join(root, 'data', 'shortest-'))
     writeFileSync(join(directory, 'main.mjs'), await exampleWithFreePorts())

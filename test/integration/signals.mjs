@@ -1,4 +1,5 @@
-// A program with `signals: true`, for signals.test.ts. It has two clusters, and says when the log of each is closed.
+// A program with `signals: true`, for signals.test.ts. It opens two clusters, and prints a line when each one's log is
+// closed.
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
 
@@ -25,13 +26,13 @@ async function finish() {
 
 const first = await open('a', () => {})
 await open('b', async () => {
-  // It ends later than the other one, or never.
+  // This cluster closes after the first one, or never.
   await first.close()
   if (how === 'hangs') await new Promise(() => setInterval(() => {}, 1_000))
 })
 if (how === 'listens') process.on('SIGTERM', () => console.log('heard'))
 await first.lock('one').tryAcquire()
-// Closing rejects this call, and nothing catches that.
+// Closing rejects this call, and the rejection is unhandled.
 const waiting = first.lock('one').run({}, () => {})
 console.log('runs')
 await waiting

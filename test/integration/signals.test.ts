@@ -48,7 +48,7 @@ describe.skipIf(process.platform === 'win32')('signals: true', () => {
 
   it('two signals in quick succession count as one', async () => {
     const { child, ended } = await started()
-    // Both wait for the process, and come together.
+    // Both signals stay pending while the process is paused, and are delivered together.
     for (const signal of ['SIGSTOP', 'SIGINT', 'SIGTERM', 'SIGCONT'] as const) child.kill(signal)
     expect((await ended).printed).toBe('runs\na is closed\nb is closed\n')
   })

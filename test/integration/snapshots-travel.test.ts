@@ -1,5 +1,5 @@
-// A node that was away while the others forgot what it needs is brought up by a snapshot, with real clocks: in one process,
-// and over TCP with LevelDB and files, where it is stopped half way and goes on where it was.
+// A node that was down while the others compacted their logs catches up from a snapshot, with real clocks: in one
+// process, and over TCP with LevelDB and files, where the transfer is interrupted halfway and resumed.
 import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -82,7 +82,7 @@ describe('snapshot transfer', () => {
     await Promise.all(members.map(({ node }) => node.ready()))
     await members[2]?.node.stop()
     for (let value = 0; value < 150; value++) await members[value % 2]?.node.propose(`away ${value}`)
-    // Who was heard a moment ago is waited for: only then is what it needs forgotten.
+    // Compaction waits for a follower that was heard from recently, so the entries it needs are removed only later.
     await Promise.all(members.slice(0, 2).map(({ node }) => node.waitFor(({ firstIndex }) => firstIndex > 20)))
 
     const returned = await start(2)
@@ -123,7 +123,7 @@ describe('snapshot transfer', () => {
       for (let value = 0; value < 119; value++) await one?.node.propose(`${value} ${'x'.repeat(10_000)}`)
       await other?.node.waitFor(({ firstIndex }) => firstIndex > 20)
 
-      // Its first life takes 20 chunks and no more.
+      // Before its restart, the node receives only 20 chunks.
       const deaf = new DeafTransport(addresses[2] ?? '', 20)
       const first = await start(2, deaf)
       await deaf.isDeaf
@@ -143,7 +143,7 @@ describe('snapshot transfer', () => {
   })
 })
 
-/** TCP, but deaf to chunks after the first ones. */
+/** A TCP transport that drops all snapshot chunks after the first `most`. */
 class DeafTransport implements Transport {
   readonly offsets: number[] = []
   readonly isDeaf: Promise<void>

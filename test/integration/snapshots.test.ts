@@ -1,5 +1,5 @@
-// Snapshots on real disks: three nodes over LevelDB and snapshot files compact their logs while they are written to, and
-// each comes back from its own files with everything that was acknowledged.
+// Snapshots on real disks: three nodes on LevelDB and snapshot files compact their logs during writes, and each
+// restarts from its own files with all acknowledged writes.
 import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

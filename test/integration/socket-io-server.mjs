@@ -1,4 +1,5 @@
-// A process with a Socket.IO server, for socket-io.test.ts. It is killed when it is asked for its sockets after `doom`.
+// A process with a Socket.IO server, for socket-io.test.ts. After a `doom` event, it kills itself when asked for its
+// sockets.
 import { createServer } from 'node:http'
 import { consoleLogger } from 'helios-raft'
 import { openCluster, socketIoAdapter } from 'helios-raft/cluster'

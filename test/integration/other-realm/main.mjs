@@ -1,5 +1,6 @@
-// A node in a realm of its own, as under Jest: the library has its own Error and Object, while the file system, sockets and
-// structuredClone give those of Node. Bytes are shared, because Buffers are Node's. Prints the results as JSON.
+// Runs a node in a separate realm, as under Jest: the library has its own Error and Object, while the file system,
+// sockets and structuredClone return Node's. Byte arrays are shared, because Buffers belong to Node. Prints the results
+// as JSON.
 // usage: node --experimental-vm-modules main.mjs DIRECTORY ROOT
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -15,7 +16,7 @@ for (const name of Object.getOwnPropertyNames(globalThis)) {
 Object.assign(inner, { ArrayBuffer, Uint8Array, directory })
 
 const modules = new Map()
-/** Files of the library run inside; all else is Node's. */
+/** Loads library files inside the realm, and all other modules from Node's. */
 async function link(specifier, { identifier }) {
   const url = specifier.startsWith('.') ? new URL(specifier, identifier).href : specifier
   if (!modules.has(url)) modules.set(url, await (url.startsWith('file:') ? inside(url) : outside(url)))

@@ -1,4 +1,4 @@
-// The state machine behind the released data. It counts for each name; its commands are [name, by].
+// The state machine used for the release data: one counter per name. Commands are [name, by].
 export class Counts {
   #counts = new Map()
 

@@ -1,6 +1,6 @@
-// Writes what a release leaves on disks into test/golden/releases/COMMIT: a cluster that was killed, with one voter on the
-// append-only store and one on LevelDB, and a backup of it. Both have a snapshot, and behind it a log with answers of a session and a
-// change of the members. Run it once for each new version of a format: `node test/integration/released-data/make.mjs REVISION`
+// Writes a release's on-disk data to test/golden/releases/COMMIT: a killed cluster with one voter on the append-only
+// store and one on LevelDB, plus a backup. Both voters have a snapshot, followed by a log with session results and a
+// membership change. Run it once for each new format version: `node test/integration/released-data/make.mjs REVISION`
 import { cpSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
@@ -64,7 +64,7 @@ try {
   const members = ['guest', 'level', 'wal']
   const expected = { counts: counts.all, session: { id: 'payer', openedAt, lastSequence, lastResult: result }, members }
   writeFileSync(join(out, 'expected.json'), `${JSON.stringify(expected, null, 2)}\n`)
-  // While it runs, so that it looks like the disk of a killed process. A socket is no part of that.
+  // Copy while the nodes run, so that the result looks like the disk of a killed process. Sockets are skipped.
   for (const id of ['wal', 'level']) {
     cpSync(join(disks, id), join(out, id), { recursive: true, filter: (path) => !statSync(path).isSocket() })
   }

@@ -1,4 +1,4 @@
-/** What became of a run. */
+/** The result of a run. */
 export interface KillRun {
   readonly acknowledged: number
   readonly attempts: number

@@ -1,5 +1,5 @@
-// Three processes of the counter, killed and started again, and clients that increment through sessions meanwhile: each
-// repeats its number on any node until it is told that it was counted.
+// Three counter processes that are killed and restarted while clients increment through sessions. Each client retries a
+// sequence number on any node until it is acknowledged.
 import { fork } from 'node:child_process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { join } from 'node:path'
@@ -62,7 +62,7 @@ class Client {
     Object.assign(this, { id, processes })
   }
 
-  /** Until `isOver`, and then until its last number is known to be counted. */
+  /** Increments until `isOver` returns true and the last sequence number is acknowledged. */
   async work(isOver) {
     while (!isOver()) {
       const sequence = this.acknowledged + 1
@@ -93,8 +93,8 @@ class Client {
 }
 
 /**
- * Runs for so long, with the leader killed every `killMs`, and longer where that took too long for `leastKills`. Gives the increments that were acknowledged, the attempts that they
- * took, the leaders that were killed, and the value of the counter on each node at the end.
+ * Runs for `seconds`, killing the leader every `killMs`, and longer if needed to reach `leastKills`. Returns the
+ * numbers of acknowledged increments, attempts and killed leaders, and each node's final counter value.
  */
 export async function run({
   directory,

@@ -1,5 +1,5 @@
-// The same for longer: `node test/integration/session-kill/main.mjs [SECONDS]`, on a built package. Exit code 0 only if every
-// acknowledged increment was counted once, and nothing else was.
+// A longer run of the session kill test: `node test/integration/session-kill/main.mjs [SECONDS]`, on a built package.
+// Exits with 0 only if the counter equals the number of acknowledged increments.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,5 +1,5 @@
-// One node of the counter, in a process of its own, over LevelDB, files and TCP; it does what it is told by IPC. Run on the built
-// package, by its public names.
+// One counter node in a child process, on LevelDB, files and TCP, controlled over IPC. Uses only the public API of the
+// built package.
 import { RaftNode } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
@@ -37,7 +37,7 @@ const handlers = {
       ...levelStorage({ directory }),
       electionTimeoutMs: 300,
       heartbeatIntervalMs: 100,
-      // Often, so that answers have to travel in snapshots too.
+      // Snapshot often, so that session results are also transferred in snapshots.
       snapshot: { everyEntries: 200, trailingEntries: 20 },
       instrumentation: flight === undefined ? [] : [flightRecorder({ file: flight })],
     })
@@ -60,8 +60,8 @@ const handlers = {
   },
   async value() {
     const { value } = await node.read(() => counter.value, { timeoutMs: 10_000 })
-    // A read is answered between two applies, before the core hears of them, and a recording would end there. The core takes
-    // what happened in order: once it has taken another read, it knows of all applies before.
+    // A read completes between two applies, before the core is notified of them, and a recording would end at that
+    // point. The core handles events in order, so once it has handled another read it has seen all earlier applies.
     await node.waitFor(({ lastApplied, commitIndex }) => lastApplied === commitIndex, { timeoutMs: 10_000 })
     await node.read(() => undefined, { timeoutMs: 10_000 })
     return value

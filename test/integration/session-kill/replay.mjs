@@ -1,4 +1,4 @@
-// `node replay.mjs FILE`: replays a recording by the built package, which made it, and prints what became of it as JSON.
+// `node replay.mjs FILE`: replays a recording with the built package that made it, and prints the result as JSON.
 import { createReadStream } from 'node:fs'
 import { replay } from 'helios-raft/testing'
 
