@@ -42,7 +42,7 @@ describe('the shortest program with a state machine', () => {
     noteRun('docs/how-to/embed.md', example())
   })
 
-  it('the counter sample prints the error and exits with 1 when apply throws, even without a listener or a pending call', async () => {
+  it('the counter sample prints the error and exits with 1 when apply throws and the application handles no error', async () => {
     mkdirSync(join(root, 'data'), { recursive: true })
     directory = mkdtempSync(join(root, 'data', 'shortest-'))
     const text = await exampleWithFreePorts()
