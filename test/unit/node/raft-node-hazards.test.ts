@@ -11,7 +11,7 @@ afterEach(async () => {
 })
 
 describe('the outcome of a proposal', () => {
-  test('is unknown when its signal fires while it is being sent (H36)', async () => {
+  test("a proposal aborted while it is being sent has outcome 'unknown' (H36)", async () => {
     cluster = await new TestCluster().start()
     const { leader, network, clock, ids } = cluster
     const controller = new AbortController()
@@ -25,7 +25,7 @@ describe('the outcome of a proposal', () => {
     for (const id of ids) expect(cluster.machine(id).total).toBe(5)
   })
 
-  test('is unknown when the store fails within the call that hands it over (H36)', async () => {
+  test("a proposal has outcome 'unknown' when the store's write throws synchronously (H36)", async () => {
     cluster = await new TestCluster().start()
     const { leader, clock, ids } = cluster
     leader.on('fatal', () => undefined)
@@ -41,8 +41,8 @@ describe('the outcome of a proposal', () => {
   })
 })
 
-describe('a node that a listener stops while it starts', () => {
-  test('never begins: no timer, no election, no event (H99, H109)', async () => {
+describe('a node stopped by a listener during start()', () => {
+  test('a node stopped by a listener during start() leaves no timer, holds no election and emits no role (H99, H109)', async () => {
     cluster = new TestCluster({ ids: ['a'] })
     const node = cluster.node('a')
     const roles: string[] = []
@@ -58,7 +58,7 @@ describe('a node that a listener stops while it starts', () => {
 })
 
 describe('elections', () => {
-  test('end although every node was given the same seed (H8)', async () => {
+  test('a leader is elected even if every node has the same seed (H8)', async () => {
     for (const seed of [0, 7, -1]) {
       cluster = await new TestCluster({ options: { seed } }).start()
       expect(cluster.leader.status().currentTerm).toBeLessThan(10)
@@ -66,7 +66,7 @@ describe('elections', () => {
     }
   })
 
-  test('end in an empty cluster whose term is the highest that an empty store takes (H102)', async () => {
+  test('an empty cluster elects a leader even at the highest term that an empty store accepts (H102)', async () => {
     cluster = new TestCluster()
     const { network } = cluster
     for (const node of cluster.nodes.values()) await node.start()
@@ -78,7 +78,7 @@ describe('elections', () => {
 })
 
 describe('the leader event', () => {
-  test('names the leader that was heard, also when the next message of the turn deposed it', async () => {
+  test('the leader event reports a leader even if the next message in the same turn deposes it', async () => {
     cluster = new TestCluster()
     cluster.store('a').hardState = { currentTerm: 1, votedFor: 'c' }
     const node = cluster.node('a')

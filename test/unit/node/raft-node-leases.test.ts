@@ -15,8 +15,8 @@ afterEach(() => cluster.stop())
 
 const typesSince = (count: number): string[] => cluster.network.sent.slice(count).map(({ message }) => message.type)
 
-describe('a read by lease', () => {
-  test('sends nothing on the leader, and asks the leader alone on a follower', async () => {
+describe('lease reads', () => {
+  test('a lease read sends no message on the leader, and on a follower contacts only the leader', async () => {
     await begin()
     const { leader } = cluster
     const [follower] = cluster.followers
@@ -34,7 +34,7 @@ describe('a read by lease', () => {
     expect(typesSince(sent)).toEqual(expect.arrayContaining(['readIndexRequest', 'readIndexResponse']))
   })
 
-  test('sees every write that was acknowledged before it began, on each node', async () => {
+  test('a lease read on any node sees every write acknowledged before it began', async () => {
     await begin()
     for (let value = 1; value <= 5; value++) {
       await cluster.settled(cluster.leader.propose(bytes(value)))
@@ -46,7 +46,7 @@ describe('a read by lease', () => {
     }
   })
 
-  test('is not served by a leader whose lease is over, whatever its role says (H68)', async () => {
+  test('a leader with an expired lease serves no lease read, even though it is still the leader (H68)', async () => {
     await begin()
     const { leader } = cluster
     cluster.network.isolate(leader.id)
@@ -56,7 +56,7 @@ describe('a read by lease', () => {
     expect(await errorOf(cluster.settled(read))).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'rejected' })
   })
 
-  test('runs its query once more, by a round, when that outlived the lease', async () => {
+  test('a lease read whose query outlives the lease runs it again after a heartbeat round', async () => {
     await begin()
     const { leader, network } = cluster
     const finish: (() => void)[] = []
@@ -74,7 +74,7 @@ describe('a read by lease', () => {
     expect(finish.length).toBe(2)
   })
 
-  test('makes each voter store its promise once, as long as the election timeout of the leader', async () => {
+  test("each follower persists its lease promise once, with the leader's election timeout as the duration", async () => {
     await begin()
     const stored = (id: string): readonly number[] =>
       cluster
@@ -89,7 +89,7 @@ describe('a read by lease', () => {
     expect(stored(cluster.leader.id)).toEqual([])
   })
 
-  test('costs a node that restarts its vote for as long as it ever promised (H69)', async () => {
+  test('a restarted node does not vote for the duration of its longest lease promise (H69)', async () => {
     await begin({ options: { electionTimeoutMs: 600, heartbeatIntervalMs: 150 } })
     const { leader } = cluster
     const [one, other] = cluster.followers.map(({ id }) => id)

@@ -16,7 +16,7 @@ afterEach(async () => {
 const SILENT = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined }
 
 describe('start', () => {
-  test('makes a single voter leader once its vote is durable, without an election timeout (H7)', async () => {
+  test('a single voter becomes leader as soon as its vote is durable, without an election timeout (H7)', async () => {
     const { node, clock, logStore } = single()
     await node.start()
     logStore.isHeld = true
@@ -32,7 +32,7 @@ describe('start', () => {
     await node.stop()
   })
 
-  test('does not acknowledge a write of a single voter before it is durable (H7)', async () => {
+  test('a single voter does not acknowledge a write before it is durable (H7)', async () => {
     const { node, clock, logStore } = single()
     await node.start()
     await clock.run(0)
@@ -47,7 +47,7 @@ describe('start', () => {
     await node.stop()
   })
 
-  test('raises the boot counter durably before the transport hears of the node', async () => {
+  test('start() persists the incremented boot count before it starts the transport', async () => {
     const { node, logStore, transport } = single()
     const order: string[] = []
     const { write } = logStore
@@ -61,7 +61,7 @@ describe('start', () => {
     await node.stop()
   })
 
-  test('applies again what was committed before, and serves it (a restart)', async () => {
+  test('a restarted node replays its committed entries and accepts new proposals', async () => {
     const { logStore } = await (async () => {
       const parts = single()
       await parts.node.start()
@@ -84,7 +84,7 @@ describe('start', () => {
     await node.stop()
   })
 
-  test('emits the configuration once, at index 0, before it resolves', async () => {
+  test('start() emits the configuration event once, with index 0, before it resolves', async () => {
     const { node } = single()
     const heard: unknown[] = []
     node.on('configuration', (configuration, index) => heard.push([configuration.members.map(({ id }) => id), index]))
@@ -113,7 +113,7 @@ describe('start', () => {
     await node.stop()
   })
 
-  test('without a bootstrap list stays as it is', async () => {
+  test('an empty node without a bootstrap list stays an idle follower in term 0', async () => {
     const { node, clock } = single({ bootstrap: undefined })
     await node.start()
     await clock.run(5_000)
@@ -136,7 +136,7 @@ describe('start', () => {
       1,
     ],
   ] as const)(
-    'that fails at %s closes what it opened, and leaves a node that can be stopped',
+    'when start() fails at %s, it closes what it opened and stop() still works',
     async (_what, spoil, closeCount) => {
       const parts = single()
       spoil(parts)
@@ -153,7 +153,7 @@ describe('start', () => {
     },
   )
 
-  test('refuses another cluster than the store belongs to (H47)', async () => {
+  test('start() fails with RAFT_IDENTITY if the store belongs to another cluster (H47)', async () => {
     const { node, logStore } = single({ clusterId: 'blue' })
     await node.start()
     await node.stop()
@@ -166,7 +166,7 @@ describe('start', () => {
     await same.node.stop()
   })
 
-  test('tells clusters with the same ids apart by what their founding made random, also after a restart', async () => {
+  test('clusters with the same member ids get different foundingIds, which survive a restart', async () => {
     const [one, other] = [single(), single()]
     const ids = []
     for (const { node, clock } of [one, other]) {
@@ -188,28 +188,31 @@ describe('start', () => {
     ['names others', ['a', 'b'], 'The bootstrap list (a, b) is ignored: the members of this cluster are a'],
     ['names the same at other addresses', ['a'], null],
     ['is none', null, null],
-  ] as const)('over existing state a bootstrap list that %s', async (_what, ids, warning) => {
-    const storage = memoryStorage()
-    const first = single({ ...storage, bootstrap: [{ id: 'a', address: 'a:1' }] })
-    await first.node.start()
-    await first.clock.run(0)
-    expect(first.node.isLeader).toBe(true)
-    await first.node.stop()
-    const warned: string[] = []
-    const logger = { ...SILENT, warn: (_fields: object, message: string) => void warned.push(message) }
-    const bootstrap = ids?.map((id) => ({ id, address: `elsewhere-${id}:1` }))
-    const again = single({ ...storage, bootstrap, logger })
-    await again.node.start()
-    expect(again.node.status().configuration.members).toMatchObject([{ id: 'a', address: 'a:1' }])
-    expect(warned.filter((text) => text.includes('bootstrap'))).toEqual(
-      warning === null ? [] : [expect.stringContaining(warning) as string],
-    )
-    await again.clock.run(0)
-    expect(again.node.isLeader).toBe(true)
-    await again.node.stop()
-  })
+  ] as const)(
+    'a node with existing state keeps its configuration when the bootstrap list %s',
+    async (_what, ids, warning) => {
+      const storage = memoryStorage()
+      const first = single({ ...storage, bootstrap: [{ id: 'a', address: 'a:1' }] })
+      await first.node.start()
+      await first.clock.run(0)
+      expect(first.node.isLeader).toBe(true)
+      await first.node.stop()
+      const warned: string[] = []
+      const logger = { ...SILENT, warn: (_fields: object, message: string) => void warned.push(message) }
+      const bootstrap = ids?.map((id) => ({ id, address: `elsewhere-${id}:1` }))
+      const again = single({ ...storage, bootstrap, logger })
+      await again.node.start()
+      expect(again.node.status().configuration.members).toMatchObject([{ id: 'a', address: 'a:1' }])
+      expect(warned.filter((text) => text.includes('bootstrap'))).toEqual(
+        warning === null ? [] : [expect.stringContaining(warning) as string],
+      )
+      await again.clock.run(0)
+      expect(again.node.isLeader).toBe(true)
+      await again.node.stop()
+    },
+  )
 
-  test('is the same promise when it is called twice, and refused after the end', async () => {
+  test('start() returns the same promise when called twice, and fails with RAFT_STOPPED after stop()', async () => {
     const { node } = single()
     expect(node.start()).toBe(node.start())
     await node.start()
@@ -218,8 +221,8 @@ describe('start', () => {
   })
 })
 
-describe('a failure', () => {
-  test('of a write is fatal: nothing is sent, written or acknowledged afterwards (H78)', async () => {
+describe('failures', () => {
+  test('a failed log write is fatal: nothing is sent, written or acknowledged afterwards (H78)', async () => {
     const { leader, network } = await begin()
     const store = cluster!.store(leader.id)
     const failures: RaftError[] = []
@@ -239,7 +242,7 @@ describe('a failure', () => {
     expect(leader.status().role).toBe('failed')
   })
 
-  test('of the state machine is fatal, and the entry is never skipped (H75)', async () => {
+  test('an exception in apply is fatal, and the entry is never skipped (H75)', async () => {
     const { leader } = await begin()
     const machine = cluster!.machine(leader.id)
     machine.onApply = (value) => {
@@ -254,7 +257,7 @@ describe('a failure', () => {
     expect(machine.calls.map(({ value }) => value)).toEqual([12, 13])
   })
 
-  test('of an asynchronous apply is fatal too', async () => {
+  test('a rejected async apply is fatal', async () => {
     const { leader } = await begin()
     leader.on('fatal', () => undefined)
     cluster!.machine(leader.id).onApply = () => Promise.reject(new Error('later'))
@@ -265,7 +268,7 @@ describe('a failure', () => {
     })
   })
 
-  test('of the protocol is RAFT_INVARIANT: two leaders of one term', async () => {
+  test('a leader fails with RAFT_INVARIANT when it hears from another leader of the same term', async () => {
     const { leader, network } = await begin()
     const failures: RaftError[] = []
     leader.on('fatal', (error) => failures.push(error))
@@ -289,7 +292,7 @@ describe('a failure', () => {
     expect(leader.status().role).toBe('failed')
   })
 
-  test('of a listener or a logger hurts nobody (H99, H100, H110)', async () => {
+  test('a throwing listener or logger affects neither the node nor other listeners (H99, H100, H110)', async () => {
     const shout = () => {
       throw new Error('logger')
     }
@@ -305,7 +308,7 @@ describe('a failure', () => {
     expect(heard).toEqual([2])
   })
 
-  test('listeners may call every method, stop too (H99)', async () => {
+  test('a listener may call any method of the node, including stop() (H99)', async () => {
     const { leader } = await begin()
     let calls: Promise<PromiseSettledResult<unknown>[]> | undefined
     leader.once('applied', () => {
@@ -321,7 +324,7 @@ describe('a failure', () => {
     expect(leader.status().role).toBe('stopped')
   })
 
-  test('a term of no plausible size is dropped, and the node goes on', async () => {
+  test('a message with an implausibly high term is dropped, and the node keeps running', async () => {
     const { leader, network, clock } = await begin()
     const [follower] = cluster!.followers
     const message = {

@@ -9,7 +9,7 @@ const begin = async (options: TestClusterOptions = {}) => {
 afterEach(() => cluster.stop())
 
 describe('propose on the leader', () => {
-  test('resolves with index, term and the result of the local apply', async () => {
+  test('propose resolves with the index, the term and the result of the local apply', async () => {
     await begin()
     const first = await cluster.settled(cluster.leader.propose(bytes(5)))
     const second = await cluster.settled(cluster.leader.propose(bytes(2)))
@@ -19,7 +19,7 @@ describe('propose on the leader', () => {
     for (const id of cluster.ids) expect(cluster.machine(id).total).toBe(7)
   })
 
-  test('puts all proposals of a turn into one write and one message per peer', async () => {
+  test('a leader batches all proposals of one turn into one write and one message per peer', async () => {
     await begin()
     const store = cluster.store(cluster.leader.id)
     const writesBefore = store.writes.length
@@ -30,7 +30,7 @@ describe('propose on the leader', () => {
     expect(appends.map(({ message }) => message.type === 'appendEntries' && message.entries.length)).toEqual([4, 4])
   })
 
-  test('says which of several commands is refused, and proposes none', async () => {
+  test('proposeMany names the index of an invalid command and proposes none of them', async () => {
     const { leader } = await begin()
     const commands = [bytes(1), 'text' as unknown as Uint8Array]
     for (const proposer of [leader, await cluster.settled(leader.openSession())])
@@ -38,7 +38,7 @@ describe('propose on the leader', () => {
     expect(cluster.machine(leader.id).total).toBe(0)
   })
 
-  test('keeps the order of the calls, on a follower too', async () => {
+  test('proposals are appended in call order, on the leader and on a follower', async () => {
     await begin()
     for (const node of [cluster.leader, cluster.followers[0]!]) {
       const proposals = [1, 2, 3, 4, 5].map((value) => node.propose(bytes(value)))
@@ -50,7 +50,7 @@ describe('propose on the leader', () => {
     }
   })
 
-  test('owns its bytes: what the caller does to the buffer afterwards changes nothing (H96)', async () => {
+  test('propose copies the command, so modifying the buffer afterwards has no effect (H96)', async () => {
     await begin()
     const command = bytes(9)
     const proposal = cluster.leader.propose(command)
@@ -58,7 +58,7 @@ describe('propose on the leader', () => {
     expect((await cluster.settled(proposal)).result).toBe(9)
   })
 
-  test('gives a state machine its own bytes: scribbling on them changes no log (H96)', async () => {
+  test('apply gets a copy of the command, so modifying it does not change the log (H96)', async () => {
     await begin()
     const { id } = cluster.leader
     cluster.machine(id).onApply = (_value, command) => void command.fill(99)
@@ -66,7 +66,7 @@ describe('propose on the leader', () => {
     expect(cluster.store(id).entries.at(-1)?.data).toEqual(bytes(3))
   })
 
-  test('resolves an empty proposeMany at once, appending nothing', async () => {
+  test('proposeMany([]) resolves immediately and appends nothing', async () => {
     await begin()
     const { lastIndex } = cluster.leader.status()
     expect(await cluster.leader.proposeMany([])).toEqual([])
@@ -75,8 +75,8 @@ describe('propose on the leader', () => {
   })
 })
 
-describe('the outcome of a proposal that fails', () => {
-  test('is rejected when the command is larger than limits.commandBytes, and not one byte earlier', async () => {
+describe('outcomes of failed proposals', () => {
+  test('propose accepts exactly limits.commandBytes and rejects one byte more with RAFT_TOO_LARGE', async () => {
     await begin({ options: { limits: { commandBytes: 10 } } })
     await cluster.settled(cluster.leader.propose(new Uint8Array(9)))
     await cluster.settled(cluster.leader.propose(new Uint8Array(10)))
@@ -84,7 +84,7 @@ describe('the outcome of a proposal that fails', () => {
     expect(error).toMatchObject({ code: 'RAFT_TOO_LARGE', outcome: 'rejected', retryable: false })
   })
 
-  test('is rejected and retryable beyond limits.uncommittedBytes, until something is applied (H33)', async () => {
+  test('beyond limits.uncommittedBytes, propose fails with retryable RAFT_OVERLOADED until entries are applied (H33)', async () => {
     await begin({ options: { limits: { uncommittedBytes: 20, commandBytes: 10 } } })
     cluster.network.isolate(...cluster.ids)
     const { leader } = cluster
@@ -102,7 +102,7 @@ describe('the outcome of a proposal that fails', () => {
     await cluster.settled(leader.propose(new Uint8Array(1)))
   })
 
-  test('is unknown at the deadline once it was appended, and the message says where it stands (H36)', async () => {
+  test("a proposal that times out after being appended has outcome 'unknown', and the error gives its index (H36)", async () => {
     await begin()
     const { leader } = cluster
     cluster.network.isolate(leader.id)
@@ -111,7 +111,7 @@ describe('the outcome of a proposal that fails', () => {
     expect(error.message).toContain('index 2 of term 1')
   })
 
-  test('says at the deadline that leadership was lost meanwhile', async () => {
+  test("a proposal's timeout error mentions that leadership was lost in the meantime", async () => {
     await begin()
     const { leader } = cluster
     cluster.network.isolate(leader.id)
@@ -120,14 +120,14 @@ describe('the outcome of a proposal that fails', () => {
     expect(error.message).toContain('does not lead')
   })
 
-  test('is rejected at the deadline without a leader: RAFT_NO_LEADER', async () => {
+  test('a proposal that times out without a leader is rejected with RAFT_NO_LEADER', async () => {
     cluster = new TestCluster()
     await cluster.node('a').start()
     const error = await errorOf(cluster.settled(cluster.node('a').propose(bytes(1), { timeoutMs: 100 })))
     expect(error).toMatchObject({ code: 'RAFT_NO_LEADER', outcome: 'rejected', retryable: true })
   })
 
-  test('waits for a leader within its deadline, in order', async () => {
+  test('proposals made without a leader wait for one and keep their order', async () => {
     cluster = new TestCluster()
     await cluster.node('a').start()
     await cluster.clock.run(10)
@@ -138,7 +138,7 @@ describe('the outcome of a proposal that fails', () => {
     expect(indexes).toEqual([indexes[0], (indexes[0] ?? 0) + 1, (indexes[0] ?? 0) + 2])
   })
 
-  test('is rejected when another term takes its index (H35)', async () => {
+  test('a proposal is rejected with RAFT_LEADERSHIP_LOST when an entry of another term takes its index (H35)', async () => {
     await begin()
     const old = cluster.leader
     cluster.network.isolate(old.id)
@@ -155,7 +155,7 @@ describe('the outcome of a proposal that fails', () => {
     for (const id of cluster.ids) expect(cluster.machine(id).total).toBe(1)
   })
 
-  test('is rejected when aborted before it is appended and unknown after (H108)', async () => {
+  test("an aborted proposal has outcome 'rejected' before it is appended and 'unknown' afterwards (H108)", async () => {
     await begin()
     const { leader } = cluster
     const early = new AbortController()
@@ -176,7 +176,7 @@ describe('the outcome of a proposal that fails', () => {
     expect(leader.status().pendingProposals).toBe(0)
   })
 
-  test('never sends what was aborted while it waited', async () => {
+  test('a proposal aborted while queued is never appended', async () => {
     await begin()
     const controller = new AbortController()
     const { lastIndex } = cluster.leader.status()
@@ -187,7 +187,7 @@ describe('the outcome of a proposal that fails', () => {
     expect(cluster.leader.status().lastIndex).toBe(lastIndex)
   })
 
-  test('is unknown for what was appended and rejected for the rest when the node stops (H101)', async () => {
+  test("on stop(), appended proposals have outcome 'unknown' and queued ones 'rejected' (H101)", async () => {
     await begin()
     const { leader } = cluster
     cluster.network.isolate(leader.id)
@@ -207,7 +207,7 @@ describe('the outcome of a proposal that fails', () => {
 })
 
 describe('propose on a follower', () => {
-  test('resolves with the result of its own apply', async () => {
+  test("propose on a follower resolves with the result of the follower's own apply", async () => {
     await begin()
     const [follower] = cluster.followers
     const proposed = await cluster.settled(follower!.propose(bytes(4)))
@@ -215,7 +215,7 @@ describe('propose on a follower', () => {
     expect(cluster.machine(follower!.id).calls.at(-1)).toMatchObject({ index: proposed.index, value: 4 })
   })
 
-  test('is refused at once with the leader named when forwardProposals is off', async () => {
+  test('with forwardProposals off, a follower rejects a proposal immediately and names the leader', async () => {
     await begin({ options: { forwardProposals: false } })
     const error = await errorOf(cluster.followers[0]!.propose(bytes(1)))
     expect(error).toMatchObject({
@@ -227,7 +227,7 @@ describe('propose on a follower', () => {
     expect(error.leader).toMatchObject({ id: cluster.leader.id, address: `${cluster.leader.id}:1` })
   })
 
-  test('is applied once though the network duplicates every request and every answer (H37, H115)', async () => {
+  test('a forwarded proposal is applied once even if the network duplicates its messages (H37, H115)', async () => {
     await begin()
     const [follower] = cluster.followers
     const seen = cluster.network.sent.length
@@ -242,7 +242,7 @@ describe('propose on a follower', () => {
     for (const id of cluster.ids) expect(cluster.machine(id).total).toBe(6)
   })
 
-  test('resolves though the answer comes after the command was applied here (H116)', async () => {
+  test('a forwarded proposal resolves even if the response arrives after the command was applied locally (H116)', async () => {
     await begin()
     const [follower] = cluster.followers
     const answers: { from: string; to: string; message: unknown }[] = []
@@ -258,7 +258,7 @@ describe('propose on a follower', () => {
     expect(await cluster.settled(proposal)).toMatchObject({ result: 8 })
   })
 
-  test('is unknown when the leader loses its leadership before it answers', async () => {
+  test("a forwarded proposal has outcome 'unknown' when the leader is deposed before it responds", async () => {
     await begin()
     const old = cluster.leader
     const [follower] = cluster.followers
@@ -267,7 +267,7 @@ describe('propose on a follower', () => {
     expect(error).toMatchObject({ code: 'RAFT_LEADERSHIP_LOST', outcome: 'unknown', retryable: false })
   })
 
-  test('is passed on again when the asked node says that it does not lead', async () => {
+  test("a forwarded proposal is resent when the recipient responds with 'notLeader'", async () => {
     await begin()
     const [follower] = cluster.followers
     const { leader } = cluster
@@ -283,7 +283,7 @@ describe('propose on a follower', () => {
     expect(await cluster.settled(proposal)).toMatchObject({ result: 7, term })
   })
 
-  test('waits for a leader when the connection of the one it knew was ended', async () => {
+  test('a follower waits for a new leader instead of forwarding after the connection to the old one was reset', async () => {
     await begin()
     const [follower] = cluster.followers
     const old = cluster.leader
@@ -294,7 +294,7 @@ describe('propose on a follower', () => {
     expect(proposed.term).toBeGreaterThan(old.status().currentTerm)
   })
 
-  test('is rejected when the leader can not take it', async () => {
+  test("a forwarded proposal is rejected when the leader responds 'reordered', 'overloaded' or 'tooLarge'", async () => {
     await begin()
     const [follower] = cluster.followers
     const { leader } = cluster
@@ -315,7 +315,7 @@ describe('propose on a follower', () => {
     }
   })
 
-  test('refuses more commands than one message to the leader holds', async () => {
+  test('proposeMany on a follower fails with RAFT_TOO_LARGE if the commands exceed one message', async () => {
     await begin()
     const commands = Array.from({ length: 9 }, () => new Uint8Array(1024 * 1024 - 100))
     expect(await errorOf(cluster.followers[0]!.proposeMany(commands))).toMatchObject({ code: 'RAFT_TOO_LARGE' })

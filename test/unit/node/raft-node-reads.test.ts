@@ -9,7 +9,7 @@ const begin = async (options: TestClusterOptions = {}) => {
 afterEach(() => cluster.stop())
 
 describe('a linearizable read', () => {
-  test('sees every write that was acknowledged before it began, on each node', async () => {
+  test('a linearizable read on any node sees every write acknowledged before it began', async () => {
     await begin()
     for (let value = 1; value <= 5; value++) {
       await cluster.settled(cluster.leader.propose(bytes(value)))
@@ -21,7 +21,7 @@ describe('a linearizable read', () => {
     }
   })
 
-  test('shares one round with all reads of its turn', async () => {
+  test('linearizable reads in the same turn share one heartbeat round or readIndexRequest', async () => {
     await begin()
     await cluster.clock.run(5)
     const { leader } = cluster
@@ -41,7 +41,7 @@ describe('a linearizable read', () => {
     await cluster.settled(others)
   })
 
-  test('is not served by a leader that no quorum follows, whatever its role says (H62)', async () => {
+  test('a leader cut off from its quorum serves no linearizable read (H62)', async () => {
     await begin()
     const old = cluster.leader
     cluster.network.isolate(old.id)
@@ -55,7 +55,7 @@ describe('a linearizable read', () => {
     expect(ran).toBe(false)
   })
 
-  test('starts again under a new leader and then sees its writes (H65, H121)', async () => {
+  test('a linearizable read on a deposed leader is retried with the new leader and sees its writes (H65, H121)', async () => {
     await begin()
     const old = cluster.leader
     cluster.network.isolate(old.id)
@@ -67,14 +67,14 @@ describe('a linearizable read', () => {
     expect((await cluster.settled(read)).value).toBe(7)
   })
 
-  test('ends at its deadline without a leader: RAFT_NO_LEADER', async () => {
+  test('a linearizable read that times out without a leader fails with RAFT_NO_LEADER', async () => {
     cluster = new TestCluster()
     await cluster.node('a').start()
     const error = await errorOf(cluster.settled(cluster.node('a').read(() => 1, { timeoutMs: 50 })))
     expect(error).toMatchObject({ code: 'RAFT_NO_LEADER', outcome: 'rejected', retryable: true })
   })
 
-  test('rejects with what the query throws, and the node goes on', async () => {
+  test('read() rejects with the error that its query throws, and the node keeps running', async () => {
     await begin()
     const failure = new Error('mine')
     const read = cluster.leader.read(() => {
@@ -85,7 +85,7 @@ describe('a linearizable read', () => {
     await cluster.settled(cluster.leader.propose(bytes(1)))
   })
 
-  test('holds the next apply back while its promise is pending (H130)', async () => {
+  test('an async query blocks the next apply while its promise is pending (H130)', async () => {
     await begin()
     const { leader } = cluster
     const machine = cluster.machine(leader.id)
@@ -107,7 +107,7 @@ describe('a linearizable read', () => {
     expect((await cluster.settled(proposal)).result).toBe(5)
   })
 
-  test('lets the apply go on at its deadline, even if its promise never settles', async () => {
+  test("applying resumes at a read's deadline even if its query never settles", async () => {
     await begin()
     const { leader } = cluster
     const read = leader.read(() => new Promise(() => undefined), { timeoutMs: 50 })
@@ -117,7 +117,7 @@ describe('a linearizable read', () => {
     expect((await cluster.settled(proposal)).result).toBe(5)
   })
 
-  test('never runs in the middle of an asynchronous apply (H130)', async () => {
+  test('a query never runs in the middle of an async apply (H130)', async () => {
     await begin()
     const { leader } = cluster
     const machine = cluster.machine(leader.id)
@@ -134,7 +134,7 @@ describe('a linearizable read', () => {
 })
 
 describe('a local read', () => {
-  test('serves this node as it is, without a quorum, and tells its index', async () => {
+  test("a local read needs no quorum and returns the node's current state with its index", async () => {
     await begin()
     const { index } = await cluster.settled(cluster.leader.propose(bytes(3)))
     cluster.network.isolate(...cluster.ids)
@@ -143,7 +143,7 @@ describe('a local read', () => {
     expect(read).toEqual({ value: 3, index })
   })
 
-  test('waits for minIndex: read-your-writes on another node', async () => {
+  test('a local read waits for minIndex, which gives read-your-writes on another node', async () => {
     await begin()
     const [follower] = cluster.followers
     cluster.network.isLost = ({ to }) => to === follower!.id
@@ -154,7 +154,7 @@ describe('a local read', () => {
     expect(await cluster.settled(read)).toMatchObject({ value: 3 })
   })
 
-  test('is RAFT_STALE when the state is older than maxStalenessMs, on a follower and on a leader (H121)', async () => {
+  test('a local read fails with RAFT_STALE when the state is older than maxStalenessMs, on follower and leader (H121)', async () => {
     await begin()
     await cluster.clock.run(200)
     const options = { consistency: 'local', maxStalenessMs: 120 } as const
@@ -171,7 +171,7 @@ describe('a local read', () => {
     }
   })
 
-  test('of a leader with maxStalenessMs counts what it is just applying', async () => {
+  test('a local read with maxStalenessMs succeeds on a leader that has writes in progress', async () => {
     await begin()
     await cluster.clock.run(200)
     const { leader } = cluster
@@ -184,7 +184,7 @@ describe('a local read', () => {
     }
   })
 
-  test('of a leader with maxStalenessMs is not refused because more is committed while it waits', async () => {
+  test('a local read with maxStalenessMs on a leader is not rejected because more entries commit while it waits', async () => {
     await begin()
     await cluster.clock.run(200)
     const { leader } = cluster
@@ -210,7 +210,7 @@ describe('a local read', () => {
     await cluster.settled(Promise.all([first, second]))
   })
 
-  test('refuses options that make no sense', async () => {
+  test('read() rejects invalid options with RAFT_INVALID_OPTION', async () => {
     await begin()
     for (const options of [
       { consistency: 'stale' },
@@ -229,7 +229,7 @@ describe('a local read', () => {
 })
 
 describe('ready', () => {
-  test('waits until what was committed is applied here', async () => {
+  test('ready() waits until the committed entries are applied locally', async () => {
     await begin()
     const [follower] = cluster.followers
     const other = cluster.followers[1]!
@@ -245,7 +245,7 @@ describe('ready', () => {
     expect(other.status().ready).toBe(true)
   })
 
-  test('ends at its deadline and says what the node waits for', async () => {
+  test('ready() times out with an error that explains what the node is waiting for', async () => {
     cluster = new TestCluster()
     await cluster.node('a').start()
     const error = await errorOf(cluster.settled(cluster.node('a').ready({ timeoutMs: 1_000 })))
@@ -253,7 +253,7 @@ describe('ready', () => {
     expect(error.message).toContain('1 of 3 voters')
   })
 
-  test('does not hold any more when the leader is lost', async () => {
+  test('status().ready becomes false when the leader is lost', async () => {
     await begin()
     cluster.network.isolate(...cluster.ids)
     const { leader } = cluster
@@ -265,7 +265,7 @@ describe('ready', () => {
 })
 
 describe('waitFor', () => {
-  test('resolves with the first status that holds, looked at after each change', async () => {
+  test('waitFor checks its predicate after each change and resolves with the first matching status', async () => {
     await begin()
     const [follower] = cluster.followers
     const target = cluster.leader.status().lastApplied + 3
@@ -274,7 +274,7 @@ describe('waitFor', () => {
     expect((await cluster.settled(waiting)).lastApplied).toBe(target)
   })
 
-  test('rejects with what the condition throws', async () => {
+  test('waitFor rejects with the error that its predicate throws', async () => {
     await begin()
     const failure = new Error('mine')
     const waiting = cluster.leader.waitFor(() => {

@@ -13,7 +13,7 @@ afterEach(async () => {
 })
 
 describe('status', () => {
-  test('names every fact that it promises', async () => {
+  test('status() reports role, term, indexes and peers on the leader and on a follower', async () => {
     const { leader } = await begin()
     const [follower] = cluster!.followers
     await cluster!.settled(leader.propose(bytes(1)))
@@ -46,7 +46,7 @@ describe('status', () => {
     expect(follower!.status().leaderContactMs).toBeLessThanOrEqual(50)
   })
 
-  test('says on the leader how long entries take to be committed, while some are', async () => {
+  test('status().commitMs is the recent commit latency on the leader, and null when idle or on a follower', async () => {
     const { leader } = await begin()
     await cluster!.clock.run(20_000)
     expect(leader.status().commitMs).toBeNull()
@@ -59,7 +59,7 @@ describe('status', () => {
     expect(leader.status().commitMs).toBeNull()
   })
 
-  test('says on the leader how many more voters may fail, and learners count for nothing', async () => {
+  test('faultTolerance on the leader is the number of further voters that may fail, ignoring learners', async () => {
     const { leader, network, clock } = await begin({ ids: ['a', 'b', 'c', 'd', 'e', 'f'] })
     const [learner, ...voters] = cluster!.followers
     await cluster!.settled(leader.demote(learner!.id))
@@ -78,22 +78,25 @@ describe('status', () => {
   test.each([
     ['b', 'old'],
     ['e', 'new'],
-  ])("counts a joint change by the half that bears less: '%s' of the %s voters is away", async (away) => {
-    const { leader, network, clock } = await begin({ ids: ['a', 'b', 'c', 'd', 'e'] })
-    const withVotes = (voters: string): readonly MemberSpec[] =>
-      [...'abcde'].map((id) => ({ id, address: `${id}:1`, suffrage: voters.includes(id) ? 'voter' : 'learner' }))
-    await cluster!.settled(leader.changeMembership(withVotes('abc')))
-    const isJoint = (): boolean => leader.status().configuration.votersOutgoing.length > 0
-    network.isLost = ({ message }) => message.type === 'appendEntries' && isJoint()
-    leader.changeMembership(withVotes('ade')).catch(() => {})
-    await cluster!.runUntil(isJoint)
-    expect(leader.status().lossesBorne).toBe(1)
-    network.isLost = ({ from, message }) => from === away || message.type === 'appendEntries'
-    await clock.run(200)
-    expect([isJoint(), leader.status().lossesBorne]).toEqual([true, 0])
-  })
+  ])(
+    "faultTolerance in a joint configuration is that of the weaker half: '%s' of the %s voters is down",
+    async (away) => {
+      const { leader, network, clock } = await begin({ ids: ['a', 'b', 'c', 'd', 'e'] })
+      const withVotes = (voters: string): readonly MemberSpec[] =>
+        [...'abcde'].map((id) => ({ id, address: `${id}:1`, suffrage: voters.includes(id) ? 'voter' : 'learner' }))
+      await cluster!.settled(leader.changeMembership(withVotes('abc')))
+      const isJoint = (): boolean => leader.status().configuration.votersOutgoing.length > 0
+      network.isLost = ({ message }) => message.type === 'appendEntries' && isJoint()
+      leader.changeMembership(withVotes('ade')).catch(() => {})
+      await cluster!.runUntil(isJoint)
+      expect(leader.status().lossesBorne).toBe(1)
+      network.isLost = ({ from, message }) => from === away || message.type === 'appendEntries'
+      await clock.run(200)
+      expect([isJoint(), leader.status().lossesBorne]).toEqual([true, 0])
+    },
+  )
 
-  test('says that a leader hears no quorum', async () => {
+  test('status() reports quorumOk false and an explanation when the leader hears from no quorum', async () => {
     const { leader, network, clock } = await begin()
     network.isLost = ({ to }) => to === leader.id
     await clock.run(149)
@@ -103,8 +106,8 @@ describe('status', () => {
   })
 })
 
-describe('a candidate that reaches nobody', () => {
-  test('names whom it misses, and where they were last known', async () => {
+describe('an isolated candidate', () => {
+  test("an isolated candidate's explanation names the unreachable voters and their last known addresses", async () => {
     const { network } = await begin()
     const [asking, other] = cluster!.followers
     const { leader } = cluster!
@@ -117,8 +120,8 @@ describe('a candidate that reaches nobody', () => {
   })
 })
 
-describe('a candidate that voters can hear and do not agree with', () => {
-  test('is told that it may have been removed, when they had time to answer', async () => {
+describe('a candidate whose reachable voters withhold their votes', () => {
+  test("a candidate's explanation suggests that it was removed once reachable voters have had time to respond", async () => {
     const { network, clock } = await begin()
     const [asking, deaf] = cluster!.followers
     network.local(asking!.id).peerStatus(deaf!.id, 'up')
@@ -138,7 +141,7 @@ describe('a candidate that voters can hear and do not agree with', () => {
 })
 
 describe('late timers', () => {
-  test('a node whose process stood still hears what arrived before it judges its leader (H105, H16)', async () => {
+  test('after a process pause, a node handles pending messages before it times out its leader (H105, H16)', async () => {
     const { leader, clock } = await begin()
     const terms = () => [...cluster!.nodes.values()].map((node) => node.status().currentTerm)
     for (let pause = 0; pause < 10; pause++) {
@@ -149,7 +152,7 @@ describe('late timers', () => {
     expect(leader.isLeader).toBe(true)
   })
 
-  test('wall clocks that jump by a day change nothing but timestamps, which never fall (H106, H127)', async () => {
+  test('wall clock jumps of a day cause no election, and entry timestamps never decrease (H106, H127)', async () => {
     const { leader, clock } = await begin()
     await cluster!.settled(leader.propose(bytes(1)))
     clock.wallOffset += 86_400_000
@@ -164,8 +167,8 @@ describe('late timers', () => {
   })
 })
 
-describe('a follower at its limit', () => {
-  test('takes the entries without which those that it holds can not be committed', async () => {
+describe('a follower at limits.uncommittedBytes', () => {
+  test('a follower at its byte limit still accepts the entries needed to commit those it already holds', async () => {
     const limits = { limits: { uncommittedBytes: 20, commandBytes: 10 }, electionTimeoutMs: 600 }
     const { leader, network, clock } = await begin({ perNode: { a: limits, b: limits } })
     expect(leader.id).toBe('c')

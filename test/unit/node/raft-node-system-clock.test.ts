@@ -2,8 +2,8 @@ import { MemoryNetwork, memoryStorage, presets, RaftNode } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { errorOf } from '../../support/test-cluster.js'
 
-describe('a cluster on the clock of the platform', () => {
-  test('elects, replicates, reads on every node and stops, with nothing but defaults', async () => {
+describe('a cluster on the system clock', () => {
+  test('a cluster on the system clock with default options elects, replicates, reads on every node and stops', async () => {
     const network = new MemoryNetwork()
     const bootstrap = ['a', 'b', 'c'].map((id) => ({ id, address: `${id}:1` }))
     const nodes = bootstrap.map(({ id }) => {
@@ -30,7 +30,7 @@ describe('a cluster on the clock of the platform', () => {
     expect(nodes.map(({ node }) => node.status().role)).toEqual(['stopped', 'stopped', 'stopped'])
   })
 
-  test('takes back what it gives, and tells of no leader before there is a cluster', async () => {
+  test('the API accepts the members that status() returns, and no leader event fires before the bootstrap completes', async () => {
     const network = new MemoryNetwork()
     const bootstrap = ['a', 'b', 'c'].map((id) => ({ id, address: `${id}:1` }))
     const heard: (string | undefined)[] = []
@@ -52,7 +52,7 @@ describe('a cluster on the clock of the platform', () => {
     await Promise.all(nodes.map((node) => node.stop()))
   })
 
-  test('leaves the event loop its turns where neither the snapshot nor its store ever waits', async () => {
+  test('takeSnapshot yields to the event loop even if neither the state machine nor the store ever waits', async () => {
     let turns = 0
     const count = (): void => {
       turns += 1

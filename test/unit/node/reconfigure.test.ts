@@ -45,7 +45,7 @@ describe('reconfigure', () => {
     [{ limits: { commandBytes: 8 * 1024 * 1024 } }, /limits.commandBytes is 8388608, which with 128 bytes of headers/],
     [{ limits: { snapshotChunkBytes: 8 * 1024 * 1024 } }, /limits.snapshotChunkBytes is 8388608, which with/],
     [{ limits: { appendEntries: 65_537 } }, /limits.appendEntries is 65537/],
-  ])('refuses %o and says why', async (changes, message) => {
+  ])('reconfigure rejects %o with a descriptive error', async (changes, message) => {
     const { node } = await running()
     const error = refusalOf(() => node.reconfigure(changes as Changes))
     expect(error.code).toBe('RAFT_INVALID_OPTION')
@@ -53,7 +53,7 @@ describe('reconfigure', () => {
     await node.stop()
   })
 
-  test('does all of it or nothing', async () => {
+  test('reconfigure applies no change if any of them is invalid', async () => {
     const { node, clock } = await running({ codec: { encode: (value) => value, decode: (data) => data } })
     const wrong = { limits: { commandBytes: 4 }, snapshot: { everyEntries: 1 }, heartbeatIntervalMs: 10_000 }
     expect(refusalOf(() => node.reconfigure(wrong)).code).toBe('RAFT_INVALID_OPTION')
@@ -64,7 +64,7 @@ describe('reconfigure', () => {
     await node.stop()
   })
 
-  test('leaves what is left out, or undefined, as it is', async () => {
+  test('reconfigure leaves omitted and undefined options unchanged', async () => {
     const { node, clock } = await running({ limits: { commandBytes: 4 } })
     const isTooLarge = async (size: number) => {
       const code = node.propose(new Uint8Array(size)).then(
@@ -88,7 +88,7 @@ describe('reconfigure', () => {
     await node.stop()
   })
 
-  test('before the start holds from the start on', async () => {
+  test('reconfigure before start() takes effect from the start', async () => {
     const { node, clock } = single()
     node.reconfigure({ limits: { commandBytes: 2 } })
     await node.start()
@@ -97,7 +97,7 @@ describe('reconfigure', () => {
     await node.stop()
   })
 
-  test('is refused by a node that stops, was stopped, or failed', async () => {
+  test('reconfigure throws RAFT_STOPPED on a node that is stopping, stopped or failed', async () => {
     const stopped = await running()
     const stopping = stopped.node.stop()
     expect(refusalOf(() => stopped.node.reconfigure({})).code).toBe('RAFT_STOPPED')
@@ -112,7 +112,7 @@ describe('reconfigure', () => {
     expect(refusalOf(() => failed.node.reconfigure({})).code).toBe('RAFT_STOPPED')
   })
 
-  test('says so in the log', async () => {
+  test('reconfigure logs the changed options', async () => {
     const stage = await new SnapshotStage().start()
     stage.node.reconfigure(presets.wan)
     expect(stage.said('Options changed')[0]?.fields).toEqual({ node: 'a', ...presets.wan })
@@ -120,8 +120,8 @@ describe('reconfigure', () => {
   })
 })
 
-describe('other limits', () => {
-  test('hold from the next call on: uncommittedBytes', async () => {
+describe('changing limits', () => {
+  test('a new limits.uncommittedBytes applies from the next call', async () => {
     const { node, clock, logStore } = await running()
     logStore.isHeld = true
     const first = node.propose(new Uint8Array(60))
@@ -144,7 +144,7 @@ describe('other limits', () => {
     await node.stop()
   })
 
-  test('that are below what is in use refuse what comes, and lose nothing', async () => {
+  test('lowering limits below current usage rejects new proposals and loses no pending ones', async () => {
     const { node, clock, logStore } = await running()
     logStore.isHeld = true
     const first = node.propose(new Uint8Array(500))
@@ -161,7 +161,7 @@ describe('other limits', () => {
     await node.stop()
   })
 
-  test('bound the next message of entries: appendEntries', async () => {
+  test('a new limits.appendEntries caps the next AppendEntries message', async () => {
     const cluster = await new TestCluster().start()
     const { leader } = cluster
     leader.reconfigure({ limits: { appendEntries: 2 } })
@@ -176,7 +176,7 @@ describe('other limits', () => {
   })
 })
 
-describe('larger commands', () => {
+describe('raising size limits', () => {
   /** Two voters of which the second takes only small messages. */
   async function pair(maxMessageBytes: number) {
     const network = new MemoryNetwork()
@@ -206,7 +206,7 @@ describe('larger commands', () => {
     }
   }
 
-  test('are refused while a member is connected that could not take them, with both numbers', async () => {
+  test('reconfigure rejects a size limit that a connected member cannot receive, with both sizes in the error', async () => {
     const nodes = await pair(2_128)
     const [node] = nodes
     if (node === undefined) throw new Error('there is one')
@@ -225,8 +225,8 @@ describe('larger commands', () => {
   })
 })
 
-describe('another snapshot policy', () => {
-  test('asks for a snapshot at once where one is due by it', async () => {
+describe('changing the snapshot policy', () => {
+  test('a new snapshot policy triggers a snapshot immediately if one is now due', async () => {
     const stage = await new SnapshotStage().start()
     await stage.propose(1, 2, 3)
     expect(stage.said('Snapshot created')).toHaveLength(0)
@@ -243,7 +243,7 @@ describe('another snapshot policy', () => {
     await stage.node.stop()
   })
 
-  test('begins a new interval, and ends the old one', async () => {
+  test('changing snapshot.everyMs cancels the old interval and starts a new one', async () => {
     const stage = await new SnapshotStage({ snapshot: { everyMs: 100_000 } }).start()
     await stage.propose(1)
     stage.node.reconfigure({ snapshot: { everyMs: 1_000 } })
@@ -256,7 +256,7 @@ describe('another snapshot policy', () => {
     await stage.node.stop()
   })
 
-  test('of the same interval lets it go on', async () => {
+  test('setting snapshot.everyMs to the same value does not restart the interval', async () => {
     const stage = await new SnapshotStage({ snapshot: { everyMs: 1_000 } }).start()
     await stage.propose(1)
     for (let round = 0; round < 13; round++) {
@@ -268,8 +268,8 @@ describe('another snapshot policy', () => {
   })
 })
 
-describe('other timings', () => {
-  test('change how often a leader is heard, from the next heartbeat on, and nobody campaigns', async () => {
+describe('changing timings', () => {
+  test('a new heartbeatIntervalMs applies from the next heartbeat and causes no election', async () => {
     const cluster = await new TestCluster({ options: presets.wan }).start()
     const { leader } = cluster
     const { currentTerm } = leader.status()
@@ -292,7 +292,7 @@ describe('other timings', () => {
     await Promise.all(cluster.ids.map((id) => cluster.node(id).stop({ transferMs: 0 })))
   })
 
-  test('are those by which a dead leader is replaced', async () => {
+  test('a new electionTimeoutMs determines how soon a failed leader is replaced', async () => {
     const cluster = await new TestCluster({ options: { electionTimeoutMs: 2_000, heartbeatIntervalMs: 50 } }).start()
     const { leader, followers } = cluster
     for (const id of cluster.ids) cluster.node(id).reconfigure(presets.lan)
@@ -303,7 +303,7 @@ describe('other timings', () => {
     await Promise.all(cluster.ids.map((id) => cluster.node(id).stop({ transferMs: 0 })))
   })
 
-  test('of a stop are those of now', async () => {
+  test('stop() uses the reconfigured timeouts', async () => {
     const held = await running({ electionTimeoutMs: 30_000 })
     held.node.reconfigure(presets.lan)
     held.logStore.isHeld = true

@@ -6,7 +6,7 @@ let cluster: TestCluster
 afterEach(async () => cluster?.stop())
 
 describe('replicas', () => {
-  it('resolves as soon as so many voters hold the entry durably, on the leader and elsewhere', async () => {
+  it('replicas resolves once the requested number of voters have the entry durably, on leader and follower', async () => {
     cluster = await new TestCluster().start()
     for (const node of [cluster.leader, cluster.followers[0]!]) {
       const { index } = await cluster.settled(node.propose(bytes(1)))
@@ -15,7 +15,7 @@ describe('replicas', () => {
     }
   })
 
-  it('gives what there is when the time is up, and rejects nobody for that', async () => {
+  it('replicas resolves with the current count on timeout instead of rejecting', async () => {
     cluster = await new TestCluster().start()
     const [down, other] = cluster.followers
     cluster.network.isolate(down!.id)
@@ -27,7 +27,7 @@ describe('replicas', () => {
     }
   })
 
-  it('waits for one that comes back, and does not count what is in memory only', async () => {
+  it('replicas waits for a slow voter and does not count entries that are only in memory', async () => {
     cluster = await new TestCluster().start()
     const [slow] = cluster.followers
     const store = cluster.store(slow!.id)
@@ -42,7 +42,7 @@ describe('replicas', () => {
     expect(await cluster.settled(counted)).toBe(3)
   })
 
-  it('asks again where the question or its answer was lost', async () => {
+  it('replicas retries when its request or the response is lost', async () => {
     cluster = await new TestCluster().start()
     const [follower] = cluster.followers
     const { index } = await cluster.settled(follower!.propose(bytes(1)))
@@ -54,7 +54,7 @@ describe('replicas', () => {
     expect(lost.replicasResponse).toBeGreaterThan(1)
   })
 
-  it('of a cluster without a leader gives nothing, and says why it ends early', async () => {
+  it('replicas resolves to 0 without a leader, and rejects on abort, stop or invalid arguments', async () => {
     cluster = await new TestCluster().start()
     const [follower] = cluster.followers
     cluster.network.isolate(follower!.id)

@@ -48,14 +48,14 @@ function follower(maxMessageBytes = 1_000_000) {
   return { clock, state, peers, pushed, budget, proposals, propose, forwardAll, apply }
 }
 
-describe('forwards of a node', () => {
-  test('carry the calls of a turn together, as far as one message holds', async () => {
+describe('forwarded proposals', () => {
+  test('a follower batches the proposals of one turn into as few forwards as the message size allows', async () => {
     const { propose, forwardAll } = follower(96 + 3 * (32 + 10))
     for (let call = 0; call < 7; call++) void propose(new Uint8Array(10))
     expect(forwardAll()).toBe(3)
   })
 
-  test('wait while the leader takes this node for a stranger, and go when it no longer does', () => {
+  test('a follower holds back forwards while the leader treats it as a stranger, and sends them afterwards', () => {
     const { peers, pushed, proposals, propose, forwardAll } = follower()
     peers.isTakenForStranger = true
     void propose(bytes(1))
@@ -69,7 +69,7 @@ describe('forwards of a node', () => {
     expect(forwardAll()).toBe(1)
   })
 
-  test('are at most a window at once: at the bound, and beyond it', async () => {
+  test('a follower has at most FORWARD_WINDOW forwards in flight', async () => {
     const { proposals, propose, forwardAll } = follower(96 + 32 + 10)
     for (let call = 0; call < FORWARD_WINDOW + 1; call++) void propose(new Uint8Array(10))
     expect(forwardAll()).toBe(FORWARD_WINDOW)
@@ -79,7 +79,7 @@ describe('forwards of a node', () => {
     expect(proposals.hasWaiting).toBe(false)
   })
 
-  test('of a batch are resolved each by its own index', async () => {
+  test('each proposal in a forwarded batch resolves with its own index', async () => {
     const { proposals, propose, forwardAll, apply } = follower()
     const calls = [propose(bytes(1)), propose(bytes(2), bytes(3)), propose(bytes(4))]
     forwardAll()
@@ -92,7 +92,7 @@ describe('forwards of a node', () => {
     ])
   })
 
-  test('that were applied before the answer came are resolved by it, or rejected where another term stands (H116)', async () => {
+  test('a forward applied before its response arrives resolves, or is rejected if another term took its index (H116)', async () => {
     const { proposals, propose, forwardAll, apply } = follower()
     const calls = [propose(bytes(1)), propose(bytes(2))]
     forwardAll()
@@ -103,7 +103,7 @@ describe('forwards of a node', () => {
     expect(await errorOf(calls[1]!)).toMatchObject({ code: 'RAFT_LEADERSHIP_LOST', outcome: 'rejected' })
   })
 
-  test('whose results are no longer kept are unknown: at the bound, and beyond it', async () => {
+  test("a forward has outcome 'unknown' once its result is older than the last APPLIED_RESULTS entries", async () => {
     for (const [firstIndex, isKept] of [
       [2, true],
       [1, false],
@@ -118,7 +118,7 @@ describe('forwards of a node', () => {
     }
   })
 
-  test('give back their bytes and their place when they settle, however they do', async () => {
+  test('a forward releases its bytes and its slot whether it is refused, applied, timed out or lost', async () => {
     const { proposals, budget, propose, forwardAll, clock, state, apply } = follower()
     const refused = propose(bytes(1))
     forwardAll()
@@ -142,8 +142,8 @@ describe('forwards of a node', () => {
   })
 })
 
-describe('a forward of a term that is over', () => {
-  test('still hears what its leader has to say, for a heartbeat interval', async () => {
+describe('a forward from a previous term', () => {
+  test("a forward from a previous term waits one heartbeat interval for the old leader's response", async () => {
     const { proposals, propose, forwardAll, clock, state, apply } = follower()
     const taken = propose(bytes(1))
     forwardAll()
@@ -168,7 +168,7 @@ describe('a forward of a term that is over', () => {
 })
 
 describe('a refused forward', () => {
-  test('is not held back where a later leader was given the next one: everybody would wait for that', async () => {
+  test('a refused forward fails instead of being retried if a later one already went to a new leader', async () => {
     const { proposals, propose, forwardAll, state } = follower()
     const first = propose(bytes(1))
     forwardAll()
@@ -182,7 +182,7 @@ describe('a refused forward', () => {
     expect(forwardAll(2)).toBe(1)
   })
 
-  test('waits some heartbeat intervals for the answer to a later one, and no longer', async () => {
+  test('a refused forward waits at most PATIENCE_INTERVALS heartbeat intervals for the response to a later one', async () => {
     const { proposals, propose, forwardAll, clock } = follower()
     const first = propose(bytes(1))
     forwardAll()
@@ -197,7 +197,7 @@ describe('a refused forward', () => {
     expect(await errorOf(first)).toMatchObject({ code: 'RAFT_TRANSFERRING', outcome: 'rejected', retryable: true })
   })
 
-  test('that is too large costs nobody else anything', async () => {
+  test('when a batch is refused as too large, only the oversized proposal fails and the others are resent', async () => {
     const { proposals, propose, forwardAll, apply, clock } = follower()
     const [small, large, other] = [propose(bytes(1)), propose(new Uint8Array(99)), propose(bytes(3))]
     forwardAll()
@@ -213,7 +213,7 @@ describe('a refused forward', () => {
 })
 
 describe('AppliedResults', () => {
-  test('keeps the newest results and says which are gone', () => {
+  test("AppliedResults keeps the newest results and reports older ones as 'gone'", () => {
     const results = new AppliedResults()
     for (let index = 5; index < 5 + APPLIED_RESULTS + 3; index++) results.add(index, 1, `r${index}`)
     expect(results.at(7)).toEqual({ type: 'gone' })

@@ -49,8 +49,8 @@ function stage() {
   return { now, open, traces, propose, looksAt: (act: () => void) => ((looks = 0), act(), looks) }
 }
 
-describe('the traces of proposals', () => {
-  it('end for a member when that has answered, also while further ones begin to wait for it', () => {
+describe('ProposalTraces', () => {
+  it('a raft.replicate span ends when its member acknowledges, even while newer spans are being opened', () => {
     const { now, open, propose } = stage()
     propose()
     propose()
@@ -60,7 +60,7 @@ describe('the traces of proposals', () => {
     expect(open).toEqual(['raft.replicate 2', 'raft.replicate 3'])
   })
 
-  it('cost no more while a thousand of them wait for a member that is down', () => {
+  it('tracing a proposal costs no more when 1,000 traces are waiting for a member that is down', () => {
     const { propose, looksAt } = stage()
     const first = looksAt(propose)
     for (let count = 0; count < 1_000; count++) propose()
