@@ -1,5 +1,5 @@
-// Moments at which code of the application runs in the middle of the node's work, and states at the edge of what is
-// possible: outcomes stay true, what is stopped stays stopped, and a cluster always finds a leader.
+// Application code that runs in the middle of the node's work, and extreme states. Outcomes stay accurate, a stopped
+// node stays stopped, and a cluster always elects a leader.
 import type { Message } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
 import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'

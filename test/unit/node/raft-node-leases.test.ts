@@ -1,4 +1,5 @@
-// Reads by lease on whole nodes: what travels, what is stored, and what becomes of a query that outlives its lease.
+// Lease reads on full nodes: which messages are sent, what is persisted, and what happens to a query that outlives its
+// lease.
 import { afterEach, describe, expect, test } from 'vitest'
 import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../support/test-cluster.js'
 
@@ -63,7 +64,7 @@ describe('lease reads', () => {
     const query = (): Promise<number> => new Promise((resolve) => finish.push(() => resolve(finish.length)))
     const read = leader.read(query, { consistency: 'lease' })
     await cluster.runUntil(() => finish.length === 1)
-    // Heartbeats go on and are answered, but not in time: none of the answers renews the lease.
+    // Heartbeats continue, but the responses are dropped, so the lease isn't renewed.
     network.isLost = ({ message }) => message.type === 'heartbeatResponse'
     await cluster.runUntil(() => leader.status().leaseRemainingMs === 0)
     finish[0]!()

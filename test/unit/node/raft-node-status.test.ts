@@ -51,7 +51,7 @@ describe('status', () => {
     await cluster!.clock.run(20_000)
     expect(leader.status().commitMs).toBeNull()
     await cluster!.settled(leader.propose(bytes(1)))
-    // To a follower and back: each message takes a millisecond, and a write none.
+    // One round trip to a follower: each message takes 1 ms, and writes take no time.
     expect(leader.status().commitMs).toBe(2)
     await cluster!.clock.run(100)
     expect(cluster!.followers.map((node) => node.status().commitMs)).toEqual([null, null])

@@ -1,4 +1,4 @@
-// `node.reconfigure`: all of it or nothing, key by key, in force at once.
+// `node.reconfigure` is atomic, merges options key by key, and takes effect immediately.
 import { MemoryNetwork, MemorySnapshotStore, presets, RaftNode, type RaftNodeOptions } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { bytes, errorOf, TestCluster, TestLogStore } from '../../support/test-cluster.js'
@@ -80,7 +80,7 @@ describe('reconfigure', () => {
     expect(await isTooLarge(5)).toBe(true)
     node.reconfigure({ limits: { commandBytes: 6 } })
     expect([await isTooLarge(6), await isTooLarge(7)]).toEqual([false, true])
-    // A step at a time: neither of these would be taken with the defaults for the other.
+    // Each change is validated against the current values, not the defaults.
     node.reconfigure({ electionTimeoutMs: 3_000 })
     node.reconfigure({ heartbeatIntervalMs: 1_000 })
     node.reconfigure(presets.wan)
@@ -133,7 +133,7 @@ describe('changing limits', () => {
     void node.writable().then(() => void (isWritable = true))
     await clock.run(5)
     expect(isWritable).toBe(false)
-    // Who waits for room hears of it without anything else that happens.
+    // Raising the limit is enough to resolve a pending writable().
     node.reconfigure({ limits: { uncommittedBytes: 1_000 } })
     await clock.run(5)
     expect(isWritable).toBe(true)
@@ -177,7 +177,7 @@ describe('changing limits', () => {
 })
 
 describe('raising size limits', () => {
-  /** Two voters of which the second takes only small messages. */
+  /** Starts two voters, of which the second accepts messages only up to `maxMessageBytes`. */
   async function pair(maxMessageBytes: number) {
     const network = new MemoryNetwork()
     const bootstrap = ['a', 'b'].map((id) => ({ id, address: id }))
@@ -234,7 +234,7 @@ describe('changing the snapshot policy', () => {
     await stage.clock.run(10)
     expect(stage.said('Snapshot created')).toHaveLength(1)
     expect(stage.node.status().firstIndex).toBe(1)
-    // The other key stands: nothing is trailing from the next one on, which everyEntries still asks for.
+    // everyEntries is kept and triggers the next snapshot, which leaves no trailing entries.
     stage.node.reconfigure({ snapshot: { trailingEntries: 0 } })
     await stage.propose(4, 5, 6)
     await stage.clock.run(1_000)

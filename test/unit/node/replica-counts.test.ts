@@ -1,4 +1,4 @@
-// How many voters hold an entry, asked on any node.
+// `replicas`: how many voters have an entry. It can be called on any node.
 import { afterEach, describe, expect, it } from 'vitest'
 import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 

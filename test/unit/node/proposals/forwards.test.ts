@@ -10,7 +10,7 @@ import { Proposals } from '../../../../src/node/proposals/proposals.js'
 import { bytes, errorOf, ManualClock } from '../../../support/test-cluster.js'
 import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-runtime.js'
 
-/** A follower of 'b' in term 1, whose core is the test. */
+/** Builds a follower of 'b' in term 1. The test plays the part of the core. */
 function follower(maxMessageBytes = 1_000_000) {
   const clock = new ManualClock()
   const runtime = new FakeRuntime({ clock, heartbeatIntervalMs: 50 })
@@ -25,7 +25,7 @@ function follower(maxMessageBytes = 1_000_000) {
   const calls = { pending: new PendingCalls(clock, NODE_RULES), awaitsCondition: false }
   const proposals = new Proposals(runtime, { calls, budget, peers })
   let number = 0
-  /** What the core does with each batch: a forward with the next number. Returns how many there were. */
+  /** Acts as the core: forwards each batch under the next number. Returns the number of batches. */
   const forwardAll = (term = 1) => {
     let batches = 0
     for (let batch = proposals.next(); batch !== null; batch = proposals.next()) {

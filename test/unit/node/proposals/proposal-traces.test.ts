@@ -1,11 +1,11 @@
-// Traces of proposals that are over on this node while members have still to answer.
+// Traces of proposals that have completed on this node while some members have not yet acknowledged them.
 import { describe, expect, it } from 'vitest'
 import type { CoreState } from '../../../../src/core/state.js'
 import type { ProposalTrace } from '../../../../src/node/proposals/proposal-trace.js'
 import { ProposalTraces } from '../../../../src/node/proposals/proposal-traces.js'
 import { FakeRuntime } from '../../../support/fake-runtime.js'
 
-/** Leads with b, which has everything at once, and c, which has what `slowIndex` says. */
+/** Builds a leader with two peers: 'b' acknowledges everything immediately, 'c' only up to `slowIndex`. */
 function stage() {
   let looks = 0
   const now = { index: 0, slowIndex: 0 }
