@@ -9,7 +9,7 @@ import type { ResolvedOptions } from './options/options.js'
 /** The extra arguments that this library's own instruments get. */
 type InnerParts = Pick<ResolvedOptions, 'id' | 'logger' | 'transport'>
 
-/** It may also watch the core. The symbol isn't part of the public API. */
+/** An instrument that can also observe the core. The symbol isn't part of the public API. */
 interface WatchingInstrument<Node> extends InstrumentFor<Node> {
   readonly [INTERNALS]?: ((node: InnerParts) => CoreObserver | void) | undefined
 }

@@ -1,6 +1,6 @@
-// Tasks that the application runs while this node leads. A task begins when the first entry of the term is applied here. A signal tells it
-// when the leadership is over, and it never runs for two leaderships at once. Another leader may already be active before the task is
-// notified (H38), so its proposals carry the term.
+// Runs application tasks while this node is the leader. A task starts when the first entry of the term is applied
+// locally. Its signal aborts when leadership ends, and runs for two terms never overlap. Another leader may already be
+// active before the task is notified (H38), so its proposals carry the term.
 import type { NodeId, Term } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import type { Logger } from '../interfaces/logger.js'
@@ -13,7 +13,7 @@ const MAX_LEADERSHIP_TASKS = 1_024
 
 interface Registered {
   readonly task: LeadershipTask
-  /** The term in which it last began; 0 for none. */
+  /** The term in which the task last started; 0 if it never has. */
   term: Term
   /** Null unless the task is running. */
   abort: AbortController | null
@@ -32,7 +32,10 @@ export class LeadershipTasks {
     this.#logger = logger
   }
 
-  /** Returns a function that ends the task: its signal aborts, and it never begins again. @throws RaftError RAFT_OVERLOADED */
+  /**
+   * Registers a task. Returns a function that cancels it: its signal aborts, and it never starts again. @throws
+   * RaftError RAFT_OVERLOADED
+   */
   add(task: LeadershipTask): () => void {
     if (this.#registered.size >= MAX_LEADERSHIP_TASKS) {
       throw new RaftError(
@@ -42,7 +45,7 @@ export class LeadershipTasks {
     }
     const registered: Registered = { task, term: 0, abort: null, isOver: false }
     this.#registered.add(registered)
-    // Later, so that the caller has the function that ends the task before it begins.
+    // Deferred, so that the caller has the cancel function before the task starts.
     microtask(() => this.#beginOrAbort(registered))
     return () => {
       registered.isOver = true
@@ -81,7 +84,7 @@ export class LeadershipTasks {
       }
     }
     registered.abort = null
-    // Meanwhile this node may have begun to lead in another term.
+    // This node may have become the leader of a later term in the meantime.
     this.#beginOrAbort(registered)
   }
 }

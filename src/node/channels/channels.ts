@@ -1,5 +1,6 @@
-// The entry point of this room: application messages, as bytes, between the members that are currently up. They bypass the core and the
-// log, and need neither a leader nor a majority. Until somebody sends or listens, it sends nothing and has no timer.
+// Entry point of this component, which carries application messages, as bytes, between the members that are currently
+// up. The messages bypass the core and the log, and need neither a leader nor a quorum. It sends nothing and sets no
+// timer until a channel is used.
 import { CHANNELS_SINCE } from '../../codec/message-layout.js'
 import type { ChannelBatch, ChannelReceipt } from '../../core/channel-messages.js'
 import type { Message, ReadIndexRequest } from '../../core/messages.js'
@@ -16,19 +17,20 @@ import { CHANNEL_LIMITS } from './limits.js'
 import { Link } from './link.js'
 
 /**
- * Opens a connection, whose hello says whether the peer knows channels: followers have none to each other. Every release refuses this read,
- * since nobody leads term 0, and that answer shows that the connection works. No run of a node has boot 0.
+ * A probe that opens a connection, since followers aren't connected to each other. The connection's hello shows whether
+ * the peer supports channels. Every release rejects this read, because term 0 has no leader, and that response confirms
+ * that the connection works. No incarnation of a node has boot number 0.
  */
 const KNOCK: ReadIndexRequest = { type: 'readIndexRequest', term: 0, boot: 0, number: 0, byLease: false }
 
-/** Maximum number of older peers that we remember having warned about. More than a cluster has members. */
+/** Maximum number of outdated peers tracked to avoid repeating a warning. Exceeds the maximum cluster size. */
 const MAX_WARNED = 128
 
-/** A listener on a channel. Called within the transport's own calls, so it runs no application code. */
+/** A channel listener. It is called from inside transport callbacks, so it must not run application code. */
 export interface Receiver {
-  /** @param missed - how many messages from that sender were lost right before these */
+  /** @param missed - number of messages from this sender that were lost immediately before `items` */
   take(from: NodeId, items: readonly Uint8Array[], missed: number): void
-  /** The node has stopped, or failed with that error. */
+  /** Called when the node has stopped, or has failed with `failure`. */
   end(failure: unknown): void
 }
 
@@ -43,7 +45,7 @@ export class Channels implements Component {
   readonly #links = new Map<NodeId, Link>()
   readonly #knocked = new Set<NodeId>()
   readonly #warned = new BoundedMap<NodeId, true>(MAX_WARNED)
-  /** They are sent in the next turn: a transport is never called re-entrantly (H99). */
+  /** Receipts to send in the next turn, so that the transport is never called re-entrantly (H99). */
   #receipts: (readonly [NodeId, ChannelReceipt])[] = []
   #linkCount = 0
   #ticks = 0
@@ -76,7 +78,7 @@ export class Channels implements Component {
 
   /** Returns a function that stops listening. */
   listen(name: string, receiver: Receiver): () => void {
-    // A peer that failed to dial this node while it was away would otherwise back off before its next attempt.
+    // Connect to peers now: one that failed to dial this node while it was down would otherwise still be backing off.
     if (this.#receivers.size === 0) for (const { id } of this.#members) this.#knockAt(id)
     const all = this.#receivers.get(name) ?? new Set()
     this.#receivers.set(name, all.add(receiver))
@@ -85,7 +87,7 @@ export class Channels implements Component {
     }
   }
 
-  /** Whether the message was for this room. */
+  /** Handles channel messages. Returns false for any other message. */
   intercepts(from: NodeId, message: Message): boolean {
     switch (message.type) {
       case 'channelBatch':
@@ -104,7 +106,7 @@ export class Channels implements Component {
     }
   }
 
-  /** What was sent just before a stop still goes out. */
+  /** Shuts down the channels. On a clean stop, flushes the queued messages first. */
   close(failure?: unknown): void {
     if (failure === undefined) this.#turn()
     this.#timer?.cancel()
@@ -112,14 +114,14 @@ export class Channels implements Component {
     for (const all of [...this.#receivers.values()]) for (const receiver of [...all]) receiver.end(failure)
   }
 
-  /** It uses no store. */
+  /** Resolves immediately, because this component does no storage I/O. */
   async idle(): Promise<void> {}
 
   get #members(): readonly { readonly id: NodeId }[] {
     return this.#runtime.configuration?.members ?? []
   }
 
-  /** Every peer takes a batch whose name and items have this size. */
+  /** Batch size (name plus items) that every peer is guaranteed to accept. */
   get #maxBytes(): number {
     return surelyTakenBytes(this.#runtime.settings.limits)
   }
@@ -139,12 +141,15 @@ export class Channels implements Component {
     this.#names.add(name)
   }
 
-  /** A process that has just joined may ask for an answer before this node has heard that it is a member. */
+  /**
+   * Whether the peer is a member or is connected. A process that has just joined may expect a reply before this node
+   * learns of its membership.
+   */
   #isKnown(peer: NodeId): boolean {
     return this.#peers.protocolOf(peer) !== null || this.#members.some(({ id }) => id === peer)
   }
 
-  /** Null for this node itself. */
+  /** Returns the link to `peer`, creating it if needed; null for this node itself. */
   #linkTo(peer: NodeId): Link | null {
     if (peer === this.#runtime.options.id) return null
     let link = this.#links.get(peer)
@@ -207,8 +212,8 @@ export class Channels implements Component {
   }
 
   /**
-   * Only the hello of a connection that is up counts: since an earlier one the peer may have been upgraded, or rolled back. Forgets the
-   * link to a peer that doesn't support channels.
+   * Whether the peer is connected and supports channels. Only the current connection's hello counts, because the peer
+   * may have been upgraded or downgraded since an earlier one. Drops the link to a peer that doesn't support channels.
    */
   #isOpen(peer: NodeId): boolean {
     const version = this.#peers.protocolOf(peer)

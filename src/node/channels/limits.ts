@@ -1,18 +1,23 @@
 // Channel limits. docs/reference/channels.md says what happens when each is exceeded.
 
 interface ChannelLimits {
-  /** The same limit as for a map value. */
+  /** Maximum size of a message; the same limit as for a map value. */
   readonly messageBytes: number
-  /** Channels on which one run of a node may send: both ends keep a count for each. */
+  /** Maximum number of channels that one incarnation of a node may send on. Both ends keep a counter per channel. */
   readonly names: number
-  /** Sent to one peer and not confirmed. An entry waits for this much at most, and for one more batch. */
+  /**
+   * Maximum unacknowledged bytes in flight to one peer. A log entry queues behind at most this much, plus one batch.
+   */
   readonly windowBytes: number
-  /** Small messages travel together, up to this size. */
+  /** Small messages are batched up to this size. */
   readonly batchBytes: number
   /** Maximum backlog for one peer or one listener, measured by `weightOf`. */
   readonly waitingBytes: number
   readonly tickMs: number
-  /** How long a message waits for a peer. Unlike time, ticks don't accumulate while this process is paused (H105). */
+  /**
+   * How long a message stays queued for a peer. Measured in ticks, which don't advance while this process is paused
+   * (H105).
+   */
   readonly waitingTicks: number
 }
 
@@ -26,7 +31,10 @@ export const CHANNEL_LIMITS: ChannelLimits = {
   waitingTicks: 30,
 }
 
-/** The cost of a queued message, bytes. Its objects count too, or tiny messages would be nearly free. */
+/**
+ * Returns the memory cost of a queued message, in bytes. It includes object overhead, or tiny messages would be nearly
+ * free.
+ */
 export function weightOf(data: Uint8Array): number {
   return data.length + 256
 }

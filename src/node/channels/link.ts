@@ -1,28 +1,29 @@
-// The channel messages from this node to one peer: numbers them, keeps a window of them in flight, and queues a bounded backlog. Nothing is
-// sent twice. A message dropped here leaves a gap in the numbers, just like one lost in transit.
+// The stream of channel messages from this node to one peer. Assigns sequence numbers, limits the bytes in flight to a
+// window, and queues a bounded backlog. Nothing is retransmitted. A message dropped here leaves a gap in the sequence,
+// just like one lost in transit.
 import type { ChannelBatch, ChannelReceipt } from '../../core/channel-messages.js'
 import { Queue } from '../platform/queue.js'
 import { CHANNEL_LIMITS, weightOf } from './limits.js'
 
-/** A receipt is requested several times per window, so that the window never waits for one. */
+/** Receipts are requested several times per window, so that the sender doesn't stall waiting for one. */
 const RECEIPT_EVERY_BYTES = CHANNEL_LIMITS.windowBytes / 8
-/** Overhead of a batch apart from its items and name, and of an item apart from its data, bytes. */
+/** Framing overhead of a batch (excluding its name and items) and of each item, in bytes. */
 const BATCH_OVERHEAD_BYTES = 64
 const ITEM_OVERHEAD_BYTES = 4
 
-/** One message. The links of all peers share it. */
+/** A queued message, shared by the links to all peers. */
 export interface Posted {
   readonly name: string
   readonly data: Uint8Array
-  /** The tick after which it was posted. */
+  /** Tick count at the time the message was posted. */
   readonly tick: number
 }
 
-/** The messages of one channel, counted from 1. */
+/** Sequence counters of one channel. Sequence numbers start at 1. */
 interface Count {
-  /** The last one that was sent or dropped. */
+  /** Sequence number of the last message that was sent or dropped. */
   gone: number
-  /** The peer has everything up to here, or knows that it missed it. */
+  /** Last acknowledged sequence number: the peer has received every message up to it, or knows that it missed it. */
   confirmed: number
 }
 
@@ -42,7 +43,7 @@ export class Link {
     this.#transmit = transmit
   }
 
-  /** Nothing waits, and the peer knows of every message. */
+  /** Whether the queue is empty and the peer has acknowledged every message. */
   get isSettled(): boolean {
     return this.#waiting.size === 0 && this.#unconfirmed().length === 0
   }
@@ -53,7 +54,7 @@ export class Link {
     while (this.#waitingBytes > CHANNEL_LIMITS.waitingBytes) this.#shift()
   }
 
-  /** Drops what was posted before that tick. */
+  /** Drops the messages posted before `tick`. */
   expire(tick: number): void {
     while ((this.#waiting.first?.tick ?? tick) < tick) this.#shift()
   }
@@ -78,7 +79,10 @@ export class Link {
     }
   }
 
-  /** Announces the last numbers that the peer hasn't confirmed, so that it notices if the last messages were lost. */
+  /**
+   * Announces the last sequence number of each unacknowledged channel, so that the peer can detect the loss of trailing
+   * messages.
+   */
   ask(): void {
     // Requests must not pile up for a peer that never answers.
     const asked = this.#unconfirmed().slice(0, this.#isAnswering ? undefined : 1)
@@ -86,7 +90,10 @@ export class Link {
     for (const [name, { gone }] of asked) this.#send(name, gone + 1, [])
   }
 
-  /** What was sent before the batch that is confirmed has arrived or is lost: either way it has left the window. */
+  /**
+   * Handles a receipt. Everything sent before the acknowledged batch has either arrived or been lost, so it no longer
+   * counts against the window.
+   */
   confirm({ boot, link, name, last, sentBytes }: ChannelReceipt): void {
     const count = this.#counts.get(name)
     if (boot !== this.#name.boot || link !== this.#name.link || count === undefined) return

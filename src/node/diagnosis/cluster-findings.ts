@@ -1,4 +1,5 @@
-// Problems that only show when several statuses are compared: members that are down, dialled at the wrong address, unreachable or lagging.
+// Findings that require comparing several statuses: members that are down, dialled at the wrong address, unreachable or
+// lagging.
 import type { Member, NodeId } from '../../core/types.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-text.js'
 import type { PeerStatus } from '../driver/peer-status.js'
@@ -10,17 +11,20 @@ import { duration, type Finding, finding, isElsewhere, named, wrongAddress } fro
 import { isUnderRepair, standstillAmong } from './rollback-findings.js'
 import { isCaredFor, mayStayAway, sparesAmong, successionText } from './votes.js'
 
-/** An older release doesn't report whether a peer is silent: we assume so after this long without contact, ms. */
+/**
+ * Time without contact after which a peer counts as silent, in ms. Used for older releases, which don't report
+ * `silent`.
+ */
 const SILENT_MS = 5_000
-/** A peer that has been missing entries for this long won't catch up soon on its own, ms. */
+/** Lag duration after which a peer is unlikely to catch up on its own soon, in ms. */
 const BEHIND_MS = 30_000
-/** Within one region, a round trip takes less than this, ms. */
+/** Upper bound on a round trip within one region, in ms. */
 const DISTANT_MS = 10
 
 export function evenVoters(evidence: Evidence): readonly Finding[] {
   const { configuration } = evidence
   const voters = membersWithVote(configuration.members)
-  // In the middle of a change the number is about to change.
+  // Skip joint configurations, where the voter count is about to change.
   if (voters.length === 0 || voters.length % 2 === 1 || configuration.votersOutgoing.length > 0) return []
   if (isCaredFor(evidence) && sparesAmong(evidence).length > 0) return []
   const cause =
@@ -48,7 +52,7 @@ export function troublesOfPeers(evidence: Evidence): readonly Finding[] {
   })
 }
 
-/** Links that carry heartbeats but no entries, as the leader sees them or a former leader remembers them. */
+/** Reports links that deliver heartbeats but not entries, as seen by the leader or remembered by a former leader. */
 export function largeMessagesAmong({ nodes, leader }: Evidence): readonly Finding[] {
   return [...nodes.values()].flatMap(({ id, largeMessagesLostTo: peers = [] }) => {
     if (peers.length === 0) return []
@@ -62,7 +66,7 @@ export function largeMessagesAmong({ nodes, leader }: Evidence): readonly Findin
   })
 }
 
-/** Long-distance links that every write has to cross, and that slow it down. */
+/** Reports high-latency links to voters, which slow down every write. */
 export function distantVoters({ leader, members }: Evidence): readonly Finding[] {
   if (leader === null) return []
   return leader.peers.flatMap(({ id, roundTripMs }) => {
@@ -135,7 +139,10 @@ function down(evidence: Evidence, silent: SilentPeer): Finding {
   })
 }
 
-/** A sentence to append; empty if no vote is missing, or the leader runs an older release. */
+/**
+ * Returns a sentence on the remaining fault tolerance; empty if the member isn't a voter or the leader runs an older
+ * release.
+ */
 function marginText({ leader: { lossesBorne: more }, member }: SilentPeer): string {
   if (member.suffrage !== 'voter' || typeof more !== 'number') return ''
   return ` Meanwhile ${['no other voter', 'one more voter'][more] ?? `${more} more voters`} may fail.`
@@ -156,11 +163,11 @@ function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): Findin
   })
 }
 
-/** According to the nodes, there is no leader with a quorum. */
+/** Reports the cause when none of the statuses shows a leader with a quorum. */
 export function leaderless(evidence: Evidence): readonly Finding[] {
   const { leader, nodes, members, configuration } = evidence
   const running = [...nodes.values()].filter(isRunning)
-  // A node that follows a leader whose status we don't have is fine.
+  // A node may be following a healthy leader whose status we weren't given.
   if (leader !== null || members.length === 0 || running.some(({ quorumOk }) => quorumOk)) return []
   const isThere = (id: NodeId): boolean => running.some((status) => status.id === id || status.connected?.includes(id))
   const outgoing = configuration.votersOutgoing.map(({ id }) => id)

@@ -1,22 +1,23 @@
-// Organises the statuses of several nodes: which belong to the same cluster, who leads it, and who its members are.
+// Organises the statuses of several nodes: which nodes belong to the same cluster, which is the leader, and who the
+// members are.
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { RaftStatus } from '../driver/status.js'
 
 export interface Evidence {
-  /** Nodes of the cluster that most of them belong to, and those that belong to none yet. */
+  /** Nodes of the cluster that most statuses belong to, plus nodes that haven't joined a cluster yet. */
   readonly nodes: ReadonlyMap<NodeId, RaftStatus>
   /** Nodes of other clusters. */
   readonly strangers: readonly RaftStatus[]
-  /** The node that knows the most about the cluster: its leader, if that is among them. */
+  /** Status of the best-informed node: the leader, if its status is available. */
   readonly witness: RaftStatus
-  /** Null unless it is among them and has a quorum. */
+  /** The leader's status; null unless it is available and the leader has a quorum. */
   readonly leader: RaftStatus | null
-  /** According to the newest configuration that the witness knows. */
+  /** The members in the latest configuration known to `witness`. */
   readonly members: readonly Member[]
   readonly configuration: Configuration
 }
 
-/** Null if there are no statuses. */
+/** Builds the evidence from the statuses. Returns null if there are none. */
 export function evidenceOf(statuses: readonly RaftStatus[]): Evidence | null {
   const witness = [...statuses].sort((a, b) => weightOf(b, statuses) - weightOf(a, statuses) || later(b, a))[0]
   if (witness === undefined) return null
@@ -36,7 +37,10 @@ export function isRunning(status: RaftStatus | undefined): status is RaftStatus 
   return status !== undefined && status.role !== 'stopped' && status.role !== 'failed'
 }
 
-/** We believe the cluster that most nodes belong to and, within it, prefer a leader with a quorum. */
+/**
+ * Ranks a status by trustworthiness: prefers the cluster that most nodes belong to and, within it, a leader with a
+ * quorum.
+ */
 function weightOf(status: RaftStatus, statuses: readonly RaftStatus[]): number {
   const company = statuses.filter((other) => other.clusterId !== '' && isTogether(other, status)).length
   return 4 * company + (isLeading(status) ? 2 : 0) + (isRunning(status) ? 1 : 0)
@@ -50,12 +54,12 @@ function isLeading({ role, quorumOk }: RaftStatus): boolean {
   return role === 'leader' && quorumOk
 }
 
-/** A node that belongs to no cluster yet may belong to any. */
+/** Whether two nodes can be in the same cluster. A node that hasn't joined a cluster yet matches any. */
 function isTogether(one: RaftStatus, other: RaftStatus): boolean {
   return !differ(one.clusterId, other.clusterId) && !differ(one.foundingId, other.foundingId)
 }
 
-/** Whether both are known and unequal. An older release may leave them out. */
+/** Whether both values are known and differ. An older release may omit them. */
 function differ(one: string | undefined, other: string | undefined): boolean {
   return Boolean(one) && Boolean(other) && one !== other
 }

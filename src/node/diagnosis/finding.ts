@@ -38,7 +38,9 @@ export interface Finding {
   readonly members: readonly NodeId[]
 }
 
-/** Ids and addresses come from other nodes, and may contain anything. */
+/**
+ * Creates a finding. The texts are sanitized, because ids and addresses come from other nodes and may contain anything.
+ */
 export function finding(
   kind: Finding['kind'],
   severity: Finding['severity'],
@@ -52,7 +54,7 @@ export function isElsewhere({ address }: RaftStatus, member: Member): boolean {
   return typeof address === 'string' && address !== member.address
 }
 
-/** @param truth - that node's own status */
+/** @param truth - a clause describing what the member's own status reports */
 export function wrongAddress({ id, address }: Member, truth: string): Finding {
   return finding('wrongAddress', 'error', {
     cause: `The address of '${id}' is wrong: the members look for it at ${address}, and ${truth}.`,
@@ -61,7 +63,7 @@ export function wrongAddress({ id, address }: Member, truth: string): Finding {
   })
 }
 
-/** `'a', 'b' and 'c'`. */
+/** Formats ids as `'a', 'b' and 'c'`. */
 export function named(ids: readonly NodeId[]): string {
   const quoted = ids.map((id) => `'${id}'`)
   return quoted.length < 2 ? quoted.join('') : `${quoted.slice(0, -1).join(', ')} and ${quoted.at(-1)}`

@@ -3,9 +3,9 @@ import type { Evidence } from './evidence.js'
 import { duration, type Finding, finding, isElsewhere, named, wrongAddress } from './finding.js'
 import { isCaredFor, mayStayAway } from './votes.js'
 
-/** A healthy disk takes a few ms per write, and a busy one tens of ms. */
+/** Threshold for a slow write. A healthy disk takes a few ms per write, and a busy one tens of ms. */
 const SLOW_WRITE_MS = 500
-/** The statuses may have been fetched one after the other. */
+/** Clock skew threshold. It is generous because the statuses may have been fetched sequentially. */
 const CLOCK_MS = 5_000
 
 export function strangersAmong(evidence: Evidence): readonly Finding[] {
@@ -13,7 +13,7 @@ export function strangersAmong(evidence: Evidence): readonly Finding[] {
   return strangers.map((stranger) => {
     const { id, clusterId, foundingId } = stranger
     const member = members.find((each) => each.id === id)
-    // It was never reached, and went its own way.
+    // The cluster never reached this member, which bootstrapped its own cluster instead.
     if (member !== undefined && stranger.configuration.members.length === 1 && isElsewhere(stranger, member))
       return wrongAddress(member, `it is at ${stranger.address}, in a cluster of its own`)
     const isNamesake = clusterId === witness.clusterId
@@ -62,7 +62,7 @@ export function slowDisksAmong({ nodes }: Evidence): readonly Finding[] {
   })
 }
 
-/** With only two clocks, we can't tell which one is off. */
+/** Reports clock skew. With only two clocks, there is no way to tell which one is wrong. */
 export function clocksAmong({ nodes }: Evidence): readonly Finding[] {
   const clocks = [...nodes.values()].flatMap(({ id, wallTimeMs }) =>
     wallTimeMs === undefined ? [] : { id, wallTimeMs },
@@ -90,7 +90,7 @@ export function clocksAmong({ nodes }: Evidence): readonly Finding[] {
   })
 }
 
-/** A node's own explanation, used when no other finding covers it. */
+/** Reports a node's own `explanation` when no other finding covers that node. */
 export function waitingAmong(evidence: Evidence, isExplained: (id: string) => boolean): readonly Finding[] {
   const isCared = isCaredFor(evidence)
   return [...evidence.nodes.values()].flatMap(({ id, role, explanation, divergence, configuration }) => {

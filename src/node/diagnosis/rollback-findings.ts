@@ -1,4 +1,4 @@
-// The symptoms of a disk that was rolled back (H131): a member being repaired, or voters that elect nobody.
+// Findings for a rolled-back disk (H131): a member that is being repaired, or voters that can't elect a leader.
 import type { PeerStatus } from '../driver/peer-status.js'
 import { entriesText, forgottenText, OLD_DISK, standstillAdvice } from '../driver/rollback-text.js'
 import type { RaftStatus } from '../driver/status.js'
@@ -8,7 +8,10 @@ import { type Finding, finding, named } from './finding.js'
 const CHECK_THE_DISK =
   'If nobody restored its machine or its directory, replace its disk: it loses writes that it has confirmed.'
 
-/** Most repairs are over before anybody looks, so a finished one is still reported as advice. */
+/**
+ * Reports members that lost entries. Most repairs finish before anyone runs a diagnosis, so a completed repair is still
+ * reported, as advice.
+ */
 export function lostEntriesAmong({ leader }: Evidence): readonly Finding[] {
   if (leader === null) return []
   return leader.peers.flatMap(({ id, lostEntries: lost }) => {
@@ -29,18 +32,18 @@ export function lostEntriesAmong({ leader }: Evidence): readonly Finding[] {
   })
 }
 
-/** Such a peer lacks old entries, however fast it is. */
+/** Whether the peer is being repaired. Such a peer is missing old entries regardless of its speed. */
 export function isUnderRepair({ lostEntries }: PeerStatus): boolean {
   return lostEntries?.isRepaired === false
 }
 
 interface StandstillFinding {
   readonly found: Finding
-  /** No running node has a long enough log, so no other fix will produce a leader. */
+  /** True if no running node has a long enough log, in which case no other fix will produce a leader. */
   readonly isCertain: boolean
 }
 
-/** Null unless some of these nodes, none of which has a leader, wait for committed entries. */
+/** Returns a finding if any of these leaderless nodes is waiting for committed entries; otherwise null. */
 export function standstillAmong(running: readonly RaftStatus[]): StandstillFinding | null {
   const waiting = running.flatMap(({ id, standstill }) => (standstill ? { ...standstill, id } : []))
   const [latest] = waiting.toSorted((a, b) => b.commitIndex - a.commitIndex)

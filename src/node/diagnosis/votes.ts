@@ -1,5 +1,6 @@
-// Who votes and why, and what the cluster does about that automatically. Under `openCluster` the leader moves votes to spares and forgets
-// those that stay away, so nobody should be told to do that by hand. The marks of the members show whether it is such a cluster.
+// Describes which members vote and why, and what autopilot does about it. Under `openCluster` the leader promotes
+// spares and removes members that stay down, so findings shouldn't advise doing that by hand. The member tags show
+// whether a cluster runs autopilot.
 import type { Member, NodeId } from '../../core/types.js'
 import { tagsOf } from '../rules/member-tags.js'
 import type { Evidence } from './evidence.js'
@@ -11,7 +12,7 @@ const WHY_NO_VOTE = {
   diskless: 'no disk: never votes',
 }
 
-/** A few words each. The zone is what a user has written. */
+/** Returns short labels for a member's voting role, zone and leadership preference. The zone is user-supplied text. */
 export function voteWords(member: Member): readonly string[] {
   const tags = tagsOf(member)
   if (tags === null) return [member.suffrage]
@@ -22,12 +23,18 @@ export function voteWords(member: Member): readonly string[] {
   ]
 }
 
-/** Whether the leader manages the votes. While there is no leader, the best-informed node represents it. */
+/**
+ * Whether autopilot manages the voters, judging by the leader's member tags. If there is no leader, uses those of the
+ * best-informed node.
+ */
 export function isCaredFor({ witness, members }: Evidence): boolean {
   return tagsOf(members.find(({ id }) => id === (witness.leader ?? witness).id)) !== null
 }
 
-/** Whether this member's absence is harmless: it has no vote, the leader forgets it if it stays away, and it asks again if it returns. */
+/**
+ * Whether this member's absence is harmless: it has no vote, autopilot removes it if it stays down, and it rejoins if
+ * it returns.
+ */
 export function mayStayAway(id: NodeId, evidence: Evidence): boolean {
   const { members, votersOutgoing } = evidence.configuration
   const member = members.find((each) => each.id === id)
@@ -35,13 +42,13 @@ export function mayStayAway(id: NodeId, evidence: Evidence): boolean {
   return isCaredFor(evidence) && !hasVote && tagsOf(member) !== null
 }
 
-/** The members that could get a vote, except those that the leader is known not to hear from. */
+/** Returns the members eligible for promotion, except those that the leader reports as silent. */
 export function sparesAmong(evidence: Evidence): readonly NodeId[] {
   const spares = evidence.members.filter((member) => member.suffrage === 'learner' && tagsOf(member)?.votes === 'may')
   return spares.map(({ id }) => id).filter((id) => !isSilent(id, evidence))
 }
 
-/** What happens to the vote of a voter that is down, in a cluster whose leader manages the votes. */
+/** Describes how autopilot will replace a voter that is down. */
 export function successionText(id: NodeId, evidence: Evidence): string {
   const spares = sparesAmong(evidence)
   const missing = evidence.members.filter((each) => each.suffrage === 'voter' && isSilent(each.id, evidence))

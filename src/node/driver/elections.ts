@@ -10,14 +10,14 @@ import { NO_PARENT, type Span, type Spans } from '../options/spans.js'
  */
 export class ElectionMeter {
   readonly #options: FixedOptions
-  /** Null while a leader is known, and until the first one is. */
+  /** When the leader was lost. Null while a leader is known, and before the first election. */
   #lostAt: number | null = null
 
   constructor(options: FixedOptions) {
     this.#options = options
   }
 
-  /** Another leader is known, or none. */
+  /** Called when the known leader changes, or becomes unknown. */
   onLeader(leader: NodeId | null, nowMs: number): void {
     const { id, meter } = this.#options
     if (leader === null) {
@@ -29,7 +29,10 @@ export class ElectionMeter {
   }
 }
 
-/** Elections and changes of role as spans. An election lasts from the moment that a node asks for votes until it leads or follows. */
+/**
+ * Traces elections and role changes. An election span lasts from when a node requests votes until it becomes leader or
+ * follower.
+ */
 export class RoleSpans {
   readonly #spans: Spans
   #election: Span | null = null
@@ -41,7 +44,7 @@ export class RoleSpans {
   onRole({ role, previous, term, reason }: RoleChange): void {
     const isElection = role === 'preCandidate' || role === 'candidate'
     if (isElection && this.#election === null) {
-      // A pre-candidate asks about the next term.
+      // A pre-candidate campaigns for the next term.
       const attributes = { 'raft.term': role === 'candidate' ? term : term + 1, 'raft.reason': reason }
       this.#election = this.#spans.begin('raft.election', attributes, NO_PARENT)
     }

@@ -1,6 +1,6 @@
-// The events for a node's listeners. They are emitted at the end of a turn, when the state is consistent and listeners may call anything.
-// The corresponding log lines are written immediately. Each configuration is announced once, when it is committed and not before (H45); the
-// caller announces the one that a node starts with.
+// Dispatches events to a node's listeners. Events are emitted at the end of a turn, when the state is consistent and
+// listeners may call any method. The corresponding log lines are written immediately. Each configuration is emitted
+// once, when it is committed and not before (H45); the caller emits the initial one.
 import type { LogView } from '../../core/log-trail.js'
 import type { Output, RoleChange } from '../../core/output.js'
 import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
@@ -49,7 +49,7 @@ export class EventDispatcher {
 
   /** At the end of a turn: emits all queued events. Events added in the meantime wait for the next turn. */
   flush(): void {
-    // First, because a listener may ask for the status.
+    // Update this first, because a listener may call `status()`.
     this.#standstill.update(this.#runtime.state)
     const events = this.#waiting
     if (events.length > 0) {
@@ -126,22 +126,22 @@ export class EventDispatcher {
   }
 }
 
-/** Finds each committed configuration once. */
+/** Yields each committed configuration exactly once. */
 class ConfigurationNews {
   #told: Held | null
 
-  /** @param inForce - at the start */
+  /** @param inForce - the active configuration at startup */
   constructor(inForce: Held | null) {
     this.#told = inForce
   }
 
-  /** The newest committed one, when it has not been announced yet. */
+  /** Returns the latest committed configuration if it hasn't been announced yet; otherwise null. */
   next(log: LogView, commitIndex: LogIndex): Held | null {
-    // Called with each Output, and nearly always the newest configuration was announced long ago.
+    // Fast path: this runs for every Output, and the latest configuration has almost always been announced already.
     if (log.configurations.at(-1) === this.#told) return null
     const held = log.configurations.findLast(({ index }) => index <= commitIndex) ?? null
     if (held === null || held === this.#told || held.index === this.#told?.index) return null
-    // The configuration in force at the start may not be committed yet; earlier ones are not announced.
+    // The configuration that was active at startup may not be committed yet. Don't announce the ones before it.
     if (this.#told !== null && this.#told.index > held.index && log.configurations.includes(this.#told)) return null
     this.#told = held
     return held

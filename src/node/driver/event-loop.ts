@@ -1,6 +1,6 @@
-// The inbox, and the only owner of the core. Steps events in arrival order, and hands out the Outputs once per turn of the event loop, so
-// that events that arrive together cost one write and one message to each peer. Steps are never nested: whatever a callback requests waits
-// in the inbox (H99).
+// The node's inbox, and the sole owner of the core. Steps events in arrival order and dispatches the Outputs once per
+// event loop turn, so that events that arrive together cost one write and one message per peer. Steps are never nested:
+// requests made from a callback are queued in the inbox (H99).
 import type { CoreEvent } from '../../core/event.js'
 import type { Message } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
@@ -17,9 +17,9 @@ import type { InboxItem, Component, NodeRuntime } from '../runtime/runtime.js'
 /** Maximum number of messages that may wait for the next turn. Further ones are dropped, which Raft tolerates. */
 const MAX_INBOX_MESSAGES = 65_536
 
-/** What the driver does with a turn. If either throws, the node fails. */
+/** The driver's per-turn callbacks. If either throws, the node fails. */
 export interface Turns {
-  /** Carries out an Output. */
+  /** Processes an Output of the core. */
   readonly processOutput: (output: Output) => void
   /** Called at the end of each turn, for everything outside the core. */
   readonly afterTurn: () => void
@@ -41,14 +41,14 @@ export class EventLoop implements Component {
   readonly #timer: TickTimer
   #inbox: InboxItem[] = []
   #messageCount = 0
-  /** Flags for items that are already in the inbox and need to be there only once. */
+  /** Deduplication flags for item types that need to be in the inbox only once. */
   #hasProposals = false
   #hasReads = false
   #hasTick = false
   #output = new Output()
   /** When the next tick is due, according to the last step. */
   #deadline = Number.POSITIVE_INFINITY
-  /** Payload received in this turn that no Output has handed out yet. */
+  /** Payload bytes received in this turn that no dispatched Output accounts for yet. */
   #unaccountedBytes = 0
   /** Clock readings for the current turn. */
   #now = 0
@@ -66,7 +66,7 @@ export class EventLoop implements Component {
     this.#timer = new TickTimer({ clock: runtime.clock, settings: runtime.settings, onTick })
   }
 
-  /** Events are being stepped, and `afterTurn` of this turn is still to come. */
+  /** Whether the inbox is being drained, so that this turn's `afterTurn` has yet to run. */
   get isDraining(): boolean {
     return this.#isDraining
   }
@@ -77,17 +77,17 @@ export class EventLoop implements Component {
     this.push({ type: 'tick' })
   }
 
-  /** The loop uses no store. */
+  /** Resolves immediately, because the loop does no storage I/O. */
   async idle(): Promise<void> {}
 
-  /** Nothing is stepped any more, not even the rest of a turn that is in progress. */
+  /** Stops processing events, including the remainder of the current turn. */
   close(): void {
     this.#isRunning = false
     this.#timer.cancel()
     this.#takeInbox()
   }
 
-  /** Queues an event. Safe at any moment, also from within a callback. */
+  /** Queues an event. Safe to call at any time, including from a callback. */
   push(item: InboxItem): void {
     const { type } = item
     if (type === 'receive') {
@@ -107,14 +107,14 @@ export class EventLoop implements Component {
     this.wake()
   }
 
-  /** Asks for a turn, even if nothing happened. */
+  /** Schedules a turn, even if the inbox is empty. */
   wake(): void {
     if (this.#hasTurn || !this.#isRunning) return
     this.#hasTurn = true
     this.#scheduleTurn(this.#turn)
   }
 
-  /** One function for all turns: a new closure per turn would never get optimised. */
+  /** Runs one turn. The function is reused, because a new closure per turn would never get optimised. */
   readonly #turn = (): void => {
     this.#hasTurn = false
     if (!this.#isRunning || this.#isInTurn) return
@@ -154,7 +154,7 @@ export class EventLoop implements Component {
     if (this.#isRunning) this.#timer.arm(this.#deadline)
   }
 
-  /** Reads the monotonic clock first, and never lets it go back: the core relies on that. */
+  /** Reads both clocks, the monotonic one first. The core relies on `now` never going backwards. */
   #readClocks(): void {
     const { state, clock } = this.#runtime
     this.#now = Math.max(clock.now(), state.now)
@@ -177,7 +177,8 @@ export class EventLoop implements Component {
         return
       }
       case 'reads':
-        // The clocks are read again: the lease is checked at this moment, also for reads that came in this very turn.
+        // Re-read the clocks: the lease must be checked against the current time, even for reads that arrived during
+        // this turn.
         this.#readClocks()
         for (const { id, byLease } of this.#context.reads.next())
           this.#step({ type: 'read', now: this.#now, wallTime: this.#wallTime, id, byLease })
@@ -186,7 +187,7 @@ export class EventLoop implements Component {
       case 'found':
         this.#step({ ...item, now, wallTime })
         return
-      // These two come with every batch, and copying an object by `...` costs as much as the step.
+      // These two events occur for every batch, so avoid the object spread, which costs as much as the step itself.
       case 'persisted': {
         const { hardState, index, epoch, leasePromiseMs } = item
         this.#step({ type: 'persisted', hardState, index, epoch, leasePromiseMs, now })
@@ -216,7 +217,7 @@ export class EventLoop implements Component {
 
   #step(event: CoreEvent): void {
     const { core, observer } = this.#context
-    // Hands the Output out before the step, while the state is still the one that produced it: a part that carries it out must not see a
+    // Flush the Output before the step, while the state still matches it: the components that process it must not see a
     // later term, role or log (H128).
     if (!this.#output.isEmpty && core.standsAlone(event)) this.#flush()
     if (!this.#isRunning) return

@@ -1,19 +1,20 @@
-// What a node does before it stops: it finishes the calls that it has accepted, and a leader lets another voter take over. Gives up when
-// that can't be done in time, and never rejects, because the stop continues afterwards.
+// Graceful shutdown: the node drains the calls that it has accepted, and a leader transfers leadership to another
+// voter. Gives up when the time runs out, and never rejects, because the shutdown must continue regardless.
 import { isRaftError, textOf } from '../../errors.js'
 import type { Calls } from '../calls/calls.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
-/** @param timeoutMs - for all steps together */
+/** @param timeoutMs - total time limit for all steps */
 export async function handOver(runtime: NodeRuntime, calls: Calls, timeoutMs: number): Promise<void> {
   const { options } = runtime
   const farewell = new GracefulStop(runtime, calls, runtime.clock.now() + timeoutMs)
   // Conditions are checked at the end of a turn.
   calls.refuseNew(() => runtime.wake())
-  // Another leader that is stopping may hand over to this node while it waits.
+  // Loop, because another stopping leader may transfer leadership to this node while it waits.
   do {
     if (farewell.leads) {
-      // A moment is usually enough, and spares the calls a change of leader. A call that hangs doesn't delay the hand-over.
+      // A short wait usually drains the calls and spares them a leader change. It is bounded so that a hung call
+      // doesn't delay the transfer.
       await farewell.answer(options.settings.heartbeatIntervalMs)
       if (!(await farewell.giveAway())) break
     }
@@ -36,26 +37,26 @@ class GracefulStop {
     this.#endsAt = endsAt
   }
 
-  /** This node leads, and others could. */
+  /** Whether this node is the leader and there is another voter to transfer to. */
   get leads(): boolean {
     const { options, state } = this.#runtime
     return state.role === 'leader' && state.quorum.incoming.some((voter) => voter !== options.id)
   }
 
-  /** Waits until no call is left, until `orIf` is true, or until the time is up. */
+  /** Waits until all calls have drained, `orIf` returns true, or the timeout expires. */
   async answer(atMostMs: number, orIf: () => boolean = () => false): Promise<void> {
     const check = () => (!this.#calls.pending.hasAwaited || orIf() ? true : undefined)
-    // When the time is up, or the node fails, its calls get that error.
+    // Ignore timeouts and node failures: the pending calls report the error themselves.
     await this.#until(check, 'the calls of this node to be answered', atMostMs).catch(() => undefined)
   }
 
-  /** Returns whether another node leads now. */
+  /** Transfers leadership. Resolves with whether another node is now the leader. */
   async giveAway(): Promise<boolean> {
     const { options, state } = this.#runtime
     const { id, logger } = options
     try {
       while (state.role === 'leader') {
-        // A transfer that is already in progress will do, unless it fails.
+        // Wait for any transfer in progress, and start a new one only if that fails.
         const isFree = () => (state.transfer === null ? true : undefined)
         await this.#until(isFree, 'the transfer of leadership that is under way')
         if (state.role === 'leader') await this.#calls.transfers.transfer(null, this.#left()).catch(passTransferring)
@@ -79,7 +80,7 @@ class GracefulStop {
   }
 }
 
-/** Another transfer began a moment before: that is not a failure. */
+/** Swallows RAFT_TRANSFERRING, which only means that another transfer started just before ours. */
 function passTransferring(error: unknown): void {
   if (!isRaftError(error, 'RAFT_TRANSFERRING')) throw error
 }

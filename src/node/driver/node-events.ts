@@ -12,16 +12,16 @@ export interface RaftNodeEvents {
   /** This node now follows a different leader, or has become the leader; null when no leader is known. */
   leader: [leader: Member | null, term: Term]
   /**
-   * A configuration and its index in the log. Emitted at startup for the configuration in force, if there is one. After that, emitted for
+   * A configuration and its index in the log. Emitted at startup for the active configuration, if there is one. After that, emitted for
    * each one that is committed or arrives in a snapshot from the leader.
    */
   configuration: [configuration: Configuration, index: LogIndex]
-  /** Once per batch, with its last index. */
+  /** Entries were applied. Emitted once per batch, with the batch's last index. */
   applied: [index: LogIndex]
   /** A snapshot is durable, so the log may discard the entries that it covers. `local` means that this node took it. */
   snapshot: [meta: SnapshotMeta, origin: 'local' | 'leader']
   /** On the leader: members have different states after applying the same entries, or the set of members that differ has changed. */
   diverged: [divergence: Divergence]
-  /** The node has stopped by itself: nothing more is persisted or sent. */
+  /** The node has stopped because of a fatal error. It persists and sends nothing further. */
   fatal: [error: RaftError]
 }

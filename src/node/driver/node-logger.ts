@@ -1,4 +1,5 @@
-// The log lines of a running node, worded as in the documentation, with the facts as fields. Decides nothing.
+// Writes the log lines of a running node, using the documented wording and structured fields. Contains no decision
+// logic.
 import type { Output, Repair, RoleChange } from '../../core/output.js'
 import { peersWithoutEntries } from '../../core/large-messages.js'
 import type { Envelope } from '../../core/messages.js'
@@ -22,9 +23,12 @@ import type { SettingValues } from '../options/settings.js'
 import { ProgressLogger } from './progress-logger.js'
 import type { StorageLogger, PeerLogger, RunningOptions, SnapshotLogger, NodeRuntime } from '../runtime/runtime.js'
 
-/** How far the wall clock may lag behind log time before that is worth a line, ms. */
+/** How far the wall clock may lag behind log time before a warning is logged, in ms. */
 const CLOCK_LAG_MS = 1_000
-/** Maximum number of lost peers whose return is logged; the most recent are kept. Most processes that exit never return under the same name. */
+/**
+ * Maximum number of unreachable peers tracked in order to log their recovery; the most recent are kept. Most processes
+ * that exit never return under the same name.
+ */
 const MAX_UNREACHABLE = 1_024
 
 export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
@@ -35,10 +39,10 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
   readonly #clock: Clock
   readonly #pauses: PauseWatch
   readonly #unreachable = new BoundedMap<NodeId, true>(MAX_UNREACHABLE)
-  /** A node begins as a follower, and no change of role says so. */
+  /** Whether the role has been logged. A node starts as a follower without any role change event. */
   #hasSaidRole = false
   #lastIndex: LogIndex
-  /** The heartbeat round after which we last checked for lost messages. */
+  /** Heartbeat deadline at the last check for lost messages, so that the check runs once per round. */
   #lookedBefore = 0
 
   constructor(runtime: NodeRuntime) {
@@ -50,7 +54,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     this.#work = new ProgressLogger(options.id, options.logger, this.#throttle)
     this.#clock = clock
     this.#pauses = new PauseWatch(options.settings, (pausedMs) => {
-      // A stopping node has no more turns.
+      // A stopping node runs no more turns, which would look like a pause.
       if (!runtime.isClosed) this.#onPause(pausedMs)
     })
   }
@@ -59,7 +63,10 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     return this.#pauses.awakeMs(nowMs)
   }
 
-  /** The others have hung up on a process that was paused, and it is about to reconnect. */
+  /**
+   * Whether the process has just resumed from a pause. Its peers have disconnected in the meantime, and it is about to
+   * reconnect.
+   */
   get #hasJustWoken(): boolean {
     return this.awakeMs(this.#clock.now()) < this.#options.settings.electionTimeoutMs
   }
@@ -71,7 +78,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     )
   }
 
-  /** At the end of each turn. */
+  /** Called at the end of each turn. */
   onTurn(state: CoreView): void {
     this.#pauses.onTurn(state.now)
     this.#work.tellNews(state)
@@ -88,7 +95,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     if (logTimeJumpMs !== undefined) {
       this.#logger.warn({ node: id, jumpMs: logTimeJumpMs }, 'Log time jumped to the wall clock')
     }
-    // A follower also stores its leader as its vote, without having been asked.
+    // Check for an actual grant, because a follower also stores its leader in `votedFor` without a vote request.
     if (hardState !== undefined && output.messagesAfterPersist.some(grantsVote)) {
       this.#logger.info({ node: id, term: hardState.currentTerm, candidate: hardState.votedFor }, 'Vote granted')
     }
@@ -98,7 +105,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
       this.#logger.warn({ node: id, from: first.index, to: this.#lastIndex, term: first.term }, 'Log truncated')
     }
     this.#lastIndex = first.index + append.entries.length - 1
-    // Not every event brings the wall clock, so its last reading may be seconds old.
+    // Extrapolate the wall clock: not every event carries it, so the last reading may be seconds old.
     const lagMs = state.role === 'leader' && state.wallTime > 0 ? state.logTime - (state.now + state.wallAheadMs) : 0
     if (lagMs > CLOCK_LAG_MS && this.#throttle.allows('clock')) {
       this.#logger.warn({ node: id, lagMs }, 'Wall clock lags log time')
@@ -145,7 +152,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     } else {
       this.#unreachable.set(peer, true)
       this.#work.onPeerLost(peer)
-      // Under `openCluster` processes exit all the time, and the leader warns about one that exited without notice.
+      // Under `openCluster` processes exit routinely, and the leader already warns about unexpected exits.
       const level = tagsOf(this.#options.joinAs) === null ? 'warn' : 'info'
       if (this.#hasJustWoken) this.#logger.debug({ node, peer, status }, 'Peer unreachable')
       else if (this.#throttle.allows(`unreachable ${peer}`))
@@ -181,7 +188,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     this.#logger.warn({ node, peers: peers.join() }, `${largeMessagesText(node, peers)} ${LARGE_MESSAGES_ADVICE}`)
   }
 
-  /** A vote that is granted has a line of its own. */
+  /** Logs rejected votes and pre-votes. Granted votes are logged separately. */
   #sayWhomItRefuses(messages: readonly Envelope[]): void {
     for (const { to: candidate, message } of messages) {
       const { type } = message
@@ -206,7 +213,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     this.#logger.warn({ node: this.#options.id, tookMs: Math.round(tookMs) }, 'Slow fsync')
   }
 
-  /** The write in progress is taking too long. */
+  /** Warns that the write in progress is taking too long. */
   onStall(tookMs: number, state: CoreView): void {
     if (!this.#throttle.allows('stall')) return
     const { id, settings } = this.#options
@@ -216,7 +223,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     } else this.#logger.warn(fields, 'Slow fsync, still under way')
   }
 
-  /** Nothing has been applied for too long. */
+  /** Warns that no entry has been applied for too long. */
   onApplyStall(stall: string): void {
     if (!this.#throttle.allows('apply')) return
     this.#logger.warn({ node: this.#options.id, reason: stall }, 'Slow apply, still under way')
@@ -235,7 +242,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     this.#logger.info({ node: this.#options.id, index, term, sizeBytes }, 'Snapshot created')
   }
 
-  /** A snapshot from the leader replaced the log and the state. */
+  /** Logs that a snapshot from the leader replaced the log and the state. */
   onInstalled({ lastIncludedIndex: index, lastIncludedTerm: term }: SnapshotMeta): void {
     this.#lastIndex = index
     this.#logger.info({ node: this.#options.id, index, term }, 'Snapshot installed')
@@ -250,13 +257,13 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     this.#logger.warn({ node: this.#options.id, peer, code, reason: message }, 'Snapshot not sent')
   }
 
-  /** A transfer to `peer` failed there: its own log says why. */
+  /** Logs a snapshot transfer that failed on the receiving `peer`. The reason is in the peer's own log. */
   onRefusedSnapshot(peer: NodeId, retryMs: number): void {
     if (!this.#throttle.allows(`refused by ${peer}`)) return
     this.#logger.warn({ node: this.#options.id, peer, retryMs }, 'Snapshot refused by the peer, its log says why')
   }
 
-  /** A transfer from `peer` failed here. */
+  /** Logs a snapshot transfer from `peer` that failed on this node. */
   onSnapshotRefused(peer: NodeId, { code, message }: RaftError): void {
     if (!this.#throttle.allows(`refused snapshot ${peer}`)) return
     this.#logger.warn({ node: this.#options.id, peer, code, reason: message }, 'Received snapshot dropped')
@@ -294,7 +301,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     this.#logger.info({ node: this.#options.id, index }, 'Log compacted')
   }
 
-  /** A peer's hello was refused: the text says why. */
+  /** Logs a refused peer handshake, with `text` as the reason. */
   onRefusal(code: string, text: string): void {
     if (this.#throttle.allows(`refused ${code}`))
       this.#logger.warn({ node: this.#options.id, code, reason: text }, 'Peer refused')

@@ -1,13 +1,14 @@
-// Detects that the process was paused: its machine slept, it was suspended, or one turn took seconds (H105). Any time measured across a
-// pause says nothing about a disk or a peer. The core has its own rule for its timers; this one is for log lines and status.
+// Detects process pauses: the machine slept, the process was suspended, or one turn took seconds (H105). A duration
+// measured across a pause doesn't reflect the speed of a disk or a peer. The core has its own pause detection for
+// timers; this one is for log lines and the status.
 
-/** A turn that comes this much too late is worth reporting, ms. */
+/** Minimum lateness of a turn that is reported as a pause, in ms. */
 export const LONG_PAUSE_MS: number = 2_000
 
 export class PauseWatch {
   readonly #settings: { readonly electionTimeoutMs: number }
   readonly #onPause: (pausedMs: number) => void
-  /** When the next turn is due at the latest; never, before the first one. */
+  /** Latest time at which the next turn is expected; Infinity before the first turn. */
   #dueAt = Number.POSITIVE_INFINITY
   #wokeAt = Number.NEGATIVE_INFINITY
 
@@ -17,7 +18,7 @@ export class PauseWatch {
     this.#onPause = onPause
   }
 
-  /** A core asks for a turn at least twice per election timeout. */
+  /** Records a turn. The core schedules at least two turns per election timeout. */
   onTurn(nowMs: number): void {
     this.awakeMs(nowMs)
     this.#expectTurn(Math.max(nowMs, this.#wokeAt))

@@ -15,9 +15,9 @@ export interface PeerStatus {
   readonly id: NodeId
   /** `snapshot`: it needs entries that the leader's log no longer contains. */
   readonly state: 'probe' | 'replicate' | 'snapshot'
-  /** The next entry that the leader sends it. */
+  /** Index of the next entry to send to the peer. */
   readonly nextIndex: LogIndex
-  /** The peer has everything up to here on disk. */
+  /** Highest index that the peer is known to have persisted. */
   readonly matchIndex: LogIndex
   /** Number of unanswered AppendEntries messages. */
   readonly inflight: number
@@ -25,33 +25,42 @@ export interface PeerStatus {
   readonly lastContactMs: number | null
   /**
    * The newest state machine version that the peer accepts; null if it hasn't reported one. The leader asks only while its own program
-   * supports a newer version than the one in force.
+   * supports a newer version than the active one.
    */
   readonly stateVersion: number | null
   /** Whether the peer has been silent for two election timeouts, counting from when this node became leader. */
   readonly silent?: boolean | undefined
   /** A lower bound on how long the peer has been missing a committed entry, ms; 0 while it keeps up. */
   readonly behindMs?: number | undefined
-  /** Why this node refuses to talk to it; null if it doesn't. */
+  /** Why this node refuses the peer's connections; null if it doesn't. */
   readonly refusal?: string | null | undefined
   /**
    * Whether a node with this id connects with an empty store, which means that the member's original store is lost. Remove the member, then
    * add it again.
    */
   readonly lostStore?: boolean | undefined
-  /** Its shortest heartbeat round trip in the last few seconds, ms; null if it answered no heartbeat. */
+  /** The peer's minimum heartbeat round-trip time in the last few seconds, in ms; null if it answered no heartbeat. */
   readonly roundTripMs?: number | null | undefined
-  /** Roughly how many bytes it may be missing: entry payloads, plus the snapshot if the log no longer goes back far enough. */
+  /**
+   * Approximate number of bytes that the peer is missing: entry payloads, plus the snapshot if the log no longer goes
+   * back far enough.
+   */
   readonly lagBytes?: number | undefined
-  /** Entries that it acknowledged and then lost because its disk was rolled back: the latest such loss under this leader; null if none. */
+  /**
+   * Entries that the peer acknowledged and then lost to a disk rollback. Describes the latest such loss under this
+   * leader; null if none.
+   */
   readonly lostEntries?: LostEntries | null | undefined
 }
 
 /** A peer counts as silent after this many election timeouts without contact. */
 const SILENT_TIMEOUTS = 2
-/** A peer that is refused tries again within that time, ms. */
+/** How long a refusal is reported, in ms. A refused peer retries within this time. */
 const REFUSED_FOR_MS = 30_000
-/** How long a node that handed over because of lost entries keeps reporting it, ms. If all links lose them, only former leaders know. */
+/**
+ * How long a node keeps reporting undelivered entries after it transferred leadership because of them, in ms. If every
+ * link drops entries, only former leaders know about it.
+ */
 const REMEMBERED_MS = 60_000
 
 /** The inputs to a peer's status, other than the core's state. */
@@ -87,21 +96,24 @@ export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerS
   }))
 }
 
-/** The peers to which this node loses large messages, as far as it knows. */
+/** Returns the peers to which this node's large messages are known to get lost. */
 export function largeMessagesLostTo(state: CoreView, electionTimeoutMs: number): readonly NodeId[] {
   const { escape, now } = state
   const remembered = escape !== null && now - escape.at < REMEMBERED_MS ? escape.peers : []
-  // A leader sees for itself when a peer has everything again.
+  // While it is the leader, this node can see when a peer has caught up, and stops listing it.
   const open = remembered.filter((id) => (state.progress.get(id)?.matchIndex ?? -1) < state.log.lastIndex)
   return [...new Set([...peersWithoutEntries(state, electionTimeoutMs), ...open])]
 }
 
-/** A node that is refused for having an empty store, under the id of a member that had a different store, is that member without its disk. */
+/**
+ * Whether the member lost its disk: a node with its id was refused for having an empty store that isn't the member's
+ * recorded store.
+ */
 function hasLostStore(member: Member | null, refusal: ReturnType<PeerFacts['refusalOf']>): boolean {
   return member?.storeId !== undefined && refusal !== null && refusal.isEmpty && refusal.storeId !== member.storeId
 }
 
-/** What the leader still has to send, as far as it knows. */
+/** Estimates the bytes that the leader still has to send to the peer. */
 function lagBytesOf(matchIndex: LogIndex, { log }: CoreView, facts: PeerStatusFacts): number {
   const snapshot = matchIndex < log.baseIndex ? facts.snapshotBytes : 0
   return snapshot + facts.payloadFrom(Math.max(matchIndex, log.baseIndex) + 1)

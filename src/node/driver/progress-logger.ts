@@ -1,5 +1,6 @@
-// Log lines about a node's routine work: replicating, applying, and sending and receiving heartbeats. Each check logs what is new since the last
-// one. Checks are spaced out, so that a busy node writes no more lines than an idle one, and lines that nobody sees cost almost nothing.
+// Logs a node's routine work: replicating, applying, and sending and receiving heartbeats. Each check logs what has
+// changed since the previous one. Checks are throttled, so a busy node logs no more than an idle one, and lines below
+// the log level cost almost nothing.
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import type { Logger } from '../../interfaces/logger.js'
@@ -7,13 +8,13 @@ import type { LogThrottle } from '../platform/logger.js'
 
 /** Interval between checks, ms. */
 const LOOK_MS = 100
-/** Interval between lines about heartbeats, ms: they are repetitive. */
+/** Interval between heartbeat log lines, in ms. They are repetitive, so they are logged less often. */
 const HEARTBEAT_MS = 1_000
 
 /** What was last logged about a peer. */
 interface Told {
   readonly matchIndex: LogIndex
-  /** Whether it has had all that was committed, since it was last away. */
+  /** Whether the peer has caught up with the commit index since it was last unreachable. */
   readonly hasCaughtUp: boolean
 }
 
@@ -23,11 +24,11 @@ export class ProgressLogger {
   readonly #throttle: LogThrottle
   #nextLookAt = Number.NEGATIVE_INFINITY
   #nextHeartbeatAt = Number.NEGATIVE_INFINITY
-  /** At the last check. */
+  /** Values seen at the last check. */
   #commitIndex: LogIndex = 0
   #lastApplied: LogIndex | null = null
   #contactAt = Number.NEGATIVE_INFINITY
-  /** For the term that this node leads. */
+  /** Logged progress of each peer, for the current leader term. */
   readonly #peers = new Map<NodeId, Told>()
 
   constructor(node: NodeId, logger: Logger, throttle: LogThrottle) {
@@ -36,18 +37,18 @@ export class ProgressLogger {
     this.#throttle = throttle
   }
 
-  /** This node now leads a different term, or none. */
+  /** Resets the per-peer progress after a role change. */
   onRole(): void {
     this.#peers.clear()
   }
 
-  /** When it is back, the log says that it has caught up again. */
+  /** Marks the peer as lagging, so that it is logged again when it catches up. */
   onPeerLost(peer: NodeId): void {
     const told = this.#peers.get(peer)
     if (told !== undefined) this.#peers.set(peer, { ...told, hasCaughtUp: false })
   }
 
-  /** To be called in each turn. */
+  /** Logs any progress since the last check. Call it on every turn. */
   tellNews(state: CoreView): void {
     if (state.now < this.#nextLookAt) return
     this.#nextLookAt = state.now + LOOK_MS
@@ -63,7 +64,7 @@ export class ProgressLogger {
 
   #tellOfPeers(state: CoreView): void {
     for (const peer of this.#peers.keys()) if (!state.progress.has(peer)) this.#peers.delete(peer)
-    // What is committed this very moment may still be on its way.
+    // Use the commit index of the previous check, because newly committed entries may still be in flight.
     const needed = Math.max(this.#commitIndex, state.termFirstIndex)
     for (const [peer, { matchIndex, state: phase }] of state.progress) {
       const told = this.#peers.get(peer)

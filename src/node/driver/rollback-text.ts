@@ -20,15 +20,15 @@ export function standstillAdvice(toldBy: NodeId): string {
   )
 }
 
-/** Why a member lacks what it had acknowledged; follows a colon. */
+/** Explains why a member is missing entries that it acknowledged. Worded to follow a colon. */
 export const OLD_DISK: string = 'its disk was put back to an earlier state or loses writes'
 
-/** "entry 4", or "entries 4 to 9". */
+/** Formats a range as "entry 4" or "entries 4 to 9". */
 export function entriesText({ firstIndex, lastIndex }: Pick<LostEntries, 'firstIndex' | 'lastIndex'>): string {
   return firstIndex === lastIndex ? `entry ${firstIndex}` : `entries ${firstIndex} to ${lastIndex}`
 }
 
-/** The sentence about a member that is not repaired yet. */
+/** Describes a member that lost entries and hasn't been repaired yet. */
 export function forgottenText(member: NodeId, lost: Pick<LostEntries, 'firstIndex' | 'lastIndex'>): string {
   return `'${member}' has forgotten ${entriesText(lost)}, which it had acknowledged: ${OLD_DISK}.`
 }

@@ -1,5 +1,6 @@
-// Detects a voter that has no leader and is missing entries that it knows to be committed. It neither leads nor votes for a log without
-// them (H131), so the cluster may stall even though a majority is running. This file only detects the condition.
+// Detects a voter that has no leader and is missing entries that it knows to be committed. Such a voter neither becomes
+// leader nor votes for a candidate without those entries (H131), so the cluster may stall even though a majority is
+// running. This file only detects the condition.
 import { mayLead } from '../../core/disk-rollback.js'
 import { isVoter } from '../../core/quorum.js'
 import { RULES } from '../../core/rules.js'
@@ -8,13 +9,16 @@ import type { LogIndex, NodeId } from '../../core/types.js'
 
 /** What a voter without a leader is waiting for: a candidate that has the committed entries that the voter is missing. */
 export interface Standstill {
-  /** Entries up to here are committed. */
+  /** Highest index known to be committed. */
   readonly commitIndex: LogIndex
-  /** The leader that reported them as committed, and had them. */
+  /** The leader that reported the entries as committed, and therefore had them. */
   readonly toldBy: NodeId
 }
 
-/** Reported after being without a leader for this many election timeouts. A follower that lags is in the same state during any election. */
+/**
+ * Election timeouts without a leader before a standstill is reported. Any lagging follower is briefly in the same state
+ * during an election.
+ */
 const LEADERLESS_TIMEOUTS = 3
 
 interface StandstillOptions {
@@ -25,7 +29,7 @@ interface StandstillOptions {
 export class StandstillWatch {
   readonly #options: StandstillOptions
   readonly #onBegin: (standstill: Standstill) => void
-  /** Null while a leader is known. */
+  /** When the leader was lost; null while a leader is known. */
   #leaderlessSince: number | null = null
   #current: Standstill | null = null
 
@@ -35,17 +39,17 @@ export class StandstillWatch {
     this.#onBegin = onBegin
   }
 
-  /** As of the last update; null for none. */
+  /** The standstill as of the last update; null if there is none. */
   get current(): Standstill | null {
     return this.#current
   }
 
-  /** As of the last update; null while a leader is known. */
+  /** When the leader was lost, as of the last update; null while a leader is known. */
   get leaderlessSince(): number | null {
     return this.#leaderlessSince
   }
 
-  /** To be called in each turn. A voter without a leader has a turn at each election timeout. */
+  /** Re-evaluates the condition. Call it on every turn; a voter without a leader has one at each election timeout. */
   update(state: CoreView): void {
     if (state.leaderId !== null) {
       this.#leaderlessSince = null

@@ -4,7 +4,7 @@ import { portOf } from '../options/member-spec.js'
 import type { FixedOptions } from '../options/options.js'
 import { tagsOf } from '../rules/member-tags.js'
 
-/** @param inForce - according to the node's stores; null for none */
+/** @param inForce - the active configuration according to the node's stores; null if there is none */
 export function logStartup(options: FixedOptions, inForce: Configuration | null): void {
   const { id, bootstrap, logger } = options
   const members = (inForce ?? bootstrap)?.members
@@ -24,7 +24,7 @@ function placeOf({ ownAddress }: FixedOptions, own: Member | undefined): string 
   return `${ownAddress}, and the members know it at ${own.address}`
 }
 
-/** The members dial the address in the configuration. They may not find a node that moved to another port. */
+/** Warns if the node listens on a different port than the one in the configuration, where the other members dial it. */
 function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, dialled: string): void {
   const { address } = transport
   if (ownAddress !== null && ownAddress !== dialled && transport.answersAt !== undefined) {
@@ -35,7 +35,7 @@ function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, di
     )
     return
   }
-  // In another transport `address` may mean anything.
+  // With a custom transport, `address` may mean anything.
   if (typeof address !== 'string' || portOf(address) === portOf(dialled)) return
   logger.warn(
     { node: id },
@@ -43,7 +43,7 @@ function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, di
   )
 }
 
-/** The stored configuration is in force. Somebody who edits the bootstrap list must learn that it is ignored. */
+/** Warns that an edited bootstrap list is ignored, because the stored configuration takes precedence. */
 function warnOfOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Configuration): void {
   if (bootstrap === null) return
   const [listed, held] = [idsOf(bootstrap.members), idsOf(members)]

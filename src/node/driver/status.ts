@@ -25,37 +25,37 @@ import type { Standstill } from './standstill.js'
 export interface RaftStatus {
   /** Id of the node. */
   readonly id: NodeId
-  /** Empty until it is known. */
+  /** Id of the cluster; empty until it is known. */
   readonly clusterId: string
   /** A random id generated when the cluster was created. It distinguishes clusters with the same `clusterId`. Empty until it is known. */
   readonly foundingId: string
-  /** The role is also `stopped` before the node starts. */
+  /** The node's role. It is also `stopped` before the node starts. */
   readonly role: Role | 'stopped' | 'failed'
-  /** According to the newest configuration that this node knows; `none` for a node that isn't in it. */
+  /** Voting status in the latest configuration that this node knows; `none` if the node isn't in it. */
   readonly suffrage: Member['suffrage'] | 'none'
-  /** Whether `ready()` would resolve at once: use it for a readiness probe. */
+  /** Whether `ready()` would resolve immediately. Use it for a readiness probe. */
   readonly ready: boolean
   /** On the leader: a quorum answered within an election timeout. On other nodes: a leader was heard from within an election timeout. */
   readonly quorumOk: boolean
   /** Time since the leader was last heard from, ms; 0 on the leader itself, null if never. */
   readonly leaderContactMs: number | null
-  /** The leader that this node knows; null for none. */
+  /** The current leader as far as this node knows; null if unknown. */
   readonly leader: Member | null
-  /** The latest term that it has seen. */
+  /** The latest term that this node has seen. */
   readonly currentTerm: Term
-  /** The candidate that got its vote in that term; null for none. */
+  /** The candidate that this node voted for in `currentTerm`; null if none. */
   readonly votedFor: NodeId | null
-  /** The oldest entry that its log still has. */
+  /** Index of the oldest entry still in the log. */
   readonly firstIndex: LogIndex
-  /** The newest entry of its log; `firstIndex - 1` if the log is empty. */
+  /** Index of the newest entry in the log; `firstIndex - 1` if the log is empty. */
   readonly lastIndex: LogIndex
-  /** Its log is durable up to here. */
+  /** Highest log index that is durable on this node. */
   readonly persistedIndex: LogIndex
-  /** As far as this node knows, a majority has all entries up to here. */
+  /** Highest log index that this node knows to be committed, that is, stored on a majority. */
   readonly commitIndex: LogIndex
-  /** Its state machine has applied all entries up to here. */
+  /** Highest log index applied to the state machine. */
   readonly lastApplied: LogIndex
-  /** Its newest snapshot covers all entries up to here; 0 for none. */
+  /** Last log index covered by the newest snapshot; 0 if there is none. */
   readonly snapshotIndex: LogIndex
   /** Approximate size of the log on disk; null if the store doesn't report it. */
   readonly logBytes: number | null
@@ -63,7 +63,10 @@ export interface RaftStatus {
   readonly snapshotBytes: number
   /** The members, as far as this node knows. */
   readonly configuration: Configuration
-  /** On a leader that serves lease reads: how long it may continue without hearing from its voters, ms; otherwise 0. */
+  /**
+   * On a leader that serves lease reads: the remaining lease time if it hears no more from its voters, in ms; otherwise
+   * 0.
+   */
   readonly leaseRemainingMs: number
   /** Calls of `propose` and `proposeMany` that have not settled. */
   readonly pendingProposals: number
@@ -78,13 +81,13 @@ export interface RaftStatus {
   // Older releases don't report the following fields.
   /** The address at which other nodes reach this one, as given in its options; null if none was given. */
   readonly address?: string | null | undefined
-  /** Its wall clock, ms since 1970. */
+  /** The node's wall clock, in ms since the Unix epoch. */
   readonly wallTimeMs?: number | undefined
   /** The duration of the slowest log write in the last minute, ms. A write that is still in progress counts too. */
   readonly slowestWriteMs?: number | undefined
   /** On the leader: the median time from appending an entry until a majority has it, over the last few seconds, ms; otherwise null. */
   readonly commitMs?: number | null | undefined
-  /** Nodes that it has a connection to. */
+  /** Nodes that this node is connected to. */
   readonly connected?: readonly NodeId[] | undefined
   /** Set on a voter that has had no leader for three election timeouts, and is missing entries that it knows to be committed; otherwise null. */
   readonly standstill?: Standstill | null | undefined
@@ -94,8 +97,8 @@ export interface RaftStatus {
    */
   readonly lossesBorne?: number | null | undefined
   /**
-   * The members that answer this leader's heartbeats but don't receive its entries, as happens with a wrong MTU. A node that handed over
-   * leadership for this reason keeps listing them for another minute.
+   * Members that answer this leader's heartbeats but don't receive its entries, as happens with a wrong MTU. A node
+   * that transferred leadership for this reason keeps listing them for another minute.
    */
   readonly largeMessagesLostTo?: readonly NodeId[] | undefined
   /** Why the node stopped, if its `role` is `failed`. */
@@ -117,7 +120,7 @@ interface StatusFacts extends PeerStatusFacts {
   readonly options: Pick<FixedOptions, 'id' | 'ownAddress' | 'joinAs'>
   readonly wallTimeMs: number
   readonly isReady: boolean
-  /** Whether the members have the same state. */
+  /** Result of the digest check, which compares the members' states. */
   readonly agreement: { readonly divergence: Divergence | null; readonly outvotedAt: LogIndex }
   readonly pendingProposals: number
   readonly uncommittedBytes: number
@@ -135,7 +138,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     id: options.id,
     clusterId: facts.clusterId,
     foundingId: facts.foundingId,
-    // The founder hasn't been elected by the cluster yet.
+    // Until the bootstrap completes, the bootstrapping node isn't really the cluster's leader.
     role: facts.hidesLeader && state.role === 'leader' ? 'candidate' : state.role,
     suffrage: findMember(configuration, options.id)?.suffrage ?? 'none',
     ready: facts.isReady && facts.applyStall === null,
@@ -207,18 +210,18 @@ export function idleStatus(
   }
 }
 
-/** The node knows its cluster but isn't a member of it. */
+/** Whether the node knows its cluster but isn't a member of it. */
 export function isOutside(state: CoreView, id: NodeId): boolean {
   const held = state.log.configurations.at(-1)
   return state.role !== 'leader' && held !== undefined && findMember(held.configuration, id) === null
 }
 
-/** The leader that a node knows, as listed in the configuration. */
+/** Returns the current leader's entry in the configuration; null if no leader is known. */
 export function leaderOf(state: CoreView): Member | null {
   return state.leaderId === null ? null : memberOf(state, state.leaderId)
 }
 
-/** A leader by its id; one that the configuration doesn't list has no address. */
+/** Looks up a leader by id. A leader that isn't in the configuration gets an empty address. */
 export function memberOf(state: CoreView, id: NodeId): Member {
   const configuration = currentConfiguration(state)
   return findMember(configuration, id) ?? { id, address: '', suffrage: 'voter' }
@@ -239,7 +242,7 @@ function isRecent(at: number | null, { settings, now }: StatusFacts): boolean {
   return at !== null && now - at < settings.electionTimeoutMs
 }
 
-/** The text contains member names and addresses that came from other nodes. */
+/** Returns the sanitized explanation. It contains member names and addresses that came from other nodes. */
 function explanationOf(state: CoreView, facts: StatusFacts, configuration: Configuration | null): string | null {
   const explanation = explain(state, facts, configuration)
   return explanation === null ? null : oneLine(explanation)
@@ -262,7 +265,7 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   if (!isQuorumOk(state, facts)) {
     const within = `within ${settings.electionTimeoutMs} ms`
     if (state.role === 'leader') return `This leader heard no quorum of ${votersText(state)} ${within}.${hint}`
-    // A node without a vote holds no election.
+    // A non-voter never starts an election.
     return isVoter(state.quorum, options.id)
       ? `The leader '${state.leaderId}' was not heard ${within}: an election will start soon.${hint}`
       : `The leader '${state.leaderId}' was not heard ${within}, and ${explainNoVote(state, facts)}${hint}`
@@ -283,7 +286,8 @@ function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): s
     return `No leader is known, and ${explainNoVote(state, facts)}${hint}`
   if (state.role === 'follower')
     return `No leader is known: this node waits for one, or for its own election timeout.${hint}`
-  // Nobody has agreed in the first moments of any election, and a candidate had the pre-votes of a majority.
+  // Suspect removal only for a long-standing pre-candidate: every election starts without votes, and a candidate has
+  // already won the pre-vote.
   const askedMs = state.role === 'preCandidate' ? facts.now - (facts.leaderlessSince ?? facts.now) : 0
   const asked = askedMs >= DEAF_TIMEOUTS * facts.settings.electionTimeoutMs ? facts.longConnected : []
   const deaf = asked.filter((id) => state.quorum.incoming.includes(id) && !state.votes.has(id))
@@ -303,7 +307,7 @@ function explainNoVote(state: CoreView, facts: StatusFacts): string {
   return `this node is not a voter: it waits for ${votersText(state)}.${explainUnreached(state, facts)}`
 }
 
-/** Names the voters that this node has no connection to, and where the cluster last knew them. */
+/** Lists the voters that this node isn't connected to, with their last known addresses. */
 function explainUnreached(state: CoreView, { options, connected }: StatusFacts): string {
   const away = votersOf(state).filter((id) => id !== options.id && !connected.includes(id))
   if (away.length === 0) return ''
@@ -315,7 +319,7 @@ function votersText(state: CoreView): string {
   return `the voters ${votersOf(state).join(', ')}`
 }
 
-/** Those that lose their votes in a joint change are needed until it is over. */
+/** Returns the incoming and outgoing voters. Outgoing voters are needed until the joint consensus ends. */
 function votersOf({ quorum }: CoreView): readonly NodeId[] {
   return [...new Set([...quorum.incoming, ...quorum.outgoing])]
 }
@@ -325,13 +329,13 @@ interface StallFacts {
   readonly settings: { readonly electionTimeoutMs: number }
 }
 
-/** Whether this leader keeps leading in spite of its slow disk, because no other voter could do better. */
+/** Whether this leader stays in office despite its slow disk, because no other voter is a better choice. */
 export function nobodyTakesOver(state: CoreView, { id, settings }: StallFacts): boolean {
   const options = { id, electionTimeoutMs: settings.electionTimeoutMs }
   return state.transfer === null && successorOf({ state, options, rules: RULES }) === null
 }
 
-/** Says that this leader commits nothing because its entries don't arrive; null if enough of them do. */
+/** Explains that this leader can't commit because its entries aren't being delivered; null if they reach a quorum. */
 function explainLostEntries(state: CoreView, facts: StatusFacts): string | null {
   const { id } = facts.options
   const peers = peersWithoutEntries(state, facts.settings.electionTimeoutMs)
@@ -340,7 +344,7 @@ function explainLostEntries(state: CoreView, facts: StatusFacts): string | null 
   return `${largeMessagesText(id, peers)} Nothing is committed. This leader hands over if the others can elect one of them. ${LARGE_MESSAGES_ADVICE}`
 }
 
-/** Says that states differ; null if nobody has noticed it. */
+/** Explains a state divergence; null if none has been detected. */
 function explainDivergence({ agreement: { divergence, outvotedAt }, options }: StatusFacts): string | null {
   if (divergence !== null) {
     const { index, agreedIndex, groups } = divergence
@@ -352,7 +356,7 @@ function explainDivergence({ agreement: { divergence, outvotedAt }, options }: S
   return `At index ${outvotedAt} a majority had a different state from '${options.id}': some program applies the same commands in another way.`
 }
 
-/** Says what this node does while nothing is applied; null if something is, or needn't be. */
+/** Explains how this node responds to a stalled apply; null if there is no stall. */
 function explainApplyStall(state: CoreView, { applyStall, options }: StatusFacts): string | null {
   if (applyStall === null) return null
   const stall = `${applyStall.charAt(0).toUpperCase()}${applyStall.slice(1)}.`
@@ -364,7 +368,7 @@ function explainApplyStall(state: CoreView, { applyStall, options }: StatusFacts
     : `${stall} This node remains the leader, because it is the only voter.`
 }
 
-/** Says what this node does about a write that takes too long; null if none does. */
+/** Explains how this node responds to a stalled write; null if there is no stall. */
 function explainStall(state: CoreView, facts: StallFacts & { readonly now: number }): string | null {
   const { since } = state.storageStall
   if (since === null) return null

@@ -14,7 +14,7 @@ import type { LogBudget } from './log-budget.js'
 
 /** How long one slice of work may block the event loop, ms. */
 export const SLICE_MS = 8
-/** Maximum payload read from the store at once, bytes. */
+/** Maximum payload per read from the store, in bytes. */
 const PAGE_BYTES: number = 1024 * 1024
 
 interface ApplierContext {
@@ -34,22 +34,22 @@ export class Applier {
   #appliedTimestamp: number
   #appliedTerm: Term | null = null
   #appliedBytes = 0
-  /** A snapshot is replacing the state: nothing is applied and no query runs. */
+  /** Set while a snapshot is replacing the state. No entry is applied and no query runs. */
   #isPaused = false
   #onPaused: (() => void) | null = null
-  /** Entries up to here may be applied: min(commitIndex, persistedIndex). */
+  /** Highest index that may be applied: min(commitIndex, persistedIndex). */
   #target: LogIndex
   /** Last index that `onAppliedBatch` was called with. */
   #reported: LogIndex
   #page: readonly LogEntry[] = []
   #isInSlice = false
   #sliceEndsAt = 0
-  /** The entry that the watch was notified of; 0 for none. */
+  /** Index of the waiting entry last reported to the `ApplyWatch`; 0 if none. */
   #watchedIndex: LogIndex = 0
   readonly #work: Mutable<ApplierWork> = { isApplying: false, isFetching: false, isHeld: false, queryCount: 0 }
   #isClosed = false
 
-  /** @param appliedTimestamp - of the last entry that the state machine has already applied */
+  /** @param appliedTimestamp - timestamp of the last entry that the state machine has already applied */
   constructor(runtime: LogRuntime, context: ApplierContext, appliedTimestamp: number) {
     const { lastApplied } = runtime.state
     this.#runtime = runtime
@@ -69,33 +69,36 @@ export class Applier {
     return this.#appliedTimestamp
   }
 
-  /** Term of that entry; null while it is the last one of a snapshot that was restored. */
+  /** Term of the entry at `appliedIndex`; null if that entry is the last one of a restored snapshot. */
   get appliedTerm(): Term | null {
     return this.#appliedTerm
   }
 
-  /** Payload of the entries applied since the start, bytes. */
+  /** Total payload of the entries applied since startup, in bytes. */
   get appliedBytes(): number {
     return this.#appliedBytes
   }
 
-  /** Entries up to `index` may be applied from now on. `pump` does it. */
+  /** Allows entries up to `index` to be applied by the next `pump`. */
   advanceTo(index: LogIndex): void {
     this.#target = Math.max(this.#target, index)
   }
 
-  /** Does what can be done now: first the reads that are due, then entries, until none are left or the slice is over. */
+  /** Runs the reads that are due, then applies entries until none are left or the time slice ends. */
   pump(): void {
     if (this.#isClosed || this.#isInSlice) return
     if (this.#work.isApplying) return this.#runReads()
-    // Most turns have nothing to apply, and needn't know the time.
+    // Avoid reading the clock in the common case of a turn with nothing to apply.
     if (this.#appliedIndex < this.#target || this.#isReadDue()) {
       this.#sliceEndsAt = this.#runtime.clock.now() + SLICE_MS
     }
     this.#runSlice()
   }
 
-  /** Resolves when nothing reads or changes the state any more. Nothing accesses it again until `resume` or `jump`. */
+  /**
+   * Pauses applies and queries, and resolves when none is in progress. The state isn't accessed again until `resume` or
+   * `jump`.
+   */
   pause(): Promise<void> {
     this.#isPaused = true
     this.#tellWatch()
@@ -105,13 +108,13 @@ export class Applier {
     })
   }
 
-  /** Continues with the same state: no snapshot has replaced it. */
+  /** Resumes with the same state, when no snapshot has replaced it. */
   resume(): void {
     this.#isPaused = false
     this.#runtime.wake()
   }
 
-  /** The state machine now holds the snapshot of `index`. Continues with the entries after it. */
+  /** Resumes with the entry after `index`, once the state machine has restored the snapshot at that index. */
   jump(index: LogIndex, timestamp: number): void {
     this.#appliedIndex = index
     this.#appliedTerm = null
@@ -122,7 +125,7 @@ export class Applier {
     this.resume()
   }
 
-  /** Applies nothing more. */
+  /** Stops applying entries permanently. */
   close(): void {
     this.#isClosed = true
     this.#page = []
@@ -135,8 +138,9 @@ export class Applier {
       if (done !== undefined) this.#applied(done.entry, done.result)
       this.#runReads()
       this.#checkpoint()
-      // The clock is read for every entry, although that may cost as much as applying a small one: we can't know in advance that the next
-      // entries are slow, and a few slow ones in a row would delay a leader's heartbeats for longer than its followers wait.
+      // Read the clock for every entry, although that may cost as much as applying a small one. We can't predict which
+      // entries are slow, and a few slow ones in a row would delay a leader's heartbeats past its followers' election
+      // timeout.
       while (this.#mayApply() && this.#runtime.clock.now() < this.#sliceEndsAt && this.#step());
     } catch (error) {
       this.#fail(error)
@@ -153,7 +157,10 @@ export class Applier {
     if (this.#mayApply() || (this.#mayQuery() && this.#isReadDue())) this.#runtime.wake()
   }
 
-  /** An entry that waits for a snapshot from the leader, which replaces the state, isn't late. */
+  /**
+   * Reports the waiting entry to the `ApplyWatch`. An entry doesn't count as waiting while a snapshot from the leader
+   * is replacing the state.
+   */
   #tellWatch(): void {
     const waits = this.#work.isApplying || (this.#appliedIndex < this.#target && !this.#isPaused)
     const index = waits && !this.#isClosed ? this.#appliedIndex + 1 : 0
@@ -163,7 +170,10 @@ export class Applier {
     else this.#context.watch.waits(index, this.#work)
   }
 
-  /** While queries run, new reads wait for the next apply, if there is one. Otherwise reads could starve it. */
+  /**
+   * Whether a query may start. While queries are running, new reads wait for any pending apply, which they could
+   * otherwise starve.
+   */
   #mayQuery(): boolean {
     return !this.#isPaused && this.#runtime.rules.mayQuery(this.#work, this.#appliedIndex >= this.#target)
   }
@@ -220,7 +230,7 @@ export class Applier {
     }
     this.#work.isApplying = false
     if (this.#isClosed) return
-    // This continues the same slice: otherwise promises that settle at once could block the event loop forever.
+    // Continue in the same time slice, or promises that resolve immediately could block the event loop forever.
     this.#runSlice({ entry, result: settled })
   }
 
@@ -234,7 +244,7 @@ export class Applier {
     this.#checkpoint()
   }
 
-  /** Lets a snapshot begin, at a moment when no entry is half applied. */
+  /** Gives a snapshot the chance to start between two applies. */
   #checkpoint(): void {
     if (this.#isClosed || this.#work.isHeld || this.#isPaused) return
     const held = this.#runtime.checkpoint()
@@ -291,7 +301,7 @@ export class Applier {
 }
 
 function stateMachineError({ index, term }: LogEntry, cause: unknown): RaftError {
-  // Nothing was applied: the program is too old for what comes next.
+  // Pass this through: nothing was applied, and this program is too old for the next entry.
   if (isRaftError(cause, 'RAFT_VERSION')) return cause
   const text = textOf(cause)
   return new RaftError(

@@ -1,11 +1,12 @@
-// Detects an entry that has been waiting too long to be applied, while it is still waiting, and describes the cause. Checks at the end of
-// each turn of the node, so it needs no timer and costs nothing while entries are applied in time. The core decides what to do about it.
+// Detects an entry that has been waiting too long to be applied, while it is still waiting, and describes the cause. It
+// checks at the end of each turn, so it needs no timer and costs nothing while entries are applied promptly. The core
+// decides how to react.
 import type { LogIndex } from '../../core/types.js'
 import { AwakeWait } from '../platform/awake-wait.js'
 import type { ApplierWork } from '../rules/node-rules.js'
 import type { LogRuntime } from '../runtime/runtime.js'
 
-/** The entry that is next, and what the applier does meanwhile. */
+/** The next entry to apply, and the applier's activity while the entry waits. */
 interface Wait {
   readonly index: LogIndex
   readonly work: ApplierWork
@@ -21,14 +22,14 @@ export class ApplyWatch {
     this.#runtime = runtime
   }
 
-  /** A description of what is taking too long; null if nothing is. */
+  /** Description of the reported stall; null if there is none. */
   get stall(): string | null {
     return this.#wait?.isReported === true ? this.#describe(this.#wait) : null
   }
 
   /**
-   * A description of what has been running for an election timeout; null if nothing has. A call that ends before a stall is declared gets
-   * this text.
+   * Description of work that has been running for at least an election timeout; null if there is none. Used in the
+   * errors of calls that end before a stall is declared.
    */
   get delay(): string | null {
     const { clock, settings } = this.#runtime
@@ -36,12 +37,15 @@ export class ApplyWatch {
     return this.#describe(this.#wait)
   }
 
-  /** Entry `index` waits from now on. The entry before it was applied, or it just became due. */
+  /**
+   * Starts timing the wait of entry `index`. Called when the previous entry was applied, or this one has just become
+   * due.
+   */
   waits(index: LogIndex, work: ApplierWork): void {
     this.#replace({ index, work, time: new AwakeWait(this.#runtime.clock.now()), isReported: false })
   }
 
-  /** No entry waits. */
+  /** Stops timing, because no entry is waiting. */
   ended(): void {
     this.#replace(null)
   }
@@ -73,7 +77,8 @@ export class ApplyWatch {
   #replace(wait: Wait | null): void {
     const wasReported = this.#wait?.isReported === true
     this.#wait = wait
-    // The core hears of what was applied only when no apply is in progress, and the next one may have begun already.
+    // Clear the stall explicitly: the applier reports progress to the core only when no apply is running, and the next
+    // one may have started already.
     if (wasReported) this.#runtime.push({ type: 'applied', index: this.#runtime.appliedIndex })
   }
 }

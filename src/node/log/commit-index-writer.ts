@@ -1,5 +1,6 @@
-// Periodically records the commit index in the log store, so that the next start can apply that far without a leader. It records the
-// applied index: those entries are committed and durable here, and the state machine is known to handle them. Nothing waits for it.
+// Periodically records the commit index in the log store, so that after a restart the node can apply up to it without a
+// leader. The value recorded is the applied index: those entries are committed, durable locally, and known to apply
+// successfully. No other operation waits for this write.
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
@@ -8,14 +9,14 @@ import type { LogRuntime } from '../runtime/runtime.js'
 import type { Applier } from './applier.js'
 import type { LogReader } from './log-reader.js'
 
-/** Minimum time between two notes, ms. */
+/** Minimum interval between two writes of the commit index, in ms. */
 export const COMMIT_NOTE_MS = 1_000
 
 export class CommitIndexWriter {
   readonly #runtime: LogRuntime
   readonly #reader: Pick<LogReader, 'noteCommitted'>
   readonly #applier: Applier
-  /** What the stores know to be committed. */
+  /** The commit index last recorded in the stores. */
   #notedIndex: LogIndex
   #notBefore = Number.NEGATIVE_INFINITY
   #isUnderWay = false
@@ -27,7 +28,10 @@ export class CommitIndexWriter {
     this.#notedIndex = runtime.state.commitIndex
   }
 
-  /** At the end of each turn. It needs no timer, because even an idle node has a turn for each heartbeat or election timeout. */
+  /**
+   * Records the index if a write is due. Called at the end of each turn; no timer is needed, because even an idle node
+   * has a turn per heartbeat or election timeout.
+   */
   renew(): void {
     const { now } = this.#runtime.state
     if (now < this.#notBefore || this.#isUnderWay || !this.#noteApplied()) return
@@ -35,15 +39,16 @@ export class CommitIndexWriter {
   }
 
   /**
-   * The node is stopping, because of `failure` if there is one. After a broken invariant the note is withdrawn: a cluster that has lost more
-   * disks than it can tolerate may contradict what this node knew to be committed, and every later start would end in the same way.
+   * Records the final index when the node stops. If `failure` is an invariant violation, clears the index instead: a
+   * cluster that has lost more disks than it tolerates may contradict this node's commit index, and every restart would
+   * then fail in the same way.
    */
   end(failure: unknown): void {
     if (failure === undefined) this.#noteApplied()
     else if (isRaftError(failure, 'RAFT_INVARIANT')) this.#note({ index: 0, term: 0 })
   }
 
-  /** Returns whether there was anything new. */
+  /** Records the applied index if it has advanced, and returns whether it had. */
   #noteApplied(): boolean {
     const { appliedIndex: index, appliedTerm: term } = this.#applier
     if (term === null || index <= this.#notedIndex) return false
