@@ -28,8 +28,8 @@ function byHand() {
   return { runs, run, data: () => runs.map(({ data }) => data) }
 }
 
-describe('a job', () => {
-  it('runs in another process, and its result comes back to a third', async () => {
+describe('jobs', () => {
+  it('a job runs in another process, its result returns to the producer, and a third process sees it as done', async () => {
     b.work(({ data, attempt }) => ({ sum: data.x + 1, attempt }))
     const job = await stage.settled(a.add({ x: 1 }))
     expect(await stage.settled(job.result())).toEqual({ sum: 2, attempt: 1 })
@@ -39,7 +39,7 @@ describe('a job', () => {
     expect(all[2]!.cluster.queues()).toEqual([{ name: 'mails', counts: c.counts, room: 10, isPaused: false }])
   })
 
-  it('costs two entries, however many workers are idle', async () => {
+  it('a job costs two log entries, regardless of the number of idle workers', async () => {
     for (const queue of [a, b, c, a, b, c]) queue.work(() => {})
     await stage.run(1_000)
     const commands: string[] = []
@@ -51,7 +51,7 @@ describe('a job', () => {
     expect(commands).toEqual(['add', 'finish'])
   })
 
-  it('with an id counts once, until it has failed', async () => {
+  it('a job id is deduplicated, and can be reused only after the job has failed', async () => {
     const added = await stage.settled(Promise.all([a, b, c].map((queue) => queue.add('first', { id: 'x' }))))
     expect(added.filter((job) => job.added)).toHaveLength(1)
     a.work(({ data }) => (data === 'bad' ? Promise.reject(new JobError('no', { retry: false })) : data))
@@ -63,7 +63,7 @@ describe('a job', () => {
     expect(await stage.settled((await stage.settled(a.add('good', { id: 'y' }))).result())).toBe('good')
   })
 
-  it('runs by priority, then in the order of adding, and not before its time', async () => {
+  it('jobs run by priority, then in insertion order, and never before their delay has elapsed', async () => {
     const options = [{ inMs: 3_000, priority: -9 }, {}, { priority: 1 }, { priority: -1 }, {}]
     await stage.settled(Promise.all(options.map((each, at) => a.add(at, each))))
     const ran: number[] = []
@@ -74,7 +74,7 @@ describe('a job', () => {
     expect(ran).toEqual([3, 1, 4, 2, 0])
   })
 
-  it('is tried again after growing pauses, then says why it failed, and can be retried', async () => {
+  it('a failing job is retried with backoff, records its last error, and can be retried manually', async () => {
     const began: number[] = []
     b.work(({ attempt }) => {
       began.push(stage.clock.now())
@@ -93,7 +93,7 @@ describe('a job', () => {
     expect(await stage.settled(c.retry(job.id))).toBe(false)
   })
 
-  it('fails for good if what it returns cannot be kept', async () => {
+  it('a job fails without retries if its result cannot be stored', async () => {
     let runs = 0
     b.work(({ data }) => ((runs += 1), data === 'date' ? new Date() : 'x'.repeat(1_000_001)))
     await expect(stage.settled((await stage.settled(a.add('date'))).result())).rejects.toThrow('what the job returned')
@@ -101,7 +101,7 @@ describe('a job', () => {
     expect(runs).toBe(2)
   })
 
-  it('that is out of time has failed, also if it ignores its signal or then returns', async () => {
+  it('a job that exceeds timeoutMs fails, even if it ignores its signal or returns later', async () => {
     const { runs, run } = byHand()
     b.work(run)
     const job = await stage.settled(a.add(1, { timeoutMs: 1_000, attempts: 2, retryMs: 0 }))
@@ -112,7 +112,7 @@ describe('a job', () => {
     expect(runs).toHaveLength(2)
   })
 
-  it('tells its progress five times a second at most, and the last one for sure', async () => {
+  it('progress updates are throttled to five per second, and the last one is always delivered', async () => {
     b.work(async ({ progress }) => {
       for (let step = 1; step <= 100; step++) await sleep(10).then(() => progress(step))
       await sleep(1_000)
@@ -130,7 +130,7 @@ describe('a job', () => {
     expect(seen.slice(0, 2)).toMatchObject([{ state: 'waiting' }, { state: 'running', by: 'b' }])
   })
 
-  it('is cancelled from any process, and one that is added in its place waits for its end', async () => {
+  it('any process can cancel a job, and a new job with the same id waits for the cancelled run to end', async () => {
     const { runs, run, data } = byHand()
     b.work(run, { atOnce: 5 })
     const [running, later] = await stage.settled(Promise.all([a.add('old', { id: 'x' }), a.add(0, { inMs: 500 })]))
@@ -152,7 +152,7 @@ describe('a job', () => {
 })
 
 describe('workers', () => {
-  it('keep to the limits for a process, for all and for a group', async () => {
+  it('workers respect concurrency, globalConcurrency and groupConcurrency', async () => {
     const { runs, run, data } = byHand()
     for (const queue of [a, b]) queue.work(run, { atOnce: 2, atOnceInAll: 3, atOncePerGroup: 1 })
     await stage.run(500)
@@ -166,7 +166,7 @@ describe('workers', () => {
     expect(data().slice(3)).toEqual(['y1', 'g2'])
   })
 
-  it('begin nothing while the queue is paused', async () => {
+  it('workers start no job while the queue is paused', async () => {
     const { run, data } = byHand()
     await stage.settled(a.pause())
     b.work(run)
@@ -177,7 +177,7 @@ describe('workers', () => {
     await stage.runUntil(() => data().length === 1)
   })
 
-  it('that stop end their jobs first, and give back what was on its way', async () => {
+  it('a stopping worker finishes its running jobs, and returns those that were still being dispatched to it', async () => {
     const { runs, run, data } = byHand()
     const [follower] = stage.followers
     const queue = follower!.cluster.queue<string, unknown>('mails')
@@ -195,7 +195,7 @@ describe('workers', () => {
     expect(queue.counts).toMatchObject({ done: 1, waiting: 1, running: 0 })
   })
 
-  it('say when a job holds up the event loop, and which', async () => {
+  it('a warning names the job that blocks the event loop', async () => {
     const { clock } = all[1]!
     const now = clock.now.bind(clock)
     b.work(async ({ data }) => {
@@ -210,8 +210,8 @@ describe('workers', () => {
   })
 })
 
-describe('when a process ends', () => {
-  it('a close waits for its jobs, then gives them back without a stall', async () => {
+describe('when a worker process stops', () => {
+  it('close waits closeMs for running jobs, then requeues them without counting a stall', async () => {
     const { runs, run } = byHand()
     b.work(run, { closeMs: 2_000 })
     await stage.settled(Promise.all([a.add(1, { id: 'quick' }), a.add(2, { id: 'slow' })]))
@@ -233,7 +233,7 @@ describe('when a process ends', () => {
     expect(runs).toHaveLength(2)
   })
 
-  it('one that is cut off aborts before another has the job, and works again when it is back', async () => {
+  it('a partitioned worker aborts its job before another worker starts it, and resumes after healing', async () => {
     const [first, second] = [byHand(), byHand()]
     b.work(first.run)
     const job = await stage.settled(a.add(1))
@@ -252,7 +252,7 @@ describe('when a process ends', () => {
     expect(a.get(job.id)).toMatchObject({ state: 'running', by: 'c', stalls: 1 })
   })
 
-  it('a job that has killed three is put aside, and those that ran beside it are not', async () => {
+  it('a job that crashes its process three times is marked failed, but jobs that ran alongside it are not', async () => {
     await stage.settled(Promise.all(['good', 'poison', 'fine'].map((id) => a.add(id, { id }))))
     let [process, kills] = [all[1]!, 0]
     while (a.counts.waiting + a.counts.running > 0) {
@@ -278,8 +278,8 @@ describe('when a process ends', () => {
   })
 })
 
-describe('a schedule', () => {
-  it('that all processes give is one, and saying it again puts nothing off', async () => {
+describe('schedules', () => {
+  it('a schedule set by every process runs once per interval, and setting it again does not delay it', async () => {
     const ran: string[] = []
     a.work(({ id }) => void ran.push(id))
     const everywhere = () =>
@@ -295,13 +295,13 @@ describe('a schedule', () => {
     expect(ran).toHaveLength(3)
   })
 
-  it('piles nothing up while nobody works', async () => {
+  it('a schedule does not accumulate jobs while there is no worker', async () => {
     await stage.settled(a.schedule('digest', { everyMs: 500 }, 1))
     await stage.run(5_000)
     expect(a.counts.waiting).toBe(1)
   })
 
-  it('asks the process that gave its rule last, another when that ends, and makes up once for what nobody could date', async () => {
+  it('a custom rule runs in the process that set it last, fails over, and catches up with one job after a gap', async () => {
     const asked: string[] = []
     const ruleOf = (id: string) => ({ next: (after: Date) => (asked.push(id), new Date(after.getTime() + 1_000)) })
     a.work(() => {})
@@ -324,7 +324,7 @@ describe('a schedule', () => {
   })
 })
 
-it('the version that has queues comes with their first use, so that an application without any can go back', async () => {
+it('the state version is raised only on first use of a queue, so applications without queues can downgrade', async () => {
   const versions = (): unknown[] => all.map(({ node }) => node.status().configuration.stateVersion ?? 1)
   await stage.settled(all[0]!.cluster.map('m').set('k', 1))
   await stage.run(5_000)
@@ -341,8 +341,8 @@ it('the version that has queues comes with their first use, so that an applicati
   expect(versions()).toEqual([2, 2, 2])
 })
 
-describe('write', () => {
-  it('changes a map and adds jobs in one entry, or does neither', async () => {
+describe('cluster.write', () => {
+  it('cluster.write changes a map and adds jobs atomically, or does neither', async () => {
     const { cluster } = all[0]!
     const order = () =>
       cluster.write((writes) => {
@@ -360,7 +360,7 @@ describe('write', () => {
     ["changes 'k' of map 'm' twice", (writes) => [writes.map('m').set('k', 1), writes.map('m').delete('k')]],
     ['up to 1000 changes and jobs', (writes) => Array.from({ length: 1_001 }, () => writes.queue('mails').add(1))],
     ['the data of a job', (writes) => [writes.map('m').set('k', 1), writes.queue('mails').add(new Map())]],
-  ])('writes nothing, and says: %s', async (text, collect) => {
+  ])('an invalid cluster.write changes nothing and throws: %s', async (text, collect) => {
     await expect(all[0]!.cluster.write(collect)).rejects.toThrow(text)
     await stage.run(500)
     expect([a.counts.waiting, all[0]!.cluster.map('m').size]).toEqual([0, 0])
@@ -386,6 +386,6 @@ it.each<[string, () => unknown]>([
   ['return a later Date', () => a.schedule('s', { next: (after) => after }, 1)],
   ['timeoutMs is -1', async () => (await stage.settled(a.add(1))).result({ timeoutMs: -1 })],
   ["list is given 'active'", () => a.list('active' as never)],
-])('a wrong call is told: %s', async (text, call) => {
+])('a misuse of the queue API throws a helpful error: %s', async (text, call) => {
   await expect((async () => call())()).rejects.toThrow(text)
 })

@@ -123,10 +123,13 @@ class Flood {
 
 const seeds = Array.from({ length: sized({ quick: 3, long: 40 }) }, (_, at) => at + 1)
 
-it.each(seeds)('no number of a window is given out twice under the faults of seed %i', async (seed) => {
-  const flood = new Flood(seed)
-  await flood.run()
-  expect(flood.problems).toEqual([])
-  expect(flood.passed.long).toBeLessThanOrEqual(LIMIT)
-  expect(flood.passed.long).toBeGreaterThan(0)
-})
+it.each(seeds)(
+  'rate limiters never hand out the same slot of a window twice under random faults, seed %i',
+  async (seed) => {
+    const flood = new Flood(seed)
+    await flood.run()
+    expect(flood.problems).toEqual([])
+    expect(flood.passed.long).toBeLessThanOrEqual(LIMIT)
+    expect(flood.passed.long).toBeGreaterThan(0)
+  },
+)

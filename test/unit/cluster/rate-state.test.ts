@@ -28,8 +28,8 @@ class Replica {
   }
 }
 
-describe('the counters of rate limits', () => {
-  it('begin again when the window is over, and no sooner', () => {
+describe('rate limit counters', () => {
+  it('a rate limit counter resets exactly when its window ends', () => {
     const replica = new Replica()
     replica.draw('api', 'ada')
     replica.timestamp += 999
@@ -38,7 +38,7 @@ describe('the counters of rate limits', () => {
     expect(replica.draw('api', 'ada')).toMatchObject({ first: 1, leftMs: 1_000 })
   })
 
-  it('end by the thousand, and one that is over counts as gone before its turn', () => {
+  it('expired counters are evicted 1,000 at a time, and one that awaits eviction is treated as absent', () => {
     const replica = new Replica()
     for (let key = 0; key < 2 * RATE_LIMITS.endsAtOnce + 2; key++) replica.draw('api', `${key}`)
     replica.timestamp += 1_000
@@ -48,7 +48,7 @@ describe('the counters of rate limits', () => {
     expect(replica.state.parts.rates.digest).toBe('')
   })
 
-  it('make room at the cost of the limiter with the most keys', () => {
+  it('at the counter limit, a counter is evicted from the limiter with the most keys', () => {
     const replica = new Replica()
     replica.draw('logins', 'ada', 10)
     for (let key = 2; key < RATE_LIMITS.counters; key++) replica.draw('api', `${key}`)
@@ -61,7 +61,7 @@ describe('the counters of rate limits', () => {
     ])
   })
 
-  it('are of a bounded number of limiters', () => {
+  it("a new limiter name is rejected at the limit until another limiter's counters expire", () => {
     const replica = new Replica()
     for (let name = 1; name < RATE_LIMITS.names; name++) replica.draw(`${name}`, 'ada')
     const answers = [replica.draw('last', 'ada'), replica.draw('one more', 'ada'), replica.draw('last', 'bob')]
@@ -85,13 +85,13 @@ describe('the counters of rate limits', () => {
     [3, { ...draw, windowMs: Number.NaN }, false],
     [3, { ...draw, name: undefined }, false],
     [3, { ...draw, type: 'refund' }, false],
-  ])('take only commands of their form, and from version 3 on: %#', (version, command, isTaken) => {
+  ])('rate commands are accepted only if well-formed and from state version 3 on: %#', (version, command, isTaken) => {
     const propose = expect(() => new Replica(version).state.beforePropose(['rates', 1, command] as never))
     if (isTaken) propose.not.toThrow()
     else propose.toThrow('is not a command of the cluster')
   })
 
-  it('go on from a snapshot, taken anywhere, as they do without one', async () => {
+  it('rate limit counters behave identically after being restored from a snapshot taken at any point', async () => {
     const place = { name: fc.constantFrom('api', 'logins'), key: fc.constantFrom('ada', 'bob', '') }
     const command = fc.oneof(
       {

@@ -15,7 +15,7 @@ const ROLES = ['mailer', 'cleaner', 'reporter']
 const holders = (process: Process): (string | null)[] => ROLES.map((role) => process.cluster.leaderOf(role))
 
 describe('lead', () => {
-  it('spreads the roles of a killed process, and keeps the others where they are', async () => {
+  it("a killed process's roles are spread over the survivors, and a leader change moves no role", async () => {
     const began: string[] = []
     const [first] = all
     for (const { id, cluster } of all) {
@@ -35,13 +35,13 @@ describe('lead', () => {
     expect(began).toHaveLength(6)
   })
 
-  it('spreads the roles over processes that start together', async () => {
+  it('roles are spread over processes that start together', async () => {
     for (const { cluster } of all) for (const role of ROLES) cluster.lead(role, () => {})
     await stage.run(3_000)
     expect(new Set(holders(all[0]!))).toEqual(new Set(['a', 'b', 'c']))
   })
 
-  it('keeps the role of a task that returned, and gives up that of one that failed', async () => {
+  it('a process keeps its role when the task returns, and releases it when the task throws', async () => {
     const began: string[] = []
     const fails = ({ token }: Held): void => {
       began.push('fails')
@@ -58,7 +58,7 @@ describe('lead', () => {
     expect(began.at(-1)).toBe('fails')
   })
 
-  it('is over when somebody stopped the node itself', async () => {
+  it('stopping the node directly closes the engine, so lock and role calls stop retrying', async () => {
     const [first] = all
     await stage.settled(first!.node.stop({ transferMs: 0 }))
     await expect(stage.settled(first!.cluster.lock('a').tryAcquire())).rejects.toMatchObject({ code: 'RAFT_STOPPED' })

@@ -18,8 +18,8 @@ function slowStorage({ clock }: Fleet, writeMs: () => number): RaftStorage {
   return storage
 }
 
-describe('a first start that takes long', () => {
-  it('speaks of no lost disk and no removed member', async () => {
+describe('a slow first start', () => {
+  it('a slow bootstrap is not misreported as a lost disk or a removed member', async () => {
     const fleet = new Fleet()
     let writeMs = 1_500
     const said = new Set<string | null>()
@@ -38,8 +38,8 @@ describe('a first start that takes long', () => {
   })
 })
 
-describe('processes whose machine slept', () => {
-  it('say so, and take nobody for dead but one that stays silent afterwards', async () => {
+describe('system sleep', () => {
+  it('after system sleep, processes log the pause and declare dead only a process that stays silent afterwards', async () => {
     const fleet = new Fleet()
     await fleet.found(IDS)
     await fleet.run(ALIVE_MS)

@@ -15,7 +15,7 @@ const put = (id: string, rule: Partial<Deduplication> = {}, delay = 0) =>
   q.put(id, { delay, deduplication: { ...RULE, ...rule } })
 const untilOf = () => q.table.keys.get('k')!.until - STARTED
 
-it('adds no job with the key of an unfinished one', () => {
+it('a job is not added while an unfinished job holds its deduplication key', () => {
   put('a', {}, 5)
   q.pass(5)
   expect(q.eventsOf(() => expect(put('b')).toBe('a'))).toEqual(['deduplicated a deduplicationId=k deduplicatedJobId=b'])
@@ -25,7 +25,7 @@ it('adds no job with the key of an unfinished one', () => {
   expect([put('d'), q.ids('wait')]).toEqual([null, 'd'])
 })
 
-it('keeps a key with a time until then, whatever becomes of its job', () => {
+it('a deduplication key with a TTL lasts until it expires, even if its job is gone', () => {
   put('a', { ttlMs: 10 })
   q.take()
   q.complete('a', { keepMs: 0 })
@@ -37,7 +37,7 @@ it('keeps a key with a time until then, whatever becomes of its job', () => {
   expect([q.table.keys.size, put('c')]).toEqual([0, null])
 })
 
-it('ends keys by their time, a bounded number at one entry, and ignores one that is over', () => {
+it('one entry evicts a bounded number of expired keys, and an expired key no longer deduplicates', () => {
   for (const [id, ttlMs] of [
     ['d', 3],
     ['c', 2],
@@ -51,13 +51,13 @@ it('ends keys by their time, a bounded number at one entry, and ignores one that
   })
 })
 
-it('extends the time of a key on request', () => {
+it("a duplicate with the extend option extends the key's TTL", () => {
   put('a', { ttlMs: 10 })
   q.pass(4)
   expect([put('b', { ttlMs: 10, extends: true }), untilOf(), put('c')]).toEqual(['a', 14, 'a'])
 })
 
-it('replaces a delayed job, with the time of its key unless that is extended', () => {
+it("the replace option replaces a delayed job, and keeps the key's TTL unless extend is also set", () => {
   const rule = { ttlMs: 10, replaces: true }
   put('a', rule, 50)
   q.pass(4)
@@ -73,7 +73,7 @@ it('replaces a delayed job, with the time of its key unless that is extended', (
   expect(q.eventsOf(() => expect(put('e', rule)).toBe('waits'))).toEqual([])
 })
 
-it('gives a delayed job the delay of the new one on request', () => {
+it('a duplicate with reschedules gives the existing delayed job the new delay', () => {
   put('a', {}, 50)
   q.pass(4)
   expect([put('b', {}, 20), q.job('a')?.rank]).toEqual(['a', STARTED + 50])
@@ -82,7 +82,7 @@ it('gives a delayed job the delay of the new one on request', () => {
   expect([put('c', { id: 'other', reschedules: true }, 20), q.ids('wait')]).toEqual(['waits', 'waits'])
 })
 
-it('keeps the last job that came while the holder ran, and adds it afterwards', () => {
+it('keepsLast stores the last duplicate that arrives while the job is active, and adds it afterwards', () => {
   const rule = { keepsLast: true, ttlMs: 1 }
   put('a', rule)
   put('early', rule)
@@ -97,7 +97,7 @@ it('keeps the last job that came while the holder ran, and adds it afterwards', 
   expect(q.store.open.size).toBe('cn{}{}k'.length + RECORD_SIZE + 'kc'.length)
 })
 
-it('does not write the kept job over one that took its id meanwhile', () => {
+it('a stored duplicate does not overwrite a job that has taken its id in the meantime', () => {
   put('a')
   q.take()
   put('b', { keepsLast: true })
@@ -106,13 +106,13 @@ it('does not write the kept job over one that took its id meanwhile', () => {
   expect([q.job('b')?.data, q.table.keys.size]).toEqual(['other', 0])
 })
 
-it('frees a key on request, if the job that is named has it', () => {
+it('free releases a deduplication key, unless it names a job that does not hold the key', () => {
   const free = (id?: string) => q.do('free', { key: 'k', id })
   put('a')
   expect([free('b'), free('a'), free(), put('b'), free(), put('c')]).toEqual([0, 1, 0, null, 1, null])
 })
 
-it('frees the key of a job that is removed, but not once another job has it', () => {
+it('removing a job frees its deduplication key, unless another job holds the key by then', () => {
   put('a', { ttlMs: 10 })
   q.do('remove', { id: 'a', withChildren: false })
   expect(put('b', { ttlMs: 10 })).toBeNull()

@@ -6,7 +6,7 @@ import { BullSubject } from './subject.js'
 let q: BullSubject
 beforeEach(() => void (q = new BullSubject()))
 
-it('gives so many events after a number, of one queue', () => {
+it('EventLog.after returns up to count events of one queue after a given number', () => {
   const log = new EventLog()
   for (let number = 1; number <= 20; number++)
     log.add({ queue: number % 2 === 0 ? 'even' : 'odd', number, fields: [] }, 4)
@@ -16,7 +16,7 @@ it('gives so many events after a number, of one queue', () => {
   expect([log.after('none', 0, 9), log.count('none'), log.count('odd')]).toEqual([[], 0, 4])
 })
 
-it('forgets the oldest events beyond 32 MiB, and none in place of one that was trimmed', () => {
+it('EventLog evicts the oldest events beyond 32 MiB, and does not count events that were trimmed', () => {
   const log = new EventLog()
   const fields = ['x'.repeat(2 ** 23 - 200)]
   const add = (queue: string, number: number) => log.add({ queue, number, fields }, 9) ?? log.count('a')
@@ -26,7 +26,7 @@ it('forgets the oldest events beyond 32 MiB, and none in place of one that was t
   expect([add('a', 3), add('b', 4), add('b', 5), add('b', 6), add('b', 7)]).toEqual([2, 2, 2, 1, 0])
 })
 
-it('keeps at least 100 events of a queue, unless it is trimmed on request', () => {
+it('a queue keeps at least 100 events, unless it is trimmed explicitly', () => {
   q.do('meta', { set: [['opts.maxLenEvents', '5']], unset: [] })
   const numbers = Array.from({ length: 101 }, (_, at) => q.do('publish', { fields: [['at', `${at}`]] }))
   expect([q.store.events.count('q'), q.store.events.after('q', numbers[99], 9)[0]?.fields]).toEqual([
@@ -36,7 +36,7 @@ it('keeps at least 100 events of a queue, unless it is trimmed on request', () =
   expect([q.do('trim', { keep: 2 }), q.events()]).toEqual([0, ['at=99', 'at=100']])
 })
 
-it('recalls from a snapshot how jobs finished after a given event', async () => {
+it('recallEnds rebuilds the completed and failed events after a given event from a snapshot', async () => {
   for (const id of ['known', 'a', 'b', 'c']) q.begin(id)
   q.complete('known')
   q.complete('a')

@@ -19,7 +19,7 @@ const remove = (id: string, withChildren = false) => q.do('remove', { id, withCh
 const left = () => [...q.table.jobs.keys()].join()
 const drop = (...ids: string[]) => q.do('drop', { ids, places: ids.map((id) => q.job(id)?.place ?? 0) })
 
-it('lets a parent begin before all others when its last child has completed', () => {
+it('a parent moves to the front of the queue when its last child completes', () => {
   flow()
   q.put('other')
   q.complete('a')
@@ -31,7 +31,7 @@ it('lets a parent begin before all others when its last child has completed', ()
 it.each([
   [{ delay: 5 }, 'delayed', 'p'],
   [{ priority: 1 }, 'prioritized', 'other,p'],
-] as const)('keeps to the option %j of a parent', (options, stage, ids) => {
+] as const)('a parent keeps its option %j when its children complete', (options, stage, ids) => {
   flow('waits', options)
   q.put('other', { priority: 1 })
   for (const id of ['a', 'b']) q.complete(id)
@@ -44,29 +44,32 @@ it.each([
   ['continues', 'wait', 'wait', ['ignored a=why', 'ignored b=why'], ''],
   ['ignores', 'waiting-children', 'wait', ['ignored a=why', 'ignored b=why'], ''],
   ['forgets', 'waiting-children', 'wait', [], ''],
-] as const)('when children fail, a parent that %s is in %s, then in %s', (onFailure, first, second, family, doom) => {
-  flow(onFailure)
-  const stages = ['a', 'b'].map((id) => q.fail(id) || stageOf('p'))
-  expect([stages, q.family('p'), q.job('p')?.doom]).toEqual([[first, second], family, doom])
-  expect([q.table.families.has('p'), q.events().filter((event) => event.startsWith('waiting p')).length]).toEqual([
-    family.length > 0,
-    Number(second === 'wait'),
-  ])
-})
+] as const)(
+  "with onFailure '%s', the parent is in %s after one child fails and in %s after both",
+  (onFailure, first, second, family, doom) => {
+    flow(onFailure)
+    const stages = ['a', 'b'].map((id) => q.fail(id) || stageOf('p'))
+    expect([stages, q.family('p'), q.job('p')?.doom]).toEqual([[first, second], family, doom])
+    expect([q.table.families.has('p'), q.events().filter((event) => event.startsWith('waiting p')).length]).toEqual([
+      family.length > 0,
+      Number(second === 'wait'),
+    ])
+  },
+)
 
 it.each([
   ['waits for children', () => q.put('p', { hasChildren: true }), 'wait', true],
   ['is delayed', () => q.put('p', { delay: 9 }), 'wait', true],
   ['runs', () => q.begin('p'), 'active', true],
   ['has failed', () => [q.begin('p'), q.fail('p')], 'failed', false],
-])('a child that fails a parent which %s', (_, prepare, stage, isDoomed) => {
+])("a child with onFailure 'fails' is handled correctly when its parent %s", (_, prepare, stage, isDoomed) => {
   prepare()
   q.begin('a', childOf('p', 'fails'))
   q.fail('a')
   expect(q.job('p')).toMatchObject({ stage, doom: isDoomed ? 'child q:a failed' : '', delay: 0 })
 })
 
-it('completes no parent with children that are open or have failed', () => {
+it('a parent cannot complete while it has unfinished or failed children', () => {
   q.begin('p')
   q.begin('a', childOf('p', 'fails'))
   expect(q.complete('p')).toEqual(refused('openChildren'))
@@ -78,7 +81,7 @@ it('completes no parent with children that are open or have failed', () => {
   ])
 })
 
-it('lets a running job wait for its open children, or for one of them', () => {
+it('await moves an active job to waiting-children only if a child, or the named child, is unfinished', () => {
   const wait = (child?: string) => q.do('await', { id: 'p', child })
   q.begin('p')
   expect(wait()).toBe(0)
@@ -91,7 +94,7 @@ it('lets a running job wait for its open children, or for one of them', () => {
   expect(wait()).toEqual(refused('otherStage'))
 })
 
-it('refuses a result that its parent has no room for, and leaves out such a reason', () => {
+it("at the size limit, a child's result is rejected and its failure reason is dropped", () => {
   flow('ignores')
   q.begin('alone')
   withLimits(BULL_LIMITS, { openSizeWithResults: q.store.open.size + 2 }, () => {
@@ -102,7 +105,7 @@ it('refuses a result that its parent has no room for, and leaves out such a reas
   expect(q.family('p')).toEqual(['processed a=22', 'ignored b='])
 })
 
-it('gives an existing job a parent, unless it has another one that still exists', () => {
+it('re-adding a job attaches it to a parent, unless it has another parent that still exists', () => {
   for (const id of ['p', 'other']) q.put(id, { hasChildren: true })
   q.put('a')
   expect([q.put('a', childOf('none')), q.put('a', childOf('p')), q.put('a', childOf('p'))]).toEqual([
@@ -119,7 +122,7 @@ it.each([
   ['no other child', [], 'wait'],
   ['an open child after it', ['new'], 'waiting-children'],
   ['a child that is refused', ['a'], 'waiting-children'],
-])('a new parent of a completed job with %s, %j, is in %s', (_, others, stage) => {
+])('the new parent of an already completed job, added with %s (%j), ends up in %s', (_, others, stage) => {
   flow()
   q.begin('done')
   q.complete('done')
@@ -128,7 +131,7 @@ it.each([
   expect([stageOf('second'), q.family('second').at(-1)]).toEqual([stage, 'processed done=result'])
 })
 
-it('waits again for a child that is revived, but not for one that it has forgotten', () => {
+it('a parent waits again for a revived child, but not for one whose dependency was removed on failure', () => {
   flow('forgets')
   q.put('c', childOf('p'))
   q.complete('a')
@@ -141,7 +144,7 @@ it('waits again for a child that is revived, but not for one that it has forgott
   expect(q.family('p')).toEqual(['unprocessed c=', 'unprocessed a='])
 })
 
-it('takes a child from its parent, which begins when it was the last', () => {
+it('detach removes a child from its parent, which becomes ready if that was its last unfinished child', () => {
   const detach = (id: string) => q.do('detach', { id })
   flow()
   q.put('other')
@@ -151,7 +154,7 @@ it('takes a child from its parent, which begins when it was the last', () => {
   expect([q.job('b')?.parent, q.ids('wait')]).toEqual([null, 'p,other'])
 })
 
-it('removes a job with its descendants, children first, unless one of them is locked', () => {
+it('remove deletes a job and its descendants, children first, unless one of them is locked', () => {
   flow()
   q.complete('a')
   expect([remove('none'), remove('b'), remove('p', true), left()]).toEqual([1, 0, 0, 'p,a,b'])
@@ -160,12 +163,12 @@ it('removes a job with its descendants, children first, unless one of them is lo
   expect([events, left()]).toEqual([['removed a prev=completed', 'removed b prev=active', 'removed p prev=wait'], ''])
 })
 
-it('removes a parent alone while its children run, and they finish without it', () => {
+it('a parent can be removed without its active children, which then finish normally', () => {
   flow('fails')
   expect([remove('p'), q.complete('a'), q.fail('b'), left(), q.table.families.size]).toEqual([1, 0, 0, 'a,b', 0])
 })
 
-it('prunes the open descendants, but none that runs or has failed', () => {
+it('prune removes unfinished descendants, except active and failed ones', () => {
   flow()
   q.fail('b')
   q.begin('done', childOf('p'))
@@ -179,14 +182,14 @@ it('prunes the open descendants, but none that runs or has failed', () => {
   expect([q.do('prune', { id: 'none' }), q.do('prune', { id: 'p' }), left()]).toEqual([0, 2, 'p,a,b,done,kept'])
 })
 
-it('drops the chosen jobs that have not moved since, and says which stay', () => {
+it('drop removes the listed jobs that have not moved since, and reports those that it kept', () => {
   q.begin('runs')
   for (const id of ['moved', 'a']) q.put(id)
   const places = ['runs', 'a', 'a', 'a'].map((id) => q.job(id)?.place)
   expect([q.do('drop', { ids: ['runs', 'moved', 'a', 'none'], places }), left()]).toEqual([[0, 1, 3], 'runs,moved'])
 })
 
-it('drops a parent with its last open child, but lets one of another queue begin', () => {
+it('dropping the last unfinished child drops its parent too, but makes a parent in another queue ready', () => {
   q.put('waits', { queue: 'r' })
   q.put('top', { queue: 'r', hasChildren: true })
   q.put('p', { hasChildren: true, ...childOf('top', 'waits', 'r') })
@@ -195,7 +198,7 @@ it('drops a parent with its last open child, but lets one of another queue begin
   expect(q.store.tables.get('r')?.next?.id).toBe('top')
 })
 
-it('obliterates only a paused queue, and running jobs only by force', () => {
+it('obliterate requires a paused queue, and requires force if jobs are active', () => {
   const obliterate = (isForced: boolean) => q.do('obliterate', { isForced })
   q.begin('a')
   q.do('rest', { client: 1, runs: [], closes: true })
@@ -204,7 +207,7 @@ it('obliterates only a paused queue, and running jobs only by force', () => {
   expect([obliterate(false), obliterate(true), q.table, q.events()]).toEqual([refused('hasActive'), 0, undefined, []])
 })
 
-it('obliterates jobs, then schedulers, then keys, a bounded number at a time', () => {
+it('obliterate removes jobs, then schedulers, then deduplication keys, in bounded batches', () => {
   const deduplication = { ttlMs: 99, extends: false, replaces: false, reschedules: false, keepsLast: false }
   for (const id of ['a', 'b']) {
     q.begin(id, { deduplication: { ...deduplication, id } })
@@ -229,7 +232,7 @@ it('obliterates jobs, then schedulers, then keys, a bounded number at a time', (
   })
 })
 
-it('does not fail a parent for a child that it no longer waits for', () => {
+it('a failing child does not fail a parent that no longer waits for it', () => {
   flow('fails')
   q.fail('a')
   remove('p')

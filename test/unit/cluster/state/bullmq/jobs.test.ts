@@ -13,7 +13,7 @@ beforeEach(() => void (q = new BullSubject()))
 const revive = (id: string, stage: string, more: object = {}) =>
   q.do('revive', { id, stage, resetsMade: false, resetsStarted: false, ...more })
 
-it('numbers the jobs without an id, and adds an id only once', () => {
+it('add assigns sequential ids to jobs without one, and ignores a duplicate id', () => {
   expect([q.put(undefined), q.put('own'), q.put('own', { data: '2' }), q.put(undefined)]).toEqual([
     '1',
     null,
@@ -24,7 +24,7 @@ it('numbers the jobs without an id, and adds an id only once', () => {
   expect(q.job('own')).toMatchObject({ data: '{}', isLifo: false, isOrphan: false, attemptsMade: 0, logs: [] })
 })
 
-it('puts a new job into the stage and the place that its options name', () => {
+it("a new job's state and position follow from its lifo, priority, delay and children options", () => {
   q.put('a')
   q.put('b')
   q.put('front', { isLifo: true })
@@ -39,7 +39,7 @@ it('puts a new job into the stage and the place that its options name', () => {
   expect([q.ids('wait'), q.ids('prioritized'), q.ids('delayed')]).toEqual(['front,a,b', 'high,next,low', 'late'])
 })
 
-it('counts all text of a job towards the bound', () => {
+it("all of a job's strings count towards the size limit", () => {
   q.put('pa')
   const before = q.store.open.size
   const job = { name: 'name', data: 'data!', opts: 'option', ...childOf('pa'), deduplication: RULE }
@@ -50,7 +50,7 @@ it('counts all text of a job towards the bound', () => {
   expect(q.store.open.size).toBe(before + size)
 })
 
-it('counts the notes of a job towards the bound, too', () => {
+it("a job's worker name, progress, logs and error also count towards the size limit", () => {
   q.open(2, { workerName: 'worker' })
   q.put('a')
   const before = q.store.open.size
@@ -61,7 +61,7 @@ it('counts the notes of a job towards the bound, too', () => {
   expect(q.store.open.size - before).toBe('worker50rowwhy?stack'.length + 8)
 })
 
-it('refuses a queue beyond the bound only to commands that would leave it behind', () => {
+it('at the queue limit, only commands that would create another queue are rejected', () => {
   withLimits(BULL_LIMITS, { queues: 2 }, () => {
     expect(q.do('add', { jobs: [jobOf({ queue: 'r' }), jobOf({ queue: 's' })] })).toEqual(refused('queues'))
     expect([q.put('a', { queue: 'r' }), q.put('a'), q.open(2)]).toEqual([null, null, 1])
@@ -69,7 +69,7 @@ it('refuses a queue beyond the bound only to commands that would leave it behind
   })
 })
 
-it('changes data and progress, and reports only progress', () => {
+it('data and progress commands update the job, and only progress emits an event', () => {
   q.put('a')
   const change = (type: string) => expect(q.do(type, { id: 'a', value: type })).toBe(1)
   expect(q.eventsOf(() => ['data', 'progress'].map(change))).toEqual(['progress a data=progress'])
@@ -79,7 +79,7 @@ it('changes data and progress, and reports only progress', () => {
   ])
 })
 
-it('keeps the latest rows of a log, and always the last one', () => {
+it("a job's log keeps its newest rows, and always keeps the last one", () => {
   q.put('a')
   const log = (row: string | undefined, keep = 9) => [q.do('log', { id: 'a', row, keep }), q.job('a')?.logs.join()]
   expect([log('x'), log('y'), log('z', 2), log(undefined, 1)]).toEqual([
@@ -98,7 +98,7 @@ it('keeps the latest rows of a log, and always the last one', () => {
   withLimits(BULL_LIMITS, { openSize: q.store.open.size }, () => expect(log('short', 1)).toEqual([1, 'short']))
 })
 
-it('postpones only a delayed job, from now on', () => {
+it('postpone applies only to a delayed job, and counts the delay from now', () => {
   q.put('a', { delay: 5 })
   q.put('waits')
   q.pass(2)
@@ -106,7 +106,7 @@ it('postpones only a delayed job, from now on', () => {
   expect(q.job('a')).toMatchObject({ delay: 9, rank: STARTED + 11 })
 })
 
-it('moves a waiting job when its priority changes, and only notes it for others', () => {
+it('prioritize moves a waiting job, and only records the new priority of other jobs', () => {
   for (const id of ['a', 'b', 'c']) q.put(id)
   q.put('late', { delay: 5 })
   const prioritize = (id: string, priority: number, isLifo = false) => q.do('prioritize', { id, priority, isLifo })
@@ -116,7 +116,7 @@ it('moves a waiting job when its priority changes, and only notes it for others'
   expect(q.ids('wait')).toBe('c,a')
 })
 
-it('promotes a delayed job to the end of the line', () => {
+it('a promoted delayed job goes to the back of the wait list', () => {
   q.put('a', { delay: 5, isLifo: true })
   q.put('b')
   expect(revive('a', 'failed')).toEqual(refused('otherStage'))
@@ -124,7 +124,7 @@ it('promotes a delayed job to the end of the line', () => {
   expect([q.ids('wait'), q.job('a')?.delay]).toEqual(['b,a', 0])
 })
 
-it('lets a finished job wait again without its outcome, and resets its counts on request', () => {
+it('revive requeues a finished job without its outcome, and optionally resets its attempt counters', () => {
   for (const id of ['good', 'bad']) q.begin(id)
   q.complete('good', { failedReason: 'earlier' })
   q.fail('bad')
@@ -144,7 +144,7 @@ it('lets a finished job wait again without its outcome, and resets its counts on
   ])
 })
 
-it('revives a prioritized job after those of its priority, and only while there is room', () => {
+it('a revived job queues after others of its priority, and is rejected at the job limit', () => {
   q.begin('a', { priority: 1 })
   q.fail('a')
   q.put('b', { priority: 1 })
@@ -152,7 +152,7 @@ it('revives a prioritized job after those of its priority, and only while there 
   expect([revive('a', 'failed'), q.ids('prioritized')]).toEqual([1, 'b,a'])
 })
 
-it('revives all jobs up to a date, a bounded number at a time', () => {
+it('reviveAll revives all jobs up to a given time, in bounded batches', () => {
   for (const delay of [1, 2, 3, 4]) q.put(`${delay}`, { delay })
   withLimits(BULL_LIMITS, { atOnce: 2 }, () => {
     const step = (until: number) => [q.do('reviveAll', { stage: 'delayed', until: STARTED + until }), q.ids('wait')]
@@ -164,7 +164,7 @@ it('revives all jobs up to a date, a bounded number at a time', () => {
   })
 })
 
-it('counts the settings that are new or gone, and bounds all but the pause', () => {
+it('meta returns the number of fields added or removed, and exempts only the pause flag from metaSize', () => {
   const meta = (set: string[][], unset: string[] = []) => q.do('meta', { set, unset })
   expect([
     meta([
@@ -189,7 +189,7 @@ it('counts the settings that are new or gone, and bounds all but the pause', () 
   expect([...q.table.head.meta.keys()]).toEqual(['a', 'cc', 'paused'])
 })
 
-it('hands out nothing while the queue is paused', () => {
+it('no job is dispatched while the queue is paused', () => {
   q.do('pause', { isPaused: true })
   q.put('a')
   q.take({ room: 1 })
@@ -197,7 +197,7 @@ it('hands out nothing while the queue is paused', () => {
   expect(q.events()).toEqual(['paused', 'added a name=n', 'waiting a', 'resumed', 'active a prev=waiting'])
 })
 
-it('keeps a queue only while something would be lost with it', () => {
+it('a queue is kept only while it holds some state', () => {
   q.do('pause', { queue: 'resumed', isPaused: false })
   q.do('limit', { queue: 'limited', forMs: 5 })
   q.put('a', { queue: 'counted' })
@@ -205,7 +205,7 @@ it('keeps a queue only while something would be lost with it', () => {
   expect([...q.store.tables.keys()]).toEqual(['q', 'limited', 'counted'])
 })
 
-it('lets data shrink in a queue that is over its bound', () => {
+it("a job's data can shrink even if the queue is over its size limit", () => {
   q.put('a')
   withLimits(BULL_LIMITS, { openSize: 1 }, () => expect(q.do('data', { id: 'a', value: '1' })).toBe(1))
 })

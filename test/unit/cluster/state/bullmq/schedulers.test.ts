@@ -24,13 +24,13 @@ it.each([
   [{ offsetMs: 40 }, 40],
   [{ offsetMs: 30 }, 130],
   [{ everyMs: 0, dueAt: STARTED + 55 }, 55],
-])('with %j, the first job is due at %i', (options, ms) => {
+])('a scheduler with %j makes its first job due at %i ms', (options, ms) => {
   q.pass(30)
   expect(every(100, options)).toEqual([idAt(ms), ms - 30])
   expect([q.job(idAt(ms)), q.put(undefined)]).toMatchObject([{ name: 'n', scheduler: ['s', ms - 30] }, '2'])
 })
 
-it('repeats an interval on its own grid, and leaves out the dates that were missed', () => {
+it('an interval scheduler stays aligned to its first due time and skips missed runs', () => {
   q.pass(30)
   every(100)
   expect(repeat()).toBe(idAt(130))
@@ -40,7 +40,7 @@ it('repeats an interval on its own grid, and leaves out the dates that were miss
   expect([repeat(), scheduler().count]).toEqual([idAt(530), 4])
 })
 
-it('repeats a pattern at the date that the worker names, once for each job', () => {
+it('a pattern scheduler repeats at the time that the worker supplies, once per job', () => {
   at(5)
   expect([repeat({ id: 'none' }), repeat({ after: 'earlier' }), repeat({ dueAt: STARTED + 9 })]).toEqual([
     null,
@@ -51,14 +51,14 @@ it('repeats a pattern at the date that the worker names, once for each job', () 
   expect([scheduler().offsetMs, at(-5)]).toEqual([0, [idAt(-5), 0]])
 })
 
-it('replaces its pending job when it is declared again, and does not put it off', () => {
+it('upserting a scheduler replaces its pending job without postponing it', () => {
   every(100, { startAt: STARTED + 70 })
   q.pass(20)
   expect([every(100, { data: 'new' }), ids(), q.job(idAt(70))?.data]).toEqual([[idAt(70), 50], [idAt(70)], 'new'])
   expect([every(50), ids(), scheduler().offsetMs]).toEqual([[idAt(20), 0], [idAt(20)], 70])
 })
 
-it('continues after the job that has begun when it is declared again', () => {
+it('upserting a scheduler continues after the job that has already started', () => {
   every(100)
   q.take()
   repeat()
@@ -75,28 +75,28 @@ it.each([
   [{}, false, 1],
   [{}, true, 2],
   [{ priority: 1 }, true, 1],
-])('with %j and paused: %j, a new declaration leaves %i jobs', (options, isPaused, count) => {
+])('upserting a scheduler with %j while paused is %j leaves %i jobs', (options, isPaused, count) => {
   at(0, options)
   q.do('pause', { isPaused })
   at(9)
   expect(ids()).toHaveLength(count)
 })
 
-it('tries 32 further dates of an interval whose id is taken', () => {
+it('an interval scheduler tries 32 later slots if its job id is taken', () => {
   for (let step = 0; step <= 32; step++) q.put(idAt(10 * step))
   expect(every(10)).toEqual(refused('slotsTaken'))
   q.do('remove', { id: idAt(320), withChildren: false })
   expect(every(10)).toEqual([idAt(320), 320])
 })
 
-it('never writes over the job that has the id of a date of a pattern', () => {
+it('a pattern scheduler never overwrites an existing job with the same id', () => {
   q.put(idAt(5), { data: 'other' })
   expect(at(5)).toEqual(refused('idTaken'))
   at(9)
   expect([at(5), q.job(idAt(5))?.data]).toEqual([[expect.stringMatching(`^${idAt(5)}-\\d+$`), 5], 'other'])
 })
 
-it('ends with its delayed job, and leaves one that is due', () => {
+it("unschedule removes the scheduler's delayed job, but leaves a job that is already due", () => {
   const unschedule = () => q.do('unschedule', { id: 's' })
   at(5)
   expect(q.eventsOf(() => expect([unschedule(), unschedule()]).toEqual([1, 0]))).toEqual([
@@ -110,7 +110,7 @@ it('ends with its delayed job, and leaves one that is due', () => {
   expect([unschedule(), q.store.open]).toEqual([1, { jobs: 0, size: 0, schedulers: 0 }])
 })
 
-it('protects its latest job from removal, and all its jobs from failing by stalls', () => {
+it("a scheduler's latest job cannot be removed, and none of its jobs fails from stalling", () => {
   const remove = (ms: number) => q.do('remove', { id: idAt(ms), withChildren: false })
   every(100)
   q.take()
@@ -122,7 +122,7 @@ it('protects its latest job from removal, and all its jobs from failing by stall
   expect([remove(100), dropped, remove(0)]).toEqual([refused('ofScheduler'), [0], 1])
 })
 
-it('lists schedulers by date, then by id', () => {
+it('schedulers are listed by due time, then by id', () => {
   for (const [id, ms] of [
     ['b', 5],
     ['z', 1],
@@ -135,7 +135,7 @@ it('lists schedulers by date, then by id', () => {
   expect(q.table.schedulersByDate.slice(0, 9).map(({ id }) => id)).toEqual(['z', 'a', 'b', 'c', 'y'])
 })
 
-it('bounds the schedulers, and counts their text', () => {
+it('schedulers are limited in number, and their strings count towards the size limit', () => {
   const text = 2 * 'n{}'.length + '{}{}'.length
   withLimits(BULL_LIMITS, { openSize: text - 1 }, () => expect(at(5)).toEqual(refused('openSize')))
   withLimits(BULL_LIMITS, { openSize: text }, () => expect(at(5)).toEqual([idAt(5), 5]))
