@@ -1,4 +1,4 @@
-// Queues, in whole clusters on virtual time.
+// Job queues on full clusters in virtual time.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { JobError, type JobInfo, type Queue, type RunningJob } from '../../../src/cluster/index.js'
 import { type Process, Stage } from './stage.js'
@@ -6,7 +6,7 @@ import { type Process, Stage } from './stage.js'
 let stage: Stage
 let all: Process[]
 let warnings: string[]
-/** The queue as the processes a, b and c hold it. */
+/** The same queue, as opened by processes a, b and c. */
 let a: Queue<any, any>, b: Queue<any, any>, c: Queue<any, any>
 
 beforeEach(async () => {
@@ -21,7 +21,7 @@ afterEach(() => stage.stop())
 const sleep = (ms: number): Promise<void> =>
   new Promise((resolve) => void stage.clock.schedule(stage.clock.now() + ms, resolve))
 
-/** A function for `work` whose runs end when the test says so. */
+/** Returns a handler for `work` whose runs finish only when the test ends them. */
 function byHand() {
   const runs: (RunningJob<any> & { end: (result?: unknown) => void })[] = []
   const run = (job: RunningJob<any>) => new Promise((end) => void runs.push({ ...job, end }))
@@ -221,7 +221,7 @@ describe('when a worker process stops', () => {
     runs[0]!.end()
     await stage.settled(a.add(3, { id: 'late' }))
     expect(runs[1]!.signal.aborted).toBe(false)
-    // As a loop that looks at its signal does: it has not done the job.
+    // Like a loop that checks its signal, the handler returns without having completed the job.
     runs[1]!.signal.addEventListener('abort', () => runs[1]!.end())
     await stage.settled(closed)
     await stage.run(1_000)

@@ -1,5 +1,6 @@
-// A flood at three limiters while their processes are killed, cut off and stand still, and the wall clock jumps. Everything is drawn from a
-// seed. The judge counts from the outside: no request gets the number of another one, so no more than the limit pass in a window.
+// Floods three rate limiters while their processes are killed, partitioned and paused, and the wall clock jumps. All
+// randomness comes from a seed. An external check verifies that no two requests get the same number in a window, so no
+// more than the limit can pass.
 import { rateLimitStore } from 'helios-raft/cluster'
 import { afterEach, expect, it, vi } from 'vitest'
 import { Rates } from '../../../src/cluster/state/rates.js'
@@ -9,7 +10,7 @@ import { type Process, Stage } from './stage.js'
 
 const IDS = ['a', 'b', 'c']
 const LIMIT = 100
-/** One window outlasts the run, whatever the clock does. The other one ends several times. */
+/** The long window outlasts the run, however the clock jumps. The short one expires several times. */
 const WINDOWS = { long: 1e10, short: 4_000 }
 const STEPS = 20
 
@@ -18,7 +19,7 @@ afterEach(() => void vi.restoreAllMocks())
 class Flood {
   readonly #stage = new Stage()
   readonly #random: SimulationRandom
-  /** By key: the windows that the cluster has begun, with the highest number that was drawn in each. */
+  /** For each key, the windows that the cluster has started and the highest number drawn in each. */
   readonly #windows = new Map<string, Map<number, number>>()
   /** How often each number of a key was given to a request that passed. */
   readonly #given = new Map<string, number>()
@@ -56,7 +57,7 @@ class Flood {
         stage.delay(process, 0)
       }
     }
-    // Without faults a whole limit passes again, and the long window is used up.
+    // Once the faults stop, a full limit's worth of requests must pass, and the long window must be exhausted.
     const before = this.passed.short
     const isUsedUp = (): boolean => Math.max(0, ...(this.#windows.get('long')?.values() ?? [])) >= LIMIT
     await stage.runUntil(() => this.passed.short >= before + LIMIT && this.requests >= 1_000 && isUsedUp(), 60_000)
@@ -78,7 +79,7 @@ class Flood {
     }
     const ask = async (): Promise<void> => {
       while (!this.#isOver && !process.engine.liveness.isClosed) {
-        // The long window gets fewer, so that faults come before it is used up.
+        // The long window gets fewer requests, so that faults occur before it is exhausted.
         for (let left = this.#draw(1, 6); left > 0; left--) void take(this.#draw(0, 9) === 0 ? 'long' : 'short')
         await process.engine.liveness.waiters.pause(this.#draw(5, 200))
       }
@@ -110,7 +111,7 @@ class Flood {
       () => stage.delay(process, this.#draw(0, 100)),
       () => void process.node.transferLeadership().catch(() => {}),
       () => void (stage.clock.wallOffset += this.#draw(0, 120_000) - 60_000),
-      // Log time follows a jump at once when all start again.
+      // After a full restart, log time follows a clock jump immediately.
       async () => {
         for (const each of [...stage.processes.values()]) await stage.kill(each)
         stage.clock.wallOffset += 3_600_000

@@ -1,4 +1,4 @@
-// The counters of rate limits in the replicated state: their bounds, and that a node which began with a snapshot counts as the others do.
+// Rate limit counters in the replicated state: their limits, and identical counting after a snapshot restore.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ClusterAnswer, ClusterState } from '../../../src/cluster/state/cluster-state.js'

@@ -1,4 +1,4 @@
-// Roles in whole clusters: who has them, when they move, and when not.
+// Roles on full clusters: which process holds them, and when they move.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Held } from '../../../src/cluster/types.js'
 import { type Process, Stage } from './stage.js'
@@ -62,7 +62,7 @@ describe('lead', () => {
     const [first] = all
     await stage.settled(first!.node.stop({ transferMs: 0 }))
     await expect(stage.settled(first!.cluster.lock('a').tryAcquire())).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
-    // Else a standing would ask again at once, for ever.
+    // Otherwise a role candidate would retry in an endless loop.
     expect(first!.engine.liveness.isClosed).toBe(true)
   })
 })

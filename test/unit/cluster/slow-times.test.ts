@@ -1,11 +1,11 @@
-// What processes say when they start slowly, or wake from a sleep: only what is true.
+// Processes that start slowly or wake from system sleep must not log misleading messages.
 import { memoryStorage, type RaftStorage } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { ALIVE_MS, Fleet } from './fleet.js'
 
 const IDS = ['a', 'b', 'c']
 
-/** Only the write with which a store is opened is quick. */
+/** Returns storage whose writes are slow, except for the first, which opens the store. */
 function slowStorage({ clock }: Fleet, writeMs: () => number): RaftStorage {
   const storage = memoryStorage()
   const write = storage.logStore.write.bind(storage.logStore)

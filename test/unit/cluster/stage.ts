@@ -1,5 +1,5 @@
-// The processes of an application on one clock that a test moves: each is a node with locks and roles. One may be cut off, stand still or
-// be killed. Nothing here waits for real time.
+// An application's processes on one manual clock. Each is a node with the cluster layer on top, and can be partitioned,
+// paused or killed. Nothing here waits in real time.
 import { MemorySnapshotStore, RaftNode, type Transport, type TransportLocal } from 'helios-raft'
 import { Engine, type EngineOptions } from '../../../src/cluster/engine/engine.js'
 import { LocalCluster } from '../../../src/cluster/local-cluster.js'
@@ -10,7 +10,7 @@ import { ManualClock, memberOptions, TestLogStore, TestNetwork } from '../../sup
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} }
 const ALIVE_MS = 1_500
 
-/** Goes at a speed of its own. While the process stands still its time goes on, but no timer fires. */
+/** A clock with its own rate. While the process is paused, time advances but no timer fires. */
 class ProcessClock implements Clock {
   readonly #clock: Clock
   readonly #speed: number
@@ -42,7 +42,7 @@ class ProcessClock implements Clock {
       if (this.#late === null) fire()
       else this.#late.push(run)
     }
-    // Rounded up, or it would fire before its time.
+    // Rounded up so that the timer never fires early.
     const timer = this.#clock.schedule(Math.ceil(this.#beganAt + (atMs - this.#beganAt) / this.#speed), run)
     return {
       cancel() {
@@ -72,7 +72,7 @@ export interface Process {
   readonly cluster: LocalCluster
 }
 
-/** What a disk keeps. */
+/** Returns a copy of the store's durable data. */
 function dataOf(store: TestLogStore | undefined): Partial<TestLogStore> {
   return store === undefined
     ? {}
@@ -86,10 +86,10 @@ export class Stage {
   readonly #ids: readonly string[]
   readonly #stores = new Map<string, TestLogStore>()
   readonly #options: Partial<EngineOptions>
-  /** Nothing gets out of them, and nothing in. */
+  /** Processes whose outgoing (`#muted`) and incoming (`#deaf`) messages are dropped. */
   readonly #muted = new Set<string>()
   readonly #deaf = new Set<string>()
-  /** How much later than others they hear, ms. */
+  /** Extra delay of each process's incoming messages, in ms. */
   readonly #delays = new Map<string, number>()
   readonly #killed: Process[] = []
 
@@ -99,12 +99,12 @@ export class Stage {
     this.network.isLost = ({ from, to }) => this.#muted.has(from) || this.#deaf.has(to)
   }
 
-  /** @param speed - of its clock */
+  /** @param speed - the rate of the process's clock */
   async start(id: string, speed = 1): Promise<Process> {
     const state = new ClusterState()
     const clock = new ProcessClock(this.clock, speed)
     const { codec: _, ...options } = memberOptions(id, this.#ids, clock)
-    // A copy: a killed process may still have the other one open.
+    // Use a copy, because a killed process may still have the old store open.
     const logStore = Object.assign(new TestLogStore(), dataOf(this.#stores.get(id)))
     this.#stores.set(id, logStore)
     this.heal({ id })
@@ -118,7 +118,7 @@ export class Stage {
     const process = { id, clock, node, state, engine, cluster: new LocalCluster(engine) }
     this.processes.set(id, process)
     await node.start()
-    // Without the handshake they speak the first protocol, in which no version of the state is ever raised.
+    // Without a handshake, nodes use the first protocol version, which never raises the state version.
     for (const other of this.processes.keys()) {
       const [here, there] = [this.network.local(id), this.network.local(other)]
       if (other !== id && there !== undefined)
@@ -132,7 +132,7 @@ export class Stage {
     return process
   }
 
-  /** @param speeds - of their clocks */
+  /** @param speeds - the rates of the processes' clocks */
   async startAll(speeds: readonly number[] = []): Promise<Process[]> {
     const all: Process[] = []
     for (const [at, id] of this.#ids.entries()) all.push(await this.start(id, speeds[at]))
@@ -150,12 +150,12 @@ export class Stage {
     return [...this.processes.values()].filter((process) => process !== this.leader)
   }
 
-  /** It hears the others, and they don't hear it. */
+  /** Drops the process's outgoing messages. It still receives messages. */
   mute({ id }: Pick<Process, 'id'>): void {
     this.#muted.add(id)
   }
 
-  /** Nothing reaches it or leaves it. */
+  /** Drops all messages to and from the process. */
   cutOff({ id }: Pick<Process, 'id'>): void {
     this.#muted.add(id)
     this.#deaf.add(id)
@@ -166,12 +166,12 @@ export class Stage {
     this.#deaf.delete(id)
   }
 
-  /** It hears everything so much later. */
+  /** Delays all messages to the process by `ms`. */
   delay({ id }: Pick<Process, 'id'>, ms: number): void {
     this.#delays.set(id, ms)
   }
 
-  /** No timer of it fires and nothing reaches it, as in a debugger, or while the machine sleeps. */
+  /** Suspends the process's timers and drops its messages, as at a breakpoint or during system sleep. */
   pause(process: Process): void {
     process.clock.pause()
     this.cutOff(process)
@@ -182,7 +182,7 @@ export class Stage {
     process.clock.resume()
   }
 
-  /** As by SIGKILL: it says nothing to anybody. */
+  /** Stops the process without notifying the others, like SIGKILL. */
   async kill(process: Process): Promise<void> {
     this.pause(process)
     this.processes.delete(process.id)
@@ -202,7 +202,7 @@ export class Stage {
     }
   }
 
-  /** Runs time until the promise settles, and gives its value or throws its error. */
+  /** Advances the clock until the promise settles, then returns its value or throws its error. */
   async settled<T>(promise: Promise<T>, withinMs?: number): Promise<T> {
     let isSettled = false
     const note = (): void => void (isSettled = true)

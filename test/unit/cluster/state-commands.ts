@@ -1,4 +1,4 @@
-// Commands for ClusterState as fast-check draws them: few processes, few locks, so that they meet.
+// fast-check arbitraries for ClusterState commands. They use few processes and locks, so that commands conflict.
 import fc from 'fast-check'
 import type { ClusterCommand } from '../../../src/cluster/state/cluster-state.js'
 
@@ -52,7 +52,7 @@ const ofOrders: fc.Arbitrary<ClusterCommand> = fc.tuple(
   ),
 )
 
-/** Processes come first, because without them nothing happens. */
+/** Process commands have a high weight, because other commands do nothing without a registered process. */
 export const clusterCommand: fc.Arbitrary<ClusterCommand> = fc.oneof(
   { weight: 3, arbitrary: ofProcesses },
   { weight: 5, arbitrary: ofLocks },

@@ -1,4 +1,4 @@
-// BullMQ's keys of deduplication: which job stands for a new one, and when a key ends.
+// BullMQ deduplication keys: which existing job makes a new one a duplicate, and when a key expires.
 import { beforeEach, expect, it } from 'vitest'
 import type { Deduplication } from '../../../../../src/cluster/state/bullmq/commands.js'
 import { BULL_LIMITS, RECORD_SIZE } from '../../../../../src/cluster/state/bullmq/limits.js'
@@ -10,7 +10,7 @@ const RULE = { id: 'k', ttlMs: 0, extends: false, replaces: false, reschedules: 
 let q: BullSubject
 beforeEach(() => void (q = new BullSubject()))
 
-/** Null if the job is added, else the id of the one that stands for it. */
+/** Returns null if the job was added, otherwise the id of the existing job that it duplicates. */
 const put = (id: string, rule: Partial<Deduplication> = {}, delay = 0) =>
   q.put(id, { delay, deduplication: { ...RULE, ...rule } })
 const untilOf = () => q.table.keys.get('k')!.until - STARTED

@@ -1,4 +1,4 @@
-// The events of BullMQ's queues, which each node derives for itself.
+// The BullMQ event log, which each node derives locally.
 import { beforeEach, expect, it } from 'vitest'
 import { EventLog } from '../../../../../src/cluster/state/bullmq/event-log.js'
 import { BullSubject } from './subject.js'

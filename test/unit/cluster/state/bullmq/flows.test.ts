@@ -1,4 +1,4 @@
-// BullMQ's flows: what a parent knows of its children, when it begins, and what is removed with a job.
+// BullMQ flows: how a parent tracks its children, when it becomes ready, and what is removed along with a job.
 import { beforeEach, expect, it } from 'vitest'
 import type { Parent } from '../../../../../src/cluster/state/bullmq/commands.js'
 import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
@@ -9,7 +9,7 @@ import { BullSubject, childOf, refused } from './subject.js'
 let q: BullSubject
 beforeEach(() => void (q = new BullSubject()))
 
-/** The parent `p` waits for `a` and `b`, which run. */
+/** Creates a parent `p` that waits for its active children `a` and `b`. */
 function flow(onFailure: Parent['onFailure'] = 'waits', parent: object = {}): void {
   q.put('p', { hasChildren: true, ...parent })
   for (const id of ['a', 'b']) q.begin(id, childOf('p', onFailure))

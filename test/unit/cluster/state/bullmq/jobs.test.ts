@@ -1,4 +1,4 @@
-// BullMQ's jobs without a worker: adding them, changing them, and the settings of their queue.
+// BullMQ job commands that need no worker: adding and changing jobs, and queue settings.
 import { beforeEach, expect, it } from 'vitest'
 import { BULL_LIMITS, RECORD_SIZE } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { jobOf } from '../../../bullmq/state.js'

@@ -1,4 +1,4 @@
-// BullMQ's job schedulers: the date and the id of each job, and what a new declaration replaces.
+// BullMQ job schedulers: the due time and id of each job, and what an upsert replaces.
 import { beforeEach, expect, it } from 'vitest'
 import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { STARTED, withLimits } from '../subject.js'

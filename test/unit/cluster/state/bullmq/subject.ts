@@ -1,4 +1,4 @@
-// Shorthands for the commands of BullMQ's queues, all for the queue `q` unless they name another.
+// Shorthands for BullMQ commands. All use the queue `q` unless they name another.
 import type { NewJob, Parent, Stage } from '../../../../../src/cluster/state/bullmq/commands.js'
 import { jobOf, PLAN } from '../../../bullmq/state.js'
 import { Subject } from '../subject.js'
@@ -8,7 +8,7 @@ export const childOf = (id: string, onFailure: Parent['onFailure'] = 'waits', qu
   parent: { queue, id, onFailure },
 })
 
-/** Client 1 of process 1 is open. */
+/** Starts with client 1 of process 1 open. */
 export class BullSubject extends Subject {
   #lastEvent = 0
 
@@ -29,7 +29,7 @@ export class BullSubject extends Subject {
     return this.do('open', { ...PLAN, client, ...more }, process)
   }
 
-  /** The answer for this one job, or the refusal of the command. */
+  /** Adds one job. Returns that job's result, or the rejection of the whole command. */
   put(id: string | undefined, more: Partial<NewJob> = {}): any {
     const answer = this.do('add', { jobs: [jobOf({ id, timestamp: this.now, ...more })] })
     return Array.isArray(answer) ? answer[0] : answer
@@ -39,7 +39,7 @@ export class BullSubject extends Subject {
     return this.do('take', { client: 1, ...more }, process)
   }
 
-  /** Adds a job before all others, and takes it. */
+  /** Adds a job at the front of the queue and takes it. */
   begin(id: string, more: Partial<NewJob> = {}): void {
     this.put(id, { isLifo: true, ...more })
     this.take()
@@ -57,7 +57,7 @@ export class BullSubject extends Subject {
     return this.job(id)!.run!.number
   }
 
-  /** The jobs of a stage, in order. */
+  /** Returns the comma-separated ids of the jobs in a stage, in order. */
   ids(stage: Stage): string {
     return this.table.stages[stage]
       .slice(0, 99)
@@ -65,7 +65,7 @@ export class BullSubject extends Subject {
       .join()
   }
 
-  /** The events since the last call, as `name=value ...` without the two first names. */
+  /** Returns the events since the last call as `name=value ...`, omitting the names `event` and `jobId`. */
   events(): string[] {
     const events = this.store.events.after('q', this.#lastEvent, 99)
     this.#lastEvent = this.store.lastNumber
@@ -79,14 +79,14 @@ export class BullSubject extends Subject {
     )
   }
 
-  /** The events of one step. */
+  /** Returns the events emitted during `step`. */
   eventsOf(step: () => unknown): string[] {
     this.events()
     step()
     return this.events()
   }
 
-  /** What a parent knows of its children, as `kind id=value`. */
+  /** Returns a parent's records of its children, as `kind id=value`. */
   family(id: string): string[] {
     const family = Object.entries(this.table.families.get(id) ?? {})
     return family.flatMap(([kind, all]) => [...all.values()].map((child) => `${kind} ${child.id}=${child.value}`))
