@@ -52,7 +52,7 @@ async function two() {
 }
 
 describe('socketIoAdapter', () => {
-  it('gives the clients of another process exactly what its own clients get', async () => {
+  it('socketIoAdapter delivers the same payload to clients of another process as to local clients', async () => {
     const { a, b } = await two()
     class Order {
       readonly at = new Date(0)
@@ -67,7 +67,7 @@ describe('socketIoAdapter', () => {
     expect(other[0]).toEqual({ at: '1970-01-01T00:00:00.000Z', picture: Buffer.from([1, 2]) })
   })
 
-  it('keeps rooms and namespaces apart, and brings acknowledgements back', async () => {
+  it('socketIoAdapter respects rooms and namespaces, and returns acknowledgements', async () => {
     const { a, b } = await two()
     for (const { io } of [a, b]) io.of('/admin')
     const [admin, member] = [await clientAt(b.port, '/admin'), await clientAt(b.port)]
@@ -79,7 +79,7 @@ describe('socketIoAdapter', () => {
     expect(await a.io.of('/admin').timeout(20_000).emitWithAck('who')).toEqual(['admin'])
   })
 
-  it('tells of packets that were lost', async () => {
+  it("socketIoAdapter emits 'missed' when packets are lost", async () => {
     const { network, a, b } = await two()
     const told = once(b.io.of('/').adapter, 'missed')
     // No greeting of the start may be lost with it.
@@ -92,7 +92,7 @@ describe('socketIoAdapter', () => {
     expect(await told).toEqual([{ from: 'a', missed: 1 }])
   })
 
-  it('warns of a packet that is too large and of a listener that throws, and goes on', async () => {
+  it('socketIoAdapter warns about an oversized packet or a throwing listener, and keeps working', async () => {
     const { a, b } = await two()
     b.io.on('order', () => {
       throw new Error('out of stock')
@@ -105,18 +105,18 @@ describe('socketIoAdapter', () => {
     expect(await a.io.fetchSockets()).toHaveLength(2)
   })
 
-  it('refuses another class, and heartbeats that come too late', async () => {
+  it('socketIoAdapter rejects the wrong adapter class, and a heartbeatInterval that is not below heartbeatTimeout', async () => {
     const { cluster } = await serve({ id: 'a', transport: new MemoryNetwork().transport('a') })
     expect(() => socketIoAdapter(cluster, Adapter)).toThrow(/give ClusterAdapterWithHeartbeat/)
     const late = { heartbeatInterval: 10_000 }
     expect(() => socketIoAdapter(cluster, ClusterAdapterWithHeartbeat, late)).toThrow(/more than heartbeatInterval/)
   })
 
-  it('names a forgotten await', () => {
+  it('socketIoAdapter points out a missing await when it is given a promise', () => {
     expect(() => socketIoAdapter(Promise.resolve() as never, ClusterAdapterWithHeartbeat)).toThrow(/await openCluster/)
   })
 
-  it('warns once of connectionStateRecovery, however many namespaces there are', async () => {
+  it('socketIoAdapter warns about connectionStateRecovery once, not once per namespace', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     onTestFinished(() => warn.mockRestore())
     const { cluster } = await serve({ id: 'a', transport: new MemoryNetwork().transport('a') })
@@ -127,7 +127,7 @@ describe('socketIoAdapter', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining('connectionStateRecovery'), 'HeliosRaftWarning']])
   })
 
-  it('answers fetchSockets with the sockets of the others when a process dies during the call', async () => {
+  it("fetchSockets returns the remaining processes' sockets when one process crashes during the call", async () => {
     const [a = '', b = ''] = await freeAddresses(2)
     const heartbeats = { heartbeatInterval: 100, heartbeatTimeout: 2_000 }
     const servers = await Promise.all(['a', 'b'].map((id) => serve({ id, members: { a, b } }, heartbeats)))

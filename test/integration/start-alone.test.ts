@@ -34,14 +34,14 @@ describe.each([
     return { root, a }
   }
 
-  it('reads at once what it knew at its stop', async () => {
+  it('a process that restarts without a quorum can immediately read the state it had when it stopped', async () => {
     const { root, a } = await withFlag()
     await a.node.stop({ transferMs: 0 })
     const alone = await open('a', storageIn(join(root, 'a')))
     expect(alone.map('flags').get('checkout')).toBe('on')
   })
 
-  it('reads what it knew some moments before a crash', async () => {
+  it('a process that restarts without a quorum can read the state it had shortly before a crash', async () => {
     const { root, a } = await withFlag()
     const { lastApplied } = a.node.status()
     const crashed = join(root, 'crashed')
@@ -56,7 +56,7 @@ describe.each([
     expect((await open('a', storageIn(crashed))).map('flags').get('checkout')).toBe('on')
   })
 
-  it('does not open when its log can not be read back', async () => {
+  it('openCluster fails with RAFT_STORAGE when the log cannot be read back', async () => {
     const { root, a } = await withFlag()
     await a.node.stop({ transferMs: 0 })
     const storage = storageIn(join(root, 'a'))

@@ -31,7 +31,7 @@ async function serve() {
 }
 
 describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 120_000 }, () => {
-  it('is green while the cluster is healthy, and shows its queues on a phone', async () => {
+  it('the status page is green while the cluster is healthy, and its queue table fits a phone screen', async () => {
     const { cluster, url } = await serve()
     await cluster.queue('a-queue-with-a-name-that-is-too-long-for-a-phone').add({})
     const { page, complaints } = await open(url, { viewport: { width: 360, height: 800 } })
@@ -48,7 +48,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 120
     expect(complaints).toEqual([])
   })
 
-  it('stops saying that it is live while its server is frozen, and gives the time of what it shows', async () => {
+  it("the status page shows 'No answer' and the time of its last update while its server hangs", async () => {
     const { state, url } = await serve()
     const { page } = await open(url)
     state.isFrozen = true

@@ -32,7 +32,7 @@ async function send(from: Member, to: Member): Promise<void> {
   await until(() => to.received.includes(`${from.id} readIndexRequest ${number}`), `${to.id} has heard ${from.id}`)
 }
 
-describe('new credentials of a TcpTransport', () => {
+describe('TcpTransport credential updates', () => {
   it.each<[string, TcpCredentials, TcpCredentials, readonly string[]]>([
     [
       'whose certificate was withdrawn',
@@ -54,7 +54,7 @@ describe('new credentials of a TcpTransport', () => {
       ['e'],
     ],
     ['that could be opened as before: none', { tls: A, secret: SECRET }, { tls: NEW_A, secret: [NEWER, SECRET] }, []],
-  ])('end the connections %s', async (_, before, after, lost) => {
+  ])('updateCredentials closes %s', async (_, before, after, lost) => {
     const a = await started('a', before)
     const peers = [
       await started('b', { tls: B }),
@@ -75,7 +75,7 @@ describe('new credentials of a TcpTransport', () => {
     )
   })
 
-  it('are not taken when they are wrong, and say why', async () => {
+  it('updateCredentials rejects invalid credentials with a reason, and keeps existing connections', async () => {
     const [a, b] = [await started('a', { tls: A }), await started('b', { tls: B })]
     await send(b, a)
     const [yesterday, soon] = [-1, 1].map((days) => new Date(Date.now() + days * 86_400_000))
@@ -96,41 +96,47 @@ describe('new credentials of a TcpTransport', () => {
     expect([a.statuses, b.statuses]).toEqual([['b up'], ['a up']])
   })
 
-  it.skipIf(process.platform === 'win32')('hold one thread of this process while their files hang', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'helios-credentials-'))
-    cleanups.push(() => rm(folder, { recursive: true }))
-    const pipes = ['key', 'cert', 'ca', 'secret'].map((name) => join(folder, name))
-    // Nobody writes to them, so whoever opens one waits.
-    execFileSync('mkfifo', pipes)
-    const [key, cert, ca, secret] = pipes.map((file) => ({ file }))
-    const transport = new TcpTransport({ listen: '127.0.0.1:0', tls: { key: key!, cert: cert!, ca: ca! }, secret })
-    const listening = transport.listen().catch(String)
-    // Both ends at once, so this waits for nobody.
-    const release = (): void => pipes.map((pipe) => openSync(pipe, 'r+')).forEach(closeSync)
-    cleanups.push(release)
-    await writeFile(join(folder, 'other'), 'written meanwhile')
-    release()
-    expect(await listening).toMatch(/not a regular file/)
-  })
+  it.skipIf(process.platform === 'win32')(
+    'credential files that hang on open block only one thread of the thread pool',
+    async () => {
+      const folder = await mkdtemp(join(tmpdir(), 'helios-credentials-'))
+      cleanups.push(() => rm(folder, { recursive: true }))
+      const pipes = ['key', 'cert', 'ca', 'secret'].map((name) => join(folder, name))
+      // Nobody writes to them, so whoever opens one waits.
+      execFileSync('mkfifo', pipes)
+      const [key, cert, ca, secret] = pipes.map((file) => ({ file }))
+      const transport = new TcpTransport({ listen: '127.0.0.1:0', tls: { key: key!, cert: cert!, ca: ca! }, secret })
+      const listening = transport.listen().catch(String)
+      // Both ends at once, so this waits for nobody.
+      const release = (): void => pipes.map((pipe) => openSync(pipe, 'r+')).forEach(closeSync)
+      cleanups.push(release)
+      await writeFile(join(folder, 'other'), 'written meanwhile')
+      release()
+      expect(await listening).toMatch(/not a regular file/)
+    },
+  )
 
-  it.skipIf(process.platform === 'win32')('are taken by hand while the files of the old ones hang', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'helios-credentials-'))
-    cleanups.push(() => rm(folder, { recursive: true }))
-    const [file, pipe] = [join(folder, 'key'), join(folder, 'pipe')]
-    await writeFile(file, A.key)
-    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
-    cleanups.push(() => vi.useRealTimers())
-    const a = await started('a', { tls: { ...A, key: { file } } })
-    execFileSync('mkfifo', [pipe])
-    await rename(pipe, file)
-    cleanups.push(() => closeSync(openSync(file, 'r+')))
-    vi.advanceTimersByTime(1000)
-    await a.transport.updateCredentials({ tls: NEW_A })
-    const b = await started('b', { tls: B })
-    await send(b, a)
-  })
+  it.skipIf(process.platform === 'win32')(
+    'updateCredentials succeeds while a read of the old credential files hangs',
+    async () => {
+      const folder = await mkdtemp(join(tmpdir(), 'helios-credentials-'))
+      cleanups.push(() => rm(folder, { recursive: true }))
+      const [file, pipe] = [join(folder, 'key'), join(folder, 'pipe')]
+      await writeFile(file, A.key)
+      vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+      cleanups.push(() => vi.useRealTimers())
+      const a = await started('a', { tls: { ...A, key: { file } } })
+      execFileSync('mkfifo', [pipe])
+      await rename(pipe, file)
+      cleanups.push(() => closeSync(openSync(file, 'r+')))
+      vi.advanceTimersByTime(1000)
+      await a.transport.updateCredentials({ tls: NEW_A })
+      const b = await started('b', { tls: B })
+      await send(b, a)
+    },
+  )
 
-  it('take a way away while a peer is asked in the one before', async () => {
+  it('a security mode removed by updateCredentials is not tried as a fallback by a dial in progress', async () => {
     const a = await started('a', { tls: A, secret: SECRET })
     const silent = await StrangeServer.listen()
     cleanups.push(() => silent.close())
@@ -142,7 +148,7 @@ describe('new credentials of a TcpTransport', () => {
     expect(silent.accepted.length).toBe(1)
   })
 
-  it('come from files that change: what is half written is not taken, and told once', {
+  it('changed credential files are reloaded; a half-written set is ignored, with one warning', {
     timeout: 180_000,
   }, async () => {
     const folder = await mkdtemp(join(tmpdir(), 'helios-credentials-'))

@@ -52,7 +52,7 @@ describe('TcpTransport, with one connection for both lanes', () => {
   it.each([
     ['control', 'bulk'],
     ['bulk', 'control'],
-  ] as const)('sends on the %s connection while the dial for %s hangs', async (living, missing) => {
+  ] as const)('TcpTransport sends on the %s connection while the dial for %s hangs', async (living, missing) => {
     const [a, silent] = [await started('a'), await silentServer()]
     const b = await accepted(a, 'b', living)
     const to = { id: 'b', address: silent.address }
@@ -64,7 +64,7 @@ describe('TcpTransport, with one connection for both lanes', () => {
     expect(a.transport.counters.droppedMessages).toBe(0)
   })
 
-  it('lets control pass while much bulk waits for the peer (H94)', async () => {
+  it('control messages bypass a bulk backlog on a shared connection (H94)', async () => {
     const [a, silent] = [await started('a'), await silentServer()]
     const b = await accepted(a, 'b', 'control')
     const to = { id: 'b', address: silent.address }
@@ -79,7 +79,7 @@ describe('TcpTransport, with one connection for both lanes', () => {
     expect(a.transport.counters.droppedMessages).toBe(0)
   })
 
-  it('keeps control that waits behind one long message (H94)', async () => {
+  it('a control message queued behind one large message is not dropped (H94)', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] })
     const [a, silent] = [await started('a'), await silentServer()]
     const b = await accepted(a, 'b', 'control')
@@ -91,7 +91,7 @@ describe('TcpTransport, with one connection for both lanes', () => {
     await until(() => messagesOf(b) === 2, 'both have come')
   })
 
-  it('lets nothing overtake when a lane moves to a connection of its own (H115)', async () => {
+  it('message order is preserved when a lane moves to its own connection (H115)', async () => {
     const [a, silent] = [await started('a'), await silentServer()]
     const [first, to] = [await accepted(a, 'b', 'control'), { id: 'b', address: silent.address }]
     a.transport.send(to, bulk(1, 10))
@@ -105,7 +105,7 @@ describe('TcpTransport, with one connection for both lanes', () => {
     await until(() => messagesOf(second) === 1, 'the peer has confirmed the first, and gets the second')
   })
 
-  it('does not wait for a detour that has died', async () => {
+  it('a lane does not wait for confirmation on a fallback connection that has closed', async () => {
     const [a, silent] = [await started('a'), await silentServer()]
     const [first, to] = [await accepted(a, 'b', 'control'), { id: 'b', address: silent.address }]
     a.transport.send(to, bulk(1, 10))
@@ -118,7 +118,7 @@ describe('TcpTransport, with one connection for both lanes', () => {
   })
 })
 
-describe('TcpTransport and connections that nobody has ended', () => {
+describe('TcpTransport and half-open connections', () => {
   /** A node whose hello tells its start, as a real one does. */
   async function starts(node: Node, bootCount: number): Promise<Stranger> {
     const stranger = await Stranger.to(node.address)
@@ -129,7 +129,7 @@ describe('TcpTransport and connections that nobody has ended', () => {
     return stranger
   }
 
-  it('ends those of an earlier start when the peer has started again (H95)', async () => {
+  it("connections to a peer's previous incarnation are closed when the peer restarts (H95)", async () => {
     const a = await started('a')
     a.accept = () => 'b'
     const old = await StrangeServer.listen((stranger) => {
@@ -146,7 +146,7 @@ describe('TcpTransport and connections that nobody has ended', () => {
     await until(() => messagesOf(second) === 1, 'it is spoken to')
   })
 
-  it('uses the connection that a peer opens long after ours: its end of ours is gone (H95)', async () => {
+  it('a connection that a peer opens long after ours replaces ours, which is presumed half-open (H95)', async () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     const [a, server] = [await started('a'), await StrangeServer.answering('b')]
     cleanups.push(() => server.close())
@@ -161,8 +161,8 @@ describe('TcpTransport and connections that nobody has ended', () => {
   })
 })
 
-describe('TcpTransport and the places of a peer', () => {
-  it('tries the next place while the first neither answers nor refuses', async () => {
+describe('TcpTransport and peer addresses', () => {
+  it("TcpTransport tries a peer's next address while the dial to the first one hangs", async () => {
     const [a, b, silent] = [await started('a'), await started('b'), await silentServer()]
     a.transport.send({ id: 'b', address: silent.address, otherAddresses: [b.address] }, control(1))
     await until(() => b.received.length === 1, 'b is reached')
@@ -170,7 +170,7 @@ describe('TcpTransport and the places of a peer', () => {
     expect(a.transport.counters).toMatchObject({ droppedMessages: 0, failedDials: 0 })
   })
 
-  it('tries the next place at once when the first refuses', async () => {
+  it("TcpTransport tries a peer's next address immediately when the first one refuses", async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
     const [a, b, gone] = [await started('a', onFakeTimersOnly()), await started('b'), new Node('b')]
     const address = await gone.transport.listen()
@@ -182,7 +182,7 @@ describe('TcpTransport and the places of a peer', () => {
     expect(a.transport.counters).toMatchObject({ droppedMessages: 0, failedDials: 1 })
   })
 
-  it('finds two members that have each other’s addresses', async () => {
+  it('TcpTransport reaches two members whose addresses are swapped', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
     const [a, b, c] = [await started('a', onFakeTimersOnly()), await started('b'), await started('c')]
     const reach = (): boolean => {
@@ -194,7 +194,7 @@ describe('TcpTransport and the places of a peer', () => {
     expect([a.statuses.toSorted(), a.transport.counters.rejectedHellos]).toEqual([['b up', 'c up'], 2])
   })
 
-  it('says whether a peer itself answers at an address, and leaves the connections with it alone', async () => {
+  it('answersAt reports whether a peer is at an address, without disturbing existing connections', async () => {
     const [a, b, c, silent] = [await started('a'), await started('b'), await started('c'), await silentServer()]
     a.transport.send({ id: 'b', address: b.address }, control(1))
     await until(() => b.received.length === 1, 'b is reached')

@@ -36,22 +36,22 @@ it.each([
   ['UTF-16 without an end of the line', utf16(SECRET)],
   ['big-endian UTF-16', utf16(`${SECRET}\r\n`).swap16()],
   ['UTF-8 with a byte order mark', Buffer.from(`\uFEFF${SECRET}\r\n`)],
-])('a secret in %s is the same secret', async (_, bytes) => {
+])('a secret file in %s matches the same secret given as a string', async (_, bytes) => {
   await expectToTalk({ secret: await fileWith(bytes) }, { secret: SECRET })
 })
 
-it('certificates and keys may be UTF-16, too', async () => {
+it('certificates and keys can be encoded as UTF-16', async () => {
   const authority = await makeAuthority({ cluster: 'c' })
   const { key, cert, ca } = await tlsFor('a', authority)
   const tls = { key: await fileWith(utf16(key)), cert: utf16(cert), ca: utf16(ca) }
   await expectToTalk({ tls }, { tls: await tlsFor('b', authority) })
 })
 
-it('a node of an earlier release, which read the same file as UTF-8, still gets in', async () => {
+it('an older node that read the UTF-16 secret file as UTF-8 can still connect', async () => {
   await expectToTalk({ secret: utf16(SECRET).toString() }, { secret: await fileWith(utf16(SECRET)) })
 })
 
-it('says so when the application has read UTF-16 as UTF-8', async () => {
+it('listen() rejects a secret that looks like UTF-16 decoded as UTF-8', async () => {
   const transport = new TcpTransport({ listen: '127.0.0.1:0', secret: utf16(`${SECRET}\r\n`).toString() })
   await expect(transport.listen()).rejects.toThrow('secret looks like UTF-16 that was read as UTF-8')
 })

@@ -49,7 +49,7 @@ afterEach(async () => {
   vi.useRealTimers()
 })
 
-describe('TcpTransport and strangers', () => {
+describe('TcpTransport and unknown clients', () => {
   it.each([
     ['HTTP', Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'), /it begins with 0x4745, which is not ours/],
     ['the beginning of TLS', Buffer.from([0x16, 3, 1, ...Buffer.alloc(20)]), /this node has neither tls nor a secret/],
@@ -58,7 +58,7 @@ describe('TcpTransport and strangers', () => {
     ['a ping before the hello', frame(KIND.ping), /a ping came before the hello/],
     ['a refusal before the hello', frame(KIND.refused), /a refusal came before the hello/],
     ['a broken CRC', Buffer.concat([hello('n').subarray(0, -1), Buffer.from('!')]), /its CRC is/],
-  ])('closes the connection of who sends %s', async (_, bytes, reason) => {
+  ])('TcpTransport closes a connection that sends %s', async (_, bytes, reason) => {
     const a = await started('a')
     const attacker = await stranger(a)
     attacker.socket.write(bytes)
@@ -69,7 +69,7 @@ describe('TcpTransport and strangers', () => {
     expect([a.received, a.statuses]).toEqual([[], []])
   })
 
-  it('closes on the header alone when more than 512 bytes are claimed before the hello (H91)', async () => {
+  it('a connection is closed as soon as a frame header declares more than 512 bytes before the hello (H91)', async () => {
     const a = await started('a')
     const attacker = await stranger(a)
     attacker.socket.write(frame(KIND.controlHello, Buffer.alloc(513)).subarray(0, 12))
@@ -77,7 +77,7 @@ describe('TcpTransport and strangers', () => {
     expect(a.warnings).toEqual([expect.stringMatching(/it claims 513 bytes, 512 are allowed here/)])
   })
 
-  it('closes on the header alone when a peer claims more than a frame may have (H91)', async () => {
+  it('a connection is closed as soon as a frame header declares more than maxFrameBytes (H91)', async () => {
     const a = await started('a', { maxFrameBytes: 4096 })
     const peer = await accepted(a, 'b')
     const tooLong = frame(KIND.message, Buffer.alloc(4096 - 12 + 1)).subarray(0, 12)
@@ -88,7 +88,7 @@ describe('TcpTransport and strangers', () => {
     expect(a.statuses).toEqual(['b up', 'b closed'])
   })
 
-  it('closes a peer whose message is none, and no other (H103)', async () => {
+  it("an undecodable message closes only its sender's connection (H103)", async () => {
     const a = await started('a')
     const broken = await accepted(a, 'constructor')
     const healthy = await accepted(a, '__proto__')
@@ -101,7 +101,7 @@ describe('TcpTransport and strangers', () => {
     expect(a.warnings).toEqual([expect.stringMatching(/'constructor' at 127\.0\.0\.1:\d+ .*its type 99 is unknown/)])
   })
 
-  it('refuses a hello with the code of the error and nothing else', async () => {
+  it('the response to a refused hello contains only the error code', async () => {
     const a = await started('a')
     a.refused.add('b')
     const attacker = await stranger(a)
@@ -112,7 +112,7 @@ describe('TcpTransport and strangers', () => {
     expect(a.transport.counters.rejectedHellos).toBe(1)
   })
 
-  it('refuses who calls itself as this node', async () => {
+  it("TcpTransport refuses a peer that claims this node's id", async () => {
     const a = await started('a')
     const attacker = await stranger(a)
     attacker.socket.write(hello('a'))
@@ -120,7 +120,7 @@ describe('TcpTransport and strangers', () => {
     expect(a.warnings).toEqual([expect.stringMatching(/has the id 'a', as this node does/)])
   })
 
-  it('counts nobody up whose hello is good and who never confirms ours', async () => {
+  it('a peer that sends a valid hello but never confirms ours is not reported as up', async () => {
     const a = await started('a')
     const attacker = await stranger(a)
     attacker.socket.write(hello('b'))
@@ -132,7 +132,7 @@ describe('TcpTransport and strangers', () => {
     peer.socket.destroy()
   })
 
-  it('does not take a peer for lost because somebody else began to speak in its name', async () => {
+  it('a connected peer is not reported as lost when another connection starts a handshake with its id and drops', async () => {
     const a = await started('a')
     await accepted(a, 'b')
     await until(() => a.statuses.length === 1, 'b is up')
@@ -146,7 +146,7 @@ describe('TcpTransport and strangers', () => {
     expect(a.statuses).toEqual(['b up', 'c up'])
   })
 
-  it('lives on when strangers go away in the middle of their hello, and keeps no place for them', async () => {
+  it('clients that disconnect in the middle of their hello do not leak handshake slots', async () => {
     const a = await started('a')
     const whole = hello('b')
     // Twice as many as one address has places for.
@@ -162,7 +162,7 @@ describe('TcpTransport and strangers', () => {
     expect(a.statuses).toEqual(['b up'])
   })
 
-  it('cuts off who says no whole hello within five seconds (slow loris)', async () => {
+  it('a client that does not complete its hello within five seconds is disconnected (slow loris)', async () => {
     holdSweeps()
     const a = await started('a')
     const attacker = await stranger(a)
@@ -177,7 +177,7 @@ describe('TcpTransport and strangers', () => {
     expect(a.transport.counters.lateHellos).toBe(1)
   })
 
-  it('gives one address eight places for who has not said hello, and takes them back', async () => {
+  it('each address gets eight handshake slots, which are freed on timeout', async () => {
     holdSweeps()
     const a = await started('a')
     const silent = await Promise.all(Array.from({ length: 8 }, () => stranger(a)))
@@ -191,22 +191,25 @@ describe('TcpTransport and strangers', () => {
   })
 
   // Other systems have one address for this machine.
-  it.runIf(process.platform === 'linux')('lets a member back in while strangers hold all places', async () => {
-    holdSweeps()
-    const a = await started('a')
-    const before = await accepted(a, 'b')
-    await until(() => a.statuses.length > 0, 'b is up')
-    before.socket.destroy()
-    const silent = await Promise.all(Array.from({ length: 64 }, (_, at) => stranger(a, `127.0.1.${1 + (at % 8)}`)))
-    const late = await stranger(a, '127.0.1.9')
-    await until(() => late.isClosed, 'there is no place for another stranger')
-    await accepted(a, 'b')
-    expect(silent.some(({ isClosed }) => isClosed)).toBe(false)
-  })
+  it.runIf(process.platform === 'linux')(
+    'a known member can reconnect while unknown clients hold all handshake slots',
+    async () => {
+      holdSweeps()
+      const a = await started('a')
+      const before = await accepted(a, 'b')
+      await until(() => a.statuses.length > 0, 'b is up')
+      before.socket.destroy()
+      const silent = await Promise.all(Array.from({ length: 64 }, (_, at) => stranger(a, `127.0.1.${1 + (at % 8)}`)))
+      const late = await stranger(a, '127.0.1.9')
+      await until(() => late.isClosed, 'there is no place for another stranger')
+      await accepted(a, 'b')
+      expect(silent.some(({ isClosed }) => isClosed)).toBe(false)
+    },
+  )
 })
 
-describe('TcpTransport and wrong peers', () => {
-  it('sends nothing to a node that is not the one dialled: swapped addresses (H47)', async () => {
+describe('TcpTransport and misconfigured or unresponsive peers', () => {
+  it('no message is sent to a node whose id differs from the one dialled, as with swapped addresses (H47)', async () => {
     const [a, b, c] = [await started('a'), await started('b'), await started('c')]
     a.transport.send({ id: 'b', address: c.address }, control(1))
     await until(() => a.transport.counters.rejectedHellos === 1, 'a has refused c')
@@ -217,7 +220,7 @@ describe('TcpTransport and wrong peers', () => {
     expect([b.received, c.received, a.statuses, c.statuses]).toEqual([[], [], [], []])
   })
 
-  it('learns by its code why a peer refuses it', async () => {
+  it('a refused node logs the error code that the peer sent', async () => {
     const [a, b] = [await started('a'), await started('b')]
     b.refused.add('a')
     a.send(b, control(1))
@@ -228,7 +231,7 @@ describe('TcpTransport and wrong peers', () => {
     expect([a.statuses, b.statuses, b.received]).toEqual([[], [], []])
   })
 
-  it('keeps a bounded queue for a peer that never reads (H93)', async () => {
+  it('the send queue for a peer that never reads is bounded (H93)', async () => {
     const a = await started('a', { maxFrameBytes: 1024 * 1024, maxQueuedBytes: 4 * 1024 * 1024 })
     const deaf = await server('b')
     const healthy = await started('c')
@@ -254,7 +257,7 @@ describe('TcpTransport and wrong peers', () => {
     expect(a.statuses).not.toContain('b closed')
   })
 
-  it('closes a connection that died without a word, and dials again (H95)', async () => {
+  it('a connection that goes silent is closed and dialled again (H95)', async () => {
     holdSweeps()
     const a = await started('a')
     const dead = await server('b')
@@ -274,7 +277,7 @@ describe('TcpTransport and wrong peers', () => {
     expect(dead.accepted).toHaveLength(2)
   })
 
-  it('asks a silent peer for a sign of life, and keeps one that answers', async () => {
+  it('an idle peer is pinged, and stays connected as long as it responds', async () => {
     holdSweeps()
     const [a, b] = [await started('a'), await started('b')]
     a.send(b, control(1))

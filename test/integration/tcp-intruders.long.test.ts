@@ -15,7 +15,7 @@ let cluster: WrittenCluster | null = null
 afterEach(() => cluster?.stop())
 
 it.each(await intrudersOf(authority))(
-  '1,000 times $kind: refused, counted, told in a line',
+  '1,000 connections with $kind are refused and counted, with throttled warnings and no failed write',
   { timeout: 600_000 },
   async (intruder) => {
     const secret = 'a secret of more than sixteen characters'

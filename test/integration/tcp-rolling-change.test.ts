@@ -15,12 +15,12 @@ const LOST = new Set(IDS.map((id) => `${id} closed`))
 let cluster: WrittenCluster | null = null
 afterEach(() => cluster?.stop())
 
-describe('a cluster under writes goes', () => {
+describe('rolling credential changes under writes', () => {
   it.each<[string, readonly ((id: Id) => TcpCredentials)[]]>([
     ['from plain connections to certificates', [() => ({}), (id) => ({ ...tls(id), insecure: true }), tls]],
     ['from plain connections to a secret', [() => ({}), () => ({ ...secret, insecure: true }), () => secret]],
     ['from a secret to certificates', [() => secret, (id) => ({ ...secret, ...tls(id) }), tls]],
-  ])('%s, with the same leader and without a lost write', async (_, [first, ...steps]) => {
+  ])('a cluster under writes moves %s without a leader change or a lost write', async (_, [first, ...steps]) => {
     cluster = await WrittenCluster.start(first!)
     const { term, members } = cluster
     for (const credentialsOf of steps) {
@@ -37,7 +37,7 @@ describe('a cluster under writes goes', () => {
     expect(new Set(members.flatMap(({ transport }) => transport.lost))).toEqual(LOST)
   })
 
-  it('from one certificate to the next without a lost connection', async () => {
+  it('a cluster under writes rotates its certificates without losing a connection', async () => {
     cluster = await WrittenCluster.start(tls)
     for (let round = 0; round < 2; round += 1) {
       for (const { id, transport } of cluster.members) {

@@ -27,7 +27,7 @@ describe('TcpTransport with credentials', () => {
     ['what both have: a secret', { tls: A, secret: SECRET }, { secret: SECRET }],
     ['what both have: certificates', { tls: A, secret: SECRET }, { tls: B }],
     ['what both have: nothing', { tls: A, insecure: true }, {}],
-  ])('carries messages both ways by %s', async (_, ofA, ofB) => {
+  ])('two nodes exchange messages using %s', async (_, ofA, ofB) => {
     const [a, b] = [await started('a', ofA), await started('b', ofB)]
     a.send(b, control(1))
     await until(() => b.received.length > 0, 'b has heard a')
@@ -37,7 +37,7 @@ describe('TcpTransport with credentials', () => {
     expect(await b.transport.answersAt('a', a.address)).toBe(true)
   })
 
-  it.each(INTRUDERS)('refuses $kind, counts it and says why', async (intruder) => {
+  it.each(INTRUDERS)('a client with $kind is refused, counted and logged with the reason', async (intruder) => {
     const a = await started('a', { tls: A, secret: SECRET })
     const heard = await knock(a.address, intruder)
     await until(() => a.warnings.length > 0, 'it is told')
@@ -49,7 +49,7 @@ describe('TcpTransport with credentials', () => {
     expect([Buffer.alloc(0), frame(KIND.refused, Buffer.from('RAFT_IDENTITY'))]).toContainEqual(heard)
   })
 
-  it('sends nothing to a server that is not believed, and says why', async () => {
+  it('TcpTransport sends nothing to a server whose certificate names another node, and logs why', async () => {
     const [a, b] = [await started('a', { tls: A }), await started('b', { tls: asIf('b', C) })]
     a.send(b, control(1))
     await until(() => a.warnings.length > 0, 'a has found out')
@@ -57,7 +57,7 @@ describe('TcpTransport with credentials', () => {
     expect([a.statuses, b.statuses, b.received]).toEqual([[], [], []])
   })
 
-  it('dials in the best way again when an attempt was not needed any more', async () => {
+  it('an abandoned dial does not downgrade the security mode of the next dial', async () => {
     const [a, b] = [await started('a', { tls: A, insecure: true }), await started('b', { tls: B, insecure: true })]
     const silent = await StrangeServer.listen()
     cleanups.push(() => silent.close())
@@ -68,14 +68,14 @@ describe('TcpTransport with credentials', () => {
     expect(silent.accepted.map(({ received }) => received[0])).toEqual([0x16, 0x16])
   })
 
-  it('tries no worse way to reach a node that is not there', async () => {
+  it('TcpTransport does not retry with a weaker security mode when a different node responds', async () => {
     const [a, b] = [await started('a', { tls: A, insecure: true }), await started('b', { tls: B, insecure: true })]
     a.transport.send({ id: 'c', address: b.address }, control(1))
     await until(() => a.transport.counters.droppedMessages > 0, 'a has given up')
     expect(a.transport.counters.rejectedHellos).toBe(1)
   })
 
-  it('without a cluster believes only members of the one that its own certificate names', async () => {
+  it('a node without a cluster id trusts only members of the cluster named in its own certificate', async () => {
     const tls = await tlsFor('j', authority, { cluster: 'd' })
     const [newcomer, b] = [new Member('j', { tls }), await started('b', { tls: B })]
     cleanups.push(() => newcomer.transport.stop())
@@ -86,11 +86,11 @@ describe('TcpTransport with credentials', () => {
     expect(newcomer.judged).toEqual([])
   })
 
-  it('does not start with a certificate of another node', async () => {
+  it("TcpTransport fails to start with another node's certificate", async () => {
     await expect(started('b', { tls: C })).rejects.toThrow(/tls\.cert is not for 'b': .*issue a certificate/)
   })
 
-  it('gives the whole handshake five seconds: TCP, TLS and the hello', async () => {
+  it('one five-second deadline covers the whole handshake: TCP, TLS and the hello', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     cleanups.push(() => vi.useRealTimers())
     const a = await started('a', { tls: A })
@@ -115,7 +115,7 @@ describe('TcpTransport with credentials', () => {
     expect(a.transport.counters.lateHellos).toBe(3)
   })
 
-  it('keeps no place for strangers who leave in the middle of TLS', async () => {
+  it('clients that disconnect during the TLS handshake do not leak handshake slots', async () => {
     const a = await started('a', { tls: A })
     for (let count = 0; count < 20; count += 1) {
       const stranger = await Stranger.to(a.address)
@@ -131,7 +131,7 @@ describe('TcpTransport with credentials', () => {
     }, 'a has heard b')
   })
 
-  it('resumes no session, because that would slip past a certificate that was withdrawn since', async () => {
+  it('TLS sessions are never resumed, since that would bypass certificate revocation', async () => {
     const a = await started('a', { tls: A })
     const port = Number(a.address.split(':')[1])
     let session: Buffer | undefined
@@ -146,7 +146,7 @@ describe('TcpTransport with credentials', () => {
     }
   })
 
-  it('stops in time also when a peer behind TLS does not read', async () => {
+  it('stop() completes in time even when a TLS peer does not read', async () => {
     const a = await started('a', { tls: A })
     const port = Number(a.address.split(':')[1])
     const socket = connect({ host: '127.0.0.1', port, ...B, checkServerIdentity: () => undefined })
