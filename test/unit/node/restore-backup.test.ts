@@ -26,7 +26,7 @@ async function isUntouched({ logStore, snapshotStore }: RaftStorage): Promise<bo
 }
 
 describe('restoreBackup', () => {
-  it('makes one voter with the state, which serves at once and goes on from that position', async () => {
+  it("restoreBackup creates a single voter that has the backup's state and continues from its index", async () => {
     const held = stores()
     const meta = await restoreBackup({ ...held, member, backup: stream(backup) })
     expect(meta).toMatchObject({ lastIncludedIndex: 4, lastIncludedTerm: 1, configurationIndex: 4 })
@@ -50,7 +50,7 @@ describe('restoreBackup', () => {
     await stage.node.stop()
   })
 
-  it('gives each restore a nonce and a store of its own, and the cluster id of the backup or the given one', async () => {
+  it("each restore gets a new nonce and store id, and the backup's cluster id unless another is given", async () => {
     const seen: { clusterId: string; nonce: string; storeId: string }[] = []
     for (const clusterId of [undefined, 'green']) {
       const held = stores()
@@ -66,7 +66,7 @@ describe('restoreBackup', () => {
     }
   })
 
-  it('takes pieces of any size, and a state without a byte', async () => {
+  it('restoreBackup accepts chunks of any size, and an empty state', async () => {
     for (const pieceBytes of [1, 2, 13, backup.length]) {
       const meta = await restoreBackup({ ...stores(), member, backup: stream(backup, pieceBytes) })
       expect(meta.lastIncludedIndex).toBe(4)
@@ -76,7 +76,7 @@ describe('restoreBackup', () => {
     expect((await held.snapshotStore.latest())?.sizeBytes).toBe(0)
   })
 
-  it('goes with a bootstrap list in the options, which changes nothing', async () => {
+  it('a restored node ignores a bootstrap list in its options', async () => {
     const held = stores()
     await restoreBackup({ ...held, member, backup: stream(backup) })
     const bootstrap = ['n', 'o'].map((id) => ({ id, address: `${id}:1` }))
@@ -87,8 +87,8 @@ describe('restoreBackup', () => {
   })
 })
 
-describe('a damaged backup', () => {
-  it('is refused whichever byte is flipped, with the place, and the stores are as before', async () => {
+describe('a corrupt backup', () => {
+  it('restoreBackup rejects a bit flip in any byte, reports the offset and leaves the stores untouched', async () => {
     const held = stores()
     for (let at = 0; at < backup.length; at++) {
       const damaged = backup.slice()
@@ -102,7 +102,7 @@ describe('a damaged backup', () => {
     expect((await restoreBackup({ ...held, member, backup: stream(backup) })).lastIncludedIndex).toBe(4)
   })
 
-  it('is refused wherever it is cut, and when something follows', async () => {
+  it('restoreBackup rejects a backup that is truncated at any point or has trailing bytes', async () => {
     const held = stores()
     for (let length = 0; length < backup.length; length++) {
       const error = await errorOf(restoreBackup({ ...held, member, backup: stream(backup.subarray(0, length), 64) }))
@@ -117,7 +117,7 @@ describe('a damaged backup', () => {
     expect(await isUntouched(held)).toBe(true)
   })
 
-  it('is refused when intact records are swapped, missing, repeated or of another backup', async () => {
+  it('restoreBackup rejects intact records that are swapped, missing, repeated or from another backup', async () => {
     const meta = { lastIncludedIndex: 4, lastIncludedTerm: 1, lastIncludedTimestamp: 1, configurationIndex: 0 }
     const configuration = { members: [{ id: 'a', address: 'a:1', suffrage: 'voter' }], votersOutgoing: [] } as const
     const records = (...values: number[]): Uint8Array[] => {
@@ -156,8 +156,8 @@ function trailerOf(meta: object, configuration: object): Uint8Array {
   return encoder.end()
 }
 
-describe('a restore that is interrupted', () => {
-  it('leaves stores that take the backup again, or complete ones, wherever it dies', async () => {
+describe('an interrupted restore', () => {
+  it('a crash at any step of a restore leaves stores that are either complete or can be restored again', async () => {
     const whole = new CrashPlan()
     await restoreBackup({ ...crashing(whole), member, backup: stream(backup) })
     const steps = ['chunk', 'log hardState identity', 'commit', 'log resetTo']
@@ -183,7 +183,7 @@ describe('a restore that is interrupted', () => {
     expect(outcomes.join(' ')).toBe(`${'empty '.repeat(5)}complete complete complete`)
   })
 
-  it('is told to a node that is started too early, which changes nothing', async () => {
+  it('a node refuses to start on an interrupted restore, and the restore can still be repeated', async () => {
     const plan = new CrashPlan()
     plan.diesAt = 4
     const held = crashing(plan)
@@ -196,7 +196,7 @@ describe('a restore that is interrupted', () => {
     expect((await restoreBackup({ ...held, member, backup: stream(backup) })).lastIncludedIndex).toBe(4)
   })
 
-  it('lets the stream go, and tells what the stream threw', async () => {
+  it('restoreBackup closes the stream and rethrows its error when the stream fails', async () => {
     let isReturned = false
     async function* broken(): AsyncGenerator<Uint8Array> {
       try {
@@ -218,8 +218,8 @@ function crashing(plan: CrashPlan): Stores {
   return { logStore: new CrashingLogStore(plan), snapshotStore: new CrashingSnapshotStore(plan) }
 }
 
-describe('what is no empty store, and no option', () => {
-  it('a store of a node is refused and left as it was, also when nothing was ever written', async () => {
+describe('non-empty stores and invalid options', () => {
+  it('restoreBackup rejects a store that belongs to a node, even with an empty log, and leaves it unchanged', async () => {
     const held = stores()
     const used = await new SnapshotStage({ bootstrap: undefined }, held).start()
     await used.node.stop()
@@ -229,7 +229,7 @@ describe('what is no empty store, and no option', () => {
     expect(log.identity).toMatchObject({ nodeId: 'a', bootCount: 1 })
   })
 
-  it('a snapshot without a log is refused', async () => {
+  it('restoreBackup rejects a non-empty snapshot store even if the log store is empty', async () => {
     const held = stores()
     await restoreBackup({ ...held, member, backup: stream(backup) })
     const error = await errorOf(
@@ -248,14 +248,14 @@ describe('what is no empty store, and no option', () => {
     [{ logStore: undefined }, /logStore is missing/],
     [{ snapshotStore: undefined }, /snapshotStore is missing/],
     [{ directory: 'x' }, /unknown option of restoreBackup 'directory'/],
-  ])('refuses %j before it opens anything', async (wrong, message) => {
+  ])('restoreBackup rejects %j before it opens a store', async (wrong, message) => {
     const held = stores()
     const error = await errorOf(restoreBackup({ ...held, member, backup: stream(backup), ...wrong } as never))
     expect(error).toMatchObject({ code: 'RAFT_INVALID_OPTION', message: expect.stringMatching(message) })
     expect(await isUntouched(held)).toBe(true)
   })
 
-  it('refuses a stream of something else', async () => {
+  it('restoreBackup rejects a stream whose chunks are not Uint8Array', async () => {
     async function* texts(): AsyncGenerator<never> {
       yield 'HRBK' as never
     }

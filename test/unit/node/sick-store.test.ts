@@ -31,7 +31,7 @@ async function start(id: string, network: MemoryNetwork, database?: WatchedDatab
 }
 
 describe('a node whose disk fails one write', () => {
-  test('acknowledges nothing more, while the others go on, and comes back with what it had', async () => {
+  test('after one failed write a node acknowledges nothing more, the others continue, and a restart recovers its log', async () => {
     const network = new MemoryNetwork()
     const database = new WatchedDatabase()
     const [a, b, c] = await Promise.all([start('a', network), start('b', network), start('c', network, database)])

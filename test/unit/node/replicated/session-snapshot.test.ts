@@ -45,22 +45,25 @@ const record = (id: string, fields: Partial<SessionRecord> = {}): SessionRecord 
   answersBytes: answersBytes(fields.answers ?? ANSWERS),
 })
 
-describe('a snapshot', () => {
-  it.each([1, 7, 1_000_000])('brings sessions back as they were, in pieces of %i bytes', async (pieceBytes) => {
-    const records = [
-      record('é'),
-      record('b', { answers: [] }),
-      ...Array.from({ length: 2_000 }, (_, at) => record(`${at}`)),
-    ]
-    const bytes = await collect(behindSessions(records, chunksOf([1], [2, 3])))
-    expect(await readBack(bytes, pieceBytes)).toEqual({ records, state: [1, 2, 3] })
-  })
+describe('sessions in a snapshot', () => {
+  it.each([1, 7, 1_000_000])(
+    'session records round-trip through a snapshot that is read in chunks of %i bytes',
+    async (pieceBytes) => {
+      const records = [
+        record('é'),
+        record('b', { answers: [] }),
+        ...Array.from({ length: 2_000 }, (_, at) => record(`${at}`)),
+      ]
+      const bytes = await collect(behindSessions(records, chunksOf([1], [2, 3])))
+      expect(await readBack(bytes, pieceBytes)).toEqual({ records, state: [1, 2, 3] })
+    },
+  )
 
   it.each([
     [undefined, 'undefined'],
     ['{}', 'a string'],
     [[Uint8Array.of(1)], 'an array'],
-  ])('is refused in words when %j is given instead of chunks', (given, name) => {
+  ])('a snapshot() that returns %j instead of an async iterable fails with a descriptive error', (given, name) => {
     expect(() => behindSessions([], given as never)).toThrow(`it gave ${name}: give an async iterable of Uint8Array`)
   })
 
@@ -69,21 +72,21 @@ describe('a snapshot', () => {
     ['an empty chunk', [[]]],
     ['bytes', [[1, 2, 3], [], [4]]],
     ['other text of that length', [[...MAGIC.slice(0, 7), 0, 1]]],
-  ])('without sessions is what the state machine gave: %s', async (_, chunks) => {
+  ])("a snapshot without sessions contains exactly the state machine's bytes: %s", async (_, chunks) => {
     const bytes = await collect(behindSessions([], chunksOf(...chunks)))
     expect(bytes).toEqual(chunks.flat())
     expect(await readBack(bytes, 3)).toEqual({ records: [], state: bytes })
   })
 
   it.each([[[MAGIC]], [[[...MAGIC, 1, 0, 0, 0, 0, 9]]], [[[0x48], MAGIC.slice(1)]], [[[], MAGIC]]])(
-    'of a state machine whose bytes begin as sessions do comes back as it was: %j',
+    'state machine bytes that begin with the session magic round-trip unchanged: %j',
     async (chunks) => {
       const bytes = await collect(behindSessions([], chunksOf(...chunks)))
       expect(await readBack(bytes, 5)).toEqual({ records: [], state: chunks.flat() })
     },
   )
 
-  it('pulls the first chunk of the state machine before anything else, and lets go of it at the end (H52)', async () => {
+  it("the session wrapper pulls the state machine's first chunk immediately, and closes its iterator on return (H52)", async () => {
     const calls: string[] = []
     const inner: AsyncIterator<Uint8Array> = {
       next: async () => (calls.push('next'), { done: false, value: Uint8Array.of(1) }),
@@ -98,7 +101,7 @@ describe('a snapshot', () => {
     expect(calls).toEqual(['next', 'return'])
   })
 
-  it('is refused where its sessions are cut, damaged or of a later version', async () => {
+  it('a snapshot is rejected if its session section is truncated, corrupt or of a newer version', async () => {
     const bytes = await collect(behindSessions([record('a')], chunksOf([1])))
     for (const length of [9, 14, 20, bytes.length - 2]) {
       await expect(readBack(bytes.slice(0, length), 64)).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
@@ -108,7 +111,7 @@ describe('a snapshot', () => {
     await expect(readBack(changed(13, 0xff), 64)).rejects.toBeInstanceOf(RaftError)
   })
 
-  it('leaves them behind for another cluster', async () => {
+  it('withoutSessions strips the session section from a snapshot', async () => {
     const bytes = await collect(behindSessions([record('a')], chunksOf([1], [2])))
     const source = (async function* () {
       yield Uint8Array.from(bytes)

@@ -41,8 +41,8 @@ class Log {
   }
 }
 
-describe('a session', () => {
-  it('runs a sequence once and gives its first answer again', () => {
+describe('SessionTable', () => {
+  it('a session runs each sequence number once and returns the cached response for a duplicate', () => {
     const log = new Log()
     expect(log.open()).toEqual({ type: 'opened', openedAt: 1, acknowledged: 0, lastSequence: 0 })
     const first = log.command(1)
@@ -51,7 +51,7 @@ describe('a session', () => {
     expect(log.ran).toEqual(['s/1'])
   })
 
-  it('forgets what was acknowledged, and refuses it for ever', () => {
+  it('a session evicts acknowledged responses and permanently rejects their sequence numbers', () => {
     const log = new Log()
     log.open()
     for (const sequence of [1, 2]) log.command(sequence)
@@ -62,7 +62,7 @@ describe('a session', () => {
     expect(log.open()).toMatchObject({ acknowledged: 1, lastSequence: 3 })
   })
 
-  it('runs sequences in rising order only: one that was overtaken never runs', () => {
+  it('a session rejects a sequence number lower than one that already ran', () => {
     const log = new Log()
     log.open()
     log.command(5)
@@ -71,7 +71,7 @@ describe('a session', () => {
     expect(log.ran).toEqual(['s/5', 's/9'])
   })
 
-  it('takes an acknowledgement of what never ran as the end of that too', () => {
+  it('an acknowledgement also rules out lower sequence numbers that never ran', () => {
     const log = new Log()
     log.open()
     log.command(1)
@@ -79,7 +79,7 @@ describe('a session', () => {
     expect(log.command(4)).toEqual({ type: 'refused', reason: 'acknowledged' })
   })
 
-  it('is over when log time went on by more than its ttl without it, and never runs anything again (H72)', () => {
+  it('a session expires when idle for longer than its TTL in log time, and runs nothing afterwards (H72)', () => {
     const log = new Log()
     log.open('s', 100)
     log.command(1)
@@ -91,7 +91,7 @@ describe('a session', () => {
     expect(log.ran).toEqual(['s/1', 's/2'])
   })
 
-  it('of the same id in a second life knows nothing of the first, and takes no command of it', () => {
+  it('a session reopened after expiry starts empty and rejects commands of its earlier incarnation', () => {
     const log = new Log()
     log.open()
     log.command(1)
@@ -102,7 +102,7 @@ describe('a session', () => {
     expect(log.ran).toEqual(['s/1'])
   })
 
-  it('is taken up by its life only where that is named, and never begun', () => {
+  it('opening with openedAt resumes only that incarnation of a session, and never creates one', () => {
     const log = new Log()
     log.open()
     expect(log.open('s', 100, 1)).toMatchObject({ type: 'opened', openedAt: 1 })
@@ -114,7 +114,7 @@ describe('a session', () => {
     expect(log.open('s', 100, 1)).toEqual({ type: 'refused', reason: 'expired' })
   })
 
-  it('is closed by its own life only', () => {
+  it('close ends a session only if openedAt matches its incarnation', () => {
     const log = new Log()
     log.open()
     log.close('s', 7)
@@ -124,13 +124,13 @@ describe('a session', () => {
     expect([log.table.size, log.table.bytes]).toEqual([0, 0])
   })
 
-  it('that was never opened is refused', () => {
+  it('a command for a session that was never opened is rejected as expired', () => {
     expect(new Log().command(1)).toEqual({ type: 'refused', reason: 'expired' })
   })
 })
 
-describe('the bounds of the table', () => {
-  it('refuse a command when too many answers are kept, until some are acknowledged', () => {
+describe('SessionTable limits', () => {
+  it('a session with MAX_ANSWERS cached responses rejects commands until some are acknowledged', () => {
     const log = new Log()
     log.open()
     for (let sequence = 1; sequence <= MAX_ANSWERS; sequence++) log.command(sequence)
@@ -139,7 +139,7 @@ describe('the bounds of the table', () => {
     expect(log.ran).toHaveLength(MAX_ANSWERS + 1)
   })
 
-  it('refuse a command when the answers are too large', () => {
+  it('a session rejects new commands when its cached responses reach MAX_ANSWER_BYTES', () => {
     const log = new Log()
     log.open()
     log.command(1, { bytes: MAX_ANSWER_BYTES })
@@ -147,7 +147,7 @@ describe('the bounds of the table', () => {
     expect(log.command(1)).toMatchObject({ type: 'answered' })
   })
 
-  it('refuse another session when all of them have no room, until some have expired', () => {
+  it('a full SessionTable rejects new sessions until some have expired', () => {
     const log = new Log()
     const count = MAX_TABLE_BYTES / MAX_ANSWER_BYTES
     for (let at = 0; at < count; at++) {
@@ -161,7 +161,7 @@ describe('the bounds of the table', () => {
     expect(log.table.bytes).toBeLessThan(MAX_TABLE_BYTES)
   })
 
-  it('let go of what has expired, a little beside each entry, and count every byte back', () => {
+  it('SessionTable evicts a few expired sessions per entry, and releases all their bytes', () => {
     const log = new Log()
     for (let at = 0; at < 100; at++) log.open(`${at}`, at % 2 === 0 ? 10 : 100_000)
     log.time += 50
@@ -172,7 +172,7 @@ describe('the bounds of the table', () => {
     expect([log.table.size, log.table.bytes]).toEqual([0, 0])
   })
 
-  it('decide the same when the table went through a snapshot in between', () => {
+  it('a SessionTable restored from a snapshot makes the same decisions as the original', () => {
     const [whole, restored] = [new Log(), new Log()]
     for (const log of [whole, restored]) {
       for (let at = 0; at < 20; at++) log.open(`${at}`, 10 * at)
@@ -186,7 +186,7 @@ describe('the bounds of the table', () => {
     expect(restored.table.capture()).toEqual(whole.table.capture())
   })
 
-  it('stay in a snapshot as they were, whatever runs after it', () => {
+  it('a captured SessionTable snapshot is not changed by later commands', () => {
     const log = new Log()
     for (const id of ['a', 'b']) log.open(id)
     for (const sequence of [1, 2]) log.command(sequence, { id: 'a' })
@@ -203,7 +203,7 @@ describe('the bounds of the table', () => {
     ])
   })
 
-  it('keep their place in the order of looks when they have expired and are opened again', () => {
+  it('an expired session that is reopened keeps its position in the sweep order', () => {
     const log = new Log()
     for (const id of ['a', 'b', 'c', 'd', 'e']) log.open(id, id === 'c' ? 10 : 10_000)
     const order = () => log.table.capture().map(({ id }) => id)

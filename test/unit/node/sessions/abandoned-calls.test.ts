@@ -46,7 +46,7 @@ describe.each([
   { fate: 'ran', lost: 'proposeResponse', ran: 1 },
   { fate: 'never reached the log', lost: 'proposeRequest', ran: 0 },
 ] as const)('after an abandoned call that $fate', ({ lost, ran }) => {
-  it('a session refuses commands once it keeps 1,024 answers, and still tells the outcome', async () => {
+  it('by default, an abandoned call makes a session reject commands at 1,024 cached responses, but keeps its outcome', async () => {
     await openOnFollower({})
     await abandon(lost)
     expect(await refusalsOf(MAX_ANSWERS - ran)).toEqual([])
@@ -55,21 +55,21 @@ describe.each([
     expect(await again).toMatchObject(ran === 1 ? { result: 5 } : { outcome: 'rejected' })
   })
 
-  it('a session that forgets goes on for more than 1,024 commands', async () => {
+  it('with forgetAbandonedCalls, a session runs more than 1,024 commands after an abandoned call', async () => {
     await openOnFollower(FORGETTING)
     await abandon(lost)
     expect(await refusalsOf(MAX_ANSWERS + 1)).toEqual([])
     await cluster.expectTotal(5 * ran + MAX_ANSWERS + 1)
   })
 
-  it('a session that forgets advises no retry, but answers one that comes before any later command', async () => {
+  it('with forgetAbandonedCalls, the error suggests no retry, but a retry before any later command succeeds', async () => {
     await openOnFollower(FORGETTING)
     expect((await abandon(lost)).message).not.toContain('propose it again')
     expect(await cluster.settled(session.propose(bytes(5), { sequence: 1 }))).toMatchObject({ result: 5 })
     await cluster.expectTotal(5)
   })
 
-  it('a session that forgets refuses a retry after a later command, and leaves it in doubt', async () => {
+  it("with forgetAbandonedCalls, a retry after a later command fails with outcome 'unknown'", async () => {
     await openOnFollower(FORGETTING)
     await abandon(lost)
     await cluster.settled(session.propose(bytes(1)))
@@ -79,8 +79,8 @@ describe.each([
   })
 })
 
-describe('a session that forgets abandoned calls', () => {
-  it('runs a late copy that arrives before the next command', async () => {
+describe('a session with forgetAbandonedCalls', () => {
+  it('a delayed copy of an abandoned call runs if it arrives before the next command', async () => {
     await openOnFollower(FORGETTING)
     await abandon('proposeRequest')
     deliver(lastForward())
@@ -88,7 +88,7 @@ describe('a session that forgets abandoned calls', () => {
     expect(applied()).toEqual([5, 1])
   })
 
-  it('never runs a late copy that gets into the log after the next command', async () => {
+  it('a delayed copy of an abandoned call never runs if it is appended after the next command', async () => {
     await openOnFollower({ ...FORGETTING, id: 's' })
     // The leader itself would refuse a late forward, so the copy comes from another node.
     const elsewhere = await cluster.open(cluster.leader, { id: 's' })
@@ -99,7 +99,7 @@ describe('a session that forgets abandoned calls', () => {
     expect(applied()).toEqual([1])
   })
 
-  it('keeps the answers of the calls that were sent together with an abandoned one', async () => {
+  it('forgetAbandonedCalls keeps the responses of calls that were batched with an abandoned one', async () => {
     await openOnFollower(FORGETTING)
     cluster.network.isLost = ({ message }) => message.type === 'proposeResponse'
     const first = session.propose(bytes(1))
@@ -115,7 +115,7 @@ describe('a session that forgets abandoned calls', () => {
     await cluster.expectTotal(10 + MAX_ANSWERS + 1)
   })
 
-  it('also forgets a call whose result it could not decode', async () => {
+  it('forgetAbandonedCalls also acknowledges a call whose result could not be decoded', async () => {
     let decoded = 0
     const decode = (): number => {
       if (decoded++ === 0) throw new Error('boom')
@@ -127,7 +127,7 @@ describe('a session that forgets abandoned calls', () => {
     expect(await refusalsOf(MAX_ANSWERS + 1)).toEqual([])
   })
 
-  it('does not fill up with retries of sequences that it has acknowledged', async () => {
+  it('with forgetAbandonedCalls, retries of acknowledged sequence numbers do not fill up the session', async () => {
     await openOnFollower(FORGETTING)
     const commands = Array.from({ length: MAX_ANSWERS }, () => bytes(1))
     // As many sequences as a session remembers at most, each of them tried twice.
@@ -140,7 +140,7 @@ describe('a session that forgets abandoned calls', () => {
     expect(await refusalsOf(1)).toEqual([])
   })
 
-  it('runs nothing twice or out of order under faults, and tells the truth about each call', async () => {
+  it('with forgetAbandonedCalls and random faults, no command runs twice or out of order, and outcomes are accurate', async () => {
     const seen = new Set<string>()
     await fc.assert(
       fc.asyncProperty(fc.array(ROUND, { minLength: 10, maxLength: 20 }), async (rounds) => {

@@ -14,8 +14,8 @@ async function started(): Promise<void> {
 const open: SessionStage['open'] = (node, options) => cluster.open(node, options)
 const expectTotal = (total: number): Promise<void> => cluster.expectTotal(total)
 
-describe('what a session bears', () => {
-  it('refuses numbers that no node could read, before they get into a log', async () => {
+describe('session limits', () => {
+  it('a session rejects sequence numbers beyond MAX_SAFE_INTEGER before they reach the log', async () => {
     await started()
     const session = await open(cluster.followers[0]!)
     const last = Number.MAX_SAFE_INTEGER
@@ -26,7 +26,7 @@ describe('what a session bears', () => {
     await expectTotal(1)
   })
 
-  it('says that a list may be applied of which any command was', async () => {
+  it("session.proposeMany fails with outcome 'unknown' if any of its commands was applied", async () => {
     await started()
     const [session, other] = [await open(cluster.leader, { id: 's' }), await open(cluster.leader, { id: 's' })]
     await cluster.settled(session.propose(bytes(1), { sequence: 3 }))
@@ -35,7 +35,7 @@ describe('what a session bears', () => {
     await expectTotal(3)
   })
 
-  it('goes on by itself when its answers are too many at once, and refuses a list that can never be kept', async () => {
+  it('a session retries automatically when its response cache is full, and rejects a batch that can never fit', async () => {
     const { node, clock } = single({
       codec: { encode: (value) => value, decode: (data) => data },
       resultCodec: { encode: () => new Uint8Array(20_000), decode: () => 1 },
@@ -53,7 +53,7 @@ describe('what a session bears', () => {
     await node.stop()
   })
 
-  it('H36: says that a list which was stopped by its answers may be applied in part', async () => {
+  it("H36: a batch interrupted by a full response cache has outcome 'unknown', as it may be partly applied", async () => {
     const { node, clock, stateMachine } = single({
       resultCodec: { encode: (total) => new Uint8Array(total === 1 ? 10 : 600 * 1024), decode: () => 1 },
     })
@@ -76,7 +76,7 @@ describe('what a session bears', () => {
     await node.stop()
   })
 
-  it('does not send again what stands in a log, however long it takes there', async () => {
+  it('a session does not resend a command that is already in the log, however long the commit takes', async () => {
     await started()
     const { leader } = cluster
     const session = await open(leader)
@@ -93,7 +93,7 @@ describe('what a session bears', () => {
     await expectTotal(1)
   })
 
-  it('counts what waits in it within the limits of the node', async () => {
+  it("commands queued in a session count against the node's limits.uncommittedBytes", async () => {
     cluster = await new SessionStage({ options: { limits: { commandBytes: 1_000, uncommittedBytes: 10_000 } } }).start()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -111,7 +111,7 @@ describe('what a session bears', () => {
     await cluster.settled(session.propose(bytes(1), { timeoutMs: 20_000 }), 20_000)
   })
 
-  it('is told of a result that its codec can not read, and keeps the answer', async () => {
+  it('a session reports a result that resultCodec cannot decode, and keeps the response for a retry', async () => {
     let isBroken = true
     const decode = (data: Uint8Array): number => {
       if (isBroken) throw new Error('boom')

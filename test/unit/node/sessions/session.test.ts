@@ -16,8 +16,8 @@ async function started(): Promise<void> {
 const open: SessionStage['open'] = (node, options) => cluster.open(node, options)
 const expectTotal = (total: number): Promise<void> => cluster.expectTotal(total)
 
-describe('propose in a session', () => {
-  it('numbers commands from 1 and answers each with its result, on any node', async () => {
+describe('session.propose', () => {
+  it('a session numbers its commands from 1 and resolves each one, on the leader or a follower', async () => {
     await started()
     for (const node of [cluster.leader, cluster.followers[0]!]) {
       const session = await open(node)
@@ -32,7 +32,7 @@ describe('propose in a session', () => {
     await expectTotal(30)
   })
 
-  it('brings what is proposed in the same turn to the leader in one message, and each gets its own answer', async () => {
+  it('a session forwards the commands of one turn in one message, and each gets its own result', async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -46,7 +46,7 @@ describe('propose in a session', () => {
     expect(requests).toBe(1)
   })
 
-  it('gives the first answer again to the same sequence, and applies nothing', async () => {
+  it('repeating a sequence number returns the first response and applies nothing', async () => {
     await started()
     const session = await open(cluster.leader)
     const first = await cluster.settled(session.propose(bytes(7)))
@@ -54,7 +54,7 @@ describe('propose in a session', () => {
     await expectTotal(7)
   })
 
-  it('tries again by itself while there is no leader, and applies once', async () => {
+  it('a session retries automatically while there is no leader, and the command is applied once', async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -66,7 +66,7 @@ describe('propose in a session', () => {
     await expectTotal(5)
   })
 
-  it('brings a forward again that was lost on its way, within the same term', async () => {
+  it('a session resends a lost forward within the same term', async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -79,7 +79,7 @@ describe('propose in a session', () => {
     expect(follower!.status().currentTerm).toBe(currentTerm)
   })
 
-  it('applies once what was forwarded, answered by nobody and sent again', async () => {
+  it('a command that is resent after a lost response is applied only once', async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -90,7 +90,7 @@ describe('propose in a session', () => {
     expect(cluster.leader.status().lastIndex).toBeGreaterThan(index)
   })
 
-  it('says that the outcome is unknown when the deadline passes, with the sequence that finds it out', async () => {
+  it("a session call that times out has outcome 'unknown' and gives the sequence number to retry with", async () => {
     await started()
     const { leader } = cluster
     const session = await open(leader)
@@ -107,7 +107,7 @@ describe('propose in a session', () => {
     await expectTotal(5)
   })
 
-  it('that was never sent anywhere is rejected, and may be proposed anew', async () => {
+  it("a session command that was never sent fails as 'rejected' and retryable", async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -118,7 +118,7 @@ describe('propose in a session', () => {
     expect(await failed).toMatchObject({ code: 'RAFT_NO_LEADER', outcome: 'rejected', retryable: true })
   })
 
-  it('that was rejected is not sent with those that waited beside it', async () => {
+  it('a rejected session command is not sent with the commands that were queued next to it', async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -143,7 +143,7 @@ describe('propose in a session', () => {
     await expectTotal(3)
   })
 
-  it('stays in doubt when a repetition was never sent anywhere', async () => {
+  it("a retry that was never sent keeps the outcome 'unknown' of the first attempt", async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -165,7 +165,7 @@ describe('propose in a session', () => {
     await expectTotal(5)
   })
 
-  it('keeps the answer of a command in doubt, whatever is answered behind it', async () => {
+  it('a session keeps the response of a command with an unknown outcome, even after later commands complete', async () => {
     await started()
     const { leader } = cluster
     const session = await open(leader)
@@ -180,7 +180,7 @@ describe('propose in a session', () => {
     await expectTotal(8)
   })
 
-  it('does not let a later call overtake one that is tried again', async () => {
+  it('a later session command never overtakes one that is being retried', async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -193,7 +193,7 @@ describe('propose in a session', () => {
     expect(machine.calls.map(({ value }) => value)).toEqual(Array.from({ length: 20 }, (_, at) => at + 1))
   })
 
-  it('is refused when a later sequence ran before it, and was not applied', async () => {
+  it('a session command is rejected and not applied if a higher sequence number already ran', async () => {
     await started()
     const [session, other] = [await open(cluster.leader, { id: 's' }), await open(cluster.leader, { id: 's' })]
     await cluster.settled(session.propose(bytes(1), { sequence: 9 }))
@@ -202,7 +202,7 @@ describe('propose in a session', () => {
     await expectTotal(1)
   })
 
-  it('ends early by its signal and at the end of the node, and says what is known', async () => {
+  it('a pending session call fails with RAFT_ABORTED on abort and RAFT_STOPPED on stop()', async () => {
     await started()
     const { leader } = cluster
     const session = await open(leader)
@@ -217,7 +217,7 @@ describe('propose in a session', () => {
     expect(await stopped).toMatchObject({ code: 'RAFT_STOPPED' })
   })
 
-  it('with a fence is refused in another term, without another try', async () => {
+  it('a session command with ifTerm is rejected in another term, without a retry', async () => {
     await started()
     const session = await open(cluster.leader)
     const error = await errorOf(cluster.settled(session.propose(bytes(1), { ifTerm: 99 })))
@@ -226,7 +226,7 @@ describe('propose in a session', () => {
     await expectTotal(2)
   })
 
-  it('refuses what it does not take', async () => {
+  it('openSession, propose and acknowledge reject invalid arguments', async () => {
     await started()
     const session = await open(cluster.leader)
     for (const options of [{ sequence: 0 }, { sequence: 1.5 }, { ifTerm: -1 }, { sequense: 1 }]) {
@@ -243,7 +243,7 @@ describe('propose in a session', () => {
 })
 
 describe('openSession', () => {
-  it('takes a session up again on another node, which answers what the first one did not hear', async () => {
+  it('a session resumed on another node returns the cached response for an earlier command', async () => {
     await started()
     const session = await open(cluster.leader, { id: 'checkout-7' })
     const first = await cluster.settled(session.propose(bytes(7)))
@@ -255,7 +255,7 @@ describe('openSession', () => {
     await expectTotal(8)
   })
 
-  it('of a resumed session acknowledges nothing that only another client was answered', async () => {
+  it('a resumed session does not acknowledge responses that only another client received', async () => {
     await started()
     const session = await open(cluster.leader, { id: 's' })
     const first = await cluster.settled(session.propose(bytes(7)))
@@ -271,14 +271,14 @@ describe('openSession', () => {
     await expectTotal(11)
   })
 
-  it('gives ids that no other run of any node gives', async () => {
+  it('openSession generates ids that are unique across nodes and calls', async () => {
     await started()
     const ids = new Set<string>()
     for (const node of cluster.nodes.values()) for (let at = 0; at < 2; at++) ids.add((await open(node)).id)
     expect(ids.size).toBe(6)
   })
 
-  it('gives a session that log time ends, and a new one under the same id', async () => {
+  it('a session expires by log time, and openSession with the same id then starts a new one', async () => {
     await started()
     const session = await open(cluster.leader, { id: 's', ttlMs: 1_000 })
     await cluster.settled(session.propose(bytes(1)))
@@ -299,7 +299,7 @@ describe('openSession', () => {
     await expectTotal(5)
   })
 
-  it('gives a session that is over when it is closed, behind what was proposed before', async () => {
+  it('session.close() ends the session after its earlier commands complete', async () => {
     await started()
     const session = await open(cluster.leader, { id: 's' })
     const last = session.propose(bytes(1))
@@ -310,8 +310,8 @@ describe('openSession', () => {
   })
 })
 
-describe('the answers of a session', () => {
-  it('are let go as they arrive, so that a session may go on for ever', async () => {
+describe('cached session responses', () => {
+  it('a session releases responses as they arrive, so it can run any number of commands', async () => {
     const { node, clock } = single()
     await node.start()
     await clock.run(2_000)
@@ -324,7 +324,7 @@ describe('the answers of a session', () => {
     await node.stop()
   })
 
-  it('survive in a snapshot, and on a node that was restored from it (H51)', async () => {
+  it('cached session responses survive a snapshot and a restart from it (H51)', async () => {
     const stage = await new SnapshotStage({ snapshot: { everyEntries: 1_000, trailingEntries: 0 } }).start()
     const session = await stage.settled(stage.node.openSession({ id: 's' }))
     const first = await stage.settled(session.propose(bytes(7)))
@@ -337,7 +337,7 @@ describe('the answers of a session', () => {
     await stage.node.stop()
   })
 
-  it('are never errors: each result is kept in a plain form, and given again as it was', async () => {
+  it('a session converts any result to a plain value without failing, and returns the same value on a retry', async () => {
     const cycle: { self?: unknown } = {}
     cycle.self = cycle
     const results: [given: unknown, kept: unknown][] = [
@@ -369,7 +369,7 @@ describe('the answers of a session', () => {
     }
   })
 
-  it('that a codec of the application refuses reach who waits, and are missing later', async () => {
+  it('a result that resultCodec cannot encode reaches the waiting caller, but is not available to a retry', async () => {
     const given = new Date(0)
     const { node, session, settled } = await begin([given], { resultCodec: bytesCodec as unknown as Codec<number> })
     expect((await settled(session.propose(bytes(1)))).result).toBe(given)

@@ -30,7 +30,7 @@ async function watched(...values: number[]): Promise<{ stage: SnapshotStage; sto
 }
 
 describe('backup', () => {
-  it('holds the state, and takes a snapshot only where none holds it', async () => {
+  it('a backup contains the current state, and takes a new snapshot only if the latest one is outdated', async () => {
     const stage = await stageOf(1, 2, 3)
     const first = joined(await stage.settled(collect(stage.node.backup())))
     expect(await valuesIn(first)).toEqual([1, 2, 3])
@@ -41,7 +41,7 @@ describe('backup', () => {
     await stage.node.stop()
   })
 
-  it('on a follower waits for what was acknowledged elsewhere before it began', async () => {
+  it('a backup on a follower waits for writes that were acknowledged before it began', async () => {
     const all = await cluster()
     const [follower, other] = all.followers
     all.network.isolate(follower!.id)
@@ -57,7 +57,7 @@ describe('backup', () => {
     await all.stop()
   })
 
-  it('is the state of its index, whatever is applied and snapshotted while it is read', async () => {
+  it('a backup is unaffected by entries applied and snapshots taken while it is read', async () => {
     const stage = await stageOf(1, 2)
     const backup = iterate(stage.node.backup())
     const pieces = [(await stage.settled(backup.next())).value!]
@@ -68,7 +68,7 @@ describe('backup', () => {
     await stage.node.stop()
   })
 
-  it('reads the newer one when a snapshot is replaced in the moment before it is read', async () => {
+  it('a backup retries with the newer snapshot if its snapshot is replaced just before it is read', async () => {
     const { stage, store } = await watched(1)
     let left = 2
     store.onRead = () => {
@@ -83,7 +83,7 @@ describe('backup', () => {
     await stage.node.stop()
   })
 
-  it('does nothing before the first chunk is asked for, and each loop makes one of its own', async () => {
+  it('backup() does nothing until the first chunk is requested, and each iteration makes a separate backup', async () => {
     const stage = await stageOf(1)
     const { timerCount } = stage.clock
     const backup = stage.node.backup()
@@ -105,7 +105,7 @@ describe('a backup that ends early', () => {
     ],
     ['its signal is aborted', { signal: AbortSignal.abort() }, 'RAFT_ABORTED', /./],
     ['its options are wrong', { timeout: 1 } as object, 'RAFT_INVALID_OPTION', /./],
-  ] as const)('tells why when %s, once', async (_name, options, code, message) => {
+  ] as const)('a backup rejects once, with the reason, when %s', async (_name, options, code, message) => {
     const all = await cluster()
     const [follower] = all.followers
     all.network.isolate(...all.ids)
@@ -119,7 +119,7 @@ describe('a backup that ends early', () => {
     await all.stop()
   })
 
-  it('is ended by its signal and by its deadline in the middle too, and lets the snapshot go', async () => {
+  it('an abort or timeout in the middle of a backup ends it and releases the snapshot', async () => {
     const { stage, store } = await watched(1, 2, 3)
     const abort = new AbortController()
     const aborted = iterate(stage.node.backup({ signal: abort.signal }))
@@ -139,7 +139,7 @@ describe('a backup that ends early', () => {
     await stage.node.stop()
   })
 
-  it('is ended by return, also while a chunk is waited for', async () => {
+  it('return() ends a backup and releases the snapshot, even while a chunk is pending', async () => {
     const { stage, store } = await watched(1, 2, 3)
     const loop = async (): Promise<void> => {
       for await (const piece of stage.node.backup()) {
@@ -163,7 +163,7 @@ describe('a backup that ends early', () => {
     await stage.node.stop()
   })
 
-  it('is told that the node stops, which closes the store behind its read', async () => {
+  it('a backup fails with RAFT_STOPPED when the node stops, and its read ends before the store closes', async () => {
     const { stage, store } = await watched(1, 2, 3)
     const backup = iterate(stage.node.backup())
     await stage.settled(backup.next())
@@ -175,7 +175,7 @@ describe('a backup that ends early', () => {
     expect(await errorOf(collect(stage.node.backup()))).toMatchObject({ code: 'RAFT_STOPPED' })
   })
 
-  it('tells of a damaged snapshot, and the next one is of another snapshot', async () => {
+  it('a backup of a corrupt snapshot fails with RAFT_CORRUPTION, and the next backup uses a new snapshot', async () => {
     const { stage, store } = await watched(1, 2, 3)
     let isDamaged = false
     store.onRead = () => {
@@ -200,7 +200,7 @@ describe('a backup that ends early', () => {
     await stage.node.stop()
   })
 
-  it('says what the store said, in an error with a code', async () => {
+  it('a store error fails the backup with RAFT_STORAGE, and the node keeps running', async () => {
     const { stage, store } = await watched(1)
     store.onRead = () => {
       throw new Error('EIO')
@@ -210,7 +210,7 @@ describe('a backup that ends early', () => {
     await stage.node.stop()
   })
 
-  it('makes room for others: so many at once, and no more', async () => {
+  it('at most MAX_BACKUPS backups run concurrently, and ending one frees its slot', async () => {
     const { stage } = await watched(1, 2)
     const running = Array.from({ length: MAX_BACKUPS }, () => iterate(stage.node.backup()))
     for (const backup of running) await stage.settled(backup.next())

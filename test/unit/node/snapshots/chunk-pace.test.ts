@@ -14,17 +14,17 @@ function settled(pace: ChunkPace, answerMs: (sizeBytes: number) => number): numb
 }
 
 describe('ChunkPace', () => {
-  it('gives a line of 1 Mbit/s what it carries in little more than 100 ms, also one that was fast before', () => {
+  it('ChunkPace sizes chunks to take about 100 ms on a 1 Mbit/s link, even if the link was fast before', () => {
     const pace = new ChunkPace()
     expect(settled(pace, () => 1)).toBeGreaterThan(MIB)
     expect(settled(pace, (sizeBytes) => sizeBytes / 125) / 125).toBeCloseTo(101, -1)
   })
 
-  it('takes no delay for a slow line that every chunk has, whatever its size', () => {
+  it('ChunkPace does not mistake constant latency for low bandwidth', () => {
     expect(settled(new ChunkPace(), () => 800)).toBeGreaterThan(MIB)
   })
 
-  it('never goes below the least size, and begins there again after a loss', () => {
+  it('ChunkPace never goes below LEAST_CHUNK_BYTES, and restarts from it after a loss', () => {
     const pace = new ChunkPace()
     settled(pace, () => 1)
     expect(settled(pace, (sizeBytes) => sizeBytes)).toBe(LEAST_CHUNK_BYTES)

@@ -76,8 +76,8 @@ class Steps {
 
 const ORDER = ['pause log', 'pause snapshotter', 'idle log', 'commit', 'reset 5/2', 'restore']
 
-describe('the installation of a snapshot', () => {
-  it('stops the state, drains the log, commits, resets, restores, each behind the one before', async () => {
+describe('InstallSnapshot', () => {
+  it('InstallSnapshot pauses applying, drains the log, commits, resets the log and restores, strictly in order', async () => {
     const steps = new Steps()
     const outcome = steps.run()
     for (const begun of [2, 3, 4, 5, 6]) {
@@ -89,7 +89,7 @@ describe('the installation of a snapshot', () => {
     expect(steps.failed).toEqual([])
   })
 
-  it('goes on as before when the content is not what it should be', async () => {
+  it("InstallSnapshot aborts and resumes normal operation when the snapshot's digest does not match", async () => {
     const steps = new Steps()
     steps.commitError = new RaftError('RAFT_CORRUPTION', 'another digest')
     const outcome = steps.run()
@@ -99,7 +99,7 @@ describe('the installation of a snapshot', () => {
     expect(steps.failed).toEqual(['from b'])
   })
 
-  it('is fatal when the state machine can not take it: the log is gone already', async () => {
+  it('a failed restore during InstallSnapshot is fatal, because the log was already reset', async () => {
     const steps = new Steps()
     steps.restoreError = new Error('too large')
     const outcome = steps.run()
@@ -108,17 +108,20 @@ describe('the installation of a snapshot', () => {
     expect(steps.failed).toEqual(['RAFT_STATE_MACHINE'])
   })
 
-  it.each(['idle log', 'commit', 'reset 5/2', 'restore'])('does nothing more when the node ends in %s', async (at) => {
-    const steps = new Steps()
-    steps.closesAt = at
-    const outcome = steps.run()
-    for (let turn = 0; turn < 6; turn++) await steps.next()
-    expect(await outcome).toBe('stopped')
-    expect(steps.begun).toEqual(ORDER.slice(0, ORDER.indexOf(at) + 1))
-    expect(steps.failed).toEqual([])
-  })
+  it.each(['idle log', 'commit', 'reset 5/2', 'restore'])(
+    "InstallSnapshot runs no further step when the node stops during '%s'",
+    async (at) => {
+      const steps = new Steps()
+      steps.closesAt = at
+      const outcome = steps.run()
+      for (let turn = 0; turn < 6; turn++) await steps.next()
+      expect(await outcome).toBe('stopped')
+      expect(steps.begun).toEqual(ORDER.slice(0, ORDER.indexOf(at) + 1))
+      expect(steps.failed).toEqual([])
+    },
+  )
 
-  it('lets the log go on behind the snapshot when the core has taken it over', () => {
+  it("InstallSnapshot.finish resumes the log after the snapshot's last index", () => {
     const steps = new Steps()
     steps.installation().finish(SNAPSHOT.meta)
     expect(steps.begun).toEqual(['begin behind', 'installed'])

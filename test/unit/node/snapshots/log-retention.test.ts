@@ -32,7 +32,7 @@ describe('LogRetention', () => {
     [10, 4, 4],
     [10, 25, 10],
     [Number.POSITIVE_INFINITY, 25, 25],
-  ])('with trailingEntries %d keeps of %d small entries %d', (trailingEntries, entryCount, trailing) => {
+  ])('with trailingEntries %d and %d small entries, LogRetention keeps %d', (trailingEntries, entryCount, trailing) => {
     expect(kept({ policy: { trailingEntries }, entryCount, entryBytes: 1 }).trailing).toBe(trailing)
   })
 
@@ -41,27 +41,30 @@ describe('LogRetention', () => {
     [99, 9],
     [100, 10],
     [101, 10],
-  ])('with trailingBytes %d keeps %d entries of ten bytes', (trailingBytes, trailing) => {
+  ])('with trailingBytes %d, LogRetention keeps %d entries of ten bytes', (trailingBytes, trailing) => {
     expect(kept({ policy: { trailingBytes }, entryCount: 50, entryBytes: 10 }).trailing).toBe(trailing)
   })
 
-  test.each([{}, { trailingEntries: 10_000 }, { trailingEntries: 1_000 }])('keeps at most 64 MiB with %o', (policy) => {
-    expect(kept({ policy, entryCount: 3_000, entryBytes: 2 * MIB }).trailing).toBe(32)
-  })
+  test.each([{}, { trailingEntries: 10_000 }, { trailingEntries: 1_000 }])(
+    'LogRetention keeps at most 64 MiB with the policy %o',
+    (policy) => {
+      expect(kept({ policy, entryCount: 3_000, entryBytes: 2 * MIB }).trailing).toBe(32)
+    },
+  )
 
-  test('keeps all entries of a policy that asks for more than the default, unless it names a limit', () => {
+  test('LogRetention has no byte limit when trailingEntries exceeds the default, unless trailingBytes is set', () => {
     const life = { entryCount: 3_000, entryBytes: 2 * MIB }
     expect(kept({ ...life, policy: { trailingEntries: 10_001 } }).trailing).toBe(3_000)
     expect(kept({ ...life, policy: { trailingEntries: 10_001, trailingBytes: 8 * MIB } }).trailing).toBe(4)
   })
 
-  test('keeps as much as a large snapshot has, and twice that for peers', () => {
+  test('LogRetention keeps as many log bytes as a large snapshot has, and twice that for peers', () => {
     const life = { entryCount: 1_000, entryBytes: 16 * MIB, snapshotBytes: 480 * MIB }
     expect(kept(life)).toEqual({ trailing: 30, forPeers: 60 })
     expect(kept({ ...life, policy: { trailingBytes: 16 * MIB } }).trailing).toBe(1)
   })
 
-  test('keeps little less than the limit of entries that are much smaller', () => {
+  test('LogRetention stays just under the byte limit for peers when entries are much smaller than the limit', () => {
     const { forPeers } = kept({ entryCount: 10_000, entryBytes: MAX_BYTES_KEPT_FOR_PEERS / 1_000 })
     expect(forPeers).toBeLessThanOrEqual(1_000)
     expect(forPeers).toBeGreaterThanOrEqual(1_000 - 1_000 / 60)
@@ -70,8 +73,11 @@ describe('LogRetention', () => {
   test.each([
     [90, 41],
     [91, 1],
-  ])('counts what lies before the start as the whole log of %d bytes, and keeps %d', (logBytes, trailing) => {
-    const life = { policy: { trailingBytes: 100 }, entryCount: 1, entryBytes: 10 }
-    expect(kept({ ...life, beginning: { snapshotIndex: 40, logBytes } }).trailing).toBe(trailing)
-  })
+  ])(
+    'LogRetention counts the entries from before startup as one block of %d bytes, and keeps %d entries',
+    (logBytes, trailing) => {
+      const life = { policy: { trailingBytes: 100 }, entryCount: 1, entryBytes: 10 }
+      expect(kept({ ...life, beginning: { snapshotIndex: 40, logBytes } }).trailing).toBe(trailing)
+    },
+  )
 })
