@@ -41,7 +41,10 @@ async function serve(place: ClusterOptions, options?: SocketIoAdapterOptions) {
 const knows = (io: Server, count: number): Promise<void> =>
   poll(async () => (await io.of('/').adapter.serverCount()) === count)
 
-/** Their heartbeats come too late for any test: they have to find each other without. */
+/**
+ * Starts two servers whose heartbeat interval exceeds any test's duration, so they must discover each other without
+ * heartbeats.
+ */
 async function two() {
   const network = new MemoryNetwork()
   const rare = { heartbeatInterval: 3_600_000, heartbeatTimeout: 7_200_000 }
@@ -82,7 +85,7 @@ describe('socketIoAdapter', () => {
   it("socketIoAdapter emits 'missed' when packets are lost", async () => {
     const { network, a, b } = await two()
     const told = once(b.io.of('/').adapter, 'missed')
-    // No greeting of the start may be lost with it.
+    // Make sure that no startup message is lost along with the packet.
     await Promise.all([a.cluster.node.ready(), b.cluster.node.ready()])
     await b.io.fetchSockets()
     network.partition(['a'], ['b'])

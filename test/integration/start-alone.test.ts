@@ -1,4 +1,4 @@
-// A process of `openCluster` that starts while the others are away has its maps, from real files.
+// An `openCluster` process that starts while the others are down can read its maps from real files.
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -22,7 +22,7 @@ describe.each([
     return cluster
   }
 
-  /** Two processes that run, and have a flag. */
+  /** Starts two processes and sets a flag. */
   async function withFlag() {
     const root = await mkdtemp(join(tmpdir(), 'helios-alone-'))
     onTestFinished(() => rm(root, { recursive: true, force: true }))

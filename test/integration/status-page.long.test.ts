@@ -1,4 +1,4 @@
-// The status page of `openCluster` in a browser: its colours, its table of queues, and what it says when its server freezes.
+// The status page of `openCluster` in a browser: its colours, its queue table, and what it shows when its server hangs.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'

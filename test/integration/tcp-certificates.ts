@@ -1,4 +1,4 @@
-// What the tests of TLS between nodes need of certificates.
+// Certificate helpers for the tests of TLS between nodes.
 import type { TcpTlsOptions } from 'helios-raft/tcp'
 import {
   type CertificateOptions,
@@ -10,12 +10,12 @@ export { makeAuthority } from '../../examples/certificates/src/certificates.js'
 
 type Pems = Record<'key' | 'cert' | 'ca', string>
 
-/** The option `tls` of a node that believes this authority. */
+/** Returns the `tls` option for a node that trusts this CA. */
 export async function tlsFor(node: string, authority: KeyAndCertificate, options?: CertificateOptions): Promise<Pems> {
   return { ...(await issueCertificate(authority, node, options)), ca: authority.cert }
 }
 
-/** The same for a node that says it is another one. */
+/** Returns a `tls` option with which a node claims to be another one. */
 export function asIf(node: string, tls: TcpTlsOptions): TcpTlsOptions {
   return { ...tls, nodeIds: () => [node, 'a', 'b', 'c'] }
 }

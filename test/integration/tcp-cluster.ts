@@ -1,4 +1,4 @@
-// Three whole nodes over TCP that are written to all the time, for tests of what becomes of writes while something else changes.
+// Three real nodes over TCP under continuous writes, for testing how other changes affect those writes.
 import { memoryStorage, RaftNode, type StateMachine, type TransportLocal } from 'helios-raft'
 import { type TcpCredentials, TcpTransport } from 'helios-raft/tcp'
 
@@ -14,7 +14,7 @@ class Values implements StateMachine<number, number> {
   async restore(): Promise<void> {}
 }
 
-/** Keeps which connections the node has lost. */
+/** Records the connections that the node loses. */
 class WatchedTransport extends TcpTransport {
   readonly lost: string[] = []
 
@@ -46,7 +46,7 @@ export class WrittenCluster {
     this.members = members
   }
 
-  /** Resolves when they have a leader and are written to. */
+  /** Resolves when the cluster has a leader and writes are succeeding. */
   static async start(credentialsOf: (id: Id) => TcpCredentials): Promise<WrittenCluster> {
     const parts = IDS.map((id) => {
       const warnings: string[] = []
@@ -93,7 +93,7 @@ export class WrittenCluster {
     await Promise.all(this.members.map(({ node }) => node.waitFor(() => this.#acknowledged.length >= goal)))
   }
 
-  /** Ends the writes. Returns what was acknowledged, which writes failed, and what each state machine holds. */
+  /** Stops writing. Returns the acknowledged and failed writes, and the contents of each state machine. */
   async end(): Promise<{ acknowledged: number[]; failed: unknown[]; held: number[][] }> {
     this.#isEnding = true
     await this.#writers
@@ -108,7 +108,7 @@ export class WrittenCluster {
     await Promise.all(this.members.map(({ node }) => node.stop({ transferMs: 0 })))
   }
 
-  /** Each value once. */
+  /** Writes distinct values until the run ends. */
   async #write(node: RaftNode<number, number>, from: number): Promise<void> {
     for (let value = from; !this.#isEnding; value += this.members.length) {
       await node.propose(value).then(

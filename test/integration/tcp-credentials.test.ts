@@ -1,4 +1,5 @@
-// Credentials that change while a TcpTransport runs: by files and by hand. Only what was withdrawn costs a connection.
+// Changing the credentials of a running TcpTransport, through files or updateCredentials. Only revoked credentials
+// cause a disconnect.
 import { execFileSync } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
@@ -68,7 +69,7 @@ describe('TcpTransport credential updates', () => {
       () => peers.every(({ id, statuses }) => statuses.includes('a closed') === lost.includes(id)),
       'they are lost',
     )
-    // The others are as they were: a connection that ended would have been told by now, as those of `lost` were.
+    // The other connections are unaffected: any close would have been reported by now, as those in `lost` were.
     for (const peer of peers.filter(({ id }) => !lost.includes(id))) await send(a, peer)
     expect(peers.map(({ statuses }) => statuses)).toEqual(
       peers.map(({ id }) => (lost.includes(id) ? ['a up', 'a closed'] : ['a up'])),
@@ -102,12 +103,12 @@ describe('TcpTransport credential updates', () => {
       const folder = await mkdtemp(join(tmpdir(), 'helios-credentials-'))
       cleanups.push(() => rm(folder, { recursive: true }))
       const pipes = ['key', 'cert', 'ca', 'secret'].map((name) => join(folder, name))
-      // Nobody writes to them, so whoever opens one waits.
+      // The FIFOs have no writer, so opening one blocks.
       execFileSync('mkfifo', pipes)
       const [key, cert, ca, secret] = pipes.map((file) => ({ file }))
       const transport = new TcpTransport({ listen: '127.0.0.1:0', tls: { key: key!, cert: cert!, ca: ca! }, secret })
       const listening = transport.listen().catch(String)
-      // Both ends at once, so this waits for nobody.
+      // Opening for both reading and writing never blocks.
       const release = (): void => pipes.map((pipe) => openSync(pipe, 'r+')).forEach(closeSync)
       cleanups.push(release)
       await writeFile(join(folder, 'other'), 'written meanwhile')
@@ -167,7 +168,7 @@ describe('TcpTransport credential updates', () => {
     ])
     expect(a.transport.counters.failedReloads).toBe(1)
     await write({ key: A_OF_OTHER.key, ca: A.ca + other.cert })
-    // Only the new authority has issued the certificate of c, which believes nobody else.
+    // The certificate of c comes from the new CA, and c trusts no other.
     const c = await started('c', { tls: await tlsFor('c', other) })
     await until(() => {
       c.send(a, control(0))

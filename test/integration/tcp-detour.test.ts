@@ -1,4 +1,4 @@
-// A connected peer is reachable: while a lane has no connection of its own, the one of the other lane carries both.
+// A connected peer is always reachable: while one lane has no connection, the other lane's connection carries both.
 import { encodeMessage } from 'helios-raft'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import {
@@ -30,7 +30,7 @@ async function accepted(node: Node, id: string, lane?: 'control' | 'bulk'): Prom
   return each
 }
 
-/** Accepts and says nothing: a dial there neither succeeds nor fails. */
+/** Starts a server that accepts and never responds, so a dial neither succeeds nor fails. */
 async function silentServer(): Promise<StrangeServer> {
   const server = await StrangeServer.listen()
   cleanups.push(() => server.close())
@@ -119,7 +119,7 @@ describe('TcpTransport, with one connection for both lanes', () => {
 })
 
 describe('TcpTransport and half-open connections', () => {
-  /** A node whose hello tells its start, as a real one does. */
+  /** Connects as a peer whose hello includes its boot count, as a real node's does. */
   async function starts(node: Node, bootCount: number): Promise<Stranger> {
     const stranger = await Stranger.to(node.address)
     cleanups.push(() => stranger.socket.destroy())

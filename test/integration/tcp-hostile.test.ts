@@ -1,5 +1,5 @@
-// What strangers, broken peers and dead ones can do to a node over TCP: nothing. No message passes before an accepted
-// hello, and frames, queues and connections have limits.
+// Unknown, misbehaving and dead peers can't harm a node over TCP: no message is delivered before an accepted hello, and
+// frames, queues and connections are bounded.
 import { encodeMessage } from 'helios-raft'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { bulk, control, frame, hello, KIND, Node, Stranger, StrangeServer, until } from './tcp-support.js'
@@ -31,12 +31,12 @@ async function server(id: string | null): Promise<StrangeServer> {
   return each
 }
 
-/** Only the sweeps: what is real goes on meanwhile. */
+/** Fakes only the sweep interval; real I/O continues. */
 function holdSweeps(): void {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
 }
 
-/** One sweep after the other, with time for what they cause. */
+/** Runs `count` sweeps, letting the effects of each one settle. */
 async function sweep(count: number): Promise<void> {
   for (let done = 0; done < count; done += 1) {
     vi.advanceTimersByTime(500)
@@ -149,7 +149,7 @@ describe('TcpTransport and unknown clients', () => {
   it('clients that disconnect in the middle of their hello do not leak handshake slots', async () => {
     const a = await started('a')
     const whole = hello('b')
-    // Twice as many as one address has places for.
+    // Twice the number of handshake slots per address.
     for (let cut = 0; cut < 16; cut++) {
       const stranger = await Stranger.to(a.address)
       stranger.socket.write(whole.subarray(0, cut))
@@ -190,7 +190,7 @@ describe('TcpTransport and unknown clients', () => {
     await accepted(a, 'b')
   })
 
-  // Other systems have one address for this machine.
+  // Other systems have only one loopback address.
   it.runIf(process.platform === 'linux')(
     'a known member can reconnect while unknown clients hold all handshake slots',
     async () => {

@@ -1,11 +1,15 @@
-// A thousand of each kind of intruder at a cluster that is written to: nobody gets in, and nobody is in its way.
+// Each kind of unauthorized client connects 1,000 times to a cluster under writes: none gets in, and none disrupts the
+// cluster.
 import { afterEach, expect, it } from 'vitest'
 import { makeAuthority, tlsFor } from './tcp-certificates.js'
 import { IDS, WrittenCluster } from './tcp-cluster.js'
 import { intrudersOf, knock } from './tcp-intruders.js'
 
 const COUNT = 1000
-/** They knock at the same time. Each that is refused after a handshake keeps its place for a while, so some find none. */
+/**
+ * Number of concurrent clients. One that is refused after a handshake holds its slot for a while, so some find no free
+ * slot.
+ */
 const HANDS = 4
 
 const authority = await makeAuthority({ cluster: 'c' })

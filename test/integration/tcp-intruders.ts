@@ -1,4 +1,4 @@
-// Who must not get into a cluster that is protected by certificates and a secret, and how each of them knocks.
+// The clients that a cluster protected by certificates and a secret must refuse, and how each of them connects.
 import { connect as connectPlain, type Socket } from 'node:net'
 import { connect, type ConnectionOptions, createSecureContext } from 'node:tls'
 import type { TcpCounters } from 'helios-raft/tcp'
@@ -9,7 +9,7 @@ import { helloOfStart } from './tcp-support.js'
 export interface Intruder {
   readonly kind: string
   readonly counter: keyof TcpCounters
-  /** What the node says of it. */
+  /** The warning that the node logs for this client. */
   readonly warning: RegExp
   /** Undefined for one without TLS. */
   readonly tls?: ConnectionOptions
@@ -18,7 +18,9 @@ export interface Intruder {
 const DAY_MS = 86_400_000
 const PSK: ConnectionOptions = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2', ciphers: 'ECDHE-PSK-CHACHA20-POLY1305' }
 
-/** `authority`: that of the cluster 'c', in which they all say that they are node 'b'. */
+/**
+ * Returns the unauthorized clients, which all claim to be node 'b' of cluster 'c'. `authority` is that cluster's CA.
+ */
 export async function intrudersOf(authority: KeyAndCertificate): Promise<readonly Intruder[]> {
   const [counter, ca] = ['rejectedCertificates', authority.cert] as const
   const stranger = await makeAuthority({ cluster: 'c' })
@@ -42,15 +44,15 @@ export async function intrudersOf(authority: KeyAndCertificate): Promise<readonl
     { kind: 'a wrong secret', counter: 'rejectedSecrets', warning: /does not know a secret/, tls: wrongSecret },
     { kind: 'plain text', counter: 'rejectedPlain', warning: /without TLS/ },
   ]
-  // Once for all that each of them tries.
+  // Create each secure context once, for all attempts.
   return intruders.map(({ tls, ...rest }) =>
     tls === undefined ? rest : { ...rest, tls: { ...tls, secureContext: createSecureContext(tls) } },
   )
 }
 
 /**
- * Says the hello of node 'b' at once, and resolves when it was shown the door: to the bytes that it was told. Comes from another address
- * for each `number` where the system has more than one for this machine.
+ * Connects and immediately sends the hello of node 'b'. Resolves with the received bytes once the connection is closed.
+ * Uses a different source address for each `number` if the system has several loopback addresses.
  */
 export async function knock(address: string, { tls }: Intruder, number = 0): Promise<Buffer> {
   const localAddress = process.platform === 'linux' ? `127.0.0.${(number % 100) + 1}` : '127.0.0.1'

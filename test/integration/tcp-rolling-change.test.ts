@@ -1,4 +1,4 @@
-// A cluster that changes how its nodes trust each other, one node after the other, while it is written to.
+// A cluster under writes changes how its nodes authenticate each other, one node at a time.
 import type { TcpCredentials } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
 import { makeAuthority, tlsFor } from './tcp-certificates.js'
@@ -9,7 +9,7 @@ const certificates = new Map(await Promise.all(IDS.map(async (id) => [id, await 
 const tls = (id: Id): TcpCredentials => ({ tls: certificates.get(id) })
 const secret: TcpCredentials = { secret: 'a secret of more than sixteen characters' }
 
-/** Not `reset`: that would look like the death of a leader. */
+/** Not `reset`, which would look like a leader crash. */
 const LOST = new Set(IDS.map((id) => `${id} closed`))
 
 let cluster: WrittenCluster | null = null
@@ -33,7 +33,7 @@ describe('rolling credential changes under writes', () => {
     expect(failed).toEqual([])
     expect(held).toEqual(IDS.map(() => acknowledged))
     expect(cluster.term).toBe(term)
-    // What was opened in the old way has ended.
+    // Connections opened in the old security mode have been closed.
     expect(new Set(members.flatMap(({ transport }) => transport.lost))).toEqual(LOST)
   })
 

@@ -1,4 +1,5 @@
-// Who gets in over TCP: only who proves by a certificate or a secret that it belongs to the cluster, and only as itself.
+// TCP authentication: a peer must prove with a certificate or a secret that it belongs to the cluster, and can use only
+// its own id.
 import { connect } from 'node:tls'
 import type { TcpTransportOptions } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, vi } from 'vitest'
@@ -43,9 +44,9 @@ describe('TcpTransport with credentials', () => {
     await until(() => a.warnings.length > 0, 'it is told')
     expect(a.warnings).toEqual([expect.stringMatching(intruder.warning)])
     expect(a.transport.counters).toMatchObject({ [intruder.counter]: 1 })
-    // The node itself never hears of a hello that the certificate doesn't cover.
+    // A hello that the certificate doesn't cover never reaches the node.
     expect([a.judged, a.received, a.statuses]).toEqual([[], [], []])
-    // Not a word about this node, its cluster or the reason.
+    // The response reveals nothing about this node, its cluster or the reason.
     expect([Buffer.alloc(0), frame(KIND.refused, Buffer.from('RAFT_IDENTITY'))]).toContainEqual(heard)
   })
 

@@ -9,7 +9,9 @@ import { platformOf, TCP_PLATFORM, type TcpPlatform } from '../../src/transports
 
 export const KIND = { controlHello: 0, bulkHello: 1, message: 2, ping: 3, pong: 4, refused: 5 } as const
 
-/** A frame by the book: "HR", version 1, kind, length, CRC-32 of these and of the payload. */
+/**
+ * Builds a frame from the specification: "HR", version 1, kind, length, and a CRC-32 of these fields and the payload.
+ */
 export function frame(kind: number, payload: Uint8Array = new Uint8Array(0)): Buffer {
   const header = Buffer.alloc(12)
   header.write('HR')
@@ -25,7 +27,7 @@ export function hello(id: string, lane: 'control' | 'bulk' = 'control'): Buffer 
   return frame(lane === 'bulk' ? KIND.bulkHello : KIND.controlHello, Buffer.from(`hello ${id}`))
 }
 
-/** A hello by the book, for control, in which node `id` tells how often it has started. */
+/** Builds a control lane hello from the specification, with the boot count of node `id`. */
 export function helloOfStart(id: string, bootCount: number): Buffer {
   const versions = Buffer.from([1, 0, 1, 0, 1])
   const [clusterId, nonce, storeId, bootstrapDigest] = ['c', 'n', 's', '']
@@ -40,7 +42,7 @@ export function helloOfStart(id: string, bootCount: number): Buffer {
 
 const now = performance.now.bind(performance)
 
-/** Looks again until it holds; fails after ten seconds. */
+/** Polls until the condition holds; throws after ten seconds. */
 export async function until(condition: () => boolean, what: string): Promise<void> {
   const deadline = now() + 10_000
   while (!condition()) {
@@ -118,23 +120,23 @@ export class Node implements TransportLocal {
   }
 }
 
-/** Says the hello of a whole node, which names its cluster. */
+/** A test node that sends a real node's hello, which includes its cluster id. */
 export class Member extends Node {
-  /** Whose hellos it was asked to judge. */
+  /** Ids of the peers whose hellos were passed to `accept`. */
   readonly judged: string[] = []
 
   override get hello(): Uint8Array<ArrayBuffer> {
     return new Uint8Array(helloOfStart(this.id, 1).subarray(12))
   }
 
-  /** The id stands behind the magic number, the versions, the cluster 'c' and the nonce 'n'. */
+  /** The id follows the magic number, the versions, the cluster id 'c' and the nonce 'n'. */
   override accept(bytes: Uint8Array): string {
     const id = Buffer.from(bytes).toString('latin1', 14, 14 + bytes[13]!)
     this.judged.push(id)
     return super.accept(new TextEncoder().encode(`hello ${id}`))
   }
 
-  /** It runs until the function is called that this adds to `cleanups`. */
+  /** Starts a member, and adds a function that stops it to `cleanups`. */
   static async start(id: string, options: Partial<TcpTransportOptions>, cleanups: (() => unknown)[]): Promise<Member> {
     const member = new Member(id, options)
     cleanups.push(() => member.transport.stop())
@@ -143,7 +145,7 @@ export class Member extends Node {
   }
 }
 
-/** A socket that speaks whatever a test wants. */
+/** A raw socket that the test controls. */
 export class Stranger {
   readonly socket: Socket
   received: Buffer = Buffer.alloc(0)
@@ -170,7 +172,9 @@ export class Stranger {
     return stranger
   }
 
-  /** As a peer that was accepted: hello, the node's hello back, a pong that confirms it. */
+  /**
+   * Connects and completes the handshake as a peer: sends a hello, receives the node's, and confirms it with a pong.
+   */
   static async accepted(node: Node, id: string, lane: 'control' | 'bulk' = 'control'): Promise<Stranger> {
     const stranger = await Stranger.to(node.address)
     stranger.socket.write(hello(id, lane))
@@ -180,7 +184,7 @@ export class Stranger {
     return stranger
   }
 
-  /** From now on, each of them once. */
+  /** Responds to every ping from now on, once each. */
   answerPings(): void {
     let answered = 0
     this.socket.on('data', () => {
@@ -199,7 +203,7 @@ export class Stranger {
   }
 }
 
-/** A server that accepts and otherwise does what a test wants. */
+/** A raw server whose connections the test controls. */
 export class StrangeServer {
   readonly accepted: Stranger[] = []
   readonly #server: Server
@@ -220,7 +224,7 @@ export class StrangeServer {
     return server
   }
 
-  /** One that answers each hello as node `id`, and each ping. */
+  /** Starts a server that responds to each hello as node `id`, and to each ping. */
   static answering(id: string): Promise<StrangeServer> {
     return StrangeServer.listen((stranger) => {
       stranger.socket.once('data', (chunk: Buffer) => {
