@@ -1,4 +1,5 @@
-// A backup becomes the first member of a new cluster: whole or not at all, whatever is damaged and wherever it dies.
+// Restoring a backup creates the first member of a new cluster. The restore is atomic, whatever is corrupt and wherever
+// it crashes.
 import { MemoryLogStore, type MemorySnapshotStore, memoryStorage, restoreBackup, type RaftStorage } from 'helios-raft'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { BackupEncoder } from '../../../src/codec/backup-format.js'

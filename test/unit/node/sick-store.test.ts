@@ -1,5 +1,5 @@
-// Real nodes over a log store whose database fails a single time and would succeed the next: the failure is final until a restart,
-// which finds all that was acknowledged (H78).
+// Real nodes on a log store whose database fails once and would then succeed. The failure is permanent until a restart,
+// which recovers everything that was acknowledged (H78).
 import { afterEach, describe, expect, test } from 'vitest'
 import { MemoryNetwork, memoryStorage, type RaftError, RaftNode } from '../../../src/index.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
@@ -41,7 +41,7 @@ describe('a node whose disk fails one write', () => {
     const { persistedIndex } = c.node.status()
 
     database.failure = { call: 'write', error: EIO }
-    // It may lead: then the outcome of a call is unknown.
+    // 'c' may be the leader, in which case a call can fail with an unknown outcome.
     while (c.node.status().role !== 'failed') await a.node.propose(1).catch(() => undefined)
     expect(await c.fatal).toMatchObject({ code: 'RAFT_STORAGE', outcome: 'unknown', cause: EIO })
     const { length } = database.writes

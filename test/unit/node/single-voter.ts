@@ -1,9 +1,9 @@
-// A cluster of one over stores and a network that a test holds in its hand.
+// A single-node cluster whose stores and network the test controls.
 import { MemorySnapshotStore, RaftNode, type RaftNodeOptions } from 'helios-raft'
 import { founded } from '../../support/founded.js'
 import { Adder, ManualClock, TestLogStore, TestNetwork } from '../../support/test-cluster.js'
 
-/** One node of one, whose parts a test can spoil. */
+/** Builds a single voter and returns its parts, so that a test can inject faults. */
 export function single(changes: Partial<RaftNodeOptions<Uint8Array, number>> = {}) {
   const clock = new ManualClock()
   const network = new TestNetwork(clock)

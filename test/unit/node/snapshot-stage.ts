@@ -1,4 +1,4 @@
-// One voter over stores that outlive it, with a state machine whose snapshots a test holds in its hand.
+// A single voter that can restart on the same stores, with a state machine whose snapshots the test controls.
 import { founded } from '../../support/founded.js'
 import {
   bytesCodec,
@@ -14,15 +14,15 @@ import {
 } from 'helios-raft'
 import { ManualClock, TestNetwork } from '../../support/test-cluster.js'
 
-/** A list of bytes. Its snapshot is one chunk for each byte, of the list as it was when the first was pulled. */
+/** A state machine that holds a list of bytes. Its snapshot has one chunk per byte, as of the first pull. */
 export class ByteList implements StateMachine<Uint8Array, number> {
   values: number[] = []
   readonly restored: SnapshotMeta[] = []
   readonly snapshots: SnapshotContext[] = []
   returnCount = 0
-  /** Before each chunk. */
+  /** Called before each chunk. */
   onChunk: (at: number) => void | Promise<void> = () => undefined
-  /** Instead of the own iterable. */
+  /** If set, replaces the default snapshot iterable. */
   onSnapshot: ((own: () => AsyncIterable<Uint8Array>) => ReturnType<ByteList['snapshot']>) | null = null
 
   readonly apply = (command: Uint8Array): number => this.values.push(command[0] ?? 0)
@@ -36,7 +36,7 @@ export class ByteList implements StateMachine<Uint8Array, number> {
     let values: readonly number[] | null = null
     let at = 0
     const next = async (): Promise<IteratorResult<Uint8Array>> => {
-      // Synchronously in the first pull: what is applied later must not be in it (H52).
+      // Copy synchronously in the first pull, so that entries applied later are not included (H52).
       values ??= [...this.values]
       await this.onChunk(at)
       const value = values[at++]
@@ -83,7 +83,7 @@ export class SnapshotStage {
     this.node = this.make()
   }
 
-  /** A new life over the same stores. */
+  /** Creates a new node on the same stores, as after a restart. */
   make(): RaftNode<Uint8Array, number> {
     this.machine = new ByteList()
     const say = (level: string) => (fields: object, message: string) =>
@@ -124,7 +124,7 @@ export class SnapshotStage {
     await proposed
   }
 
-  /** Runs time until the promise settles. */
+  /** Advances the clock until the promise settles. */
   async settled<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false
     const settle = () => void (isSettled = true)
@@ -134,7 +134,7 @@ export class SnapshotStage {
     return promise
   }
 
-  /** What the latest snapshot holds. */
+  /** Returns the bytes of the latest snapshot. */
   async content(): Promise<number[]> {
     const values: number[] = []
     for await (const chunk of (await this.snapshotStore.latest())?.read() ?? []) values.push(...chunk)

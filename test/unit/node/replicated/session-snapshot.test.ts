@@ -1,4 +1,4 @@
-// Sessions in a snapshot: there whole beside the state, or not at all (H51).
+// The session table in a snapshot: stored in full next to the state, or not at all (H51).
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { ChunkBuffer } from '../../../../src/node/platform/peekable-stream.js'

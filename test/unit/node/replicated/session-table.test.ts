@@ -1,4 +1,4 @@
-// The rules of exactly-once (§8), on the table alone.
+// The exactly-once rules (§8), tested on the session table in isolation.
 import { describe, expect, it } from 'vitest'
 import type { LogEntry } from '../../../../src/core/types.js'
 import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
@@ -24,7 +24,7 @@ class Log {
     return this.table.close(this.#entry(), { type: 'close', id, openedAt })
   }
 
-  /** As the applier does it: the command runs where the table says so. */
+  /** Acts as the applier: runs the command only if the table's verdict is 'run'. */
   command(sequence: number, { acknowledged = 0, id = 's', openedAt = 1, bytes = 1 } = {}) {
     const entry = this.#entry()
     const command = new Uint8Array(0)
@@ -209,7 +209,7 @@ describe('SessionTable limits', () => {
     const order = () => log.table.capture().map(({ id }) => id)
     expect(order()).toEqual(['b', 'd', 'c', 'a', 'e'])
     log.time += 50
-    // This entry looks at the first two.
+    // This entry sweeps the first two sessions.
     log.open('c')
     expect(order()).toEqual(['c', 'a', 'e', 'b', 'd'])
   })

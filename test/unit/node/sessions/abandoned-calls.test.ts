@@ -19,7 +19,7 @@ async function openOnFollower(options: object): Promise<void> {
   session = await cluster.open(follower, options)
 }
 
-/** Proposes 5 and gives it up, because these messages are lost meanwhile. */
+/** Proposes 5 and lets the call time out by dropping messages of type `lost`. */
 async function abandon(lost: 'proposeRequest' | 'proposeResponse'): Promise<Error & Record<string, unknown>> {
   cluster.network.isLost = ({ message }) => message.type === lost
   const error = await errorOf(cluster.settled(session.propose(bytes(5), { timeoutMs: 20 })))
@@ -28,7 +28,7 @@ async function abandon(lost: 'proposeRequest' | 'proposeResponse'): Promise<Erro
   return error
 }
 
-/** Proposes 1 that often. Gives the code of each error. */
+/** Proposes 1 `count` times and returns the error codes of the calls that fail. */
 async function refusalsOf(count: number): Promise<unknown[]> {
   const calls = Array.from({ length: count }, () => session.propose(bytes(1)))
   const ends = await cluster.settled(Promise.allSettled(calls))
@@ -106,7 +106,7 @@ describe('a session with forgetAbandonedCalls', () => {
     const abandoned = errorOf(session.proposeMany([bytes(2), bytes(3)], { timeoutMs: 20 }))
     const last = session.propose(bytes(4))
     expect(await cluster.settled(abandoned)).toMatchObject({ outcome: 'unknown', sequence: 2 })
-    // The answer to the second attempt is lost too, so the third one needs what the table has kept after it.
+    // The response to the second attempt is lost too, so the third depends on what the table still has cached.
     const { lastIndex } = cluster.leader.status()
     await cluster.runUntil(() => cluster.leader.status().lastApplied === lastIndex + 2)
     cluster.network.heal()
@@ -130,7 +130,7 @@ describe('a session with forgetAbandonedCalls', () => {
   it('with forgetAbandonedCalls, retries of acknowledged sequence numbers do not fill up the session', async () => {
     await openOnFollower(FORGETTING)
     const commands = Array.from({ length: MAX_ANSWERS }, () => bytes(1))
-    // As many sequences as a session remembers at most, each of them tried twice.
+    // The maximum number of sequence numbers that a session tracks, each tried twice.
     for (let sequence = 1; sequence <= 65_536; sequence += MAX_ANSWERS) {
       const abort = new AbortController()
       const calls = [1, 2].map(() => errorOf(session.proposeMany(commands, { sequence, signal: abort.signal })))
@@ -172,7 +172,7 @@ const FAULTS = {
 
 const ROUND = fc.record({
   fault: fc.constantFrom(...(Object.keys(FAULTS) as (keyof typeof FAULTS)[])),
-  /** One for each call of the round. */
+  /** One timeout for each call of the round. */
   timeoutsMs: fc.array(fc.constantFrom(20, 200, 2_000), { maxLength: 4 }),
   retries: fc.boolean(),
   lastsMs: fc.constantFrom(5, 50, 700),
@@ -187,7 +187,7 @@ interface End {
   readonly result?: number
 }
 
-/** Proposes 1, 2, 3 and so on, and repeats some of those that were abandoned. Ends with an answered call on a healed network. */
+/** Proposes 1, 2, 3 and so on, and retries some abandoned calls. Ends with a successful call on a healed network. */
 async function play(rounds: readonly Round[]): Promise<readonly End[]> {
   const ends: Promise<End>[] = []
   const abandoned: { value: number; sequence: number }[] = []

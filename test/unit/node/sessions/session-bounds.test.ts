@@ -1,4 +1,4 @@
-// What sessions bear: wrong numbers, answers that are too many, slow disks, full queues, codecs that fail.
+// Sessions at their limits: invalid sequence numbers, too many responses, slow disks, full queues and failing codecs.
 import { afterEach, describe, expect, it } from 'vitest'
 import { bytes, errorOf } from '../../../support/test-cluster.js'
 import { single } from '../single-voter.js'
@@ -65,7 +65,7 @@ describe('session limits', () => {
     const abort = new AbortController()
     const [one, two] = [session.propose(bytes(1)), session.propose(bytes(2))]
     const failed = errorOf(session.proposeMany([bytes(10), bytes(100)], { signal: abort.signal }))
-    // What is acknowledged by then makes room, and the list is about to be sent again.
+    // By then acknowledgements have freed space, and the batch is about to be resent.
     void two.then(() => abort.abort())
     await clock.run(10)
     await one

@@ -1,4 +1,4 @@
-// A cluster whose state machines add up what sessions bring them.
+// A test cluster whose state machines sum the values that sessions propose.
 import type { Session } from 'helios-raft'
 import { expect } from 'vitest'
 import { TestCluster, type TestNode } from '../../../support/test-cluster.js'
@@ -8,7 +8,7 @@ export class SessionStage extends TestCluster {
     return this.settled(node.openSession(options))
   }
 
-  /** Everybody applied everything, and that adds up to it. */
+  /** Waits until every node has applied all committed entries, then checks that each has the sum `total`. */
   async expectTotal(total: number): Promise<void> {
     const { commitIndex } = this.leader.status()
     await this.runUntil(() => [...this.nodes.values()].every((node) => node.status().lastApplied >= commitIndex))

@@ -1,4 +1,4 @@
-// Sessions as clients have them (§8): over real nodes, whose network and clock the test holds.
+// Client sessions (§8) on real nodes, with a network and clock that the test controls.
 import { bytesCodec, type Codec, jsonCodec } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Adder, bytes, errorOf } from '../../../support/test-cluster.js'
@@ -124,7 +124,7 @@ describe('session.propose', () => {
     const session = await open(follower!)
     cluster.network.isolate(follower!.id)
     await cluster.runUntil(() => follower!.leader === null)
-    // The head goes alone; the others go together when it is gone.
+    // The first command is sent alone. The others are batched once it has settled.
     const [head, abort] = [new AbortController(), new AbortController()]
     const gone = errorOf(session.propose(bytes(40), { signal: head.signal }))
     const first = session.propose(bytes(1), { timeoutMs: 60_000 })
@@ -147,7 +147,7 @@ describe('session.propose', () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
-    // The forward leaves; what the cluster makes of it never comes back.
+    // The forward is delivered, but no response reaches the follower.
     cluster.network.isLost = ({ to }) => to === follower!.id
     const first = errorOf(session.propose(bytes(5), { timeoutMs: 50 }))
     await cluster.clock.run(60)
@@ -380,7 +380,7 @@ describe('cached session responses', () => {
   })
 })
 
-/** A session on a node whose state machine gives these results. */
+/** Opens a session on a node whose state machine returns `results` in order. */
 async function begin(results: unknown[], options: { resultCodec?: Codec<number> | undefined }) {
   const stateMachine = Object.assign(new Adder(), { apply: () => results.shift() as number }) as Adder
   const { node, clock } = single({ stateMachine, ...options })

@@ -1,4 +1,4 @@
-// Backups that a node gives: of which state, at whose pace, and what is left when one ends early.
+// `node.backup()`: which state it captures, how it is paced, and what is cleaned up when it ends early.
 import { RaftError, restoreBackup, memoryStorage } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { MAX_BACKUPS } from '../../../../src/node/snapshots/backups.js'
@@ -6,7 +6,7 @@ import { collect, joined, stageOf, stream, WatchedSnapshotStore } from '../backu
 import { bytes, errorOf, TestCluster } from '../../../support/test-cluster.js'
 import { ByteList, SnapshotStage } from '../snapshot-stage.js'
 
-/** What a backup holds: the values of a ByteList. */
+/** Returns the ByteList values that a backup contains. */
 async function valuesIn(backup: Uint8Array): Promise<number[]> {
   const stores = memoryStorage()
   await restoreBackup({ ...stores, member: { id: 'x', address: 'x:1' }, backup: stream(backup) })
@@ -192,7 +192,7 @@ describe('a backup that ends early', () => {
     expect(stage.said('Backup failed')).toHaveLength(1)
     const next = collect(stage.node.backup())
     await stage.clock.run(5)
-    // The other snapshot is on its way, and the one that is there is still damaged.
+    // The new snapshot is still being written, so the latest stored one is still the corrupt one.
     isDamaged = false
     goOn()
     expect(await valuesIn(joined(await stage.settled(next)))).toEqual([1, 2, 3])

@@ -3,7 +3,7 @@ import { ChunkPace, LEAST_CHUNK_BYTES } from '../../../../src/node/snapshots/chu
 
 const MIB = 1024 * 1024
 
-/** The size of the chunk after twenty, which were sent one at a time and were at most 1 MiB. */
+/** Sends twenty chunks of at most 1 MiB, one at a time, and returns the size of the next chunk. */
 function settled(pace: ChunkPace, answerMs: (sizeBytes: number) => number): number {
   for (let end = 1; end <= 20; end++) {
     const sizeBytes = Math.min(MIB, pace.nextBytes)

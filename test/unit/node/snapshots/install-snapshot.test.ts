@@ -1,5 +1,5 @@
-// The order in which a received snapshot takes the place of log and state: each step begins when the one before is over, so
-// that a crash between any two leaves what a start can put right (H55).
+// The order in which a received snapshot replaces the log and the state. Each step begins only when the previous one is
+// complete, so startup can recover from a crash between any two (H55).
 import { MemorySnapshotStore, RaftError } from 'helios-raft'
 import type { StoredSnapshot } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
@@ -16,7 +16,7 @@ const SNAPSHOT: StoredSnapshot = {
   async *read() {},
 }
 
-/** Each step is told when it begins, and is over when the test says so. */
+/** Records each step when it begins, and holds it until the test lets it finish. */
 class Steps {
   readonly begun: string[] = []
   readonly failed: string[] = []
@@ -30,7 +30,7 @@ class Steps {
     await new Promise<void>((resolve) => this.#open.push(resolve))
   }
 
-  /** Lets everything that has begun end. */
+  /** Completes all steps that have begun. */
   async next(): Promise<void> {
     for (const end of this.#open.splice(0)) end()
     await settle()

@@ -13,7 +13,10 @@ interface Life {
   readonly beginning?: { readonly snapshotIndex: number; readonly logBytes: number }
 }
 
-/** How many entries stay after a snapshot at the end of that life: in any case, and at most for peers. */
+/**
+ * Returns how many entries are retained after a snapshot at the end of the scenario: always, and at most for lagging
+ * peers.
+ */
 function kept(life: Life): { trailing: number; forPeers: number } {
   const { policy = {}, entryCount, entryBytes, snapshotBytes = 0, beginning = { snapshotIndex: 0, logBytes: 0 } } = life
   const runtime = { settings: { snapshot: resolveSnapshotPolicy(policy) }, rules: NODE_RULES }
