@@ -25,14 +25,14 @@ const run = { firstSeed: 1n, inputs: 200, forMs: Number.POSITIVE_INFINITY }
 
 test.each<readonly [string, RegExp, (input: Uint8Array) => void | Promise<void>]>([
   [
-    'an error that is not documented',
+    'an undocumented error',
     /^TypeError: no/,
     () => {
       throw new TypeError('no')
     },
   ],
-  ['a complaint of the judge', /^Fault: it lied/, () => demand(false, 'it lied')],
-  ['an input that was changed', /^the parser changed its input$/, (input) => void input.fill(0x21)],
+  ['a failed check', /^Fault: it lied/, () => demand(false, 'it lied')],
+  ['a parser that modifies its input', /^the parser changed its input$/, (input) => void input.fill(0x21)],
 ])('the fuzzer reports %s once, with a minimal input that reproduces it', async (_what, told, harm) => {
   const { faults } = await fuzzTarget(parser(harm), run)
   expect(faults).toHaveLength(1)

@@ -36,25 +36,30 @@ async function send(from: Member, to: Member): Promise<void> {
 describe('TcpTransport credential updates', () => {
   it.each<[string, TcpCredentials, TcpCredentials, readonly string[]]>([
     [
-      'whose certificate was withdrawn',
+      'connections whose certificate was revoked',
       { tls: A, secret: SECRET },
       { tls: { ...A, withdrawn: [new X509Certificate(B.cert).fingerprint256] }, secret: SECRET },
       ['b'],
     ],
     [
-      'whose authority is not believed any more',
+      'connections whose CA is no longer trusted',
       { tls: A, secret: SECRET },
       { tls: A_OF_OTHER, secret: SECRET },
       ['b', 'c'],
     ],
-    ['whose secret was dropped', { tls: A, secret: SECRET }, { tls: A, secret: NEWER }, ['d']],
+    ['connections whose secret was removed', { tls: A, secret: SECRET }, { tls: A, secret: NEWER }, ['d']],
     [
-      'that have no TLS when that is not enough any more',
+      'plaintext connections once they are no longer allowed',
       { tls: A, secret: SECRET, insecure: true },
       { tls: A, secret: SECRET },
       ['e'],
     ],
-    ['that could be opened as before: none', { tls: A, secret: SECRET }, { tls: NEW_A, secret: [NEWER, SECRET] }, []],
+    [
+      'no connection that the new credentials still allow',
+      { tls: A, secret: SECRET },
+      { tls: NEW_A, secret: [NEWER, SECRET] },
+      [],
+    ],
   ])('updateCredentials closes %s', async (_, before, after, lost) => {
     const a = await started('a', before)
     const peers = [

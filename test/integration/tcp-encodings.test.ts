@@ -32,8 +32,8 @@ async function expectToTalk(ofA: TcpCredentials, ofB: TcpCredentials): Promise<v
 }
 
 it.each([
-  ['UTF-16, as PowerShell writes it', utf16(`${SECRET}\r\n`)],
-  ['UTF-16 without an end of the line', utf16(SECRET)],
+  ['PowerShell-style UTF-16', utf16(`${SECRET}\r\n`)],
+  ['UTF-16 without a trailing newline', utf16(SECRET)],
   ['big-endian UTF-16', utf16(`${SECRET}\r\n`).swap16()],
   ['UTF-8 with a byte order mark', Buffer.from(`\uFEFF${SECRET}\r\n`)],
 ])('a secret file in %s matches the same secret given as a string', async (_, bytes) => {

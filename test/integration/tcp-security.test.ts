@@ -25,9 +25,9 @@ describe('TcpTransport with credentials', () => {
   it.each<[string, Partial<TcpTransportOptions>, Partial<TcpTransportOptions>]>([
     ['certificates', { tls: A }, { tls: B }],
     ['a secret', { secret: SECRET }, { secret: SECRET }],
-    ['what both have: a secret', { tls: A, secret: SECRET }, { secret: SECRET }],
-    ['what both have: certificates', { tls: A, secret: SECRET }, { tls: B }],
-    ['what both have: nothing', { tls: A, insecure: true }, {}],
+    ['a secret when only one has a certificate', { tls: A, secret: SECRET }, { secret: SECRET }],
+    ['certificates when only one has a secret', { tls: A, secret: SECRET }, { tls: B }],
+    ['plaintext when one allows it and the other has no credentials', { tls: A, insecure: true }, {}],
   ])('two nodes exchange messages using %s', async (_, ofA, ofB) => {
     const [a, b] = [await started('a', ofA), await started('b', ofB)]
     a.send(b, control(1))
