@@ -1,4 +1,4 @@
-// For the tests of TcpTransport: a node that only listens, strangers that speak raw bytes, and frames made by hand, so
+// Helpers for the TcpTransport tests: a node that only records what it receives, raw sockets, and hand-built frames, so
 // that the format is checked against something that isn't the code under test.
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { crc32 } from 'node:zlib'
