@@ -1,5 +1,5 @@
-// Watches one incarnation of a node from inside and outside. It compares each step of the core and each outgoing
-// message with what is durable on the disk at that moment, and changes nothing.
+// Observes the internal state and the outgoing messages of one incarnation of a node. Compares each step of the core
+// and each message with what is durable on the disk at that moment, without affecting the node.
 import {
   checkStep,
   type CoreEvent,
@@ -29,14 +29,14 @@ import { TransferWatch } from './transfer-watch.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import { withArticle } from '../../values.js'
 
-/** One incarnation of one node, under observation. */
+/** Observer of one incarnation of one node. */
 export class NodeObserver {
   readonly id: NodeId
-  /** What leaders have told it. */
+  /** What leaders have reported to this node. */
   readonly told: LeaderClaims = new LeaderClaims()
   readonly #invariants: Invariants
   readonly #disk: VirtualDisk
-  /** The node's log with payloads, as its Outputs describe it. */
+  /** Shadow copy of the node's log, including payloads, built from its Outputs. */
   readonly #log: JudgedLog
   readonly #transfers: TransferWatch
   readonly #compactions: CompactionWatch
@@ -45,18 +45,18 @@ export class NodeObserver {
   readonly #forwards = new ForwardWatch()
   readonly #logTime = new LogTimeWatch()
   readonly #news = new CommitBroadcastChecker()
-  /** As of the last step. */
+  /** The configuration in effect after the last step. */
   #configuration: HeldConfiguration | null = null
   #isChanging = false
-  /** Appended in this step. */
+  /** Configuration entries appended in the current step. */
   readonly #newConfigurations: LogEntry[] = []
   #before: StateSummary | null = null
   #state: CoreView | null = null
   #output: Output | null = null
   #outputEntryCount = 0
-  /** The matchIndex of each peer, as this leader counts it. */
+  /** This leader's matchIndex for each peer. */
   readonly #matches = new Map<NodeId, LogIndex>()
-  /** Number of the event in which the disk failed. The node must be silent afterwards. */
+  /** Number of the event in which the disk failed. The node must send nothing after that event. */
   #failedIn: number | null = null
 
   constructor(
@@ -83,22 +83,22 @@ export class NodeObserver {
     return this.#state
   }
 
-  /** The newest configuration in its log; null before the first step, or if none is known. */
+  /** The newest configuration in the node's log; null before the first step, or if none is known. */
   get configuration(): HeldConfiguration | null {
     return this.#configuration
   }
 
-  /** What its log holds, entries that are on their way to the disk included. */
+  /** The entries in the node's log, including those that are not durable yet. */
   get entries(): readonly LogEntry[] {
     return this.#log.entries
   }
 
-  /** It leads, and a membership change isn't complete. */
+  /** Whether the node is a leader with a membership change in progress. */
   get isChanging(): boolean {
     return this.#isChanging
   }
 
-  /** The disk of this incarnation failed in event `number`. */
+  /** Records that this incarnation's disk failed in event `number`. */
   diskFailed(number: number): void {
     this.#failedIn ??= number
   }
@@ -107,7 +107,7 @@ export class NodeObserver {
     return this.#failedIn !== null
   }
 
-  /** After each step of the core. */
+  /** Runs all checks. Called after each step of the core. */
   observe(state: CoreView, event: CoreEvent | null, output: Output | null): void {
     const before = this.#before
     if (before === null || event === null) this.#restore(state)
@@ -141,22 +141,25 @@ export class NodeObserver {
     this.#state = state
   }
 
-  /** Whatever a core relies on as durable must be on its disk (H26). */
+  /** Checks that everything the core considers durable is on its disk (H26). */
   #checkPersisted({ persistedIndex: index, installing }: CoreView): void {
-    // While a snapshot is installed, the disk is reset before the core.
+    // During a snapshot install, the disk is reset before the core is.
     if (installing !== null) return
     const problem = this.#differenceAt(index)
     if (problem !== null) this.#fail('persisted-is-durable', `it takes for durable ${problem} (H26)`)
   }
 
-  /** How the entry in the log differs from the durable one; null if they are the same. */
+  /** Describes how the log entry at `index` differs from the durable one, or returns null if they match. */
   #differenceAt(index: LogIndex): string | null {
     const [held, durable] = [this.#log.at(index)?.entry.term, this.#invariants.durableTerm(this.#disk, index)]
     if (index === 0 || held === durable) return null
     return `entry ${index} of term ${held ?? 'none'}, where one of term ${durable ?? 'none'} is durable`
   }
 
-  /** An entry that a leader counts as replicated must be durable on the peer, and be the one that the leader holds (H24, H25). */
+  /**
+   * Checks that an entry that a leader counts as replicated is durable on the peer and matches the leader's entry (H24,
+   * H25).
+   */
   #checkMatches({ role, currentTerm, progress }: CoreView): void {
     if (role !== 'leader') return this.#matches.clear()
     for (const [peer, { matchIndex, session, addedAt, storeId }] of progress) {
@@ -168,7 +171,9 @@ export class NodeObserver {
     }
   }
 
-  /** Called before each message leaves. It must promise nothing that a crash could take back (H1, H26, H111). */
+  /**
+   * Called before each message is sent. The message must not promise anything that a crash could undo (H1, H26, H111).
+   */
   onSend(to: NodeId, message: Message): void {
     if (this.#failedIn !== null && this.#invariants.eventNumber > this.#failedIn) {
       this.#fail('silent-after-failure', `it sent ${withArticle(message.type)} after its disk had failed`)
@@ -185,7 +190,7 @@ export class NodeObserver {
         `it sent ${withArticle(message.type)} of term ${message.term} while term ${hardState.currentTerm} is durable (H1)`,
       )
     }
-    // A store without an identity is new, and no leader could have told the node its configuration yet.
+    // A store without an identity is new, so no leader can have sent the node its configuration yet.
     if (this.#configuration === null && this.#disk.identity !== null && isElectoral(message))
       this.#fail(
         'voter-is-member',
@@ -193,11 +198,14 @@ export class NodeObserver {
       )
     if (message.type === 'requestVote') this.#checkVote(message.term, this.id, 'a vote request')
     if (message.type === 'requestVoteResponse' && message.voteGranted) this.#checkVote(message.term, to, 'a grant')
-    // Once a later term is durable, the log may have changed. Within the term, verified entries stay.
+    // Once a later term is durable, the log may have changed. Within a term, verified entries are never replaced.
     if (message.term === hardState.currentTerm) this.#checkClaim(message)
   }
 
-  /** Only the current leader of a term sends its entries, not a node that led when they were asked for (H98, H128). */
+  /**
+   * Checks that the sender still leads the term. Having been leader when the entries were requested is not enough (H98,
+   * H128).
+   */
   #checkLeadership(term: Term): void {
     const { role, currentTerm } = this.#before ?? { role: 'follower', currentTerm: 0 }
     if (role === 'leader' && currentTerm === term) return
@@ -214,7 +222,7 @@ export class NodeObserver {
   #checkVote(term: Term, candidate: NodeId, what: string): void {
     this.#invariants.votes(this.id, term, candidate)
     const durable = this.#disk.held.voteIn(term)
-    // Once a later term is durable, the node can't vote in this one any more, so this term needn't be durable by itself.
+    // Once a later term is durable, the node can no longer vote in this term, so this vote need not be durable itself.
     if (durable === candidate || (durable === undefined && this.#disk.hardState.currentTerm > term)) return
     this.#fail(
       'vote-is-durable',
@@ -238,7 +246,7 @@ export class NodeObserver {
       if (message.leaseMs > longestMs)
         this.#fail('promise-is-durable', `it promised ${message.leaseMs} ms, and its store holds ${longestMs} (H69)`)
     }
-    // A leader of the same term may have replaced the log since. Then the request can't win any more.
+    // A leader of the same term may have overwritten the log since. In that case the candidate can no longer win.
     const isReplaced = this.#invariants.durableTerm(this.#disk, lastIndex) === message.term
     if (message.type === 'requestVote' && !isReplaced && message.lastLogIndex > lastIndex) {
       this.#fail(
@@ -248,17 +256,17 @@ export class NodeObserver {
     }
   }
 
-  /** The durable entry must be the one in the log, not one that an earlier leader left at its index. */
+  /** Checks that the durable entry matches the log, and is not one that an earlier leader left at that index. */
   #checkAcknowledged(term: Term, index: LogIndex, what: string): void {
     const { lastIndex } = this.#disk
     if (index > lastIndex)
       return this.#fail('acknowledged-is-durable', `${what} entry ${index}, but only ${lastIndex} is durable (H26)`)
-    // While this answer waited, a later term may have begun and changed the log.
+    // While this response was queued, a later term may have started and changed the log.
     const problem = this.#before?.currentTerm === term ? this.#differenceAt(index) : null
     if (problem !== null) this.#fail('acknowledged-is-durable', `${what} ${problem} (H26)`)
   }
 
-  /** A new incarnation must begin with what its disk holds. */
+  /** Checks that a new incarnation starts from the state on its disk. */
   #restore(state: CoreView): void {
     if (state.currentTerm !== this.#disk.hardState.currentTerm)
       this.#fail('restored-as-stored', 'it forgot its durable term (H2)')
@@ -276,7 +284,7 @@ export class NodeObserver {
     }
   }
 
-  /** Several steps may share one Output. Only its new part is followed. */
+  /** Applies an Output to the shadow log. Several steps may share one Output, so only its new entries are applied. */
   #follow(output: Output, { role, currentTerm }: CoreView): void {
     if (output !== this.#output) {
       this.#output = output
@@ -301,7 +309,7 @@ export class NodeObserver {
     this.#log.reset(baseIndex, baseIndex === 0 ? null : this.#invariants.configurations.committedAt(baseIndex))
   }
 
-  /** Checks the configurations that came, and the one in force. */
+  /** Checks the newly appended configurations and the effective one. */
   #checkConfigurations(state: CoreView): void {
     const { configurations } = this.#invariants
     for (const entry of this.#newConfigurations.splice(0)) {
@@ -322,7 +330,7 @@ export class NodeObserver {
       const problem = `it holds ${state.commitIndex} committed, but its log ends at ${this.#log.lastIndex}`
       return this.#fail('written-as-logged', problem)
     }
-    // A new incarnation learns commitIndex again. Of the entries that are committed already, only the last is compared.
+    // A new incarnation relearns commitIndex. Of the entries already known to be committed, only the last is compared.
     const known = Math.min(state.commitIndex, this.#invariants.committed.lastIndex)
     for (let index = Math.max(before + 1, known); index <= state.commitIndex; index++) {
       const judged = this.#log.at(index) as JudgedEntry
@@ -334,8 +342,8 @@ export class NodeObserver {
   }
 
   /**
-   * The configuration before this step. Commits of the step use it; a configuration that the step appends applies from
-   * the next step on.
+   * The configuration before this step, which governs the step's commits. A configuration appended by the step applies
+   * from the next step on.
    */
   get #countsBy(): HeldConfiguration | null {
     return this.#configuration ?? this.#invariants.configurations.newest
@@ -359,13 +367,16 @@ export class NodeObserver {
   }
 }
 
-/** A node that asks to be added repeats the term that it was told. It promises nothing by that. */
+/**
+ * Returns whether the message is a join request. Such a request only echoes a term that the node was sent, and promises
+ * nothing.
+ */
 function asksForPlace(id: NodeId, message: Message): boolean {
   const change = message.type === 'membershipRequest' ? message.change : null
   return change?.type === 'add' && change.members.every((member) => member.id === id)
 }
 
-/** Whether the message asks for a vote or grants one. The pre-vote during bootstrap has no round and no term. */
+/** Returns whether the message requests or grants a vote. The pre-vote during bootstrap has no round and no term. */
 function isElectoral(message: Message): boolean {
   if (message.type === 'preVote' || message.type === 'requestVote') return true
   const isAnswer = message.type === 'preVoteResponse' || message.type === 'requestVoteResponse'

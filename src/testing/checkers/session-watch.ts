@@ -1,5 +1,6 @@
-// Checks which answers change a leader's view of a peer. An answer of an earlier term, or from before the peer was added again or lost
-// entries, must change nothing. As long as disks keep their content, such an answer is true by chance, so no other check would notice.
+// Checks which responses change a leader's view of a peer. A response from an earlier term, or from before the peer was
+// re-added or lost entries, must have no effect. While disks keep their data, such a response happens to be correct, so
+// no other check would detect the bug.
 import type { CoreEvent, CoreView, LogIndex, NodeId, ReceiveEvent, Term } from '../../core/index.js'
 import { withArticle } from '../../values.js'
 
@@ -10,7 +11,7 @@ interface Known {
   readonly confirmedRound: number
 }
 
-/** Watches one incarnation. */
+/** Checks one incarnation of a node. */
 export class SessionWatch {
   readonly #known = new Map<NodeId, Known>()
 

@@ -1,6 +1,6 @@
-// Compares every snapshot of a simulated cluster with the committed log (§7). A snapshot holds exactly what was applied up to its
-// index, its meta agrees with the log, and snapshots of one index are equal on all nodes. A log forgets only entries that a
-// durable snapshot holds.
+// Compares every snapshot of a simulated cluster with the committed log (§7). A snapshot must contain exactly the
+// entries applied up to its index, its metadata must match the log, and snapshots at the same index must be equal on
+// all nodes. A log may discard only entries that a durable snapshot covers.
 import { isDeepStrictEqual } from 'node:util'
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
@@ -10,13 +10,13 @@ import { hex } from '../../stores/snapshot-rules.js'
 import type { Check } from './checks.js'
 import type { JudgeContext } from './committed-log.js'
 
-/** For each index the digest, and the node that had it first. */
+/** The digest at each index, and the node that first reported it. */
 type Contents = Map<LogIndex, { readonly digest: string; readonly by: NodeId }>
 
-/** Judges one simulation. */
+/** Checks the snapshots of one simulation. */
 export class SnapshotChecker {
   readonly #context: JudgeContext
-  /** Digests of the first whole snapshot of each index, and of the part that the state machine gave. */
+  /** Digests of the first snapshot at each index: of the whole snapshot, and of the state machine's part. */
   readonly #contents: Contents = new Map()
   readonly #states: Contents = new Map()
 
@@ -24,7 +24,10 @@ export class SnapshotChecker {
     this.#context = context
   }
 
-  /** A state machine is asked for a snapshot. `lastApplied` is the last command that it got (H51, H52). */
+  /**
+   * Called when a state machine is asked for a snapshot. `lastApplied` is the index of the last command it received
+   * (H51, H52).
+   */
   asks(id: NodeId, lastApplied: LogIndex, { index, term }: SnapshotContext): void {
     const { committed } = this.#context
     if (index < lastApplied)
@@ -40,19 +43,22 @@ export class SnapshotChecker {
       this.#fail('snapshot-place', `${id}: a snapshot of ${index} in term ${term} was asked, which is not committed`)
   }
 
-  /** A snapshot is durable. */
+  /** Called when a snapshot has become durable. */
   stored(id: NodeId, { meta, digest }: StoredSnapshot): void {
     const problem = this.#problemOf(meta)
     if (problem !== null) this.#fail('snapshot-place', `${id}: its snapshot of ${meta.lastIncludedIndex} ${problem}`)
     this.#compare(this.#contents, id, { index: meta.lastIncludedIndex, digest })
   }
 
-  /** A state machine gave its whole state, or was restored from it. */
+  /** Called when a state machine has streamed out its whole state, or has been restored from a snapshot. */
   isState(id: NodeId, index: LogIndex, digest: Uint8Array): void {
     this.#compare(this.#states, id, { index, digest })
   }
 
-  /** A log forgets entries up to `index`. `snapshotIndex` is the index of its newest durable snapshot (H53). */
+  /**
+   * Called when a log discards entries up to `index`. `snapshotIndex` is the index of its newest durable snapshot
+   * (H53).
+   */
   forgets(
     id: NodeId,
     index: LogIndex,
@@ -68,9 +74,9 @@ export class SnapshotChecker {
   }
 
   /**
-   * A core was told about its snapshot. It keeps at most `trailingBytes` of the entries that the snapshot covers (H86).
-   * A leader may keep more for its peers, and a log that is about to be replaced is left alone, so for these the judge
-   * only checks what they may discard.
+   * Called after a core is notified of its snapshot. Checks that the log retains at most `trailingBytes` of the entries
+   * that the snapshot covers (H86). A leader may retain more for its peers, and a log that is about to be replaced is
+   * not compacted, so in those cases only `compactableIndex` is checked.
    */
   keeps(id: NodeId, state: CoreView, trailingBytes: number): void {
     const { role, installing, snapshotIndex, compactableIndex, log } = state
@@ -95,7 +101,7 @@ export class SnapshotChecker {
       )
   }
 
-  /** How the meta of a snapshot differs from the committed log; null if it doesn't (H59). */
+  /** Describes how a snapshot's metadata differs from the committed log, or returns null if they match (H59). */
   #problemOf(meta: SnapshotMeta): string | null {
     const { committed } = this.#context
     const entry = committed.at(meta.lastIncludedIndex)?.entry

@@ -1,10 +1,10 @@
-// Checks a node that stalled for longer than an election timeout (H16, H105). Its timers are late and prove nothing, so
-// it must not campaign or give up leadership before its peers had a whole timeout to speak.
+// Checks a node that stalled for longer than an election timeout (H16, H105). Its timers fire late and prove nothing,
+// so it must not campaign or step down until its peers have had a full timeout to reach it.
 import type { CoreEvent, CoreView } from '../../core/index.js'
 
 export class StallWatch {
   #electionTimeoutMs: number
-  /** When the last event came, by the node's own clock. */
+  /** Time of the last event, on the node's own clock. */
   #now = Number.NEGATIVE_INFINITY
   #wokeAt = Number.NEGATIVE_INFINITY
   #preVoteRound = 0
@@ -14,12 +14,12 @@ export class StallWatch {
     this.#electionTimeoutMs = electionTimeoutMs
   }
 
-  /** Called after each step of the core. Returns what is wrong, or null. */
+  /** Called after each step of the core. Returns a description of the violation, or null. */
   observe(state: CoreView, event: CoreEvent | null): string | null {
     const now = event?.now ?? state.now
     if (event !== null && now - this.#now > this.#electionTimeoutMs) this.#wokeAt = now
     if (event?.type === 'reconfigure') this.#electionTimeoutMs = event.electionTimeoutMs
-    // A peer ended its connection: that is news, not a late timer.
+    // A connection reset by a peer is real evidence, unlike a late timer.
     if (event?.type === 'peerStatus' && event.status === 'reset') this.#wokeAt = Number.NEGATIVE_INFINITY
     const campaigns = state.preVoteRound > this.#preVoteRound
     const stepsDown = this.#wasLeader && state.role !== 'leader'

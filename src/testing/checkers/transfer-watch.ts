@@ -1,5 +1,6 @@
-// Checks how a node hands leadership over and takes it (thesis §3.10, H20): which node is told, which node campaigns because of it, and
-// what a leader accepts meanwhile. A broken rule loses no data here, so no other check would notice.
+// Checks both sides of a leadership transfer (thesis §3.10, H20): which node is sent TimeoutNow, which node campaigns
+// as a result, and what the leader accepts in the meantime. Breaking these rules loses no data, so no other check would
+// detect it.
 import type { CoreEvent, CoreView, LogIndex, Message, NodeId, Term } from '../../core/index.js'
 
 export class TransferWatch {
@@ -7,10 +8,10 @@ export class TransferWatch {
   #state: CoreView | null = null
   #lastIndex: LogIndex = 0
   #wasHandingOver = false
-  /** Term of the last TimeoutNow that arrived. */
+  /** Term of the last TimeoutNow received. */
   #toldIn: Term = -1
 
-  /** @param electionTimeoutMs - Infinity if it isn't known: then nothing is too long */
+  /** @param electionTimeoutMs - Infinity if unknown, in which case a transfer may take any length of time */
   constructor(electionTimeoutMs: number) {
     this.#electionTimeoutMs = electionTimeoutMs
   }
@@ -28,26 +29,29 @@ export class TransferWatch {
     this.#lastIndex = state.log.lastIndex
     this.#wasHandingOver = isHandingOver
     if (isForNothing) return 'its disk is slow, and it hands over to a voter that holds no more than itself (H125)'
-    // A core notices a timeout at a tick, not while it processes messages.
+    // A core detects timeouts on ticks, not while it processes messages.
     const sinceMs = event?.type === 'tick' && state.transfer !== null ? state.now - state.transfer.startedAt : 0
     if (sinceMs >= this.#electionTimeoutMs) return `it still hands over after ${sinceMs} ms (H20)`
     return hasTaken && isProposal ? 'it took a proposal while it was handing over (H20)' : null
   }
 
-  /** Called before each message leaves. Returns a description of the violation, or null. */
+  /** Called before each message is sent. Returns a description of the violation, or null. */
   onSend(to: NodeId, message: Message): string | null {
     if (message.type === 'requestVote' && message.leadershipTransfer && this.#toldIn !== message.term - 1) {
       return `it asked for votes of term ${message.term} in the name of a leader that had not told it to (H20)`
     }
     if (message.type !== 'timeoutNow' || this.#state === null || this.#state.transfer === null) return null
     const matchIndex = this.#state.progress.get(to)?.matchIndex ?? 0
-    // Entries that don't arrive can't be waited for (H132).
+    // An `escape` transfer cannot wait for the target to catch up, because entries are not getting through (H132).
     if (matchIndex === this.#state.log.lastIndex || this.#state.transfer.kind === 'escape') return null
     return `it told ${to} to campaign, which has ${matchIndex} of ${this.#state.log.lastIndex} entries (H20)`
   }
 }
 
-/** Whether it hands over because its own disk is slow, although the other voter hasn't shown that its disk is faster. */
+/**
+ * Returns whether the leader is transferring leadership because of its slow disk, with no evidence that the target's
+ * disk is faster.
+ */
 function handsToSlower({ transfer, storageStall, progress, persistedIndex, now }: CoreView): boolean {
   if (transfer === null || transfer.id !== 0 || storageStall.handedOverAt !== now) return false
   return (progress.get(transfer.to)?.matchIndex ?? 0) <= persistedIndex

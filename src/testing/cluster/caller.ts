@@ -1,5 +1,5 @@
-// Calls a node as a client would, and records each call and its end in the history. A call goes through the gate of the
-// process like everything else, so a dead process answers nobody.
+// Calls a node as a client would, and records each call and its outcome in the history. Like all other input, a call
+// passes through the process gate, so a dead process never responds.
 import type { NodeId } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
@@ -19,7 +19,7 @@ export type CallerAction<Command, SM> =
       readonly type: 'propose'
       readonly commands: readonly Command[]
       readonly asMany: boolean
-      /** Through a session of the client. @defaultValue false */
+      /** Whether to propose through a client session. @defaultValue false */
       readonly isOnce?: boolean | undefined
       readonly input: unknown
     }
@@ -32,7 +32,7 @@ export type CallerAction<Command, SM> =
       readonly input: unknown
     }
 
-/** A call as a plan records it. */
+/** A call, as recorded in a plan. */
 export interface MadeCall<Command> {
   readonly client: number
   readonly action: CallerAction<Command, never>
@@ -46,13 +46,18 @@ interface CallerOptions<Command> {
   readonly history: History
   readonly invariants: Invariants
   readonly encode: (command: Command) => Uint8Array
-  /** Gives the node a copy of each command, and overwrites it as soon as `propose` has returned: it belongs to the caller again (H96). */
+  /**
+   * Passes the node a copy of each command and overwrites the copy as soon as `propose` returns, since the caller then
+   * owns it again (H96).
+   */
   readonly lend?: { copy(command: Command): Command; scribble(command: Command): void } | undefined
   /** Notified of each call before it is made. */
   readonly onCall?: ((on: NodeId, call: MadeCall<Command>) => void) | undefined
-  /** Rate of the slowest clock of the cluster. Staleness and deadlines are measured by clocks that differ. */
+  /**
+   * Rate of the slowest clock in the cluster. Needed because staleness and deadlines are measured on drifting clocks.
+   */
   readonly slowestRate: number
-  /** Compares the value of a read with the state at its index. Returns what is wrong, or null. */
+  /** Compares the value of a read with the state at its index. Returns a description of the mismatch, or null. */
   readonly checkValue?: ((index: number, value: unknown) => string | null) | undefined
 }
 
@@ -66,7 +71,7 @@ interface Call<Command, Result, SM extends StateMachine<Command, Result>> {
 /** How late a call may settle after its deadline, in ms. Nodes check deadlines at intervals. */
 const DEADLINE_SLACK_MS = 50
 
-/** The clients' side of a simulation. */
+/** The client side of a simulation. */
 export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
   readonly #options: CallerOptions<Command>
   readonly #sessions = new Map<string, Session<Command, Result>>()
@@ -75,7 +80,10 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
     this.#options = options
   }
 
-  /** Makes the call when the process takes it. `onEnd` is called when it has settled, and never if the process dies first. */
+  /**
+   * Makes the call once the process accepts input. `onEnd` is called when the call settles, and never if the process
+   * dies first.
+   */
   call(call: Call<Command, Result, SM>, onEnd: (record: CallRecord) => void = () => {}): void {
     const incarnation = call.process.current
     if (incarnation === null) return
@@ -135,7 +143,10 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
     )
   }
 
-  /** Each client has its own session for each incarnation of a node. Two clients that shared one would use each other's numbers. */
+  /**
+   * Each client has its own session per incarnation of a node. Clients that shared a session would reuse each other's
+   * sequence numbers.
+   */
   async #proposeOnce(
     { node, number }: Incarnation<Command, Result, SM>,
     client: number,
@@ -146,7 +157,8 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
     const id = `client-${client}.${node.id}.${number}`
     const endMs = timeline.nowMs + timeoutMs
     const session = this.#sessions.get(id) ?? (await node.openSession({ id, timeoutMs }))
-    // Two calls may have opened the session. Two objects for one session would give the same number to two commands.
+    // Two concurrent calls may have opened the session. Two objects for one session would assign duplicate sequence
+    // numbers.
     const only = this.#sessions.get(id) ?? session
     this.#sessions.set(id, only)
     try {

@@ -1,4 +1,4 @@
-// The members that a simulated cluster begins with: how many, their names, and whether a configuration holds all of them.
+// The initial members of a simulated cluster: their number, their ids, and whether a configuration includes them all.
 import type { MemberSpec } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { HeldConfiguration } from '../checkers/committed-log.js'
@@ -8,7 +8,7 @@ import { VirtualNetwork } from '../world/virtual-network.js'
 /** Maximum number of voters, and of nodes, in a simulated cluster. */
 export const MAX_VOTERS = 7
 
-/** The bootstrap list. @throws RaftError RAFT_INVALID_OPTION */
+/** Returns the bootstrap list for a cluster shape. @throws RaftError RAFT_INVALID_OPTION */
 export function bootstrapOf(shape: ClusterShape): readonly MemberSpec[] {
   checkShape(shape)
   const { voters, learners = 0 } = shape
@@ -19,7 +19,7 @@ export function bootstrapOf(shape: ClusterShape): readonly MemberSpec[] {
   })
 }
 
-/** Whether all listed nodes are members with their listed suffrage, and no change is under way. */
+/** Returns whether all listed nodes are members with their listed suffrage, and the configuration is not joint. */
 export function holdsAll(held: HeldConfiguration | null | undefined, listed: readonly MemberSpec[]): boolean {
   if (held === null || held === undefined || held.configuration.votersOutgoing.length > 0) return false
   const { members } = held.configuration

@@ -1,4 +1,4 @@
-// A read-only view of a simulated cluster: which nodes there are, what each holds, which one leads.
+// A read-only view of a simulated cluster: its nodes, their stored state, and the leader.
 import type { NodeId } from '../../core/types.js'
 import type { ConfigurationChecker } from '../checkers/configuration-checker.js'
 import type { DiskPast } from '../disk/disk-past.js'
@@ -13,7 +13,7 @@ export interface ProcessView {
 }
 
 export interface ClusterView {
-  /** The leader of the latest term, if it still runs and still considers itself the leader. */
+  /** The leader of the latest term, if it is still running and still considers itself the leader. */
   readonly leader: ProcessView | null
   readonly processes: readonly ProcessView[]
   readonly invariants: { readonly configurations: Pick<ConfigurationChecker, 'newest' | 'version'> }

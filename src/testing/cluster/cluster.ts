@@ -1,5 +1,5 @@
-// A simulated cluster: its processes, the network between them, the judge, and the loop that runs one event at a time. It
-// decides nothing by itself: a workload, a nemesis or a fault plan tells it what to do.
+// A simulated cluster: its processes, the network between them, the invariant checker, and the loop that runs one event
+// at a time. It makes no decisions of its own, and is driven by a workload, a nemesis or a fault plan.
 import type { Message } from '../../core/messages.js'
 import type { MemberSpec, NodeId, Role } from '../../core/types.js'
 import type { Codec } from '../../interfaces/codec.js'
@@ -31,13 +31,16 @@ import { hasLostStore, judgeHello } from './wiped-disk.js'
 import type { LinkFaults } from '../world/link-faults.js'
 import { VirtualNetwork, type VirtualNetworkOptions } from '../world/virtual-network.js'
 
-/** Election timeouts within which a cluster without faults is founded. */
+/** Number of election timeouts within which a fault-free cluster must bootstrap. */
 const FOUNDING_TIMEOUTS = 10
 
-/** Delay of a trap, ms. A plan that repeats the harm then does it in the same order. */
+/**
+ * Delay before an `onNext` callback runs, in ms. It ensures that a plan that replays the fault keeps the same event
+ * order.
+ */
 const TRAP_DELAY_MS = 0.001
 
-/** A node takes a role, or a snapshot of the leader begins to replace its log and state, or has done so. */
+/** A trigger for `onNext`: a node assumes a role, or starts or finishes installing the leader's snapshot. */
 type Moment = Role | 'installing' | 'installed'
 
 interface ClusterSettings<Command, Result, SM extends StateMachine<Command, Result>> {
@@ -50,16 +53,19 @@ interface ClusterSettings<Command, Result, SM extends StateMachine<Command, Resu
   readonly onLife?: ProcessOptions<Command, Result, SM>['onLife']
   readonly placeOf?: ProcessOptions<Command, Result, SM>['placeOf']
   readonly random: SimulationRandom
-  /** How far apart the rates of two clocks are at most. By default a tenth each way, as far as Linux lets a time service slew. @defaultValue 0.2 */
+  /**
+   * Maximum difference between the rates of two clocks. The default of ±10% is the most that Linux lets a time service
+   * slew. @defaultValue 0.2
+   */
   readonly maxClockDriftRatio?: number | undefined
   readonly carry?: VirtualNetworkOptions['carry']
-  /** How the disks hold logs. @defaultValue 'entries' */
+  /** Storage format of the logs on the disks. @defaultValue 'entries' */
   readonly storedAs?: StoredAs | undefined
-  /** Each life of a node draws an election timeout of its own. @defaultValue false */
+  /** Whether each incarnation of a node draws its own election timeout. @defaultValue false */
   readonly mixesTimings?: boolean | undefined
-  /** Nodes speak by the shipped TCP transport, over virtual sockets. @defaultValue false */
+  /** Whether nodes use the built-in TCP transport, over virtual sockets. @defaultValue false */
   readonly usesTcp?: boolean | undefined
-  /** Gets the full trace. */
+  /** Receives the full trace. */
   readonly traceWriter?: TraceWriter | null | undefined
 }
 
@@ -69,20 +75,20 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   readonly network: VirtualNetwork
   readonly invariants: Invariants
   readonly history: History
-  /** Ms of a clock in one ms of the simulation. */
+  /** Range of clock rates, in clock ms per simulated ms. */
   readonly clockRates: { readonly slowest: number; readonly fastest: number }
   readonly #traps = new Map<Moment, (id: NodeId) => void>()
   readonly coverage: Coverage = new Coverage()
-  /** The changes of the membership that were asked for. */
+  /** The requested membership changes. */
   readonly changes: MembershipChanges
   readonly oldDisks: OldDisks = new OldDisks(this)
-  /** Told of each message that is about to arrive. */
+  /** Called just before each message is delivered. */
   onArrival: ((from: NodeId, to: NodeId, message: Message) => void) | null = null
   readonly #injector: Injector<Command, Result, SM>
   #processes: readonly SimulatedProcess<Command, Result, SM>[]
   readonly #listed: readonly MemberSpec[]
   readonly #electionTimeoutMs: number
-  /** Entries that a range holds at most. */
+  /** Maximum number of entries in one AppendEntries range. */
   readonly appendEntries: number
   readonly #createProcess: (id: NodeId, isListed: boolean) => SimulatedProcess<Command, Result, SM>
   #diskSpeed: DiskSpeed = CALM_DISK
@@ -148,14 +154,14 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     this.changes = new MembershipChanges({ ...judges, electionTimeoutMs: this.#electionTimeoutMs, wasWiped })
   }
 
-  /** Called with each fault. */
+  /** Called with each injected fault. */
   onInject: ((fault: FaultKind) => void) | null = null
 
   get nowMs(): number {
     return this.timeline.nowMs
   }
 
-  /** In the order of their ids. */
+  /** All processes, sorted by id. */
   get processes(): readonly SimulatedProcess<Command, Result, SM>[] {
     return this.#processes
   }
@@ -168,12 +174,14 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     return this.#listed.some(({ id }) => id === node)
   }
 
-  /** Whether these nodes include all that are listed. Until the cluster is founded, it needs every one of them. */
+  /**
+   * Returns whether `nodes` includes every node in the bootstrap list. All of them are needed to bootstrap the cluster.
+   */
   canFound(nodes: readonly NodeId[]): boolean {
     return this.#listed.every(({ id }) => nodes.includes(id))
   }
 
-  /** The process that leads the latest term, if it still runs and still considers itself the leader. */
+  /** The leader of the latest term, if it is still running and still considers itself the leader. */
   get leader(): SimulatedProcess<Command, Result, SM> | null {
     const process = this.processes.find(({ id }) => id === this.invariants.latestLeader)
     return process?.current?.witness.state?.role === 'leader' ? process : null
@@ -183,17 +191,17 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     return id === 'leader' ? this.leader : (this.processes.find((process) => process.id === id) ?? null)
   }
 
-  /** Events so far. */
+  /** Number of events so far. */
   get eventCount(): number {
     return this.invariants.eventNumber
   }
 
-  /** Faults so far, including those of single messages. */
+  /** Number of faults so far, including per-message faults. */
   get faultCount(): number {
     return this.coverage.sumOf('fault.')
   }
 
-  /** Runs events until `untilMs`, until `isDone` after an event, until a violation, or until none is left. */
+  /** Runs events until `untilMs` is reached, `isDone` returns true, a violation is detected, or no events remain. */
   run(untilMs: number, isDone: () => boolean = () => false): Promise<void> {
     return runTurns(() => {
       if (this.invariants.violation !== null || isDone()) return false
@@ -206,13 +214,13 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     for (const process of this.processes) process.start()
   }
 
-  /** Whether all listed nodes were members at some time. */
+  /** Whether any committed configuration has included all nodes of the bootstrap list. */
   get wasFounded(): boolean {
     return this.invariants.committed.configurations.some((held) => holdsAll(held, this.#listed))
   }
 
   /**
-   * Runs until all listed nodes are members. Without faults that must not take long.
+   * Runs until all nodes of the bootstrap list are members. Without faults, this must happen quickly.
    * @param staggerMs - time within which all processes start
    */
   async untilFounded(staggerMs = 0): Promise<void> {
@@ -228,7 +236,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     if (!isFounded()) this.invariants.fail('liveness', `no liveness: the cluster is not founded within ${withinMs} ms`)
   }
 
-  /** Carries out a fault now. It does nothing if there is no such leader or running process. */
+  /** Injects a fault now. A no-op if the targeted leader or running process does not exist. */
   inject(fault: FaultKind): void {
     const fields = { fault: JSON.stringify(fault) }
     this.trace.record(this.nowMs, 'world', 'fault', fields)
@@ -247,7 +255,9 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     this.network.setLinks(links)
   }
 
-  /** Nodes whose disks still hold what they promised. Without a majority of them the cluster can't go on. */
+  /**
+   * Nodes whose disks still hold everything they acknowledged. The cluster needs a majority of these to make progress.
+   */
   get soundIds(): readonly NodeId[] {
     const newest = this.invariants.configurations.newest?.configuration
     return this.processes
@@ -255,12 +265,12 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       .map(({ id }) => id)
   }
 
-  /** Calls `act` once, right after the next node that comes to that moment. */
+  /** Calls `act` once, right after the next node reaches `moment`. */
   onNext(moment: Moment, act: (id: NodeId) => void): void {
     this.#traps.set(moment, act)
   }
 
-  /** Starts an unlisted node, which waits to be added. Does nothing if the node exists already. */
+  /** Starts a node that is not in the bootstrap list and waits to be added. A no-op if the node already exists. */
   join(id: NodeId): void {
     if (this.process(id) !== null) return
     const process = this.#createProcess(id, false)

@@ -1,5 +1,5 @@
-// Checks each field of a fault, so that a misspelled fault never looks like one that did no harm. `inject.ts` carries faults
-// out.
+// Validates each field of a fault, so that a misspelled fault is never mistaken for a harmless one. Faults are injected
+// by `inject.ts`.
 import { FAULT_TYPES, type FaultKind } from './fault-plan.js'
 import {
   checkArray,
@@ -14,7 +14,7 @@ import {
 } from '../../option-checks.js'
 import { withArticle } from '../../values.js'
 
-/** Ids that a simulated cluster can have. Naming one that a smaller cluster lacks is not an error. */
+/** Valid node ids in a simulated cluster. Naming an id that a smaller cluster lacks is not an error. */
 const NODE_ID = /^n[1-7]$/
 
 type FieldCheck = (name: string, value: unknown) => void
@@ -24,7 +24,7 @@ const ASKED: Readonly<Record<'via' | 'timeoutMs', FieldCheck>> = {
   timeoutMs: optional(checkMs),
 }
 
-/** The fields of each type other than `type`. */
+/** Validators for the fields of each fault type, except `type` itself. */
 const FIELDS: Readonly<Record<FaultKind['type'], Readonly<Record<string, FieldCheck>>>> = {
   crash: { node: checkTarget, afterEffects: optional((name, value) => checkCount(name, value, 0)) },
   restart: { node: checkTarget },
@@ -58,7 +58,7 @@ const FIELDS: Readonly<Record<FaultKind['type'], Readonly<Record<string, FieldCh
   wipe: { node: checkTarget },
   copyDisk: { node: checkTarget },
   putBack: { node: checkTarget },
-  // The cluster knows the range.
+  // Validated by the cluster, which knows the allowed range.
   clockRate: { node: checkTarget, ratio: () => {} },
   wallClock: { node: checkTarget, aheadMs: checkDifference },
   clog: { from: checkNode, to: checkNode, forMs: checkMs },
@@ -67,7 +67,7 @@ const FIELDS: Readonly<Record<FaultKind['type'], Readonly<Record<string, FieldCh
   stranger: { node: checkTarget },
 }
 
-/** @param name - of the option, for the message. @throws RaftError RAFT_INVALID_OPTION */
+/** @param name - option name, for the error message. @throws RaftError RAFT_INVALID_OPTION */
 export function checkFaultKind(name: string, value: unknown, otherFields: readonly string[] = []): void {
   const fault = checkObject(name, value, 'an object such as { type: "crash", node: "leader" }')
   const [type] = checkFaultTypes(`${name}.type`, [typeof fault.type === 'string' ? fault.type : show(fault.type)])

@@ -1,7 +1,10 @@
-// Faults as data, so that a test can print, keep and replay them. `inject.ts` carries them out.
+// Faults as plain data, so that a test can print, store and replay them. `inject.ts` injects them.
 import type { NodeId } from '../../core/types.js'
 
-/** How a membership change is requested: at the node `via`, otherwise at the leader, otherwise at any running node. */
+/**
+ * Options of a membership change. The request goes to the node `via`, otherwise to the leader, otherwise to any running
+ * node.
+ */
 export interface Asked {
   readonly via?: NodeId
   /** @defaultValue 20 election timeouts */
@@ -11,52 +14,60 @@ export interface Asked {
 /** A membership change. */
 export type ChangeFault = Extract<FaultKind, { type: 'add' | 'promote' | 'demote' | 'remove' | 'members' }>
 
-/** What can happen to a simulated cluster. `leader` means the node that leads at that moment. */
+/** A fault that can be injected into a simulated cluster. `leader` selects the node that is leader at that moment. */
 export type FaultKind =
-  /** Starts a node that is down. A full disk has space again. */
+  /** Starts a node that is down, and frees space on its disk if it is full. */
   | { readonly type: 'restart'; readonly node: NodeId | 'leader' }
-  /** Kills a node at once, or in place of the effect (a message sent, a write begun) after the next `afterEffects`. */
+  /**
+   * Kills a node immediately, or just before the effect (a send or a write) that follows the next `afterEffects`
+   * effects.
+   */
   | { readonly type: 'crash'; readonly node: NodeId | 'leader'; readonly afterEffects?: number }
   /** Until the node restarts: `failWrite` fails one write, `fullDisk` fails them all, `hangDisk` makes them hang. */
   | { readonly type: 'hangDisk' | 'failWrite' | 'fullDisk'; readonly node: NodeId | 'leader' }
-  /** Permanently damages a durable entry. Does nothing if the cluster couldn't continue with the other nodes. */
+  /** Permanently corrupts a durable entry. Does nothing if the remaining nodes could not make progress. */
   | { readonly type: 'rotDisk'; readonly node: NodeId | 'leader' }
   /**
-   * Kills the process and empties its disk. `restart` brings the node back with a new store, which the other members
-   * refuse until the node is removed and added again. Does nothing if the cluster couldn't continue with the other
-   * nodes.
+   * Kills the process and erases its disk. `restart` brings the node back with a new store, which the other members
+   * reject until the node is removed and re-added. Does nothing if the remaining nodes could not make progress.
    */
   | { readonly type: 'wipe'; readonly node: NodeId | 'leader' }
-  /** Copies everything that is durable on its disk, for `putBack`. The node notices nothing. */
+  /** Copies the durable contents of the node's disk, for a later `putBack`. The node is unaffected. */
   | { readonly type: 'copyDisk'; readonly node: NodeId | 'leader' }
   /**
-   * Kills the process and replaces its disk with the latest copy; `restart` brings the node back. The disk is left
-   * unchanged if there is no copy, or if the cluster would have more than the one old disk that it tolerates.
+   * Kills the process and rolls its disk back to the latest copy; `restart` brings the node back. The disk is left
+   * unchanged if there is no copy, or if the cluster would exceed the single rolled-back disk that it tolerates.
    */
   | { readonly type: 'putBack'; readonly node: NodeId | 'leader' }
-  /** Sets how many ms its monotonic clock counts in one ms of the simulation, from 0.9 to 1.1 (`maxClockDriftRatio` between two nodes). */
+  /**
+   * Sets the rate of the node's monotonic clock, in ms per simulated ms, from 0.9 to 1.1 (`maxClockDriftRatio` between
+   * two nodes).
+   */
   | { readonly type: 'clockRate'; readonly node: NodeId; readonly ratio: number }
-  /** Sets its wall clock ahead by this many ms from now on. A negative value sets it back, and 0 corrects it. */
+  /** Offsets the node's wall clock by `aheadMs` from now on. A negative value sets it back, and 0 corrects it. */
   | { readonly type: 'wallClock'; readonly node: NodeId | 'leader'; readonly aheadMs: number }
-  /** Holds back all messages in one direction; then they arrive together. */
+  /** Holds back all messages in one direction for `forMs`, then delivers them in a burst. */
   | { readonly type: 'clog'; readonly from: NodeId; readonly to: NodeId; readonly forMs: number }
-  /** Limits its bandwidth in each direction for a while: 1,000 is 1 Mbit/s. Entries and snapshots queue up. */
+  /** Limits the node's bandwidth in each direction for `forMs`; 1,000 is 1 Mbit/s. Entries and snapshots queue up. */
   | { readonly type: 'slowLine'; readonly node: NodeId; readonly kbitPerSecond: number; readonly forMs: number }
-  /** A node of another cluster, or of another version, connects. */
+  /** Simulates a connection from a node of another cluster or with an unsupported protocol version. */
   | { readonly type: 'stranger'; readonly node: NodeId | 'leader' }
-  /** A graceful stop; `restart` brings the node back. */
+  /** Stops the node gracefully; `restart` brings it back. */
   | { readonly type: 'stop'; readonly node: NodeId | 'leader' }
-  /** Asks a leader to hand over to `to`, or to the best voter. A node that doesn't lead refuses. */
+  /**
+   * Asks a leader to transfer leadership to `to`, or to the best voter. A node that is not the leader rejects the
+   * request.
+   */
   | { readonly type: 'transfer'; readonly node: NodeId | 'leader'; readonly to?: NodeId }
-  /** Asks a node for a snapshot of its state. */
+  /** Asks a node to take a snapshot. */
   | { readonly type: 'snapshot'; readonly node: NodeId | 'leader' }
   /** Adds a node as a member. A node that doesn't exist yet is started, without a bootstrap list. */
   | ({ readonly type: 'add'; readonly node: NodeId; readonly suffrage?: 'voter' | 'learner' } & Asked)
-  /** Makes a learner a voter, a voter a learner, or removes a member. The process of a removed member keeps running. */
+  /** Promotes a learner, demotes a voter, or removes a member. The process of a removed member keeps running. */
   | ({ readonly type: 'promote' | 'demote' | 'remove'; readonly node: NodeId | 'leader' } & Asked)
   /** Makes these nodes the only members. Nodes that don't exist yet are started. */
   | ({ readonly type: 'members'; readonly voters: readonly NodeId[]; readonly learners?: readonly NodeId[] } & Asked)
-  /** Nothing reaches the process for a while, then everything at once. */
+  /** Pauses the process for `forMs`, then delivers all its pending events in a burst. */
   | { readonly type: 'pause'; readonly node: NodeId | 'leader'; readonly forMs: number }
   /** Like `pause`, but the monotonic clock stops too, as on a suspended machine. */
   | { readonly type: 'suspend'; readonly node: NodeId | 'leader'; readonly forMs: number }
@@ -64,11 +75,11 @@ export type FaultKind =
   | { readonly type: 'resume'; readonly node: NodeId }
   /** Only nodes in the same group can reach each other. */
   | { readonly type: 'partition'; readonly groups: readonly (readonly NodeId[])[] }
-  /** Cuts one direction. */
+  /** Drops messages in one direction between two nodes. */
   | { readonly type: 'cut'; readonly from: NodeId; readonly to: NodeId }
-  /** Ends every partition, cut and slow line, and every address fault. */
+  /** Clears all `partition`, `cut`, `slowLine` and `address` faults. */
   | { readonly type: 'heal' }
-  /** Ends the connection between two nodes. Both ends notice. */
+  /** Resets the connection between two nodes. Both ends are notified. */
   | { readonly type: 'reset'; readonly nodes: readonly [NodeId, NodeId] }
   /**
    * For a while nothing answers at the node's address (`silent`), its name doesn't resolve (`unknown`), or another node
@@ -80,21 +91,21 @@ export type FaultKind =
       readonly is: 'silent' | 'unknown' | 'taken'
       readonly forMs: number
     }
-  /** Until `heal`, larger messages can't reach or leave the node, as with a wrong MTU. */
+  /** Drops messages larger than `maxBytes` to and from the node until `heal`, as with an MTU mismatch. */
   | { readonly type: 'narrowPort'; readonly node: NodeId | 'leader'; readonly maxBytes: number }
-  /** Sets how long writes take from now on. */
+  /** Sets the disk's write latency from now on. */
   | {
       readonly type: 'slowDisk'
       readonly node: NodeId | 'leader'
       readonly writeMs: readonly [min: number, max: number]
     }
-  /** Sets what all links do from now on. */
+  /** Sets the loss, duplication and latency of all links from now on. */
   | {
       readonly type: 'link'
       readonly lossRatio: number
       readonly duplicateRatio: number
       readonly latencyMs: readonly [min: number, max: number]
-      /** Fraction of messages that arrive damaged and end their connection. @defaultValue 0 */
+      /** Fraction of messages that arrive corrupted, which closes their connection. @defaultValue 0 */
       readonly damageRatio?: number
     }
 
@@ -141,9 +152,9 @@ export const FAULT_TYPES: readonly FaultKind['type'][] = Object.freeze(Object.ke
 /** A fault and when it happens, in simulated ms. */
 export type Fault = { readonly atMs: number } & FaultKind
 
-/** What happens to a simulated cluster, and when. */
+/** A schedule of faults for a simulated cluster. */
 export interface FaultPlan {
-  /** In any order. */
+  /** The faults, in any order. */
   readonly faults: readonly Fault[]
 }
 
@@ -153,7 +164,7 @@ export type ClusterOptions = {
   readonly electionTimeoutMs?: number | undefined
   /** How often a leader sends heartbeats, in ms. */
   readonly heartbeatIntervalMs?: number | undefined
-  /** How long a write may take before a leader hands over. */
+  /** How long a write may take before a leader transfers leadership, in ms. */
   readonly storageStallMs?: number | undefined
   /** Limits on queues, buffers and messages. */
   readonly limits?: import('../../node/options/limits.js').Limits | undefined
@@ -161,12 +172,12 @@ export type ClusterOptions = {
   readonly snapshot?: import('../../node/options/snapshot-policy.js').SnapshotPolicy | undefined
 }
 
-/** How large a simulated cluster is, and how its nodes are configured. */
+/** The size of a simulated cluster and the options of its nodes. */
 export interface ClusterShape {
-  /** 1 to 7. */
+  /** Number of voters, 1 to 7. */
   readonly voters: number
-  /** Their ids follow those of the voters. Together there are at most 7. @defaultValue 0 */
+  /** Number of learners. Their ids follow those of the voters, and the cluster has at most 7 nodes. @defaultValue 0 */
   readonly learners?: number | undefined
-  /** Options of every node. */
+  /** Options applied to every node. */
   readonly options: ClusterOptions
 }

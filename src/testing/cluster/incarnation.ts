@@ -1,23 +1,23 @@
-// One life of a simulated node: everything that is lost in a crash.
+// One incarnation of a simulated node: all the state that is lost in a crash.
 import type { RaftNode } from '../../node/raft-node.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { VirtualClock } from '../world/virtual-clock.js'
 import type { VirtualTransport } from '../world/virtual-network.js'
 import type { NodeObserver } from '../checkers/node-observer.js'
 
-/** One life of a node, from its start to its crash. */
+/** One run of a node, from start to crash. */
 export interface Incarnation<Command, Result, SM> {
   readonly number: number
   readonly node: RaftNode<Command, Result>
   readonly stateMachine: SM
-  /** Commands as the state machine wants them in the log, where it changes them. */
+  /** The commands as rewritten by the state machine's `beforePropose`, if it has one. */
   readonly prepared: Command[]
   readonly gate: ProcessGate
   readonly transport: VirtualTransport
   readonly clock: VirtualClock
   readonly witness: NodeObserver
-  /** Pauses so far. A call may be late if there was one meanwhile. */
+  /** Number of pauses so far. A call may miss its deadline if the process paused while it was open. */
   pauseCount: number
-  /** When its clock stopped, in simulated ms; null while it runs. */
+  /** Time at which the process's clock was suspended, in simulated ms; null while it is running. */
   suspendedSinceMs: number | null
 }

@@ -1,5 +1,5 @@
-// Carries out the faults that `fault-plan.ts` describes on a simulated cluster. The only random choice is a stranger's
-// disguise.
+// Injects the faults defined in `fault-plan.ts` into a simulated cluster. The only random choice is the identity that a
+// `stranger` fault presents.
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
@@ -16,7 +16,7 @@ import { knock } from './stranger.js'
 import { CALM_LINKS } from '../world/link-faults.js'
 import type { VirtualNetwork } from '../world/virtual-network.js'
 
-/** What it needs of the cluster. */
+/** The parts of the cluster that the injector needs. */
 interface FaultTarget<Command, Result, SM extends StateMachine<Command, Result>> extends ClusterView {
   readonly network: VirtualNetwork
   readonly coverage: Coverage
@@ -27,10 +27,10 @@ interface FaultTarget<Command, Result, SM extends StateMachine<Command, Result>>
   readonly clockRates: { readonly slowest: number; readonly fastest: number }
   readonly leader: SimulatedProcess<Command, Result, SM> | null
   readonly processes: readonly SimulatedProcess<Command, Result, SM>[]
-  /** Nodes whose disks still hold what they promised. */
+  /** Nodes whose disks still hold everything they acknowledged. */
   readonly soundIds: readonly NodeId[]
   process(id: NodeId | 'leader'): SimulatedProcess<Command, Result, SM> | null
-  /** Starts an unlisted node, unless it exists already. */
+  /** Starts a node that is not in the bootstrap list, unless it already exists. */
   join(id: NodeId): void
 }
 
@@ -38,7 +38,7 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
   readonly #cluster: FaultTarget<Command, Result, SM>
   readonly #strangers: SimulationRandom
 
-  /** @param strangers - decides what a stranger pretends to be */
+  /** @param strangers - chooses the identity that a `stranger` fault presents */
   constructor(cluster: FaultTarget<Command, Result, SM>, strangers: SimulationRandom) {
     this.#cluster = cluster
     this.#strangers = strangers
@@ -83,7 +83,7 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
       case 'crash':
         return fault.afterEffects === undefined ? process.crash() : process.crashAfter(fault.afterEffects)
       case 'restart':
-        // The process of a node that failed by itself still exists. The restart ends it first.
+        // A node that failed on its own still has a process, which must be killed before the restart.
         if (process.state === 'failed') process.crash()
         process.disk.free()
         return process.start()
@@ -127,8 +127,8 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
   }
 
   /**
-   * Never wipes the last listed node that wasn't wiped yet: with only empty stores the listed nodes would create a new
-   * cluster.
+   * Wipes the disk, unless it is the last intact one in the bootstrap list: with only empty stores, the listed nodes
+   * would bootstrap a new cluster.
    */
   #wipe(process: SimulatedProcess<Command, Result, SM>): void {
     const isLeft = this.#cluster.processes.some(
@@ -137,7 +137,7 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
     if (isLeft || !this.#cluster.isListed(process.id)) process.wipe()
   }
 
-  /** Does nothing if the cluster couldn't continue with the other nodes. */
+  /** Injects a disk fault, unless the remaining nodes could not make progress. */
   #harmDisk({ id }: SimulatedProcess<Command, Result, SM>, harm: () => void): void {
     const soundAfter = this.#cluster.soundIds.filter((other) => other !== id)
     if (canGoOn(this.#cluster, soundAfter)) harm()
@@ -163,7 +163,10 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
     process.clocks.setRate(ratio)
   }
 
-  /** Does nothing to an old disk that has yet to start: it takes its boot count from that clock, so that would be a second failure. */
+  /**
+   * Skips a node whose rolled-back disk has not started yet. Its boot count comes from the wall clock, so a jump would
+   * be a second failure.
+   */
   #setWallClock({ disk, clocks, isUp }: SimulatedProcess<Command, Result, SM>, aheadMs: number): void {
     if (isUp || disk.past.forgotten === null) clocks.setWall(aheadMs)
   }

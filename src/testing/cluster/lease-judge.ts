@@ -1,5 +1,5 @@
-// While a node answers reads by its lease, no other node may become leader (thesis §6.4.1). Checked whenever a node begins to
-// lead.
+// Checks that no node becomes leader while another still serves lease reads (thesis §6.4.1). Runs whenever a node is
+// elected.
 import { hasJumped } from '../../core/clocks.js'
 import type { NodeId, Term } from '../../core/types.js'
 import type { RaftNode } from '../../node/raft-node.js'
@@ -25,11 +25,11 @@ export function checkLeases(elected: NodeId, processes: readonly Process[], inva
   }
 }
 
-/** The term of the lease by which a node answers reads now; null if it has none or is paused. */
+/** Returns the term of the lease under which the node currently serves reads, or null if it has none or is paused. */
 function leaseTermOf({ witness, gate, clock, node }: Watched): Term | null {
   const { coreState } = witness
   if (coreState === null || gate.isPaused || gate.isDead) return null
-  // It was suspended, and will notice that before it answers.
+  // The node was suspended, and will detect the clock jump before it serves a read.
   if (hasJumped(coreState, { now: clock.now(), wallTime: clock.wallTime() })) return null
   const { leaseRemainingMs, currentTerm } = node.status()
   return leaseRemainingMs > 0 ? currentTerm : null

@@ -1,14 +1,14 @@
-// The clocks of one machine: how fast they run, and how far its wall clock was set ahead. Both outlive its processes.
+// The clocks of one machine: their rate and the wall clock offset. Both persist across process restarts.
 import type { SimulationRandom } from '../base/prng.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { Timeline } from '../world/timeline.js'
 import { SIMULATION_EPOCH_MS, VirtualClock } from '../world/virtual-clock.js'
 
-/** How far a process's wall clock may be off without any fault, in ms. */
+/** Maximum wall clock skew of a process when no fault is injected, in ms. */
 const MAX_SKEW_MS = 500
 
 interface MachineClocksOptions {
-  /** Local ms in one ms of the simulation. */
+  /** Clock rate, in local ms per simulated ms. */
   readonly rate: number
   /** Clock of the current process, or null. */
   readonly current: () => VirtualClock | null
@@ -27,19 +27,19 @@ export class MachineClocks {
     this.#record = record
   }
 
-  /** The clock of a new process. Its monotonic one starts at an arbitrary value. */
+  /** Creates the clock of a new process. Its monotonic time starts at an arbitrary value. */
   create(timeline: Timeline, gate: ProcessGate, random: SimulationRandom): VirtualClock {
     const startsAtMs = Math.floor(random.between(0, 1_000_000))
     const skewMs = random.integer(-MAX_SKEW_MS, MAX_SKEW_MS) + this.#wallAheadMs
     return new VirtualClock({ timeline, gate, startsAtMs, rate: this.#rate, skewMs })
   }
 
-  /** The earliest time that the wall clock of a process shows if it starts at `nowMs` of the simulation. */
+  /** Returns the earliest wall time that a process can see if it starts at simulated time `nowMs`. */
   earliestWallMs(nowMs: number): number {
     return SIMULATION_EPOCH_MS + Math.floor(nowMs) + this.#wallAheadMs - MAX_SKEW_MS
   }
 
-  /** @param rate - within the drift that the nodes allow for */
+  /** @param rate - must be within the drift that the nodes tolerate */
   setRate(rate: number): void {
     this.#rate = rate
     this.#record('clockRate', { rate })
@@ -47,7 +47,8 @@ export class MachineClocks {
   }
 
   /**
-   * The wall clock jumps: from now on it is off by `aheadMs`, which may be negative, on top of its initial small error.
+   * Makes the wall clock jump. From now on it is offset by `aheadMs`, which may be negative, in addition to its initial
+   * skew.
    */
   setWall(aheadMs: number): void {
     const jumpMs = aheadMs - this.#wallAheadMs

@@ -1,5 +1,6 @@
-// Asks nodes of a simulated cluster for membership changes, as an operator would, and compares the answers with the
-// committed log. Each call settles in time, and one that resolves was committed as it was asked for.
+// Requests membership changes from the nodes of a simulated cluster, as an operator would, and checks the results
+// against the committed log. Each call must settle in time, and a call that resolves must have been committed as
+// requested.
 import { isDeepStrictEqual } from 'node:util'
 import type { Configuration, MemberSpec, NodeId } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
@@ -15,13 +16,13 @@ import type { Timeline } from '../world/timeline.js'
 import { VirtualNetwork } from '../world/virtual-network.js'
 import { withArticle } from '../../values.js'
 
-/** How long a change may take by default, in election timeouts. */
+/** Default timeout of a change, in election timeouts. */
 const CHANGE_TIMEOUTS = 20
 
 /** How late a call may settle after its deadline, in ms. Nodes check deadlines at intervals. */
 const DEADLINE_SLACK_MS = 50
 
-/** Codes that mean a bug in the library, not a bad request. */
+/** Error codes that indicate a bug in the library rather than a bad request. */
 const DAMNING_CODES: readonly string[] = ['RAFT_INVARIANT', 'RAFT_CORRUPTION', 'RAFT_IDENTITY', 'RAFT_STATE_MACHINE']
 
 interface ChangesWorld {
@@ -30,18 +31,18 @@ interface ChangesWorld {
   readonly coverage: Coverage
   readonly electionTimeoutMs: number
   readonly slowestRate: number
-  /** Whether the node lost its store. The cluster then refuses it with RAFT_IDENTITY, which is correct. */
+  /** Whether the node lost its store, in which case the cluster correctly rejects it with RAFT_IDENTITY. */
   readonly wasWiped: (node: NodeId) => boolean
 }
 
 interface OpenChange {
   readonly node: NodeId
-  /** Whether its process ran all the time, so that the call has to end. */
+  /** Whether the process has run without interruption, in which case the call must settle. */
   readonly isHeard: () => boolean
   readonly abort: AbortController
 }
 
-/** The changes of one cluster. */
+/** Tracks the membership changes of one cluster. */
 export class MembershipChanges {
   readonly #world: ChangesWorld
   readonly #open = new Set<OpenChange>()
@@ -51,12 +52,12 @@ export class MembershipChanges {
     this.#world = world
   }
 
-  /** Whether anything was ever asked. */
+  /** Whether any change has been requested. */
   get wereAsked(): boolean {
     return this.#wereAsked
   }
 
-  /** Asks `process`. The caller has replaced the word `leader` by an id. */
+  /** Sends the change request to `process`. The caller must already have resolved `leader` to a node id. */
   ask<Command, Result, SM extends StateMachine<Command, Result>>(
     process: SimulatedProcess<Command, Result, SM>,
     fault: ChangeFault,

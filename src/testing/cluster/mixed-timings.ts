@@ -1,5 +1,5 @@
-// The timings of one life of a simulated node: those of the cluster or, if asked for, new ones each time. A voter that promised to
-// wait for the timeout of a leader must do so, whatever its own timeout is (H117).
+// The timings of one incarnation of a simulated node: the cluster's or, with `mixesTimings`, freshly drawn ones. A
+// voter that promised to wait out a leader's timeout must do so regardless of its own timeout (H117).
 import { DEFAULTS } from '../../node/options/options.js'
 import type { SimulationRandom } from '../base/prng.js'
 

@@ -1,7 +1,7 @@
-// Puts disks back to an earlier moment, and makes sure that this remains the only failure (H131). No rule can
-// compensate for an old disk together with certain other failures: see "A disk that goes back in time" in
-// docs/explanation/durability.md. So some disks are not put back, and the network loses the messages that would be the
-// second failure. Everything that the rules of the core must refuse is delivered.
+// Rolls disks back to an earlier state, and ensures that this remains the only failure (H131). No rule can compensate
+// for a rollback combined with certain other failures: see "A disk that goes back in time" in
+// docs/explanation/durability.md. Some rollbacks are therefore skipped, and the network drops messages that would
+// amount to a second failure. Every message that the core's rules must reject is still delivered.
 import type { Message, PreVote, RequestVote } from '../../core/messages.js'
 import type { NodeId, Term } from '../../core/types.js'
 import { nextBootCount } from '../../node/peers/store-identity.js'
@@ -28,12 +28,12 @@ interface Machines extends ClusterView {
   process(id: NodeId): Machine | null
 }
 
-/** What only the leader of a term sends. */
+/** Message types that only the leader of a term sends. */
 const OF_LEADER: ReadonlySet<Message['type']> = new Set(['appendEntries', 'heartbeat', 'installSnapshot', 'timeoutNow'])
 
 export class OldDisks {
   readonly #cluster: Machines
-  /** For each node whose disk was put back: the latest term in which it may have forgotten its vote; 0 for none. */
+  /** For each node whose disk was rolled back, the latest term in which it may have lost its vote; 0 if none. */
   readonly #forgottenTerms = new Map<NodeId, Term>()
 
   constructor(cluster: Machines) {
@@ -41,8 +41,9 @@ export class OldDisks {
   }
 
   /**
-   * Replaces the disk of a node that is down with its copy, unless there is none or that would be a second failure.
-   * @param wallMs - the earliest time that its wall clock shows at its next start
+   * Rolls the disk of a stopped node back to its copy, unless there is no copy or the rollback would be a second
+   * failure.
+   * @param wallMs - the earliest wall time that the node can see at its next start
    */
   putBack({ id, disk }: Machine, wallMs: number): void {
     if (disk.past.copy === null) return
@@ -59,7 +60,7 @@ export class OldDisks {
     if (copy.identity?.bootCount !== held.identity?.bootCount) coverage.count('oldDisk.forgot.boot')
   }
 
-  /** Whether the network loses a message that is about to arrive. */
+  /** Returns whether the network must drop a message that is about to be delivered. */
   loses(from: NodeId, to: NodeId, message: Message): boolean {
     if (this.#forgottenTerms.size === 0) return false
     const isLost = this.#usesForgottenTerm(to, message) || this.#usesForgottenEntries(from, to, message)
@@ -83,7 +84,10 @@ export class OldDisks {
     return isBootNew && copy.identity.leasePromiseMs === held.identity.leasePromiseMs ? null : 'tooSoon'
   }
 
-  /** Whether the node is the only voter at some point between its copy and now. It would elect itself without asking anybody. */
+  /**
+   * Returns whether the node was the sole voter at any point since the copy. It would then elect itself without
+   * contacting a peer.
+   */
   #votesAlone(id: NodeId, copy: HeldStore, held: HeldStore): boolean {
     const { committed } = this.#cluster.invariants
     const isInCopy = (index: number): boolean =>
@@ -94,7 +98,10 @@ export class OldDisks {
     return all.some(({ index, configuration }) => index >= first && describe(configuration) === id)
   }
 
-  /** A deposed leader, or an election that is still open, reaches the node before it has heard the leader of that term. */
+  /**
+   * Returns whether the message comes from a deposed leader or an unfinished election, and would reach the node before
+   * it has heard from that term's leader.
+   */
   #usesForgottenTerm(to: NodeId, { type, term }: Message): boolean {
     const [forgottenTerm, machine] = [this.#forgottenTerms.get(to) ?? 0, this.#cluster.process(to)]
     if (term > forgottenTerm || machine === null) return false
@@ -104,7 +111,8 @@ export class OldDisks {
   }
 
   /**
-   * An election that an intact disk would have prevented, between two nodes neither of which was told what is missing.
+   * Returns whether the message is part of an election that an intact disk would have prevented, between two nodes that
+   * have not been informed of the missing entries.
    */
   #usesForgottenEntries(from: NodeId, to: NodeId, message: Message): boolean {
     if (message.type !== 'preVote' && message.type !== 'requestVote') return false
@@ -114,7 +122,7 @@ export class OldDisks {
   }
 }
 
-/** The term of which the copy lacks the beginning or the vote; 0 if it lacks neither. */
+/** Returns the current term if the copy lacks that term or its vote, otherwise 0. */
 function forgottenTermOf({ hardState: then }: HeldStore, { hardState: now }: HeldStore): Term {
   return then.currentTerm === now.currentTerm && then.votedFor === now.votedFor ? 0 : now.currentTerm
 }

@@ -1,4 +1,4 @@
-// What a simulated process needs: the world that it shares with the others, and the options of its nodes.
+// The dependencies of a simulated process: the environment shared with other processes, and the options of its node.
 import type { CoreEvent, CoreView } from '../../core/index.js'
 import type { MemberSpec, NodeId, Role } from '../../core/types.js'
 import type { Codec } from '../../interfaces/codec.js'
@@ -26,24 +26,26 @@ export interface ProcessWorld {
   readonly history: History
   readonly trace: Trace
   readonly coverage: Coverage
-  /** A node took that role. */
+  /** Called when a node changes role. */
   readonly onRole: (id: NodeId, role: Role) => void
   /** Called after each step of a core. */
   readonly onStep: (id: NodeId, event: CoreEvent, state: CoreView) => void
 }
 
-/** How a node finds its cluster, or creates it. */
+/** The options that determine how a node joins or bootstraps its cluster. */
 export type Place = Pick<RaftNodeOptions, 'bootstrap' | 'join' | 'joinAs' | 'addresses'>
 
-/** How each node of the cluster is created. */
+/** Options for creating each node of the cluster. */
 export interface ProcessOptions<Command, Result, SM extends StateMachine<Command, Result>> {
   readonly stateMachine: (host: MachineHost) => SM
   /** Called after each apply. Throws to report a violation. */
   readonly invariant: ((stateMachine: SM, context: ApplyContext) => void) | undefined
   readonly codec: Codec<Command> | undefined
-  /** Called with each life before its node starts. What it returns is called when the node has started. */
+  /**
+   * Called with each incarnation before its node starts. Returns a callback that is invoked once the node has started.
+   */
   readonly onLife?: ((life: Incarnation<Command, Result, SM>) => () => void) | undefined
-  /** Undefined for a node that joins. */
+  /** The bootstrap list; undefined for a joining node. */
   readonly bootstrap: readonly MemberSpec[] | undefined
   /** Called at each start. Its result replaces `bootstrap`. */
   readonly placeOf?: ((id: NodeId) => Place | undefined) | undefined
@@ -52,12 +54,12 @@ export interface ProcessOptions<Command, Result, SM extends StateMachine<Command
   readonly storageStallMs: number | undefined
   /** Largest drift between the clocks of two nodes. */
   readonly maxClockDriftRatio: number
-  /** Each life of a node draws an election timeout of its own. */
+  /** Whether each incarnation of a node draws its own election timeout. */
   readonly mixesTimings: boolean
   readonly limits: Limits | undefined
   readonly snapshot: SnapshotPolicy | undefined
   readonly internals: Internals
   readonly wrappers: ProcessWrappers
-  /** How the disks hold logs. */
+  /** Storage format of the logs on the disks. */
   readonly storedAs: StoredAs
 }

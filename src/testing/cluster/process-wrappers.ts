@@ -1,5 +1,5 @@
-// Wrappers around the parts that a simulated node gets. Seeded bugs of stores, transports, clocks and state machines are such
-// wrappers. A run without a bug has none.
+// Wrappers around the components of a simulated node. Seeded bugs in stores, transports, clocks and state machines are
+// implemented as wrappers. A run without a seeded bug has none.
 import type { NodeId } from '../../core/types.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { LogStore } from '../../interfaces/log-store.js'
@@ -12,7 +12,7 @@ import type { SimulationRandom } from '../base/prng.js'
 import type { Timeline } from '../world/timeline.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 
-/** The incarnation whose part is wrapped. */
+/** The incarnation whose component is wrapped. */
 export interface WrappedProcess {
   readonly id: NodeId
   readonly incarnation: number
@@ -23,14 +23,14 @@ export interface WrappedProcess {
   readonly random: SimulationRandom
 }
 
-/** Each takes the correct part and returns what the node gets instead. */
+/** Each wrapper takes the correct component and returns the replacement that the node receives. */
 export interface ProcessWrappers {
   readonly logStore?: ((store: LogStore, process: WrappedProcess) => LogStore) | undefined
-  /** The files under the append-only log, in runs that have one. */
+  /** Wraps the files of the write-ahead log, in runs that use it. */
   readonly logFiles?: ((files: LogFiles) => LogFiles) | undefined
   readonly snapshotStore?: ((store: SnapshotStore, process: WrappedProcess) => SnapshotStore) | undefined
   readonly transport?: ((transport: Transport, process: WrappedProcess) => Transport) | undefined
-  /** The platform under the shipped TCP transport, in runs that use it. */
+  /** Wraps the platform layer of the built-in TCP transport, in runs that use it. */
   readonly tcpPlatform?: ((platform: TcpPlatform) => TcpPlatform) | undefined
   readonly clock?: ((clock: Clock, process: WrappedProcess) => Clock) | undefined
   readonly stateMachine?:

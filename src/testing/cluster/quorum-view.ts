@@ -1,20 +1,20 @@
-// Which nodes a simulated cluster needs now, and which are its members. Both follow from the logs of the nodes, and
-// change whenever a configuration takes effect on some node.
+// Determines the current members of a simulated cluster and the nodes it needs for a quorum. Both are derived from the
+// nodes' logs, and change whenever a configuration takes effect on any node.
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { ClusterView, ProcessView } from './cluster-view.js'
 import { configurationIn, type HeldConfiguration } from '../checkers/committed-log.js'
 import { isQuorumOf } from '../checkers/configuration-checker.js'
 import { hasLostStore } from './wiped-disk.js'
 
-/** The configuration that the leader of the latest term uses, or else the newest that is committed. */
+/** Returns the configuration used by the leader of the latest term, or else the newest committed one. */
 export function currentMembers(cluster: ClusterView): Configuration {
   const held = cluster.leader?.current?.witness.configuration ?? cluster.invariants.configurations.newest
   return held?.configuration ?? { members: [], votersOutgoing: [] }
 }
 
 /**
- * Whether the node must serve. It must be a member, with its current store, of the committed configuration and of the
- * one that the leader uses. Before bootstrap, it must be listed.
+ * Returns whether the node is expected to serve: it is a member, with its current store, of both the committed
+ * configuration and the leader's. Before bootstrap, it must be in the bootstrap list.
  */
 export function isMember(cluster: ClusterView, id: NodeId): boolean {
   const disk = cluster.process(id)?.disk
@@ -27,13 +27,13 @@ export function isMember(cluster: ClusterView, id: NodeId): boolean {
 }
 
 /**
- * Whether these nodes can continue on their own, whichever of them leads. They must be a quorum of the newest committed
- * configuration, and of each later one that one of them holds. A disk that was put back counts again when it has caught
- * up: until then the others may rightly refuse to elect anybody with its help.
+ * Returns whether these nodes can make progress on their own, whichever of them leads. They must form a quorum of the
+ * newest committed configuration, and of every later configuration that one of them holds. A rolled-back disk counts
+ * only once it has caught up, because until then the others may correctly refuse to elect a leader with its vote.
  */
 export function canGoOn(cluster: ClusterView, nodes: readonly NodeId[]): boolean {
   const { newest } = cluster.invariants.configurations
-  // Until the cluster is created, it needs every listed node.
+  // Until the cluster is bootstrapped, it needs every node in the bootstrap list.
   if (newest === null || newest.index === 1) return cluster.canFound(nodes)
   const later = cluster.processes.flatMap((process) => {
     const held = nodes.includes(process.id) ? heldBy(process) : null
@@ -44,7 +44,7 @@ export function canGoOn(cluster: ClusterView, nodes: readonly NodeId[]): boolean
   return [newest, ...later].every(({ configuration }) => isQuorumOf(configuration, counts))
 }
 
-/** The configuration in effect on the node, now or when it starts. */
+/** Returns the configuration in effect on the node or, if it is down, the one it will start with. */
 function heldBy({ current, disk }: ProcessView): HeldConfiguration | null {
   const held = current?.witness.configuration ?? null
   if (held !== null) return held
@@ -55,7 +55,7 @@ function heldBy({ current, disk }: ProcessView): HeldConfiguration | null {
   return null
 }
 
-/** Remembers an answer until a configuration or the leader changes. */
+/** Memoizes `ask` until a configuration or the leader changes. */
 export function whileUnchanged<Answer>(cluster: ClusterView, ask: () => Answer): () => Answer {
   let known: { readonly version: number; readonly leader: NodeId | null; readonly answer: Answer } | null = null
   return () => {

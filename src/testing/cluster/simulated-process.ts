@@ -1,5 +1,6 @@
-// One node of a simulated cluster and its machine. The disk and the rate of the clock survive a crash; everything else belongs to
-// one incarnation. A crash abandons the node between two events. A restart is a new RaftNode on what was durable.
+// One node of a simulated cluster and its machine. The disk and the clock rate survive a crash; everything else belongs
+// to one incarnation. A crash abandons the node between two events. A restart creates a new RaftNode on the durable
+// state.
 import type { MemberSpec, NodeId } from '../../core/types.js'
 import { type RaftError, textOf } from '../../errors.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
@@ -25,10 +26,10 @@ import { NodeObserver } from '../checkers/node-observer.js'
 /** `failed`: the node stopped itself because its disk failed. */
 type ProcessState = 'down' | 'starting' | 'up' | 'stopping' | 'failed'
 
-/** Longest time that `stop()` may take if the disk works, ms of the simulation. */
+/** Maximum duration of `stop()` when the disk works, in simulated ms. */
 export const STOP_BOUND_MS = 10_000
 
-/** What watches one life of a node. */
+/** The objects needed to observe one incarnation of a node. */
 interface Observed {
   readonly witness: NodeObserver
   readonly gate: ProcessGate
@@ -84,7 +85,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     return this.#state
   }
 
-  /** The present incarnation, or the last one if it failed; null when down. */
+  /** The current incarnation, even if it has failed; null when the process is down. */
   get current(): Incarnation<Command, Result, SM> | null {
     return this.#current
   }
@@ -97,7 +98,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     return this.#current?.gate.isPaused ?? false
   }
 
-  /** Starts a new incarnation on what is durable. Only from `down`. */
+  /** Starts a new incarnation from the durable state. A no-op unless the process is `down`. */
   start(): void {
     if (this.#state !== 'down') return
     this.#incarnationCount += 1
@@ -122,7 +123,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     )
   }
 
-  /** The process is killed, or its machine loses power, between two events. */
+  /** Simulates a kill or power loss between two events. */
   crash(): void {
     const incarnation = this.#current
     if (incarnation === null) return
@@ -134,7 +135,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     this.#world.history.abandon(this.id, incarnation.number, this.#world.timeline.nowMs)
   }
 
-  /** Kills the process in the middle of its work, in place of the effect that follows the next `effectCount`. */
+  /** Kills the process mid-event: the next `effectCount` effects still happen, and the one after them does not. */
   crashAfter(effectCount: number): void {
     const incarnation = this.#current
     incarnation?.gate.stopAfter(effectCount, () => {
@@ -157,7 +158,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     )
   }
 
-  /** A stop may wait for the write under way, however slow the disk is. */
+  /** Checks that `stop()` finishes in time. It may wait for an in-flight write, however slow the disk is. */
   #expectStopped(incarnation: Incarnation<Command, Result, SM>, pauses: number): void {
     this.#world.timeline.after(STOP_BOUND_MS, () => {
       if (this.#current !== incarnation || incarnation.pauseCount !== pauses || this.#diskErrorExpected) return
@@ -166,7 +167,10 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     })
   }
 
-  /** Nothing reaches the process for a while, then everything at once. Its monotonic clock doesn't count a `suspend`. */
+  /**
+   * Pauses the process for `forMs`, then delivers its pending events in a burst. A `suspend` also stops its monotonic
+   * clock.
+   */
   pause(forMs: number, type: 'pause' | 'suspend' = 'pause'): void {
     const incarnation = this.#current
     if (incarnation === null || incarnation.gate.isPaused) return
@@ -182,7 +186,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     if (this.#current !== null) this.#resume(this.#current)
   }
 
-  /** The write under way, or the next one, fails. */
+  /** Fails the in-flight write, or else the next one. */
   failWrite(): void {
     if (this.#current === null) return
     this.#diskErrorExpected = true
@@ -190,7 +194,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     this.disk.failNextWrite()
   }
 
-  /** No write completes any more until the node is crashed. */
+  /** Makes all writes hang until the node crashes. */
   hangDisk(): void {
     if (this.#current === null) return
     this.#diskErrorExpected = true
@@ -198,21 +202,21 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     this.disk.hang()
   }
 
-  /** Every write fails until a `restart` or the end of the faults makes space again. */
+  /** Makes every write fail until a `restart` or the end of the fault phase frees space. */
   fillDisk(): void {
     this.#diskErrorExpected = true
     this.#record('fillDisk')
     this.disk.fill()
   }
 
-  /** Something that was durable is damaged from now on. */
+  /** Corrupts some durable data on the disk. */
   rotDisk(after?: number): void {
     if (!this.disk.rot(after)) return
     this.#diskErrorExpected = true
     this.#record('rotDisk')
   }
 
-  /** Kills the process and empties its disk. The new store knows none of the old promises (H19). */
+  /** Kills the process and erases its disk. The new store has no record of the old one's promises (H19). */
   wipe(): void {
     this.disk.wipe()
     this.crash()
@@ -221,14 +225,14 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     this.#world.coverage.count('hit.wipedDisk')
   }
 
-  /** Whether its writes fail or hang, so that even a stop may not end. */
+  /** Whether writes fail or hang, in which case even `stop()` may never finish. */
   get isDiskBroken(): boolean {
     return this.#diskErrorExpected
   }
 
   /**
-   * A node that was alone in the list and lost its disk can't learn from others that its cluster exists, and would found another
-   * one. Its operator must leave the list out.
+   * The bootstrap list to start with. A node that is alone in the list and lost its disk has no peer to tell it that
+   * its cluster exists, and would bootstrap a second one. Its operator must omit the list.
    */
   get #bootstrap(): readonly MemberSpec[] | undefined {
     const { bootstrap } = this.#options
@@ -361,7 +365,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     if (this.#current !== incarnation) return
     const { history, invariants, timeline, network } = this.#world
     this.#record('stopped')
-    // The handlers of the settled calls run in this event, but perhaps after this one.
+    // The handlers of the settled calls run in this event, but possibly after this handler.
     timeline.after(0, () => {
       const open = history.openOf(this.id, incarnation.number)
       if (open.length > 0)
@@ -373,7 +377,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     })
   }
 
-  /** A node that failed must have settled every promise. */
+  /** Checks that a failed node has settled every promise. */
   #checkFailedCalls(incarnation: Incarnation<Command, Result, SM>): void {
     if (this.#state !== 'failed' || incarnation.gate.isPaused) return
     const { history, invariants } = this.#world

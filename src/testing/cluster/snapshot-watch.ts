@@ -1,4 +1,5 @@
-// Forwards a simulated disk's reports of snapshots and compactions to the trace, the coverage and the judge.
+// Forwards a simulated disk's snapshot and compaction events to the trace, the coverage counters and the invariant
+// checker.
 import type { NodeId } from '../../core/types.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
 import type { Coverage } from '../checkers/coverage.js'
@@ -14,13 +15,13 @@ interface WatchedSnapshots {
   readonly trace: Trace
   readonly coverage: Coverage
   readonly invariants: Invariants
-  /** The option of the node. */
+  /** The node's `snapshot` option. */
   readonly policy: SnapshotPolicy | undefined
-  /** Its disk reports. */
+  /** The process whose disk emits the events. */
   readonly process: { readonly disk: VirtualDisk; readonly state: string }
 }
 
-/** The part of a DiskWatch that snapshots need. */
+/** Returns the snapshot-related callbacks of a disk listener. */
 export function snapshotWatch(watched: WatchedSnapshots): Pick<DiskWatch, 'onForget' | 'onSnapshot' | 'onHit'> {
   const { id, timeline, trace, coverage, invariants, policy, process } = watched
   // With a byte limit, no number of entries is guaranteed.

@@ -1,5 +1,5 @@
-// A stranger connects to a node (H47, H95): a node of another cluster at a reused address, or one of an unknown version. The node
-// must refuse its hello with the right code.
+// Simulates a connection from a foreign node (H47, H95): one from another cluster at a reused address, or one with an
+// unknown protocol version. The target must reject its hello with the correct error code.
 import { decodeHello, encodeHello, type Hello } from '../../codec/hello.js'
 import { isRaftError, type RaftErrorCode } from '../../errors.js'
 import type { Coverage } from '../checkers/coverage.js'
@@ -9,7 +9,7 @@ import type { VirtualTransport } from '../world/virtual-network.js'
 
 interface Disguise {
   readonly name: string
-  /** What the stranger changes in the hello of a real peer. */
+  /** The fields that the foreign node overrides in a real peer's hello. */
   readonly claim: Partial<Hello>
   readonly code: RaftErrorCode
 }
@@ -19,7 +19,7 @@ const DISGUISES: readonly Disguise[] = [
   { name: 'otherVersion', claim: { minVersion: 60_000, maxVersion: 60_000 }, code: 'RAFT_VERSION' },
 ]
 
-/** Connects to `target` with a changed hello of `peer`. */
+/** Connects to `target` with a modified copy of `peer`'s hello. */
 export function knock(
   { target, peer }: { readonly target: VirtualTransport; readonly peer: VirtualTransport },
   world: { readonly coverage: Coverage; readonly invariants: Invariants; readonly random: SimulationRandom },

@@ -1,5 +1,6 @@
-// Nodes whose disks were wiped (H19, H112): whether a configuration still names the store that is gone, and which of their hellos
-// must be refused or may be. `../../../test/tools/src/scenarios/replace-wiped.ts` brings them back.
+// Helpers for nodes whose disks were wiped (H19, H112): whether a configuration still names the lost store, and which
+// of their hellos must or may be rejected. `../../../test/tools/src/scenarios/replace-wiped.ts` brings these nodes
+// back.
 import { decodeHello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
@@ -9,7 +10,7 @@ import type { ClusterView, ProcessView } from './cluster-view.js'
 import type { Coverage } from '../checkers/coverage.js'
 import type { VirtualTransport } from '../world/virtual-network.js'
 
-/** Whether the configuration names the node with a store that this disk has lost. */
+/** Returns whether the configuration names the node with a store that this disk has lost. */
 export function hasLostStore(configuration: Configuration | undefined, id: NodeId, disk: ProcessView['disk']): boolean {
   if (!disk.wasWiped || configuration === undefined) return false
   const expected = findMember(configuration, id)?.storeId
@@ -17,8 +18,8 @@ export function hasLostStore(configuration: Configuration | undefined, id: NodeI
 }
 
 /**
- * `by` accepted the hello of `other`, or refused it with `error`. Returns what is wrong, or null. Counts the correct
- * refusals.
+ * Checks that `by` was right to accept the hello of `other`, or to reject it with `error`. Returns a description of the
+ * violation, or null. Counts correct rejections for coverage.
  */
 export function judgeHello(
   cluster: Pick<ClusterView, 'process'> & { readonly coverage: Coverage },
@@ -28,7 +29,7 @@ export function judgeHello(
   const disk = cluster.process(other.id)?.disk
   const isLost = disk !== undefined && hasLostStore(configuration, other.id, disk)
   if (error === null) {
-    // A leader has added the node again since. A peer with the older configuration may accept it.
+    // If a leader has since re-added the node, a peer with the older configuration may accept it.
     return isLost && !belongsToCluster(other) ? `${by.id} let ${other.id} in, whose disk was wiped (H112)` : null
   }
   if (isRaftError(error, 'RAFT_IDENTITY') && (mayBeCopy(by, other) || wouldFoundAgain(by, other))) return null
@@ -38,12 +39,18 @@ export function judgeHello(
   return null
 }
 
-/** Nobody has told `by` that the earlier process of that name is gone. It asks that one first, where its transport can. */
+/**
+ * Returns whether `other` could be a clone: `by` has not learned that the previous process with that id is gone, and
+ * probes that process first if its transport can.
+ */
 function mayBeCopy(by: VirtualTransport, other: VirtualTransport): boolean {
   return 'answersAt' in by && by.reached.has(other.id) && !by.connections.has(other)
 }
 
-/** One is waiting to create a cluster, and the other has set aside the damaged data of an existing one. */
+/**
+ * Returns whether `by` is waiting to bootstrap a cluster while `other` has quarantined the corrupt data of an existing
+ * one.
+ */
 function wouldFoundAgain(by: VirtualTransport, other: VirtualTransport): boolean {
   const [own, theirs] = [by, other].map(({ local }) => (local === null ? '' : decodeHello(local.hello).bootstrapDigest))
   return own !== '' && own !== LOST_DATA && theirs === LOST_DATA

@@ -1,9 +1,10 @@
-// The earlier lives of one simulated disk: what it held before it was wiped or put back, and the copy that it may be put back to.
+// The history of one simulated disk: its contents before each wipe or rollback, and the copy that it can be rolled back
+// to.
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { HeldStore } from './held-store.js'
 import type { LogMedium } from './medium.js'
 
-/** All that was durable on a disk at one moment. */
+/** The durable contents of a disk at one point in time. */
 export interface DiskCopy {
   readonly held: HeldStore
   readonly medium: LogMedium | null
@@ -11,24 +12,24 @@ export interface DiskCopy {
 }
 
 export class DiskPast {
-  /** The latest one since the disk was wiped; null for none. */
+  /** The latest copy taken since the last wipe; null if there is none. */
   copy: DiskCopy | null = null
   readonly #disk: { readonly held: HeldStore }
-  /** Oldest first. */
+  /** Lost contents, oldest first. */
   readonly #lost: HeldStore[] = []
-  /** How many of them are from before the last wipe. */
+  /** Number of lost contents that predate the last wipe. */
   #wipedCount = 0
 
   constructor(disk: { readonly held: HeldStore }) {
     this.#disk = disk
   }
 
-  /** That content is gone from the disk. */
+  /** Records contents that the disk has lost. */
   add(lost: HeldStore): void {
     this.#lost.push(lost)
   }
 
-  /** An empty store has taken its place. */
+  /** Records that the disk now holds an empty store. */
   wiped(): void {
     this.#wipedCount = this.#lost.length
     this.copy = null
@@ -38,18 +39,21 @@ export class DiskPast {
     return this.#wipedCount > 0
   }
 
-  /** All that was ever on the disk, the present content first. */
+  /** Every version of the disk's contents, starting with the current one. */
   get stores(): readonly HeldStore[] {
     return [this.#disk.held, ...this.#lost]
   }
 
-  /** All that the store with this id has held, even if it is lost: its promises counted. Of the present store if no id is known. */
+  /**
+   * Returns every version of the store with this id, including lost ones, whose acknowledgements still counted.
+   * Defaults to the current store.
+   */
   storesOf(storeId: string | undefined): readonly HeldStore[] {
     if (storeId === undefined || !this.wasWiped) return [this.#disk.held, ...this.#lost.slice(this.#wipedCount)]
     return this.stores.filter(({ identity }) => identity?.storeId === storeId)
   }
 
-  /** What the disk held before it was put back, until it has caught up again; otherwise null. */
+  /** The contents before the last rollback, until the disk has caught up again; otherwise null. */
   get forgotten(): HeldStore | null {
     const last = this.#lost.length > this.#wipedCount ? this.#lost.at(-1) : undefined
     return last !== undefined && this.#disk.held.isBehind(last) ? last : null

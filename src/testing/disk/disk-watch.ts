@@ -1,9 +1,10 @@
-// What a simulated disk reports to the judges: which writes are durable, what failed, and what its faults hit.
+// The events that a simulated disk reports to the checkers: durable writes, failures, and the operations that faults
+// affected.
 import type { LogIndex } from '../../core/types.js'
 import type { LogWrite } from '../../interfaces/log-store.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 
-/** What a fault of the disk hit. */
+/** The kind of operation that a disk fault affected. */
 export type DiskHit =
   | 'failedWrite'
   | 'noSpace'
@@ -18,16 +19,16 @@ export type DiskHit =
   | 'snapshotDamage'
 
 export interface DiskWatch {
-  /** The batch is durable. The store that wrote it hears of it in the same event. */
+  /** Called when a batch becomes durable. The store that wrote it is notified in the same event. */
   onDurable?(batch: LogWrite): void
-  /** The write under way failed, or damage was found. */
+  /** Called when the in-flight write fails or corruption is detected. */
   onFailed?(): void
-  /** A fault hit something. */
+  /** Called when a fault affects an operation. */
   onHit?(hit: DiskHit): void
-  /** Entries up to `index` are about to be forgotten, so a snapshot must hold them by now. */
+  /** Called before entries up to `index` are discarded. A snapshot must already cover them. */
   onForget?(index: LogIndex, isReset: boolean): void
-  /** A snapshot is durable. */
+  /** Called when a snapshot becomes durable. */
   onSnapshot?(snapshot: StoredSnapshot): void
-  /** The caller broke the contract of LogStore. */
+  /** Called when the caller violates the LogStore contract. */
   onMisuse?(problem: string): void
 }

@@ -1,31 +1,31 @@
-// The log that is durable on a simulated disk: where it begins, its entries, and how a batch, a compaction and a reset
-// change it. Time, faults and crashes are handled by the disk.
+// The durable log on a simulated disk: its base, its entries, and the effect of batches, compactions and resets.
+// Timing, faults and crashes are handled by the disk.
 import { isConfiguration } from '../../stores/log-shape.js'
 import { termRunsOf } from '../../core/log-trail.js'
 import type { HardState, LogEntry, LogIndex, Term } from '../../core/types.js'
 import type { LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 
-/** Where a log ends, as a candidate reports it. */
+/** The last position of a log, as a candidate reports it. */
 export interface LogEnd {
   readonly lastLogIndex: LogIndex
   readonly lastLogTerm: Term
 }
 
-/** Survives as long as its disk does. */
+/** The durable log, which lives as long as its disk. */
 export class DurableLog {
-  /** The last entry that was forgotten; 0 and term 0 for none. */
+  /** Position of the last compacted entry; index 0 and term 0 if there is none. */
   #base: { readonly index: LogIndex; readonly term: Term }
   #entries: LogEntry[]
   #sizeBytes: number
 
-  /** Empty, or as `origin` is now. */
+  /** Creates an empty log, or a copy of `origin`. */
   constructor(origin?: DurableLog) {
     this.#base = origin === undefined ? { index: 0, term: 0 } : origin.#base
     this.#entries = origin === undefined ? [] : origin.#entries.slice()
     this.#sizeBytes = origin?.sizeBytes ?? 0
   }
 
-  /** Payload of its entries. */
+  /** Total payload size of the entries. */
   get sizeBytes(): number {
     return this.#sizeBytes
   }
@@ -42,23 +42,23 @@ export class DurableLog {
     return { lastLogIndex: this.lastIndex, lastLogTerm: (this.#entries.at(-1) ?? this.#base).term }
   }
 
-  /** Whether this log is more up to date than one with that end (§5.4.1). */
+  /** Returns whether this log is more up to date than one with the given last position (§5.4.1). */
   isAheadOf({ lastLogIndex, lastLogTerm }: LogEnd): boolean {
     const { end } = this
     return end.lastLogTerm === lastLogTerm ? end.lastLogIndex > lastLogIndex : end.lastLogTerm > lastLogTerm
   }
 
-  /** What is left of it. */
+  /** The entries that have not been compacted. */
   get entries(): readonly LogEntry[] {
     return this.#entries
   }
 
-  /** The entry at `index`; undefined for one that was forgotten. */
+  /** Returns the entry at `index`, or undefined if it was compacted. */
   at(index: LogIndex): LogEntry | undefined {
     return this.#entries[index - this.#base.index - 1]
   }
 
-  /** A batch takes effect: reset, truncation, entries. */
+  /** Applies a batch: first the reset, then the truncation, then the new entries. */
   apply({ resetTo, entries }: LogWrite): void {
     if (resetTo !== undefined) {
       this.#base = resetTo
@@ -72,7 +72,7 @@ export class DurableLog {
     this.#sizeBytes += payloadOf(entries) - payloadOf(replaced)
   }
 
-  /** Forgets entries up to and including `index`, at most up to the last one. */
+  /** Discards entries up to and including `index`, clamped to the last index. */
   compact(index: LogIndex): void {
     const last = this.at(Math.min(index, this.lastIndex))
     if (last === undefined) return
@@ -81,7 +81,7 @@ export class DurableLog {
     this.#base = { index: last.index, term: last.term }
   }
 
-  /** As a store restores it. */
+  /** Returns the log in the form that a store restores it. */
   restored(): Pick<RestoredLog, 'firstIndex' | 'lastIndex' | 'previousTerm' | 'termRuns' | 'configurations'> {
     const termRuns = termRunsOf(this.#entries)
     const { index, term: previousTerm } = this.#base
@@ -89,7 +89,7 @@ export class DurableLog {
     return { firstIndex: index + 1, lastIndex: this.lastIndex, previousTerm, termRuns, configurations }
   }
 
-  /** Why the batch may not follow what is durable already; null if it may. */
+  /** Returns the reason why the batch may not follow the durable state, or null if it may. */
   problemOf(batch: LogWrite, hardState: HardState): string | null {
     const next = batch.hardState
     if (next !== undefined) {

@@ -1,5 +1,5 @@
-// A process that runs out of file descriptors now and then: opening or creating a file of its log fails with EMFILE. The store may
-// reject the call that needed that file. A failure while it prepared a file in advance must not fail a later call.
+// Simulates occasional file descriptor exhaustion: opening or creating a log file fails with EMFILE. The store may
+// reject the call that needed the file, but a failure to preallocate a file must not fail a later call.
 import { isRaftError } from '../../errors.js'
 import type { LogFiles } from '../../stores/wal/log-files.js'
 import type { SimulationRandom } from '../base/prng.js'
@@ -7,7 +7,7 @@ import type { MediumReach } from './medium.js'
 
 class NoDescriptor extends Error {
   readonly code = 'EMFILE'
-  /** How many opens of this process had failed before. */
+  /** Number of earlier failed opens in this process. */
   readonly earlierCount: number
 
   constructor(earlierCount: number) {
@@ -16,7 +16,7 @@ class NoDescriptor extends Error {
   }
 }
 
-/** One instance for each start of a process. */
+/** Injects open failures into one incarnation of a process. */
 export class FailedOpens {
   readonly #reach: MediumReach
   readonly #random: SimulationRandom
@@ -35,7 +35,10 @@ export class FailedOpens {
     }
   }
 
-  /** Excuses a rejection only if an open failed during this very call. After any other, the judges report the end of the node. */
+  /**
+   * Treats a rejection as expected only if an open failed during this same call. For any other rejection, the checkers
+   * report the node's failure as a violation.
+   */
   watch<T>(name: 'open' | 'write' | 'other', call: () => Promise<T>): Promise<T> {
     const { disk } = this.#reach
     const before = this.#count

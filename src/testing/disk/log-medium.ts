@@ -1,4 +1,4 @@
-// Where a shipped log store keeps its log on a simulated disk: in records for LevelLogStore, in files for WalLogStore. The
+// The storage medium of a built-in log store on a simulated disk: records for LevelLogStore, files for WalLogStore. The
 // medium outlives the processes that use it.
 import type { LogIndex } from '../../core/types.js'
 import type { LogStore } from '../../interfaces/log-store.js'
@@ -10,7 +10,7 @@ import type { LogMedium, MediumReach, StoredAs } from './medium.js'
 import { keyText, VirtualLevel, VirtualLevelDatabase } from './virtual-level.js'
 import { WalMedium } from './wal-medium.js'
 
-/** Null if the disk holds plain entries. */
+/** Returns the medium for a storage format, or null if the disk holds plain entries. */
 export function mediumFor({
   storedAs,
   random,

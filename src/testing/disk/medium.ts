@@ -1,4 +1,4 @@
-// What a simulated disk asks of the medium that a shipped log store keeps its log in, and what it gives that store.
+// The interfaces between a simulated disk, its storage medium, and the built-in log store that uses the medium.
 import type { LogIndex } from '../../core/types.js'
 import type { LogStore } from '../../interfaces/log-store.js'
 import type { SimulationRandom } from '../base/prng.js'
@@ -6,40 +6,40 @@ import type { DiskHit } from './disk-watch.js'
 
 /** A write that takes time on the disk, and may fail there. */
 export interface MediumChange {
-  /** The whole write is on the disk. */
+  /** Called when the whole write has reached the disk. */
   readonly commit: () => void
-  /** The write was lost, but may have left a part. */
+  /** Called when the write is lost. It may leave a torn write behind. */
   readonly tear?: (() => void) | undefined
-  /** Whether it is extra work of the store, and not the batch that the node wrote. @defaultValue false */
+  /** Whether this is a housekeeping write by the store rather than the node's batch. @defaultValue false */
   readonly isBeside?: boolean | undefined
 }
 
-/** How the store of one incarnation reaches the disk. */
+/** The disk access available to the store of one incarnation. */
 export interface MediumReach {
-  /** Settles in the time that a read takes, and never once the process is dead. */
+  /** Settles after the read latency, or never if the process has died. */
   readonly later: <T>(answer: () => T) => Promise<T>
-  /** Settles in the same event, and never once the process is dead. */
+  /** Settles in the same event, or never if the process has died. */
   readonly now: <T>(answer: () => T) => Promise<T>
   readonly write: (change: MediumChange) => Promise<void>
   readonly disk: {
     readonly isFull: boolean
     readonly speed: { readonly failedOpenRatio?: number | undefined }
     wasHit(hit: DiskHit): void
-    /** A call of the store rejected because of a fault of the disk. */
+    /** Reports that a store call was rejected because of a disk fault. */
     callFailed(hit: DiskHit): void
   }
 }
 
 export interface LogMedium {
-  /** The store of one incarnation. */
+  /** Creates the store of one incarnation. */
   store(reach: MediumReach): LogStore
-  /** Damages the place that holds the entry. Returns false if the medium keeps track of the damage by itself. */
+  /** Corrupts the data that holds the entry. Returns false if the medium tracks the corruption itself. */
   rot(index: LogIndex): boolean
   readonly isRotten: boolean
   crash(random: SimulationRandom): void
-  /** As it is now, without the changes that are under way. */
+  /** Returns a copy of the current contents, excluding in-flight changes. */
   copy(): LogMedium
 }
 
-/** How the disks of a run hold the log: as plain entries, or as a shipped store writes it. */
+/** Storage format of the log on a run's disks: plain entries, or the format of a built-in store. */
 export type StoredAs = 'entries' | 'level' | 'wal'

@@ -1,8 +1,8 @@
-// The batches in the bytes of a segment, for tests that damage it.
+// Parses the batches of a segment, for tests that corrupt it.
 import { type Batch, readBatch } from '../../stores/wal/batch.js'
 import { SEGMENT_HEADER_BYTES } from '../../stores/wal/segment-header.js'
 
-/** The valid batches from the beginning of the segment on, as far as their numbers are consecutive. */
+/** Yields the valid batches from the start of the segment, for as long as their numbers are consecutive. */
 export function* batchesOf(segment: Uint8Array, mark: number): Generator<Batch, void> {
   let number: number | null = null
   for (let offset = SEGMENT_HEADER_BYTES; ; ) {

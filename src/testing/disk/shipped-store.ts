@@ -1,5 +1,5 @@
-// A shipped log store on a simulated disk. The store's own code reads and writes, and what it restores is compared with what
-// the disk knows to be durable. Some runs of the simulator use one in place of plain entries.
+// Runs a built-in log store on a simulated disk. The store's real code does the reads and writes, and the restored
+// state is compared with what the disk knows to be durable. Some simulator runs use this instead of plain entries.
 import { isDeepStrictEqual } from 'node:util'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
@@ -8,7 +8,7 @@ import { Serial } from '../../stores/serial.js'
 import type { LogMedium, MediumChange, MediumReach } from './medium.js'
 import type { ProcessGate } from '../world/process-gate.js'
 
-/** What the store needs of its disk. */
+/** The parts of the disk that the store needs. */
 type ShippedDisk = MediumReach['disk'] & {
   readonly isRotten: boolean
   restored(): RestoredLog
@@ -27,10 +27,10 @@ interface ShippedStoreOptions {
   readonly disk: ShippedDisk
   readonly medium: LogMedium
   readonly gate: ProcessGate
-  /** Settles in the time that a read takes, and never once the process is dead. */
+  /** Settles after the read latency, or never if the process has died. */
   readonly later: <T>(answer: () => T) => Promise<T>
   readonly onMisuse: (problem: string) => void
-  /** The store noticed the damage. */
+  /** Called when the store detects corruption. */
   readonly onDamageFound: (place: 'open' | 'read') => void
 }
 
@@ -38,9 +38,9 @@ interface ShippedStoreOptions {
 export class ShippedStore implements LogStore {
   readonly #options: ShippedStoreOptions
   readonly #inner: LogStore
-  /** The batch that the store writes now; null while it makes its first records. */
+  /** The batch being written; null while the store creates its initial records. */
   #batch: LogWrite | null = null
-  /** The last write before the first compaction or note; from then on they go through `turns`. */
+  /** The last write before the first compaction or `noteCommitted`. From then on, all three are serialized. */
   #writing: Promise<void> | null = null
   #takesTurns = false
   readonly #turns = new Serial()
@@ -57,10 +57,10 @@ export class ShippedStore implements LogStore {
   async open(): Promise<RestoredLog> {
     const { disk, onMisuse } = this.#options
     const restored = await this.#watchDamage(this.#inner.open(), 'open')
-    // A crash may lose notes of what is committed. The judges compare the one that is left with the committed log.
+    // A crash may lose recorded commit positions. The checkers compare the surviving one with the committed log.
     const { committed } = restored
     const due = { ...disk.restored(), ...(committed === undefined ? {} : { committed }) }
-    // The disk also knows whether it kept or lost the write that was under way at the crash.
+    // The disk also knows whether the write in flight at the crash survived.
     if (!isDeepStrictEqual(restored, due)) onMisuse('the log store did not restore what was durable')
     return restored
   }
@@ -100,7 +100,7 @@ export class ShippedStore implements LogStore {
     return this.#inner.close()
   }
 
-  /** Takes turns with writes, so that each change of the records can be attributed to one or the other. */
+  /** Serializes `work` with writes, so that each change to the records can be attributed to exactly one operation. */
   #inTurn(work: () => Promise<void>): Promise<void> {
     if (!this.#takesTurns) void this.#turns.run(async () => await this.#writing).catch(() => {})
     this.#takesTurns = true

@@ -1,5 +1,5 @@
-// Checks that a node follows the LogStore contract: no call after close, no close during a write, no write after one
-// that failed. It doesn't change the store's answers.
+// Checks that a node follows the LogStore contract: no call after close, no close during a write, and no write after a
+// failed one. Results are passed through unchanged.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 
@@ -9,7 +9,7 @@ interface StoreContract {
   readonly onMisuse: (problem: string) => void
 }
 
-/** The store of one incarnation, watched. */
+/** Contract-checking wrapper around the store of one incarnation. */
 export class ContractedStore implements LogStore {
   readonly #inner: LogStore
   readonly #contract: StoreContract

@@ -1,6 +1,6 @@
-// The disk of one simulated machine: what is durable on it, what a crash loses, how slow it is, and how it breaks: an fsync
-// that fails, no space, a write that never ends, damaged bits (H26, H78, H81, H86). A write is atomic, as the contract of
-// LogStore says: if a crash interrupts it, it is lost or kept as a whole.
+// The disk of one simulated machine. Models durability, data loss on a crash, latency and faults: failed fsyncs, a full
+// disk, hung writes and bit rot (H26, H78, H81, H86). Writes are atomic, as the LogStore contract requires: a write
+// interrupted by a crash is either lost or kept in full.
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
@@ -20,11 +20,11 @@ import { VirtualLogStore } from './virtual-log-store.js'
 import { VirtualSnapshotStore } from './virtual-snapshot-store.js'
 import { VirtualSnapshots } from './virtual-snapshots.js'
 
-/** How long operations take, ms. */
+/** Latency of disk operations, in ms. */
 export interface DiskSpeed {
   readonly writeMs: readonly [min: number, max: number]
   readonly readMs: readonly [min: number, max: number]
-  /** Share of the attempts to open a log file that fail with EMFILE. Only `wal` has files. @defaultValue 0 */
+  /** Fraction of log file opens that fail with EMFILE. Only the `wal` format has files. @defaultValue 0 */
   readonly failedOpenRatio?: number | undefined
 }
 
@@ -40,11 +40,11 @@ interface VirtualDiskOptions {
   readonly watch?: DiskWatch | undefined
   /** @defaultValue 'entries' */
   readonly storedAs?: StoredAs | undefined
-  /** Replaces the files that the store gets. */
+  /** Wraps the files passed to the store. */
   readonly wrapFiles?: ((files: LogFiles) => LogFiles) | undefined
 }
 
-/** A lazy compaction takes as long as so many writes. */
+/** Duration of a lazy compaction, as a multiple of the write latency. */
 const LAZY_WRITES = 20
 
 interface PendingWrite extends WriteWatch {
@@ -52,24 +52,27 @@ interface PendingWrite extends WriteWatch {
   readonly settle: (error: Error | null) => void
 }
 
-/** Survives the crashes of its node. */
+/** A simulated disk, which survives crashes of its node. */
 export class VirtualDisk {
   speed: DiskSpeed = CALM_DISK
-  /** @internal The note kept with plain entries. It stays when the disk is put back, as in a store that keeps it elsewhere. */
+  /**
+   * @internal The recorded commit position, for plain entries. It survives a rollback, as in a store that keeps it
+   * elsewhere.
+   */
   committed: LogPosition | undefined
   readonly #options: VirtualDiskOptions
   /** The snapshots stored next to the log. */
   readonly snapshots: VirtualSnapshots
-  /** What it held before it was wiped or put back. */
+  /** The disk's contents before each wipe or rollback. */
   readonly past: DiskPast = new DiskPast(this)
   #held = new HeldStore()
   #pending: PendingWrite | null = null
-  /** Where a lazy compaction will go to; 0 for none. */
+  /** Target index of the pending lazy compaction; 0 if there is none. */
   #compactTo: LogIndex = 0
   #isHung = false
   #failsNext = false
   #isFull = false
-  /** The first damaged entry. Everything behind it counts as lost too. */
+  /** Index of the first corrupt entry. All later entries count as lost too. */
   #rottenFrom: LogIndex | null = null
   #medium: LogMedium | null
 
@@ -91,7 +94,7 @@ export class VirtualDisk {
     return this.#held.log.lastIndex
   }
 
-  /** The last entry that was forgotten, behind a snapshot; 0 for none. */
+  /** Index of the last entry compacted after a snapshot; 0 if there is none. */
   get baseIndex(): LogIndex {
     return this.#held.log.baseIndex
   }
@@ -100,7 +103,7 @@ export class VirtualDisk {
     return this.#pending !== null
   }
 
-  /** The durable entry at `index`; undefined for one that was forgotten. */
+  /** Returns the durable entry at `index`, or undefined if it was compacted. */
   entryAt(index: LogIndex): LogEntry | undefined {
     return this.#held.log.at(index)
   }
@@ -109,12 +112,12 @@ export class VirtualDisk {
     return this.#held.log.entries
   }
 
-  /** The present content. */
+  /** The current durable contents. */
   get held(): HeldStore {
     return this.#held
   }
 
-  /** Everything on it is gone, and nobody told the node (H19). */
+  /** Erases the disk without the node's knowledge (H19). */
   wipe(): void {
     this.#pending = null
     this.snapshots.replaceBy(null)
@@ -124,7 +127,7 @@ export class VirtualDisk {
     this.past.wiped()
   }
 
-  /** Copies all that is durable now, as a snapshot of a virtual machine's disk does. A damaged disk isn't copied. */
+  /** Copies the current durable contents, like a VM disk snapshot. A corrupt disk isn't copied. */
   takeCopy(): void {
     if (this.isRotten) return
     this.past.copy = {
@@ -134,7 +137,7 @@ export class VirtualDisk {
     }
   }
 
-  /** The disk of a node that is down is as it was when it was copied, and nobody tells the node (H131). */
+  /** Rolls the disk of a stopped node back to a copy, without the node's knowledge (H131). */
   putBack({ held, medium, snapshot }: DiskCopy): void {
     this.snapshots.replaceBy(snapshot)
     this.#replaceBy(new HeldStore(held), medium?.copy() ?? null)
@@ -151,12 +154,12 @@ export class VirtualDisk {
     return this.past.wasWiped
   }
 
-  /** @internal Decides chance for everything on the disk. */
+  /** @internal The source of randomness for everything on the disk. */
   get random(): SimulationRandom {
     return this.#options.random
   }
 
-  /** The snapshot store of a new incarnation of the node. */
+  /** Creates the snapshot store for a new incarnation of the node. */
   attachSnapshots(gate: ProcessGate): SnapshotStore {
     const { watch } = this.#options
     const onMisuse = (problem: string): void => {
@@ -165,7 +168,7 @@ export class VirtualDisk {
     return new VirtualSnapshotStore({ disk: this, gate, onMisuse })
   }
 
-  /** The store of a new incarnation of the node. */
+  /** Creates the log store for a new incarnation of the node. */
   attach(gate: ProcessGate): LogStore {
     const { watch } = this.#options
     const onMisuse = (problem: string): void => {
@@ -188,12 +191,12 @@ export class VirtualDisk {
     })
   }
 
-  /** Fails the write under way, or else the next one. It may be on the disk all the same. */
+  /** Fails the in-flight write, or else the next one. The failed write may still reach the disk. */
   failNextWrite(): void {
     this.#failsNext = true
   }
 
-  /** From now on the disk is healthy, and the write under way ends well. */
+  /** Makes the disk healthy again, and lets the in-flight write succeed. */
   calm(): void {
     this.speed = CALM_DISK
     this.free()
@@ -201,17 +204,17 @@ export class VirtualDisk {
     this.snapshots.calm()
   }
 
-  /** No write completes until the node is restarted (H87). */
+  /** Makes all writes hang until the node is restarted (H87). */
   hang(): void {
     this.#isHung = true
   }
 
-  /** Every write fails, also after a restart, until there is space again (H86). */
+  /** Makes every write fail, even after a restart, until space is freed (H86). */
   fill(): void {
     this.#isFull = true
   }
 
-  /** There is space again. */
+  /** Frees space on a full disk. */
   free(): void {
     this.#isFull = false
   }
@@ -221,12 +224,12 @@ export class VirtualDisk {
   }
 
   /**
-   * Damages one durable entry. The store notices when it opens, or else when it reads the entry (H81). Returns false if there is
-   * nothing to damage, or if something is damaged already.
-   * @param after - entries up to this index are spared
+   * Corrupts one durable entry. The store detects this when it opens, or else when it reads the entry (H81). Returns
+   * false if there is nothing to corrupt, or if the disk is already corrupt.
+   * @param after - entries up to this index are left intact
    */
   rot(after: LogIndex = this.baseIndex): boolean {
-    // One at a time: forgotten damage would look like a mistake of the library.
+    // Only one corruption at a time: an untracked one would look like a bug in the library.
     if (this.isRotten) return false
     const { random } = this.#options
     if (this.snapshots.latestIndex > 0 && random.chance(0.5)) return this.snapshots.rot()
@@ -236,12 +239,12 @@ export class VirtualDisk {
     return this.isRotten
   }
 
-  /** Something that was durable is damaged, until it is overwritten. */
+  /** Whether durable data is corrupt. Stays true until that data is overwritten. */
   get isRotten(): boolean {
     return this.#rottenFrom !== null || this.snapshots.isRotten || this.#medium?.isRotten === true
   }
 
-  /** @internal A store noticed the damage. */
+  /** @internal Called when a store detects the corruption. */
   damageFound(place: 'open' | 'read'): void {
     this.callFailed(place === 'open' ? 'damageAtOpen' : 'damageAtRead')
   }
@@ -251,13 +254,13 @@ export class VirtualDisk {
     this.#options.watch?.onHit?.(hit)
   }
 
-  /** @internal A call of a store rejected because of a fault. */
+  /** @internal Called when a fault causes a store call to reject. */
   callFailed(hit: DiskHit): void {
     this.wasHit(hit)
     this.#options.watch?.onFailed?.()
   }
 
-  /** @internal Why `first..last` can't be read; null when it can. */
+  /** @internal Returns the error for reading `first..last`, or null if the range is intact. */
   damageIn(first: LogIndex, last: LogIndex): RaftError | null {
     const at = this.#rottenFrom
     if (at === null || at < first || at > last) return null
@@ -266,7 +269,7 @@ export class VirtualDisk {
     })
   }
 
-  /** The machine lost power or the process was killed: the write under way is lost or kept, whole. */
+  /** Simulates a power loss or kill. The in-flight write is either lost or kept in full. */
   crash(): void {
     const pending = this.#pending
     this.#pending = null
@@ -281,7 +284,7 @@ export class VirtualDisk {
     else pending.onLost?.()
   }
 
-  /** @internal Completes one write after the time that it takes; `settle` gets the error, if any. */
+  /** @internal Starts a write that completes after the write latency. `settle` receives the error, if any. */
   begin(batch: LogWrite, settle: (error: Error | null) => void, writeWatch: WriteWatch = {}): void {
     const { watch } = this.#options
     if (this.#pending !== null) watch?.onMisuse?.('a write began while another was under way')
@@ -294,7 +297,7 @@ export class VirtualDisk {
     timeline.after(random.between(...this.speed.writeMs), () => this.#finish(pending))
   }
 
-  /** @internal Entries up to `index` are forgotten: at once, or lazily and then maybe never. */
+  /** @internal Discards entries up to `index`, either immediately or lazily. A lazy compaction may never complete. */
   compact(index: LogIndex, isLazy: boolean): void {
     this.willForget(index)
     if (!isLazy) return this.forget(index)
@@ -305,24 +308,24 @@ export class VirtualDisk {
     })
   }
 
-  /** @internal Somebody is about to forget entries up to `index`. */
+  /** @internal Reports that entries up to `index` are about to be discarded. */
   willForget(index: LogIndex): void {
     if (index > this.baseIndex) this.#options.watch?.onForget?.(index, false)
   }
 
-  /** @internal Entries up to `index` are gone. */
+  /** @internal Discards entries up to `index`. */
   forget(index: LogIndex): void {
     if (this.#compactTo <= index) this.#compactTo = 0
     this.#held.log.compact(index)
     if (this.#rottenFrom !== null && this.#rottenFrom <= this.baseIndex) this.#rottenFrom = null
   }
 
-  /** @internal What survived. */
+  /** @internal Returns the durable state, as a store restores it. */
   restored(): RestoredLog {
     return { hardState: this.hardState, identity: this.identity, ...this.#held.log.restored() }
   }
 
-  /** @internal Answers in the time that a read takes, through the gate. */
+  /** @internal Resolves with `answer()` after the read latency, through the process gate. */
   later<T>(gate: ProcessGate, answer: () => T | Promise<T>): Promise<T> {
     const { timeline, random } = this.#options
     return new Promise((resolve, reject) => {
@@ -338,7 +341,7 @@ export class VirtualDisk {
     })
   }
 
-  /** @internal How a write that ends now ends. Uses up a failure that was asked for. */
+  /** @internal Returns the outcome of a write that completes now. Consumes a pending `failNextWrite`. */
   fateOfWrite(): 'done' | 'hung' | 'failed' | 'full' {
     if (this.#isHung) return 'hung'
     const fails = this.#failsNext
@@ -348,7 +351,7 @@ export class VirtualDisk {
   }
 
   #finish(pending: PendingWrite): void {
-    // The write ended already, or a crash took it.
+    // The write has already completed, or was interrupted by a crash.
     if (this.#pending !== pending) return
     const { random, watch } = this.#options
     const fate = this.fateOfWrite()
@@ -384,7 +387,7 @@ export class VirtualDisk {
   }
 }
 
-/** The caller keeps its buffers and may overwrite them (H96). */
+/** Copies a batch, because the caller owns its buffers and may overwrite them (H96). */
 function copyBatch(batch: LogWrite): LogWrite {
   const { entries } = batch
   if (entries === undefined) return { ...batch }

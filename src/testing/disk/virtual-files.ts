@@ -1,32 +1,36 @@
-// A directory in memory for the append-only log. It knows what is durable, and what a killed process or a power cut
-// leaves of a change under way: any sectors of a write, and any number of the latest name changes that aren't durable
-// yet (H80, H81, H123). `FileAccess` decides whether and when a change happens. Nothing here knows about logs.
+// An in-memory directory for the write-ahead log. It tracks what is durable, and models what a kill or power loss
+// leaves of an in-flight change: any subset of a write's sectors, and any number of the latest unsynced directory
+// changes (H80, H81, H123). `FileAccess` decides whether and when a change happens. This module is independent of the
+// log format.
 import type { LogFile, LogFiles } from '../../stores/wal/log-files.js'
 
-/** A disk writes a sector as a whole or not at all. */
+/** Sector size. A disk writes each sector atomically. */
 export const SECTOR_BYTES = 512
 
-/** A change of the directory or of a file in it, as data: it may be made here and in a copy. */
+/** A change to the directory or to one of its files, represented as data so that it can also be applied to a copy. */
 export type FileChange =
   | { readonly kind: 'create'; readonly name: string; readonly sizeBytes: number }
   | { readonly kind: 'write'; readonly file: number; readonly position: number; readonly bytes: Uint8Array }
   | { readonly kind: 'rename'; readonly from: string; readonly to: string }
   | { readonly kind: 'remove'; readonly name: string }
 
-/** How a process reaches the directory. */
+/** A process's access to the directory. */
 export interface FileAccess {
-  /** Settles in its own time, or never if the process is dead by then. `sizeBytes` are read from the disk, 0 if the system has them in memory. */
+  /**
+   * Settles after a delay, or never if the process dies first. `sizeBytes` is the amount read from disk; 0 for data
+   * cached in memory.
+   */
   look<T>(answer: () => T, sizeBytes?: number): Promise<T>
-  /** Settles when the change was made by `commit`; rejects for one that failed. */
+  /** Resolves once `commit` has applied the change, and rejects if the change fails. */
   change(change: FileChange): Promise<void>
   /** Same as in `LogFiles`. */
   readonly inAWhile?: ((work: () => void) => void) | undefined
 }
 
-/** Never changed, only replaced, so that copies of a directory cost nothing. */
+/** An immutable file, so that copying a directory is cheap. */
 interface StoredFile {
   readonly bytes: Uint8Array
-  /** For each sector whose last write isn't durable, by its number, the old bytes that a power cut may bring back. */
+  /** Previous contents of each unsynced sector, by sector number. A power loss may restore them. */
   readonly unsynced: ReadonlyMap<number, Uint8Array>
 }
 
@@ -34,18 +38,18 @@ export type FileWrite = FileChange & { readonly kind: 'write' }
 
 const ALL_SYNCED: ReadonlyMap<number, Uint8Array> = new Map()
 
-/** Names and the files that they referred to, to undo a change. */
+/** Names and the files that they previously referred to, for undoing a change. */
 type Undo = readonly (readonly [name: string, file: number | undefined])[]
 
 export class VirtualFiles {
   readonly #files: Map<number, StoredFile>
   readonly #names: Map<string, number>
-  /** Changes of names that may not last, oldest first. */
+  /** Undo records for unsynced directory changes, oldest first. */
   #unsynced: readonly Undo[]
   #isLocked = false
   #openCount = 0
 
-  /** Empty, or as `origin` is now. */
+  /** Creates an empty directory, or a copy of `origin`. */
   constructor(origin?: VirtualFiles) {
     this.#names = new Map(origin === undefined ? [] : origin.#names)
     this.#files = new Map(origin === undefined ? [] : origin.#files)
@@ -56,34 +60,34 @@ export class VirtualFiles {
     return [...this.#names.keys()]
   }
 
-  /** How many files were opened and not closed, ever. */
+  /** Number of files opened and never closed, across all processes. */
   get openCount(): number {
     return this.#openCount
   }
 
-  /** What a file holds; not to be changed. */
+  /** Returns the contents of a file, which must not be modified. */
   bytesOf(name: string): Uint8Array {
     return this.#fileOf(this.#idOf(name)).bytes
   }
 
-  /** The disk flipped some bits of one byte. */
+  /** Flips bits in one byte, simulating bit rot. */
   flip(name: string, { position, bits }: { readonly position: number; readonly bits: number }): void {
     this.overwrite(name, position, [(this.bytesOf(name)[position] ?? 0) ^ bits])
   }
 
-  /** The disk has different bytes there from those that were written. */
+  /** Overwrites bytes in a file, simulating disk corruption. */
   overwrite(name: string, position: number, by: ArrayLike<number>): void {
     const id = this.#idOf(name)
     const { bytes, unsynced } = this.#fileOf(id)
     this.#files.set(id, { bytes: overwritten(bytes, position, by), unsynced })
   }
 
-  /** Removes a name, as another program would, or a disk that lost it. */
+  /** Removes a directory entry, as if another program had deleted it or the disk had lost it. */
   forget(name: string): void {
     this.#names.delete(name)
   }
 
-  /** For one process, until the next crash. */
+  /** Returns the `LogFiles` for one process, valid until the next crash. */
   attach(access: FileAccess, newSeed: () => number): LogFiles {
     return {
       place: 'a simulated directory',
@@ -99,32 +103,38 @@ export class VirtualFiles {
     }
   }
 
-  /** The change is made, and as durable as `LogFiles` says. */
+  /** Applies the change, with the durability that `LogFiles` guarantees. */
   commit(change: FileChange): void {
     this.#make(change)
     if (change.kind === 'write') this.#sync(change)
-    // One sync of the directory makes all of its names durable.
+    // A single directory fsync makes all of its entries durable.
     if (change.kind === 'rename') this.#unsynced = []
   }
 
-  /** The process was killed after the change was made, but before it was durable. The change can be seen until a power cut. */
+  /**
+   * Applies the change without syncing it, as if the process was killed in between. It stays visible until a power
+   * loss.
+   */
   leave(change: FileChange): void {
     this.#make(change)
   }
 
-  /** The power was cut during a write. Only the bytes for which `isNew` returns true were written. */
+  /** Simulates a power loss during a write: only the bytes for which `isNew` returns true are written. */
   tear({ file, position, bytes }: FileWrite, isNew: (position: number) => boolean): void {
     const stored = this.#fileOf(file)
     const mixed = bytes.map((byte, at) => (isNew(position + at) ? byte : (stored.bytes[position + at] ?? 0)))
     this.#files.set(file, { ...stored, bytes: overwritten(stored.bytes, position, mixed) })
   }
 
-  /** The process is gone, and its lock with it. */
+  /** Releases the lock, as happens when the process dies. */
   kill(): void {
     this.#isLocked = false
   }
 
-  /** Loses the last `lostNames(count)` changes of names that aren't durable, and the sectors for which `isLost` returns true. */
+  /**
+   * Simulates a power loss: drops the last `lostNames(count)` unsynced directory changes, and the sectors selected by
+   * `isLost`.
+   */
   cutPower(lostNames: (count: number) => number, isLost: (sector: number) => boolean): void {
     this.kill()
     const keptCount = this.#unsynced.length - lostNames(this.#unsynced.length)
@@ -150,7 +160,7 @@ export class VirtualFiles {
       })
       this.#files.set(change.file, {
         bytes: overwritten(bytes, change.position, change.bytes),
-        // A sector that wasn't durable before keeps its older bytes for a power cut.
+        // A sector that was already unsynced keeps its older contents as the version that a power loss restores.
         unsynced: new Map([...old, ...unsynced]),
       })
     } else if (change.kind === 'create') {
@@ -177,7 +187,7 @@ export class VirtualFiles {
     }
   }
 
-  /** The current bytes at the position of a write; not to be changed. */
+  /** Returns the bytes that a write would overwrite. They must not be modified. */
   under({ file, position, bytes }: FileWrite): Uint8Array {
     return this.#fileOf(file).bytes.subarray(position, position + bytes.byteLength)
   }
@@ -218,7 +228,7 @@ export class VirtualFiles {
   }
 }
 
-/** The sectors that a write touches. */
+/** Returns the sectors that a write touches. */
 export function sectorsOf({ position, bytes }: { readonly position: number; readonly bytes: Uint8Array }): number[] {
   const first = Math.floor(position / SECTOR_BYTES)
   const count = Math.ceil((position + bytes.byteLength) / SECTOR_BYTES) - first
