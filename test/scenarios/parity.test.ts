@@ -21,26 +21,26 @@ const FINISHED: readonly string[] = [
 ]
 
 describe('scenario parity', () => {
-  it('gives every scenario of the list exactly one row, in its group, and no row to anything else', () => {
+  it('PARITY.md has exactly one row for each listed scenario, in the right group, and no other rows', () => {
     expect(names.length).toBeGreaterThan(500)
     expect(new Set(names).size).toBe(names.length)
     const found = rows.map(({ group, name }) => `${group}: ${name}`)
     expect(found.toSorted()).toEqual(names.toSorted())
   })
 
-  it('says of every scenario what it asserts, and of every row where that stands', () => {
+  it('every row of PARITY.md describes what its scenario asserts and has a parsable status', () => {
     const unsaid = rows.filter(({ asserts, verdict }) => asserts.trim() === '' || verdict.type === 'unreadable')
     expect(unsaid.map(({ name }) => name)).toEqual([])
   })
 
-  it('leaves no row open in the groups that are finished', () => {
+  it('PARITY.md has no open rows in finished groups', () => {
     const open = rows.filter(({ group, verdict }) => FINISHED.includes(group) && verdict.type === 'open')
     expect(open.map(({ name }) => name)).toEqual([])
     // A group that was renamed would be finished for ever.
     expect(FINISHED.filter((group) => rows.every((row) => row.group !== group))).toEqual([])
   })
 
-  it('names only tests that exist', () => {
+  it('PARITY.md cites only tests that exist', () => {
     const complaints = rows.flatMap(({ name, verdict }) => {
       const found = verdict.type === 'tests' ? verdict.tests.map((test) => complaintAbout(test, root)) : []
       return found.filter((complaint) => complaint !== null).map((complaint) => `${name}: ${complaint}`)
@@ -48,13 +48,13 @@ describe('scenario parity', () => {
     expect(complaints).toEqual([])
   })
 
-  it('waits only for features that are known to be missing', () => {
+  it('rows of PARITY.md wait only for features in AWAITED_FEATURES', () => {
     const features = rows.flatMap(({ verdict }) => (verdict.type === 'waits' ? [verdict.feature] : []))
     expect(features.filter((feature) => !AWAITED_FEATURES.includes(feature))).toEqual([])
   })
 })
 
-describe('the reader of the table', () => {
+describe('the PARITY.md parser', () => {
   const verdictOf = (cell: string): Verdict | undefined =>
     parseTable(`## G\n| E | Name | asserts | ${cell} |`)[0]?.verdict
 
@@ -66,11 +66,11 @@ describe('the reader of the table', () => {
     ['waits for:', { type: 'unreadable' }],
     ['a test without a file', { type: 'unreadable' }],
     ['`a.test.ts` one<br>and more', { type: 'unreadable' }],
-  ])('reads the cell "%s"', (cell, verdict) => {
+  ])('parseTable parses the status cell "%s"', (cell, verdict) => {
     expect(verdictOf(cell)).toEqual(verdict)
   })
 
-  it('reads each test of a cell, and a script by its file alone', () => {
+  it('parseTable parses several tests in one cell, including a script without a title', () => {
     const tests = [
       { file: 'a.test.ts', name: 'one, and `another`' },
       { file: 'b.txt', name: '' },
@@ -93,7 +93,7 @@ describe('the reader of the table', () => {
       complaint: "test/paper/section-5.2.test.ts has no test 'each node'",
     },
     { file: 'src/testing/suites/log-store-cases.ts', name: 'close is idempotent', complaint: null },
-  ])('says of $file and "$name": $complaint', ({ complaint, ...reference }) => {
+  ])('complaintAbout returns $complaint for the test "$name" in $file', ({ complaint, ...reference }) => {
     expect(complaintAbout(reference, root)).toBe(complaint)
   })
 })

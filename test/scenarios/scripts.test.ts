@@ -20,7 +20,7 @@ describe('golden scripts', () => {
     })
   }
 
-  it('are there, begin with a title, and never end in a violation', () => {
+  it('golden scripts exist, each starts with a title, and none contains a violation or error', () => {
     expect(scripts.length).toBeGreaterThan(10)
     for (const name of scripts) {
       const script = readFileSync(new URL(name, folder), 'utf8')

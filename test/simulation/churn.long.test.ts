@@ -4,25 +4,28 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 
 const profile = 'churn'
 
-describe('the profile churn', () => {
+describe('the churn profile', () => {
   it.each([
     [1n, ['churn.holderClosed', 'churn.upgraded']],
     [2n, ['churn.holderKilled', 'deployments.joinedAfterWipe']],
-  ])('finds nothing wrong in seed %i, which reaches %j', async (seed, buckets) => {
+  ])('the churn profile finds no violation with seed %i, which covers %j', async (seed, buckets) => {
     const { violation, coverage } = await runSeed(seed, { profile })
     expect(violation).toBeNull()
     expect(buckets.filter((bucket) => !(bucket in coverage))).toEqual([])
   })
 
-  it.each([90n, 191n])('hands over the vote of a process whose task delays its close in seed %i', async (seed) => {
-    expect(await runSeed(seed, { profile })).toMatchObject({ violation: null })
-  })
+  it.each([90n, 191n])(
+    'a process hands over its vote even if a task delays its close (churn seed %i)',
+    async (seed) => {
+      expect(await runSeed(seed, { profile })).toMatchObject({ violation: null })
+    },
+  )
 
-  it('notices jobs that are lost with their process', async () => {
+  it('the churn profile detects the seeded bug that loses jobs with their process', async () => {
     expect(await runSeed(4n, { profile, bug: 'jobs-die-with-process' })).toMatchObject({ check: 'job-kept' })
   })
 
-  it('writes no stack trace into the log, which would make the hash of a seed depend on the machine', async () => {
+  it('simulated commands contain no stack frames, which would make the trace hash depend on the machine', async () => {
     const errors: string[] = []
     const onTrace = (line: string): void => {
       if (!line.includes('"step":"propose"')) return

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
-describe('the profile of the cluster layer', () => {
-  it('uses all of it, finds nothing wrong, and goes the same way twice', async () => {
+describe('the cluster profile', () => {
+  it('the cluster profile exercises locks, roles, jobs and maps, finds no violation, and is deterministic', async () => {
     const { violation, coverage, traceHash } = await runSeed(1n, { profile: 'cluster' })
     expect(violation).toBeNull()
     for (const begun of ['lock', 'role', 'job']) expect(coverage[`layer.begins.${begun}`]).toBeGreaterThan(1)
@@ -12,7 +12,7 @@ describe('the profile of the cluster layer', () => {
   })
 
   it.each([77n, 226n, 1301n, 3428n])(
-    'begins jobs as promised in seed %s, where a node starts and leads with a clock that is ahead',
+    'jobs start on schedule when a node starts and leads with a clock that is ahead (cluster seed %s)',
     async (seed) => {
       expect(await runSeed(seed, { profile: 'cluster' })).toMatchObject({ violation: null })
     },
@@ -27,7 +27,7 @@ describe('the profile of the cluster layer', () => {
     ['held-until-timer', 'one-holder', 61n],
     ['waiter-that-left-is-granted', 'granted-in-order', 1n],
     ['jobs-not-in-snapshot', 'same-results', 4n],
-  ] as const)('finds the seeded bug %s', async (bug, due, firstSeed) => {
+  ] as const)('the cluster profile finds the seeded bug %s', async (bug, due, firstSeed) => {
     let found: string | null = null
     for (let seed: bigint = firstSeed; seed <= firstSeed + 40n && found === null; seed++) {
       const { check } = await runSeed(seed, { profile: 'cluster', bug })

@@ -75,8 +75,8 @@ const faults: FaultPlan = {
   ],
 }
 
-describe('a lock of the cluster layer', () => {
-  it('is held by one client at a time, under growing tokens', async () => {
+describe('a cluster lock', () => {
+  it('a cluster lock has one holder at a time and increasing fencing tokens, despite faults', async () => {
     let granted = 0
     for (const seed of [1, 2, 3]) {
       const { history } = await simulate({

@@ -19,14 +19,14 @@ async function started(size: number): Promise<{ stage: Stage; leader: Process }>
 }
 
 describe.each(SIZES)('a cluster of %i', (size) => {
-  it('elects one leader, whom all follow', async () => {
+  it('the cluster elects one leader, and all nodes follow it', async () => {
     const { stage, leader } = await started(size)
     await stage.run(2 * ELECTION_TIMEOUT_MS)
     expect(stage.cluster.leader?.id).toBe(leader.id)
     for (const { current } of stage.cluster.processes) expect(current?.node.status().leader?.id).toBe(leader.id)
   })
 
-  it('elects another one when the leader dies', async () => {
+  it('the cluster elects a new leader when the leader crashes, and keeps it when the old one restarts', async () => {
     const { stage, leader } = await started(size)
     leader.crash()
     const next = await stage.leader(stage.ids.filter((id) => id !== leader.id))
@@ -36,7 +36,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     expect(stage.cluster.leader?.id).toBe(next.id)
   })
 
-  it('elects nobody while less than a majority is up', async () => {
+  it('the cluster elects no leader while less than a majority is running', async () => {
     const stage = new Stage(size, BigInt(size))
     const few = stage.cluster.processes.slice(0, Math.floor(size / 2))
     for (const process of few) process.start()
@@ -45,14 +45,14 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     expect(stage.senders.size).toBe(0)
   })
 
-  it('brings entries to all', async () => {
+  it('the leader replicates entries to all nodes', async () => {
     const { stage, leader } = await started(size)
     const commands = [await stage.commit(leader), await stage.commit(leader), await stage.commit(leader)]
     await stage.run(ELECTION_TIMEOUT_MS)
     for (const id of stage.ids) expect(stage.commands(id), id).toEqual(commands)
   })
 
-  it('goes on when its leader dies, and again with as many down as a majority allows', async () => {
+  it('the cluster keeps committing with its leader and as many other nodes down as it tolerates', async () => {
     const { stage, leader } = await started(size)
     const first = await stage.commit(leader)
     leader.crash()
@@ -64,7 +64,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     await stage.agree()
   })
 
-  it('commits nothing without a quorum, and what it took either way ends alike everywhere', async () => {
+  it('the cluster commits nothing without a quorum, and all nodes converge once they restart', async () => {
     const { stage, leader } = await started(size)
     await stage.commit(leader)
     for (const process of othersThan(stage, leader, Math.ceil(size / 2))) process.crash()
@@ -77,7 +77,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     await stage.agree()
   })
 
-  it('commits nothing on the side of a cut that has no majority, and its leader yields', async () => {
+  it('a leader in a minority partition commits nothing and steps down', async () => {
     const { stage, leader } = await started(size)
     const company = othersThan(stage, leader, stage.minority - 1).map(({ id }) => id)
     const side = [leader.id, ...company]
@@ -94,7 +94,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     expect(stage.commands(leader.id)).not.toContain(command)
   })
 
-  it('makes progress while links go and come', async () => {
+  it('the cluster makes progress while links fail and recover', async () => {
     const { stage } = await started(size)
     for (let round = 0; round < 8; round++) {
       const [from = '', to = ''] = stage.random.shuffle(stage.ids)

@@ -3,9 +3,9 @@ import { describe, it } from 'vitest'
 import { changesRulesTogether, survivesFaults } from './combined-runs.js'
 
 describe('a combined state machine', () => {
-  it('is the same on all nodes, whatever happens to them', () => survivesFaults(50), 300_000)
+  it('a combined state machine stays identical on all nodes under faults (50 seeds)', () => survivesFaults(50), 300_000)
 
-  it('changes the rules of a part at one entry while nodes are restarted with a newer program', async () => {
+  it('all nodes switch a part of a combined state machine to its new version at the same entry (30 rolling upgrades)', async () => {
     for (let seed = 1; seed <= 30; seed++) await changesRulesTogether(seed)
   }, 600_000)
 })

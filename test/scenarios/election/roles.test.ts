@@ -15,8 +15,8 @@ const BECOME: Readonly<Record<Role, (node: SoloCore) => void>> = {
   leader: (node) => node.becomeLeader(),
 }
 
-describe('the changes of role', () => {
-  it('are those of figure 4 with its pre-candidate, and no others, whatever happens', () => {
+describe('role transitions', () => {
+  it('under partitions and message loss, nodes make only the role transitions of figure 4, plus pre-candidate', () => {
     const allowed = new Set([
       'follower preCandidate',
       'preCandidate candidate',
@@ -54,20 +54,23 @@ describe('the changes of role', () => {
     { from: 'candidate', by: 'the leader', to: 'follower', term: 3, leaderId: 'b' },
     { from: 'leader', by: 'its timer', to: 'follower', term: 3, leaderId: null },
     { from: 'leader', by: 'a grant', to: 'leader', term: 3, leaderId: 'a' },
-  ] as const)('a $from becomes $to by $by, in term $term under $leaderId', ({ from, by, to, term, leaderId }) => {
-    const node = new SoloCore({ terms: [1], currentTerm: 2 })
-    BECOME[from](node)
-    const { currentTerm, preVoteRound } = node.state
-    if (by === 'its timer') from === 'leader' ? node.tick(100) : node.timeOut()
-    if (by === 'the leader') node.receive('b', heartbeat({ term: currentTerm }))
-    if (by === 'a grant') {
-      node.receive('b', from === 'preCandidate' ? preGrant(currentTerm + 1, preVoteRound) : grant(currentTerm))
-    }
-    expect(node.state).toMatchObject({ role: to, currentTerm: term, leaderId })
-  })
+  ] as const)(
+    'a $from becomes $to on $by, with term $term and leader $leaderId',
+    ({ from, by, to, term, leaderId }) => {
+      const node = new SoloCore({ terms: [1], currentTerm: 2 })
+      BECOME[from](node)
+      const { currentTerm, preVoteRound } = node.state
+      if (by === 'its timer') from === 'leader' ? node.tick(100) : node.timeOut()
+      if (by === 'the leader') node.receive('b', heartbeat({ term: currentTerm }))
+      if (by === 'a grant') {
+        node.receive('b', from === 'preCandidate' ? preGrant(currentTerm + 1, preVoteRound) : grant(currentTerm))
+      }
+      expect(node.state).toMatchObject({ role: to, currentTerm: term, leaderId })
+    },
+  )
 })
 
-describe('a later term', () => {
+describe('a higher term', () => {
   const messages: readonly { readonly message: Message; readonly leaderId: string | null }[] = [
     { message: requestVote({ term: 7 }), leaderId: null },
     { message: append({ term: 7 }), leaderId: 'b' },
@@ -75,21 +78,24 @@ describe('a later term', () => {
   ]
   const rows = messages.flatMap((row) => (Object.keys(BECOME) as Role[]).map((role) => ({ ...row, role })))
 
-  it.each(rows)('in a $message.type makes a $role a follower of $leaderId and leaves its log alone', (row) => {
-    const { message, leaderId, role } = row
-    const node = new SoloCore({ terms: [1, 2], currentTerm: 2 })
-    BECOME[role](node)
-    const { length } = node.log
-    // A leader that hears its quorum helps nobody to replace it; one that lost it obeys as everybody does.
-    if (role === 'leader' && message.type === 'requestVote') node.tick(100)
-    node.receive('b', message)
-    expect(node.state).toMatchObject({ role: 'follower', currentTerm: 7, leaderId })
-    expect(node.log).toHaveLength(length)
-  })
+  it.each(rows)(
+    'a higher term in $message.type makes a $role a follower with leader $leaderId, and leaves its log unchanged',
+    (row) => {
+      const { message, leaderId, role } = row
+      const node = new SoloCore({ terms: [1, 2], currentTerm: 2 })
+      BECOME[role](node)
+      const { length } = node.log
+      // A leader that hears its quorum helps nobody to replace it; one that lost it obeys as everybody does.
+      if (role === 'leader' && message.type === 'requestVote') node.tick(100)
+      node.receive('b', message)
+      expect(node.state).toMatchObject({ role: 'follower', currentTerm: 7, leaderId })
+      expect(node.log).toHaveLength(length)
+    },
+  )
 })
 
 describe('a leader', () => {
-  it('never campaigns, however long its election timer has run out', () => {
+  it('a leader never campaigns, however long ago its election timer expired', () => {
     const node = new SoloCore()
     node.becomeLeader()
     const { electionDeadline } = node.state
@@ -103,13 +109,13 @@ describe('a leader', () => {
     expect(node.take('preVote')).toHaveLength(2)
   })
 
-  it('of one voter does not either', () => {
+  it('the leader of a single-voter cluster never campaigns again', () => {
     const node = new SoloCore({ voters: ['a'] })
     node.tick(5_000)
     expect(node.state).toMatchObject({ role: 'leader', currentTerm: 1, preVoteRound: 1 })
   })
 
-  it('that was deposed commits nothing when its own write becomes durable', () => {
+  it('a deposed leader does not advance commitIndex when its pending write becomes durable', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c'] })
     node.becomeLeader()
     node.persistence = 'later'
@@ -121,7 +127,7 @@ describe('a leader', () => {
     expect(node.state).toMatchObject({ role: 'follower', leaderId: 'c', commitIndex: 1, persistedIndex: 2 })
   })
 
-  it('that was deposed by who overwrites its entry commits nothing of it either', () => {
+  it('a deposed leader does not count its pending write as persisted if the new leader overwrote the entry', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c'] })
     node.becomeLeader()
     node.persistence = 'later'
@@ -133,23 +139,26 @@ describe('a leader', () => {
   })
 })
 
-describe('an election that is over', () => {
+describe('an abandoned election', () => {
   it.each([
     { what: 'the leader of its term', message: heartbeat({ term: 1 }), votedFor: 'a' },
     { what: 'a later term', message: heartbeat({ term: 2 }), votedFor: 'b' },
-  ])('by $what: the own vote that becomes durable now elects nobody', ({ message, votedFor }) => {
-    const node = new SoloCore({ voters: ['a', 'b', 'c'] })
-    node.persistence = 'later'
-    node.becomeCandidate()
-    node.receive('c', grant(1))
-    node.receive('b', message)
-    node.persist()
-    node.receive('c', grant(1))
-    expect(node.state).toMatchObject({ role: 'follower', leaderId: 'b', currentTerm: message.term, votedFor })
-    expect(node.roles.map(({ role }) => role)).not.toContain('leader')
-  })
+  ])(
+    'a candidate that yielded to $what does not become leader when its own vote becomes durable',
+    ({ message, votedFor }) => {
+      const node = new SoloCore({ voters: ['a', 'b', 'c'] })
+      node.persistence = 'later'
+      node.becomeCandidate()
+      node.receive('c', grant(1))
+      node.receive('b', message)
+      node.persist()
+      node.receive('c', grant(1))
+      expect(node.state).toMatchObject({ role: 'follower', leaderId: 'b', currentTerm: message.term, votedFor })
+      expect(node.roles.map(({ role }) => role)).not.toContain('leader')
+    },
+  )
 
-  it('before it began: grants that come to a pre-candidate which follows again begin no candidacy', () => {
+  it('a pre-candidate that became a follower again ignores late pre-vote grants', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c'], currentTerm: 1 })
     node.timeOut()
     const { preVoteRound } = node.state
@@ -159,8 +168,8 @@ describe('an election that is over', () => {
   })
 })
 
-describe('a node that its own configuration leaves out', () => {
-  it('follows the leader, stores what it sends, and never campaigns', () => {
+describe('a node outside its own configuration', () => {
+  it('a node outside its own configuration follows the leader and stores entries, but never campaigns', () => {
     const node = new SoloCore({ id: 'x', voters: ['a', 'b', 'c'], currentTerm: 1 })
     const entries = [{ index: 1, term: 1, type: 'noop', timestamp: 0, data: new Uint8Array() }] as const
     node.receive('a', append({ term: 1, entries, leaderCommit: 1 }))

@@ -12,7 +12,7 @@ function candidateTimeoutMs(node: SoloCore): number {
   return node.state.electionDeadline - node.clock
 }
 
-describe('followers of 500 seeds', () => {
+describe('followers with 500 different seeds', () => {
   it.each([
     { elapsedMs: 50, share: 0 },
     { elapsedMs: 99, share: 0 },
@@ -21,20 +21,23 @@ describe('followers of 500 seeds', () => {
     { elapsedMs: 150, share: 0.5 },
     { elapsedMs: 180, share: 0.8 },
     { elapsedMs: 200, share: 1 },
-  ])('have timed out after $elapsedMs ms of a timeout of 100: a share of $share', ({ elapsedMs, share }) => {
-    const late = SEEDS.filter((seed) => {
-      const node = new SoloCore({ seed })
-      node.tick(elapsedMs)
-      return node.state.role === 'preCandidate'
-    })
-    const found = late.length / SEEDS.length
-    if (share === 0 || share === 1) expect(found).toBe(share)
-    else expect(Math.abs(found - share)).toBeLessThan(0.06)
-  })
+  ])(
+    'with a 100 ms election timeout, the fraction of followers timed out after $elapsedMs ms is $share',
+    ({ elapsedMs, share }) => {
+      const late = SEEDS.filter((seed) => {
+        const node = new SoloCore({ seed })
+        node.tick(elapsedMs)
+        return node.state.role === 'preCandidate'
+      })
+      const found = late.length / SEEDS.length
+      if (share === 0 || share === 1) expect(found).toBe(share)
+      else expect(Math.abs(found - share)).toBeLessThan(0.06)
+    },
+  )
 })
 
 describe('candidates', () => {
-  it('draw from [t, 2t) anew for every election, all over the range', () => {
+  it('a candidate draws a new timeout uniformly from [t, 2t) for every election', () => {
     const node = new SoloCore()
     const timeouts = SEEDS.map(() => candidateTimeoutMs(node))
     expect(Math.min(...timeouts)).toBeGreaterThanOrEqual(100)
@@ -45,7 +48,7 @@ describe('candidates', () => {
     }
   })
 
-  it('of one moment rarely time out together', () => {
+  it('candidates that start at the same time rarely time out within 5 ms of each other', () => {
     const timeouts = SEEDS.map((seed) => candidateTimeoutMs(new SoloCore({ seed })))
     const pairs = SEEDS.filter((seed) => seed % 2 === 0)
     const close = pairs.filter((seed) => Math.abs((timeouts[seed] ?? 0) - (timeouts[seed + 1] ?? 0)) < 5)

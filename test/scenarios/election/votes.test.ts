@@ -17,16 +17,19 @@ function nodeAs(role: Role, options: SoloOptions = {}): SoloCore {
   return node
 }
 
-describe('a vote of a later term', () => {
-  it.each(['follower', 'preCandidate', 'candidate'] as const)('is given by a %s, which follows the term', (role) => {
-    const node = nodeAs(role)
-    node.receive('b', requestVote({ term: 9, lastLogIndex: 2, lastLogTerm: 2 }))
-    expect(node.last('requestVoteResponse')).toMatchObject({ term: 9, voteGranted: true })
-    expect(node.state).toMatchObject({ role: 'follower', currentTerm: 9, votedFor: 'b', leaderId: null })
-    expect(node.durable.hardState).toEqual({ currentTerm: 9, votedFor: 'b' })
-  })
+describe('RequestVote with a higher term', () => {
+  it.each(['follower', 'preCandidate', 'candidate'] as const)(
+    'a %s grants a RequestVote with a higher term, and becomes a follower in that term',
+    (role) => {
+      const node = nodeAs(role)
+      node.receive('b', requestVote({ term: 9, lastLogIndex: 2, lastLogTerm: 2 }))
+      expect(node.last('requestVoteResponse')).toMatchObject({ term: 9, voteGranted: true })
+      expect(node.state).toMatchObject({ role: 'follower', currentTerm: 9, votedFor: 'b', leaderId: null })
+      expect(node.durable.hardState).toEqual({ currentTerm: 9, votedFor: 'b' })
+    },
+  )
 
-  it('is not even considered by a leader that hears its quorum, and by one that lost it given at once', () => {
+  it('a leader ignores a higher-term RequestVote while it has a quorum, and grants it after losing the quorum', () => {
     const node = nodeAs('leader')
     const request = requestVote({ term: 9, lastLogIndex: 9, lastLogTerm: 8 })
     node.receive('b', request)
@@ -37,18 +40,23 @@ describe('a vote of a later term', () => {
     expect(node.state).toMatchObject({ role: 'follower', currentTerm: 9, votedFor: 'b' })
   })
 
-  it.each(ROLES)('is refused by a %s whose own log is newer, though it follows the term unless it leads', (role) => {
-    const node = nodeAs(role)
-    node.receive('b', requestVote({ term: 9, lastLogIndex: 9, lastLogTerm: 1 }))
-    const isLeader = role === 'leader'
-    expect(node.state).toMatchObject(
-      isLeader ? { role, currentTerm: 3 } : { role: 'follower', currentTerm: 9, votedFor: null },
-    )
-    expect(node.take('requestVoteResponse').map(({ message }) => message.voteGranted)).toEqual(isLeader ? [] : [false])
-  })
+  it.each(ROLES)(
+    'a %s denies its vote to a candidate with an outdated log, but adopts the higher term unless it is leader',
+    (role) => {
+      const node = nodeAs(role)
+      node.receive('b', requestVote({ term: 9, lastLogIndex: 9, lastLogTerm: 1 }))
+      const isLeader = role === 'leader'
+      expect(node.state).toMatchObject(
+        isLeader ? { role, currentTerm: 3 } : { role: 'follower', currentTerm: 9, votedFor: null },
+      )
+      expect(node.take('requestVoteResponse').map(({ message }) => message.voteGranted)).toEqual(
+        isLeader ? [] : [false],
+      )
+    },
+  )
 })
 
-describe('a vote of the term that a node is in', () => {
+describe('RequestVote in the current term', () => {
   it.each([
     { log: [1, 2], votedFor: null, last: '2/2', granted: true },
     { log: [1, 2], votedFor: 'b', last: '2/2', granted: true },
@@ -60,7 +68,7 @@ describe('a vote of the term that a node is in', () => {
     { log: [], votedFor: null, last: '0/0', granted: true },
     { log: [], votedFor: 'c', last: '9/3', granted: false },
   ] as const)(
-    'of a follower with log $log and vote $votedFor for a candidate whose log ends at $last: $granted',
+    'a follower with log $log and votedFor $votedFor grants a candidate whose log ends at $last: $granted',
     (row) => {
       const { log: terms, votedFor, granted, last } = row
       const [lastLogIndex = 0, lastLogTerm = 0] = last.split('/').map(Number)
@@ -71,17 +79,20 @@ describe('a vote of the term that a node is in', () => {
     },
   )
 
-  it.each(['candidate', 'leader'] as const)('of a %s is its own already: it refuses and stays what it is', (role) => {
-    const node = nodeAs(role)
-    node.receive('b', requestVote({ term: 3, lastLogIndex: 9, lastLogTerm: 3 }))
-    expect(node.state).toMatchObject({ role, currentTerm: 3, votedFor: 'a' })
-    // A leader answers as well: it is asked in its own term, about which there is nothing to be sticky.
-    expect(node.last('requestVoteResponse')).toMatchObject({ term: 3, voteGranted: false })
-  })
+  it.each(['candidate', 'leader'] as const)(
+    'a %s rejects a RequestVote in its own term, because it has voted for itself',
+    (role) => {
+      const node = nodeAs(role)
+      node.receive('b', requestVote({ term: 3, lastLogIndex: 9, lastLogTerm: 3 }))
+      expect(node.state).toMatchObject({ role, currentTerm: 3, votedFor: 'a' })
+      // A leader answers as well: it is asked in its own term, about which there is nothing to be sticky.
+      expect(node.last('requestVoteResponse')).toMatchObject({ term: 3, voteGranted: false })
+    },
+  )
 })
 
 describe('a pre-vote', () => {
-  it.each(ROLES)('asked of a %s changes neither role nor term nor vote', (role) => {
+  it.each(ROLES)('a %s keeps its role, term and vote when it receives a pre-vote request', (role) => {
     const node = nodeAs(role)
     const { currentTerm, votedFor } = node.state
     node.receive('b', preVote({ term: 9, round: 4, lastLogIndex: 9, lastLogTerm: 8 }))
@@ -92,15 +103,15 @@ describe('a pre-vote', () => {
     expect(node.durable.hardState.currentTerm).toBe(currentTerm)
   })
 
-  it.each(ROLES)('asked of a %s by a log that is behind is refused', (role) => {
+  it.each(ROLES)('a %s rejects a pre-vote from a candidate with an outdated log', (role) => {
     const node = nodeAs(role)
     node.receive('b', preVote({ term: 9, lastLogIndex: 9, lastLogTerm: 1 }))
     expect(node.last('preVoteResponse').voteGranted).toBe(false)
   })
 })
 
-describe('votes that come to one who asked for none', () => {
-  it('make no follower a leader, of this term or of another', () => {
+describe('unsolicited votes', () => {
+  it('a follower ignores votes it did not request', () => {
     const node = new SoloCore({ currentTerm: 2, votedFor: 'a' })
     for (const from of ['b', 'c']) {
       node.receive(from, { type: 'requestVoteResponse', term: 2, voteGranted: true })
@@ -109,7 +120,7 @@ describe('votes that come to one who asked for none', () => {
     expect(node.state).toMatchObject({ role: 'follower', currentTerm: 2, leaderId: null })
   })
 
-  it('change nothing on a leader', () => {
+  it('a leader ignores vote responses that arrive after its election', () => {
     const node = nodeAs('leader')
     node.receive('c', { type: 'requestVoteResponse', term: 3, voteGranted: true })
     node.receive('c', { type: 'requestVoteResponse', term: 3, voteGranted: false })
@@ -118,8 +129,8 @@ describe('votes that come to one who asked for none', () => {
   })
 })
 
-describe('a voter that still believes to be a learner', () => {
-  it('gives the vote without which nobody can be elected, and follows', () => {
+describe('a learner that is unaware of its promotion', () => {
+  it('a learner that is unaware of its promotion casts the deciding vote, and follows the new leader', () => {
     // a is dead. b knows that c was promoted; c has not heard of it.
     const candidate = new SoloCore({ id: 'b', terms: [1, 1], currentTerm: 1 })
     const learner = new SoloCore({ id: 'c', voters: ['a', 'b'], learners: ['c'], terms: [1], currentTerm: 1 })
@@ -138,7 +149,7 @@ describe('a voter that still believes to be a learner', () => {
     expect(learner.log).toEqual(candidate.log)
   })
 
-  it('never campaigns, however long it hears nothing', () => {
+  it('a learner never campaigns, however long the leader is silent', () => {
     const learner = new SoloCore({ id: 'c', voters: ['a', 'b'], learners: ['c'], currentTerm: 1 })
     learner.receive('b', heartbeat({ term: 1 }))
     learner.sent = []

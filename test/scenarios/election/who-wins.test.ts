@@ -32,7 +32,7 @@ const NETS: readonly Net[] = [
 ]
 
 describe('an election', () => {
-  it.each(NETS)('of a node with an empty log and the peers $peers is won: $wins', ({ peers, wins }) => {
+  it.each(NETS)('a candidate with an empty log and peers $peers wins the election: $wins', ({ peers, wins }) => {
     const logs = peers.map((peer, at) => [IDS[at + 1], diskOf(typeof peer === 'string' ? [] : peer, 2)] as const)
     const disks = Object.fromEntries([['a', diskOf([], 2)], ...logs])
     const cluster = new CoreCluster({ voters: IDS.slice(0, peers.length + 1), disks })
@@ -64,32 +64,38 @@ describe('an election', () => {
     { size: 5, answers: '----', role: 'candidate' },
     { size: 7, answers: '+++---', role: 'leader' },
     { size: 7, answers: '++----', role: 'candidate' },
-  ])('of a candidate among $size ends as $role by the votes $answers', ({ size, answers, role }) => {
-    const voters = IDS.slice(0, size)
-    const node = new SoloCore({ voters })
-    node.becomeCandidate(voters.slice(1))
-    ;[...answers].forEach((answer, at) => {
-      const voteGranted = answer === '+'
-      node.receive(IDS[at + 1] as string, { type: 'requestVoteResponse', term: 1, voteGranted })
-    })
-    expect(node.state).toMatchObject({ role, currentTerm: 1, votedFor: 'a' })
-  })
+  ])(
+    'a candidate in a cluster of $size ends up as $role after the vote responses $answers',
+    ({ size, answers, role }) => {
+      const voters = IDS.slice(0, size)
+      const node = new SoloCore({ voters })
+      node.becomeCandidate(voters.slice(1))
+      ;[...answers].forEach((answer, at) => {
+        const voteGranted = answer === '+'
+        node.receive(IDS[at + 1] as string, { type: 'requestVoteResponse', term: 1, voteGranted })
+      })
+      expect(node.state).toMatchObject({ role, currentTerm: 1, votedFor: 'a' })
+    },
+  )
 })
 
 describe('after an election', () => {
-  it.each([3, 4, 5, 6, 7])('of %d nodes the leader dies and another one of a later term leads the rest', (size) => {
-    const cluster = new CoreCluster({ voters: IDS.slice(0, size) })
-    cluster.run(1_000)
-    const first = cluster.leader
-    const firstTerm = first?.state.currentTerm ?? 0
-    cluster.crash(first?.id as string)
-    cluster.run(1_000)
-    expect(cluster.leader?.state.currentTerm).toBeGreaterThan(firstTerm)
-    for (const { state } of cluster.up) expect(state.leaderId).toBe(cluster.leader?.id)
-  })
+  it.each([3, 4, 5, 6, 7])(
+    'when the leader of %d nodes crashes, the others elect a new leader in a higher term',
+    (size) => {
+      const cluster = new CoreCluster({ voters: IDS.slice(0, size) })
+      cluster.run(1_000)
+      const first = cluster.leader
+      const firstTerm = first?.state.currentTerm ?? 0
+      cluster.crash(first?.id as string)
+      cluster.run(1_000)
+      expect(cluster.leader?.state.currentTerm).toBeGreaterThan(firstTerm)
+      for (const { state } of cluster.up) expect(state.leaderId).toBe(cluster.leader?.id)
+    },
+  )
 
   it.each([3, 5, 7])(
-    'of %d nodes one that was away comes back, the leader dies again, and there is a leader',
+    'a cluster of %d elects a leader when an outdated node restarts just as the second leader crashes',
     (size) => {
       const cluster = new CoreCluster({ voters: IDS.slice(0, size) })
       cluster.run(1_000)
@@ -109,7 +115,7 @@ describe('after an election', () => {
     },
   )
 
-  it('a node whose term stayed behind while others elected twice can still complete an election with its vote', () => {
+  it('a node that missed two elections while partitioned can still cast the deciding vote', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.partition(['a', 'b'], ['c'])

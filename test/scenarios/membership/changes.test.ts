@@ -12,8 +12,8 @@ function leaderOf(cluster: CoreCluster): SimulatedNode {
 const idsOf = (node: SimulatedNode): string =>
   (node.state.log.configurations.at(-1)?.configuration.members ?? []).map(({ id }) => id).join('')
 
-describe('a member that is added', () => {
-  it('counts as a voter from the entry on that makes it one, and its vote may decide', () => {
+describe('adding a member', () => {
+  it('an added voter counts toward the quorum, so commits can depend on it', () => {
     const cluster = new CoreCluster({ voters: ['a'], joiners: ['b'] })
     const leader = cluster.elect('a')
     leader.change('add', ['b'])
@@ -25,7 +25,7 @@ describe('a member that is added', () => {
     expect(leader.state.commitIndex).toBe(leader.state.log.lastIndex - 1)
   })
 
-  it('counts for no commit as a learner, and is sent everything', () => {
+  it('an added learner receives all entries, but does not count toward commits', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'], joiners: ['c'] })
     const leader = cluster.elect('a')
     leader.change('add', ['c?'])
@@ -38,7 +38,7 @@ describe('a member that is added', () => {
     expect(leader.changes).toMatchObject([{ type: 'done', index: 2 }])
   })
 
-  it('has a whole election timeout to be heard before it counts against the leader', () => {
+  it('after promoting a voter, the leader waits a full election timeout for it before stepping down', () => {
     const cluster = new CoreCluster({ voters: ['a'], learners: ['b'] })
     const leader = cluster.elect('a')
     cluster.run(60)
@@ -51,7 +51,7 @@ describe('a member that is added', () => {
     expect(leader.state.role).toBe('follower')
   })
 
-  it('may be elected when it was a learner and votes now', () => {
+  it('after a learner is promoted, any two of the three voters can elect a leader', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'], learners: ['c'] })
     cluster.elect('a').change('promote', ['c'])
     cluster.settle()
@@ -69,7 +69,7 @@ describe('a member that is added', () => {
     expect(['b', 'c']).toContain(leaderOf(cluster).id)
   })
 
-  it('stands in the configuration by its id, sorted', () => {
+  it('the configuration lists added members sorted by id', () => {
     const cluster = new CoreCluster({ voters: ['b', 'd'], joiners: ['a', 'c'] })
     const leader = cluster.elect('b')
     leader.change('add', ['c?'])
@@ -79,7 +79,7 @@ describe('a member that is added', () => {
     expect(idsOf(leader)).toBe('abcd')
   })
 
-  it('is added under writes, as learner and as voter, and removed under writes', () => {
+  it('a member can be added as a learner, promoted and removed while writes are in flight', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     const leader = cluster.elect('a')
     for (const [type, name] of [
@@ -100,8 +100,8 @@ describe('a member that is added', () => {
   })
 })
 
-describe('a member that is removed', () => {
-  it('lowers the quorum, which may commit what waited for it', () => {
+describe('removing a member', () => {
+  it('removing a voter shrinks the quorum, which can commit pending entries', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd'] })
     const leader = cluster.elect('a')
     cluster.partition(['a', 'b'], ['c', 'd'])
@@ -114,7 +114,7 @@ describe('a member that is removed', () => {
     expect(leader.state.commitIndex).toBe(3)
   })
 
-  it('may be parted from everybody: its entry commits without it', () => {
+  it('the removal of a partitioned member commits without it, and that member cannot win a later election', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     cluster.partition(['a', 'b'], ['c'])
@@ -131,7 +131,7 @@ describe('a member that is removed', () => {
     expect(cluster.node('c').state).toMatchObject({ role: 'preCandidate', currentTerm })
   })
 
-  it('restarts without an election: it can not know that its removal is committed, and asks in vain', () => {
+  it('a removed member that restarts, unaware that its removal is committed, cannot trigger an election', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['c'])
@@ -143,7 +143,7 @@ describe('a member that is removed', () => {
     expect(cluster.node('c').state).toMatchObject({ leaderId: null, currentTerm: 1 })
   })
 
-  it('of two voters leaves one that goes on alone, and can not be removed', () => {
+  it('after one of two voters is removed, the other commits alone and cannot be removed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['b'])
@@ -156,7 +156,7 @@ describe('a member that is removed', () => {
     expect(leader.changes.at(-1)).toMatchObject({ type: 'refused', reason: 'invalid' })
   })
 
-  it('was a learner: nobody is asked but the voters', () => {
+  it('the removal of a crashed learner commits, and the leader stops tracking its progress', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d'] })
     const leader = cluster.elect('a')
     cluster.crash('d')
@@ -167,7 +167,7 @@ describe('a member that is removed', () => {
     expect([...leader.state.progress.keys()].sort()).toEqual(['b', 'c'])
   })
 
-  it('does not hold up reads: they are confirmed by those that are left', () => {
+  it('a pending read is confirmed by the remaining voters once an unreachable voter is removed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd'] })
     const leader = cluster.elect('a')
     cluster.partition(['a', 'b'], ['c', 'd'])
@@ -179,7 +179,7 @@ describe('a member that is removed', () => {
     expect(leader.reads).toMatchObject([{ type: 'ready', id }])
   })
 
-  it('that hangs blocks neither its removal nor anything else', () => {
+  it('a member with a stalled disk blocks neither its own removal nor other writes', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     cluster.node('c').persistence = 'later'
@@ -192,8 +192,8 @@ describe('a member that is removed', () => {
   })
 })
 
-describe('a change that a leader leaves behind', () => {
-  it('counts for the next leader from the start: elections use the newest configuration in the log', () => {
+describe('an unfinished change from an earlier leader', () => {
+  it('an election uses the latest configuration in the log, and the new leader completes the joint change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     const leader = cluster.elect('a')
     leader.change('set', ['a', 'b', 'c', 'd', 'e'])
@@ -211,7 +211,7 @@ describe('a change that a leader leaves behind', () => {
     expect(cluster.node('b').voters).toBe('abcde/')
   })
 
-  it('is taken back by a truncation to the one before, and to the first', () => {
+  it("an isolated leader's uncommitted change is rolled back if it is truncated, and completes otherwise", () => {
     for (const first of ['abc', 'ab']) {
       const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
       const leader = cluster.elect('a')
@@ -239,7 +239,7 @@ describe('a change that a leader leaves behind', () => {
     }
   })
 
-  it('goes back to the configuration of the snapshot where the log begins behind one', () => {
+  it("truncating the only configuration entry after a snapshot restores the snapshot's configuration", () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['e'])
@@ -257,25 +257,28 @@ describe('a change that a leader leaves behind', () => {
   })
 })
 
-describe('a transfer beside a change', () => {
-  it.each(['set', 'demote'] as const)('is given up when a change (%s) takes the vote of its target', (type) => {
-    const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
-    const leader = cluster.elect('a')
-    cluster.cut('c', 'a')
-    if (type === 'set') leader.change('set', ['a', 'b', 'd'])
-    else leader.change('set', ['a', 'b', 'c?', 'd'])
-    cluster.settle((packet) => packet.to !== 'd')
-    expect(leader.state.change?.phase).toBe('catchingUp')
-    leader.propose('c can not tell that it has this')
-    const id = leader.transfer('c')
-    expect(leader.transfers).toEqual([{ type: 'begun', id, to: 'c' }])
-    cluster.run(60)
-    expect(leader.voters).toBe('abd/')
-    expect(leader.transfers.at(-1)).toMatchObject({ type: 'ended', id, reason: 'notVoter', wasTold: false })
-    expect(leader.state.role).toBe('leader')
-  })
+describe('leadership transfer during a membership change', () => {
+  it.each(['set', 'demote'] as const)(
+    "a transfer is aborted with 'notVoter' when a membership change (%s) takes away the target's vote",
+    (type) => {
+      const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
+      const leader = cluster.elect('a')
+      cluster.cut('c', 'a')
+      if (type === 'set') leader.change('set', ['a', 'b', 'd'])
+      else leader.change('set', ['a', 'b', 'c?', 'd'])
+      cluster.settle((packet) => packet.to !== 'd')
+      expect(leader.state.change?.phase).toBe('catchingUp')
+      leader.propose('c can not tell that it has this')
+      const id = leader.transfer('c')
+      expect(leader.transfers).toEqual([{ type: 'begun', id, to: 'c' }])
+      cluster.run(60)
+      expect(leader.voters).toBe('abd/')
+      expect(leader.transfers.at(-1)).toMatchObject({ type: 'ended', id, reason: 'notVoter', wasTold: false })
+      expect(leader.state.role).toBe('leader')
+    },
+  )
 
-  it('hands over what is appended, and the next leader finishes it', () => {
+  it('after a transfer in the middle of a joint change, the new leader completes the change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     const leader = cluster.elect('a')
     leader.change('set', ['a', 'b', 'c', 'd', 'e'])
@@ -285,7 +288,7 @@ describe('a transfer beside a change', () => {
     expect(leaderOf(cluster).voters).toBe('abcde/')
   })
 
-  it('is waited for by a change that is asked for meanwhile', () => {
+  it('a membership change is rejected while a leadership transfer is in progress', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     cluster.cut('b', 'a')

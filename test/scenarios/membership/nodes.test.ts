@@ -48,8 +48,8 @@ function clusterOn(network: MemoryNetwork) {
 const idsOf = ({ members }: Configuration): string => members.map(({ id }) => id).join('')
 const followsLeader = ({ leader }: { leader: unknown }): boolean => leader !== null
 
-describe('members that come and go', () => {
-  it('are replaced one by one by newer ones, which get a snapshot, and nothing is lost', async () => {
+describe('adding and removing members', () => {
+  it('a rolling replacement of all members loses no write, and new members catch up from a snapshot', async () => {
     const start = clusterOn(new MemoryNetwork({ seed: 3 }))
     let running = await Promise.all(['a', 'b', 'c'].map((id) => start(id, ['a', 'b', 'c'])))
     let written = 0
@@ -80,7 +80,7 @@ describe('members that come and go', () => {
     }
   })
 
-  it('are still members after a restart of all, with their suffrage and metadata', async () => {
+  it('members keep their suffrage and metadata when the whole cluster restarts', async () => {
     const network = new MemoryNetwork({ seed: 4 })
     const start = clusterOn(network)
     const first = await start('a', ['a'])
@@ -112,7 +112,7 @@ describe('members that come and go', () => {
     }
   })
 
-  it('may be asked to leave by a node that does not lead, and a leader that left serves no more', async () => {
+  it('a follower can remove the leader, which then rejects proposals with RAFT_NOT_MEMBER', async () => {
     const start = clusterOn(new MemoryNetwork({ seed: 5 }))
     const running = await Promise.all(['a', 'b', 'c'].map((id) => start(id, ['a', 'b', 'c'])))
     await running[0]!.node.waitFor(followsLeader)
@@ -127,7 +127,7 @@ describe('members that come and go', () => {
     expect(idsOf(others[1]!.node.status().configuration)).toBe(others.map(({ node }) => node.id).join(''))
   })
 
-  it('that are parted are removed by the majority, which writes on', async () => {
+  it('the majority can remove a partitioned member and keep writing', async () => {
     const network = new MemoryNetwork({ seed: 6 })
     const start = clusterOn(network)
     const running = await Promise.all(['a', 'b', 'c'].map((id) => start(id, ['a', 'b', 'c'])))
@@ -141,7 +141,7 @@ describe('members that come and go', () => {
   })
 })
 
-describe('a joiner', () => {
+describe('a joining node', () => {
   const start = async (network: MemoryNetwork, id: string, clusterId?: string, storage = memoryStorage()) => {
     const bootstrap = clusterId === undefined ? undefined : [{ id, address: id }]
     const timings = { electionTimeoutMs: 120, heartbeatIntervalMs: 30 }
@@ -160,7 +160,7 @@ describe('a joiner', () => {
     return { node, storage }
   }
 
-  it('belongs to the cluster of the leader that adds it, durably, and no other one gets it', async () => {
+  it('a joining node persists the cluster id of the first leader that adds it, and rejects other clusters', async () => {
     const network = new MemoryNetwork({ seed: 7 })
     const blue = await start(network, 'a', 'blue')
     const green = await start(network, 'b', 'green')

@@ -4,8 +4,8 @@ import { configurationOf, CoreCluster, diskOf, ofType, to } from '../../support/
 import { installSnapshot } from '../../support/core-node.js'
 import { append, entriesOf, heartbeat, requestVote, SoloCore } from '../../support/solo-core.js'
 
-describe('regressions of others', () => {
-  it('etcd 12359: a leader dies when its change is committed and nobody else knows that it is', () => {
+describe('regressions from other libraries: membership', () => {
+  it('etcd 12359: a new leader is elected if the old one crashes before followers learn that its change committed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'], learners: ['c'] })
     const leader = cluster.elect('a')
     leader.change('promote', ['c'])
@@ -20,7 +20,7 @@ describe('regressions of others', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('etcd 12136: the joint configuration is left although its leader steps down right after it committed', () => {
+  it('etcd 12136: the cluster leaves the joint configuration even if its leader crashes right after committing it', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     const leader = cluster.elect('a')
     leader.change('set', ['a', 'd', 'e'])
@@ -35,7 +35,7 @@ describe('regressions of others', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('openraft 2091: the only log that can win belongs to a voter that its last entry leaves out', () => {
+  it('openraft 2091: a leader is elected even if the only eligible log belongs to a voter that its last entry removes', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
@@ -48,7 +48,7 @@ describe('regressions of others', () => {
     expect(cluster.leader?.id).toBe('b')
   })
 
-  it('openraft 1808: a snapshot takes a configuration with it that was never committed', () => {
+  it('openraft 1808: installing a snapshot discards a conflicting uncommitted configuration', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
     cluster.partition(['a'], ['b', 'c'])
@@ -68,7 +68,7 @@ describe('regressions of others', () => {
     expect(cluster.node('a').state.role).toBe('follower')
   })
 
-  it('etcd 11038, 10833 of scylladb: a leader that is removed steps down, and is told that it is done', () => {
+  it('etcd 11038, scylladb 10833: a leader that removes itself steps down and reports the change as done', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     const id = leader.change('remove', ['a'])
@@ -77,7 +77,7 @@ describe('regressions of others', () => {
     expect(leader.changes).toMatchObject([{ type: 'done', id }])
   })
 
-  it('a member that is removed and added again within a term: what was on its way from before counts for nothing', () => {
+  it('the leader ignores stale responses from a member that was removed and re-added within one term', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     for (const write of ['x', 'y']) leader.propose(write)
@@ -110,8 +110,8 @@ describe('regressions of others', () => {
   })
 })
 
-describe('regressions of others: who may vote and campaign', () => {
-  it('hashicorp/raft 661: a voter that dies between its new term and its vote votes once all the same', () => {
+describe('regressions from other libraries: voting and campaigning', () => {
+  it('hashicorp/raft 661: a voter that crashes while persisting a new term and vote never votes twice in that term', () => {
     const voter = () => {
       const node = new SoloCore({ terms: [1], currentTerm: 1, votedFor: 'c' })
       node.persistence = 'later'
@@ -133,7 +133,7 @@ describe('regressions of others: who may vote and campaign', () => {
     }
   })
 
-  it('etcd 7280: a voter that has not applied who the members are counts those of its log', () => {
+  it('etcd 7280: a voter uses the latest configuration in its log for elections, even before applying it', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     for (const id of ['b', 'c']) cluster.node(id).applies = 'later'
     const leader = cluster.elect('a')
@@ -150,7 +150,7 @@ describe('regressions of others: who may vote and campaign', () => {
     for (const id of ['b', 'c']) expect(cluster.node(id).state.currentTerm).toBe(1)
   })
 
-  it('etcd 7280: a voter that has not applied its own removal yet campaigns no more', () => {
+  it('etcd 7280: a removed voter does not campaign, even before it has applied its removal', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     cluster.node('c').applies = 'later'
@@ -166,7 +166,7 @@ describe('regressions of others: who may vote and campaign', () => {
     expect(removed.state).toMatchObject({ role: 'follower', currentTerm: 1 })
   })
 
-  it('etcd 10998: a learner that was promoted and does not know it gives the vote that is needed', () => {
+  it('etcd 10998: a learner that is unaware of its promotion casts the deciding vote', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'], learners: ['c'] })
     const leader = cluster.elect('a')
     leader.change('promote', ['c'])
@@ -183,7 +183,7 @@ describe('regressions of others: who may vote and campaign', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('openraft 2080: an old leader without a quorum lets the one node go that connects the others', () => {
+  it('openraft 2080: an old leader that reaches only one follower does not block the election of a new leader', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     cluster.elect('a')
     cluster.partition(['a'], ['b', 'c', 'd'], ['e'])
@@ -212,8 +212,8 @@ describe('regressions of others: who may vote and campaign', () => {
   })
 })
 
-describe('regressions of others: leadership transfer', () => {
-  it('hashicorp/raft 696: a leader that lost its office during a transfer takes proposals when it is elected again', () => {
+describe('regressions from other libraries: leadership transfer', () => {
+  it('hashicorp/raft 696: a leader deposed during a transfer accepts proposals once it is re-elected', () => {
     const cluster = new CoreCluster()
     const leader = cluster.elect('a')
     leader.propose('that b does not get')
@@ -233,7 +233,7 @@ describe('regressions of others: leadership transfer', () => {
     expect(again.state.commitIndex).toBe(again.state.log.lastIndex)
   })
 
-  it('openraft 1747: reads do not keep a transfer alive of which the target is dead', () => {
+  it('openraft 1747: reads do not keep a transfer to a crashed target from timing out', () => {
     const cluster = new CoreCluster()
     const leader = cluster.elect('a')
     cluster.crash('b')
@@ -248,7 +248,7 @@ describe('regressions of others: leadership transfer', () => {
     expect(leader.reads.filter(({ type }) => type === 'ready')).toHaveLength(20)
   })
 
-  it('openraft 1747: a leader that handed over answers no read when the target leads and writes already', () => {
+  it('openraft 1747: the old leader serves no reads once the transfer target is leading and writing', () => {
     const cluster = new CoreCluster()
     const leader = cluster.elect('a')
     cluster.read('a')
@@ -273,8 +273,8 @@ describe('regressions of others: leadership transfer', () => {
   })
 })
 
-describe('regressions of others: what is committed and what is not', () => {
-  it('etcd 14370: the only voter acknowledges nothing that is not on its disk', () => {
+describe('regressions from other libraries: commit safety', () => {
+  it('etcd 14370: a sole voter commits an entry only after it is durable on its own disk', () => {
     const node = new SoloCore({ voters: ['a'], learners: ['l'] })
     node.persistence = 'later'
     node.tick(0)
@@ -302,7 +302,7 @@ describe('regressions of others: what is committed and what is not', () => {
     expect(node.entry(commitIndex)?.data).toEqual(new TextEncoder().encode('y'))
   })
 
-  it('hashicorp/raft 695: a heartbeat of the next leader between the steps of the last one makes nobody speak for both', () => {
+  it("hashicorp/raft 695: a leader deposed by a heartbeat never sends entries in its successor's term, in any order", () => {
     const place = { term: 3, prevLogIndex: 1, prevLogTerm: 1 }
     const steps: Readonly<Record<string, (node: SoloCore) => unknown>> = {
       propose: (node) => node.propose('of the last term'),
@@ -329,7 +329,7 @@ describe('regressions of others: what is committed and what is not', () => {
     }
   })
 
-  it('hashicorp/raft 697: a snapshot that ends at an entry which the follower holds of another term is sent once', () => {
+  it("hashicorp/raft 697: a snapshot whose last entry conflicts with the follower's log is sent only once", () => {
     const disks = { a: diskOf([1, 2, 2, 2], 2), b: diskOf([1, 2, 2, 2], 2), c: diskOf([1, 1, 1, 1, 1, 1], 1) }
     const cluster = new CoreCluster({ disks })
     let sent = 0
@@ -353,7 +353,7 @@ describe('regressions of others: what is committed and what is not', () => {
     expect(cluster.node('c').log).toEqual(now?.log)
   })
 
-  it('scylladb 9965: old entries behind a snapshot are not committed by an index that was never compared', () => {
+  it('scylladb 9965: a follower does not commit stale entries that follow an installed snapshot', () => {
     const node = new SoloCore({ terms: [1, 2, 2, 2, 2, 2], currentTerm: 3 })
     const meta = { lastIncludedIndex: 4, lastIncludedTerm: 3, lastIncludedTimestamp: 0, configurationIndex: 0 }
     const configuration = configurationOf(['a', 'b', 'c'])

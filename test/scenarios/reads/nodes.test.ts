@@ -13,8 +13,8 @@ afterEach(() => cluster.stop())
 const total = (id: string) => () => cluster.machine(id).total
 const LOCAL = { consistency: 'local' } as const
 
-describe('leadership', () => {
-  it('is verified by a round of heartbeats', async () => {
+describe('leadership confirmation', () => {
+  it('a linearizable read confirms leadership with one round of heartbeats', async () => {
     await begin()
     await cluster.clock.run(5)
     const { leader, network } = cluster
@@ -26,7 +26,7 @@ describe('leadership', () => {
     expect(await cluster.settled(read)).toMatchObject({ value: 0 })
   })
 
-  it('of one voter is verified by itself', async () => {
+  it('a single voter serves a linearizable read without sending messages', async () => {
     await begin({ ids: ['a'] })
     const { leader, network } = cluster
     await cluster.settled(leader.propose(bytes(3)))
@@ -34,7 +34,7 @@ describe('leadership', () => {
     expect(network.sent).toEqual([])
   })
 
-  it('by lease needs no round, outlives a cut by what was promised at most, and nobody else leads before', async () => {
+  it("lease reads send no messages, and an isolated leader's lease expires before another leader is elected", async () => {
     await begin()
     const { leader, network, clock } = cluster
     const read = () => cluster.settled(leader.read(total(leader.id), { consistency: 'lease', timeoutMs: 20 }))
@@ -58,7 +58,7 @@ describe('leadership', () => {
     await cluster.runUntil(() => cluster.ids.some((id) => id !== leader.id && cluster.nodes.get(id)?.isLeader))
   })
 
-  it('is not verified when a follower is in a later term: the leader steps down and knows no leader', async () => {
+  it('a read fails with RAFT_NO_LEADER and the leader steps down if a follower responds with a higher term', async () => {
     await begin({ ids: ['a', 'b'] })
     const { leader, network } = cluster
     const [follower] = cluster.followers
@@ -78,7 +78,7 @@ describe('leadership', () => {
     expect(ran).toBe(false)
   })
 
-  it('is verified by a majority: one of three may be cut off, and two may not', async () => {
+  it('a linearizable read succeeds with one of three nodes isolated, and times out with two', async () => {
     await begin()
     const { leader, network } = cluster
     const [one, other] = cluster.followers.map(({ id }) => id)
@@ -91,7 +91,7 @@ describe('leadership', () => {
 })
 
 describe('a local read', () => {
-  it('on a follower whose disk is slow is old, and says of which index', async () => {
+  it('a local read on a follower with a slow disk returns stale data and its index, unless minIndex is set', async () => {
     await begin()
     const [slow] = cluster.followers
     const before = slow!.status().lastApplied
@@ -104,7 +104,7 @@ describe('a local read', () => {
     expect(await cluster.settled(waits)).toMatchObject({ value: 5 })
   })
 
-  it('on a leader that was replaced without knowing is old; a linearizable one there is not served', async () => {
+  it('a leader unaware that it was deposed serves stale local reads, but no linearizable reads', async () => {
     await begin()
     const old = cluster.leader
     // The others see its connection end and elect early; its own clock has not run out yet.
@@ -122,8 +122,8 @@ describe('a local read', () => {
   })
 })
 
-describe('a read of an index that is not there yet', () => {
-  it.each(['local', 'linearizable'] as const)('waits for it and sees it: %s', async (consistency) => {
+describe('a read with a future minIndex', () => {
+  it.each(['local', 'linearizable'] as const)('a %s read waits until minIndex is applied', async (consistency) => {
     await begin()
     const { leader } = cluster
     const minIndex = leader.status().lastIndex + 2
@@ -140,27 +140,33 @@ describe('a read of an index that is not there yet', () => {
     expect(await cluster.settled(read)).toEqual({ value: 3, index: minIndex })
   })
 
-  it.each(['local', 'linearizable'] as const)('ends at its deadline when it never comes: %s', async (consistency) => {
-    await begin()
-    const { leader } = cluster
-    let ran = false
-    const options = { consistency, minIndex: leader.status().lastIndex + 1_000, timeoutMs: 80 }
-    const began = cluster.clock.now()
-    const error = await errorOf(cluster.settled(leader.read(() => void (ran = true), options)))
-    expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'rejected' })
-    expect(cluster.clock.now() - began).toBeGreaterThanOrEqual(80)
-    expect(cluster.clock.now() - began).toBeLessThan(120)
-    await cluster.settled(leader.propose(bytes(1)))
-    expect(ran).toBe(false)
-  })
+  it.each(['local', 'linearizable'] as const)(
+    'a %s read fails with RAFT_TIMEOUT at its deadline if minIndex is never reached',
+    async (consistency) => {
+      await begin()
+      const { leader } = cluster
+      let ran = false
+      const options = { consistency, minIndex: leader.status().lastIndex + 1_000, timeoutMs: 80 }
+      const began = cluster.clock.now()
+      const error = await errorOf(cluster.settled(leader.read(() => void (ran = true), options)))
+      expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'rejected' })
+      expect(cluster.clock.now() - began).toBeGreaterThanOrEqual(80)
+      expect(cluster.clock.now() - began).toBeLessThan(120)
+      await cluster.settled(leader.propose(bytes(1)))
+      expect(ran).toBe(false)
+    },
+  )
 
-  it.each(['local', 'linearizable'] as const)('ends when the node stops: %s', async (consistency) => {
-    await begin()
-    const { leader } = cluster
-    const read = leader.read(total(leader.id), { consistency, minIndex: leader.status().lastIndex + 1 })
-    const ended = errorOf(read)
-    await cluster.clock.run(5)
-    await leader.stop({ transferMs: 0 })
-    expect(await ended).toMatchObject({ code: 'RAFT_STOPPED', outcome: 'rejected' })
-  })
+  it.each(['local', 'linearizable'] as const)(
+    'a %s read that is waiting for minIndex fails with RAFT_STOPPED when the node stops',
+    async (consistency) => {
+      await begin()
+      const { leader } = cluster
+      const read = leader.read(total(leader.id), { consistency, minIndex: leader.status().lastIndex + 1 })
+      const ended = errorOf(read)
+      await cluster.clock.run(5)
+      await leader.stop({ transferMs: 0 })
+      expect(await ended).toMatchObject({ code: 'RAFT_STOPPED', outcome: 'rejected' })
+    },
+  )
 })

@@ -14,21 +14,24 @@ describe('a read', () => {
     { on: 'l', proposals: 10 },
     { on: 'a', proposals: 0 },
     { on: 'b', proposals: 0 },
-  ])('on $on after $proposals more entries gets an index that covers them, and once', ({ on, proposals }) => {
-    const cluster = new CoreCluster({ learners: ['l'] })
-    cluster.elect('a')
-    for (let round = 1; round <= 3; round++) {
-      for (let count = 0; count < proposals; count++) cluster.node('a').propose(`${count}`)
-      cluster.settle()
-      const id = cluster.read(on)
-      cluster.settle()
-      expect(cluster.node(on).reads).toEqual([{ type: 'ready', id, readIndex: 1 + round * proposals }])
-      expect(cluster.node(on).state.lastApplied).toBe(1 + round * proposals)
-      cluster.node(on).reads = []
-    }
-  })
+  ])(
+    'a read on node $on after $proposals more entries resolves once, with a read index that covers them',
+    ({ on, proposals }) => {
+      const cluster = new CoreCluster({ learners: ['l'] })
+      cluster.elect('a')
+      for (let round = 1; round <= 3; round++) {
+        for (let count = 0; count < proposals; count++) cluster.node('a').propose(`${count}`)
+        cluster.settle()
+        const id = cluster.read(on)
+        cluster.settle()
+        expect(cluster.node(on).reads).toEqual([{ type: 'ready', id, readIndex: 1 + round * proposals }])
+        expect(cluster.node(on).state.lastApplied).toBe(1 + round * proposals)
+        cluster.node(on).reads = []
+      }
+    },
+  )
 
-  it('on a learner is confirmed by the voters; learners confirm nothing', () => {
+  it("a read on a learner must be confirmed by voters, and learners' responses do not count", () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['l', 'm'] })
     cluster.elect('a')
     const id = cluster.read('l')
@@ -38,7 +41,7 @@ describe('a read', () => {
     expect(cluster.node('l').reads).toEqual([{ type: 'ready', id, readIndex: 1 }])
   })
 
-  it('that the network asks twice, and answers twice, is answered once', () => {
+  it("a follower's read resolves once, even if its request and response are duplicated", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     const id = cluster.read('b')
@@ -50,7 +53,7 @@ describe('a read', () => {
     expect(cluster.node('a').state.reads).toEqual([])
   })
 
-  it('leaves nothing behind on either node, answered or given up', () => {
+  it('reads leave no state on the leader or followers, whether they succeed or time out', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     for (const id of ['a', 'b', 'c', 'b', 'a']) cluster.read(id)
@@ -67,7 +70,7 @@ describe('a read', () => {
     for (const node of cluster.up) expect(node.reads.at(-1)?.type).toBe('retry')
   })
 
-  it('sent to the leader of before asks again, and finds the new one', () => {
+  it('a read sent to a former leader gets a retry, and then succeeds through the new leader', () => {
     // Given b, which still follows a, while a knows already that c leads.
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.elect('a')
@@ -99,7 +102,7 @@ describe('a read', () => {
   })
 })
 
-describe('an answer to the round of a read', () => {
+describe('heartbeat responses that confirm a read', () => {
   function reading(): { leader: SoloCore; round: number } {
     const leader = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'], terms: [1, 1] })
     leader.becomeLeader(['b', 'c'])
@@ -109,7 +112,7 @@ describe('an answer to the round of a read', () => {
     return { leader, round: leader.last('heartbeat').round }
   }
 
-  it('confirms it whatever it says of the log: who is behind, or does not fit, follows all the same', () => {
+  it("a heartbeat response confirms a read even if the follower's log lags or does not match", () => {
     const { leader, round } = reading()
     leader.receive('d', heartbeatResponse({ term: 2, round, index: -1 }))
     expect(leader.reads).toEqual([])
@@ -118,7 +121,7 @@ describe('an answer to the round of a read', () => {
     expect(leader.state.progress.get('d')?.matchIndex).toBe(0)
   })
 
-  it('counts once for each voter, and for no earlier round', () => {
+  it("a read counts each voter's heartbeat response once, and ignores responses to earlier rounds", () => {
     const { leader, round } = reading()
     for (let copy = 0; copy < 3; copy++) leader.receive('b', heartbeatResponse({ term: 2, round, index: 3 }))
     leader.receive('c', heartbeatResponse({ term: 2, round: round - 1, index: 3 }))
@@ -127,7 +130,7 @@ describe('an answer to the round of a read', () => {
     expect(leader.reads).toHaveLength(1)
   })
 
-  it('of a later term ends the leadership, and the read with it', () => {
+  it('a heartbeat response with a higher term deposes the leader, and its pending read must be retried', () => {
     const { leader, round } = reading()
     leader.receive('b', heartbeatResponse({ term: 3, round, index: 3 }))
     expect(leader.state).toMatchObject({ role: 'follower', currentTerm: 3 })
@@ -140,7 +143,7 @@ describe('a new leader', () => {
     { terms: [], acknowledged: 1 },
     { terms: [1], acknowledged: 2 },
     { terms: [1, 1, 2, 2], acknowledged: 5 },
-  ])('with the log $terms answers reads when its own first entry is committed, and with that index', (row) => {
+  ])('a new leader with log $terms serves reads only after its no-op commits, and at that index', (row) => {
     const { terms, acknowledged } = row
     const leader = new SoloCore({ terms })
     leader.becomeLeader()

@@ -16,7 +16,7 @@ const applied = (cluster: CoreCluster, id: string): string[] => {
 }
 
 describe('a cluster', () => {
-  it('applies the same commands everywhere, those before and after a change of leader alike', () => {
+  it('every node applies the same commands, from both before and after a leader change', () => {
     const cluster = new CoreCluster()
     cluster.elect('a').propose('x')
     cluster.run(30)
@@ -29,7 +29,7 @@ describe('a cluster', () => {
     for (const id of ['a', 'b', 'c']) expect(applied(cluster, id), id).toEqual(['x', 'y'])
   })
 
-  it('commits on one voter by its own disk alone, and not before', () => {
+  it('a single voter commits an entry exactly when it is durable on its own disk', () => {
     const alone = new SoloCore({ voters: ['a'] })
     alone.persistence = 'later'
     alone.tick()
@@ -74,25 +74,28 @@ describe("the leader's commitIndex", () => {
     { match: [3, 3, 3, 3, 0, 0, 0], terms: [1, 2, 2], term: 2, commits: 3 },
   ]
 
-  it.each(table)('with $match of the terms $terms in term $term is $commits', ({ match, terms, term, commits }) => {
-    // A leader of `term` whose log is exactly that: its own no-op is taken out of what it says, not out of what it does.
-    const before = terms.filter((of) => of < term)
-    const leader = new SoloCore({ voters: VOTERS.slice(0, match.length), terms: before, currentTerm: term - 1 })
-    leader.persistence = 'later'
-    if (match.length === 1) leader.tick()
-    else leader.timeOut()
-    elect(leader, match.length)
-    expect(leader.state).toMatchObject({ role: 'leader', currentTerm: term })
-    const own = terms.filter((of) => of === term).length
-    for (let count = 1; count < own; count++) leader.propose(`${count}`)
-    const [mine = 0, ...others] = match
-    while (leader.state.persistedIndex < mine && leader.persist(1) > 0);
-    expect(leader.state.persistedIndex).toBe(mine)
-    others.forEach((index, at) => {
-      if (index > 0) leader.acknowledge(VOTERS[at + 1] as string, index)
-    })
-    expect(leader.state.commitIndex).toBe(commits)
-  })
+  it.each(table)(
+    'the leader of term $term with log terms $terms and match indexes $match has commitIndex $commits',
+    ({ match, terms, term, commits }) => {
+      // A leader of `term` whose log is exactly that: its own no-op is taken out of what it says, not out of what it does.
+      const before = terms.filter((of) => of < term)
+      const leader = new SoloCore({ voters: VOTERS.slice(0, match.length), terms: before, currentTerm: term - 1 })
+      leader.persistence = 'later'
+      if (match.length === 1) leader.tick()
+      else leader.timeOut()
+      elect(leader, match.length)
+      expect(leader.state).toMatchObject({ role: 'leader', currentTerm: term })
+      const own = terms.filter((of) => of === term).length
+      for (let count = 1; count < own; count++) leader.propose(`${count}`)
+      const [mine = 0, ...others] = match
+      while (leader.state.persistedIndex < mine && leader.persist(1) > 0);
+      expect(leader.state.persistedIndex).toBe(mine)
+      others.forEach((index, at) => {
+        if (index > 0) leader.acknowledge(VOTERS[at + 1] as string, index)
+      })
+      expect(leader.state.commitIndex).toBe(commits)
+    },
+  )
 
   it.each([
     [1, []],
@@ -102,7 +105,7 @@ describe("the leader's commitIndex", () => {
     [5, ['b', 'c']],
     [6, ['b', 'c', 'd']],
     [7, ['b', 'c', 'd']],
-  ])('in a cluster of %i rises with the last of %j, and with no fewer', (size, needed) => {
+  ])('in a cluster of %i, an entry commits exactly when the followers %j have all acknowledged it', (size, needed) => {
     const cluster = new CoreCluster({ voters: VOTERS.slice(0, size) })
     const leader = cluster.elect('a')
     cluster.run(30)
@@ -116,7 +119,7 @@ describe("the leader's commitIndex", () => {
     expect(leader.state.commitIndex).toBe(2)
   })
 
-  it('takes the entries of earlier leaders along, which alone it never counts', () => {
+  it('a leader commits entries from earlier terms only together with an entry of its own term', () => {
     for (const earlier of [[1], [1, 1], [1, 2, 3], [3, 3]] as const) {
       const leader = new SoloCore({ terms: earlier, currentTerm: 3 })
       leader.becomeLeader()
@@ -128,7 +131,7 @@ describe("the leader's commitIndex", () => {
     }
   })
 
-  it('stays behind while the new leader cannot bring its own first entry to a majority', () => {
+  it("a new leader's commitIndex does not advance until its no-op reaches a majority", () => {
     // Given entries 2..4 of term 1 on a and b only, of five, and then b, which leads, with its no-op held up.
     const cluster = new CoreCluster({ voters: VOTERS.slice(0, 5), appendEntries: 1, inflightMessages: 1 })
     cluster.elect('a')
@@ -154,7 +157,7 @@ describe("the leader's commitIndex", () => {
     for (const id of ['b', 'c', 'd', 'e']) expect(applied(cluster, id), id).toEqual(['x', 'y', 'z'])
   })
 
-  it('rises only: an old acknowledgement after a new one changes nothing', () => {
+  it("a stale acknowledgement does not lower the leader's commitIndex", () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.acknowledge('b', 1)
@@ -173,14 +176,17 @@ describe("a follower's commitIndex", () => {
     { entries: ['x', 'y'], leaderCommit: 1, applies: 1 },
     { entries: ['x'], leaderCommit: 7, applies: 1 },
     { entries: ['x', 'y', 'z'], leaderCommit: 0, applies: 0 },
-  ])('after $entries with leaderCommit $leaderCommit is $applies', ({ entries, leaderCommit, applies }) => {
-    const node = new SoloCore({ currentTerm: 1 })
-    const message = append({ term: 1, entries: entriesOf(1, ...entries.map(() => 1)), leaderCommit })
-    node.receive('b', message)
-    expect(node.state).toMatchObject({ commitIndex: applies, lastApplied: applies })
-  })
+  ])(
+    'a follower that receives $entries with leaderCommit $leaderCommit commits and applies up to $applies',
+    ({ entries, leaderCommit, applies }) => {
+      const node = new SoloCore({ currentTerm: 1 })
+      const message = append({ term: 1, entries: entriesOf(1, ...entries.map(() => 1)), leaderCommit })
+      node.receive('b', message)
+      expect(node.state).toMatchObject({ commitIndex: applies, lastApplied: applies })
+    },
+  )
 
-  it('follows the next message of the leader, whatever it is for', () => {
+  it('a follower takes leaderCommit from a heartbeat, an empty AppendEntries or one with entries', () => {
     for (const message of [
       heartbeat({ term: 1, prevLogIndex: 2, prevLogTerm: 1, leaderCommit: 2 }),
       append({ term: 1, prevLogIndex: 2, prevLogTerm: 1, leaderCommit: 2 }),
@@ -193,8 +199,8 @@ describe("a follower's commitIndex", () => {
   })
 })
 
-describe('no entry is told to be committed', () => {
-  it('before the acknowledgement of the one whose disk makes the majority', () => {
+describe('commit and durability', () => {
+  it('an entry commits only after the follower that completes the majority has made it durable', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.node('b').persistence = 'later'

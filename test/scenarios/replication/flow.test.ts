@@ -6,7 +6,7 @@ import { appendResponse, SoloCore } from '../../support/solo-core.js'
 import { answerHeartbeat, leaderOf, progressOf, sentTo, streaming } from './leaders.js'
 
 describe('a probe', () => {
-  it('is one message, then silence until the answer to a heartbeat, then one message again, and so on', () => {
+  it('a probing leader sends one AppendEntries, and the next only after a response to a later heartbeat', () => {
     const leader = leaderOf()
     for (let round = 0; round < 3; round++) {
       for (const command of ['x', 'y']) leader.propose(command)
@@ -24,7 +24,7 @@ describe('a probe', () => {
     }
   })
 
-  it('leaves nextIndex where it is; the window moves it with each proposal', () => {
+  it('proposals do not advance nextIndex while probing, but do while replicating', () => {
     const leader = leaderOf({ terms: [1, 1] })
     expect(progressOf(leader)?.nextIndex).toBe(3)
     leader.propose('x')
@@ -36,7 +36,7 @@ describe('a probe', () => {
     expect(progressOf(leader)?.nextIndex).toBe(7)
   })
 
-  it('of which a peer gets none keeps no other peer waiting', () => {
+  it('an unanswered probe to one follower does not delay replication to another', () => {
     const leader = leaderOf()
     leader.acknowledge('b', 1)
     expect(leader.state.commitIndex).toBe(1)
@@ -50,7 +50,7 @@ describe('a probe', () => {
   })
 })
 
-describe('an answer', () => {
+describe("a follower's response", () => {
   /** Entries 1..3, of which b was asked about 2 and has acknowledged nothing yet. */
   const table = [
     { what: 'a success', answer: { index: 2 }, match: 2, next: 4, sends: [[2, 3]], commits: 0 },
@@ -69,16 +69,19 @@ describe('an answer', () => {
     { what: 'busy', answer: { outcome: 'busy', index: 2 }, match: 0, next: 3, sends: [], commits: 0 },
   ] as const
 
-  it.each(table)('$what: match $match, next $next, sends $sends, commits $commits', (row) => {
-    const leader = leaderOf({ terms: [1, 1] })
-    leader.receive('b', { ...appendResponse({ term: 2, index: 0 }), ...row.answer })
-    const { match, next, sends, commits } = row
-    expect(progressOf(leader)).toMatchObject({ matchIndex: match, nextIndex: next })
-    expect(sentTo(leader)).toEqual(sends)
-    expect(leader.state.commitIndex).toBe(commits)
-  })
+  it.each(table)(
+    'after $what to a probe, matchIndex is $match, nextIndex $next, commitIndex $commits, and the leader sends $sends',
+    (row) => {
+      const leader = leaderOf({ terms: [1, 1] })
+      leader.receive('b', { ...appendResponse({ term: 2, index: 0 }), ...row.answer })
+      const { match, next, sends, commits } = row
+      expect(progressOf(leader)).toMatchObject({ matchIndex: match, nextIndex: next })
+      expect(sentTo(leader)).toEqual(sends)
+      expect(leader.state.commitIndex).toBe(commits)
+    },
+  )
 
-  it('to a heartbeat gets what is missing sent again, until it is acknowledged, and then nothing', () => {
+  it('heartbeat responses make the leader resend missing entries until they are acknowledged', () => {
     const leader = streaming()
     leader.propose('x')
     for (let lost = 0; lost < 3; lost++) {
@@ -100,7 +103,7 @@ describe('an answer', () => {
     }
   })
 
-  it('that comes twice, or after a later one, takes nothing back', () => {
+  it("duplicate or reordered acknowledgements do not move a follower's progress backwards", () => {
     const leader = streaming()
     for (const command of ['x', 'y', 'z']) leader.propose(command)
     for (const index of [3, 3, 2, 1, 4, 4, 2]) leader.acknowledge('b', index)
@@ -110,7 +113,7 @@ describe('an answer', () => {
 })
 
 describe('heartbeats', () => {
-  it('leave leaders only', () => {
+  it('only a leader sends heartbeats', () => {
     const roles = {
       follower: () => {},
       preCandidate: (node: SoloCore) => node.timeOut(),
@@ -135,7 +138,7 @@ describe('heartbeats', () => {
     }
   })
 
-  it('make no peer commit more than it is known to hold', () => {
+  it('a heartbeat does not make a follower commit entries that it is not known to have', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.settle()
@@ -150,8 +153,8 @@ describe('heartbeats', () => {
   })
 })
 
-describe('a stream whose messages change places', () => {
-  it('ends with equal logs, and no answer in the wrong order takes progress back', () => {
+describe('reordered replication messages', () => {
+  it('logs converge when AppendEntries and their responses arrive in reverse order', () => {
     const cluster = new CoreCluster({ inflightMessages: 8, appendEntries: 1 })
     cluster.elect('a')
     for (const command of ['1', '2', '3', '4', '5', '6']) cluster.node('a').propose(command)

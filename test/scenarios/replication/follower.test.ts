@@ -18,13 +18,16 @@ describe('the consistency check', () => {
     { prev: [3, 2], fits: false },
     { prev: [3, 3], fits: false },
     { prev: [1, 0], fits: false },
-  ])('behind $prev of the log 1 2: $fits', ({ prev: [prevLogIndex = 0, prevLogTerm = 0], fits }) => {
-    const node = new SoloCore({ terms: [1, 2], currentTerm: 3 })
-    node.receive('b', append({ term: 3, prevLogIndex, prevLogTerm }))
-    const outcome = fits ? 'success' : 'mismatch'
-    expect(node.last('appendEntriesResponse')).toMatchObject({ term: 3, outcome, index: prevLogIndex })
-    expect(node.state).toMatchObject({ role: 'follower', leaderId: 'b', log: { lastIndex: 2 } })
-  })
+  ])(
+    'a follower with log terms [1, 2] accepts AppendEntries after [index, term] $prev: $fits',
+    ({ prev: [prevLogIndex = 0, prevLogTerm = 0], fits }) => {
+      const node = new SoloCore({ terms: [1, 2], currentTerm: 3 })
+      node.receive('b', append({ term: 3, prevLogIndex, prevLogTerm }))
+      const outcome = fits ? 'success' : 'mismatch'
+      expect(node.last('appendEntriesResponse')).toMatchObject({ term: 3, outcome, index: prevLogIndex })
+      expect(node.state).toMatchObject({ role: 'follower', leaderId: 'b', log: { lastIndex: 2 } })
+    },
+  )
 })
 
 describe('entries', () => {
@@ -45,7 +48,7 @@ describe('entries', () => {
   ]
 
   it.each(table)(
-    '$entries behind $prev of $log: $becomes, $writes written',
+    'appending terms $entries after index $prev of log $log gives $becomes and writes $writes entries',
     ({ log, prev, entries, becomes, writes }) => {
       const node = new SoloCore({ terms: log, currentTerm: 4 })
       node.persistence = 'later'
@@ -110,13 +113,13 @@ describe('entries', () => {
       ],
       first: 0,
     },
-  ])('$entries differ from the log 1 2 3 first at position $first', ({ entries, first }) => {
+  ])('firstNewEntry returns $first for the entries $entries against log terms [1, 2, 3]', ({ entries, first }) => {
     const { state } = new SoloCore({ terms: [1, 2, 3], currentTerm: 4 })
     const message = entries.flatMap(([index = 0, term = 0]) => entriesOf(index, term))
     expect(RULES.firstNewEntry(message, state.log)).toBe(first)
   })
 
-  it('that come twice before the first copy is durable are written once, and acknowledged by both when it is', () => {
+  it('entries received twice before they are durable are written once, and both messages are then acknowledged', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     const message = append({ term: 1, entries: entriesOf(1, 1, 1) })
@@ -129,7 +132,7 @@ describe('entries', () => {
     expect(node.state).toMatchObject({ persistedIndex: 2, epoch: 0 })
   })
 
-  it('that would replace a committed one stop the node, and a stale message of the same leader never asks for that', () => {
+  it('a stale AppendEntries leaves committed entries alone, and one that conflicts with them fails an assertion', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1, 1), leaderCommit: 3 }))
     for (const entries of [[], [1], [1, 1]]) {
@@ -141,7 +144,7 @@ describe('entries', () => {
     }).toThrow(/committed/)
   })
 
-  it('are committed as far as this message verified them: the table of leaderCommit', () => {
+  it('a follower commits up to leaderCommit, but no further than the AppendEntries verified its log', () => {
     for (const { prev, entries, leaderCommit, commits } of [
       { prev: 1, entries: [], leaderCommit: 3, commits: 1 },
       { prev: 1, entries: [2], leaderCommit: 3, commits: 2 },
@@ -160,7 +163,7 @@ describe('entries', () => {
 })
 
 describe('a heartbeat', () => {
-  it('raises commitIndex as far as it verified, and never lowers it', () => {
+  it('a heartbeat raises commitIndex up to the verified index, and never lowers it', () => {
     const node = new SoloCore({ terms: [1, 1, 1], currentTerm: 1 })
     const beat = { term: 1, prevLogIndex: 3, prevLogTerm: 1 }
     const seen = [2, 3, 1, 0, 9].map((leaderCommit) => {
@@ -170,7 +173,7 @@ describe('a heartbeat', () => {
     expect(seen).toEqual([2, 3, 3, 3, 3])
   })
 
-  it('drops no entry, wherever it points', () => {
+  it('a heartbeat never truncates the log, whatever its prevLogIndex and prevLogTerm', () => {
     const node = new SoloCore({ terms: [1, 2, 2, 3], currentTerm: 3 })
     for (const [prevLogIndex, prevLogTerm] of [
       [0, 0],
@@ -185,7 +188,7 @@ describe('a heartbeat', () => {
     expect(node.state.commitIndex).toBe(1)
   })
 
-  it('is answered by followers only, whatever is sent to the other roles in an earlier term', () => {
+  it('a pre-candidate, candidate or leader keeps its role on a stale heartbeat, and its response confirms nothing', () => {
     const roles = {
       preCandidate: (node: SoloCore) => node.timeOut(),
       candidate: (node: SoloCore) => node.becomeCandidate(),
@@ -201,8 +204,8 @@ describe('a heartbeat', () => {
   })
 })
 
-describe('a follower whose disk is behind', () => {
-  it('holds entries that are committed but not durable here, and applies them when they are', () => {
+describe('a follower with a slow disk', () => {
+  it('a follower applies committed entries only once they are durable locally', () => {
     // It led, with a slow disk, and a majority without it committed its entries.
     const node = new SoloCore()
     node.becomeLeader()
@@ -224,7 +227,7 @@ describe('a follower whose disk is behind', () => {
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 3 })
   })
 
-  it('acknowledges by a message about its past no more than that message verified', () => {
+  it('a follower acknowledges only the index that the message verified, even if its log is longer', () => {
     // Entry 2 is of another leader; whoever asks about index 1 hears about index 1.
     const node = new SoloCore({ terms: [1, 2], currentTerm: 2 })
     node.receive('c', heartbeat({ term: 3, prevLogIndex: 1, prevLogTerm: 1, leaderCommit: 2 }))
@@ -234,7 +237,7 @@ describe('a follower whose disk is behind', () => {
     expect(node.state.commitIndex).toBe(1)
   })
 
-  it('tells a new leader nothing of entries that it was writing for the one before, unless they matched', () => {
+  it('a follower does not acknowledge to a new leader unverified entries that it was writing for the old one', () => {
     const node = new SoloCore({ terms: [1], currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', append({ term: 1, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1, 1) }))
@@ -250,7 +253,7 @@ describe('a follower whose disk is behind', () => {
     expect(node.state.persistedIndex).toBe(3)
   })
 
-  it('whose entries become durable when it has no leader any more acknowledges them only to the leader that sent them', () => {
+  it('a node that has lost its leader acknowledges newly durable entries only to the leader that sent them', () => {
     const node = new SoloCore({ terms: [1], currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', append({ term: 1, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1) }))

@@ -18,7 +18,7 @@ describe('a cluster', () => {
   it.each([
     ['one', ['a']],
     ['three', ['a', 'b', 'c']],
-  ] as const)('of %s elects, commits and applies', async (_size, ids) => {
+  ] as const)('a %s-node cluster elects a leader, and commits and applies a command', async (_size, ids) => {
     await begin({ ids })
     expect([...cluster.nodes.values()].filter((node) => node.isLeader)).toHaveLength(1)
     expect(await cluster.settled(cluster.leader.propose(bytes(9)))).toEqual({ index: 2, term: 1, result: 9 })
@@ -26,7 +26,7 @@ describe('a cluster', () => {
     for (const id of ids) expect(valuesOf(id)).toEqual([9])
   })
 
-  it('whose leader is cut off goes on under a new one; the old one follows it and forgets what it could not commit', async () => {
+  it('an isolated leader is replaced, then follows the new leader and discards its uncommitted entry', async () => {
     await begin()
     await proposeMany([1])
     const old = cluster.leader
@@ -45,8 +45,8 @@ describe('a cluster', () => {
   })
 })
 
-describe('a follower that was away', () => {
-  it('catches up with hundreds of entries, and nobody is deposed for it', async () => {
+describe('a lagging follower', () => {
+  it('a reconnected follower catches up on 400 entries without causing an election', async () => {
     await begin()
     const [behind] = cluster.followers
     const { currentTerm } = cluster.leader.status()
@@ -60,7 +60,7 @@ describe('a follower that was away', () => {
     expect(cluster.leader.status().currentTerm).toBe(currentTerm)
   })
 
-  it('is asked at the pace of heartbeats while it is away, and gets the stream again when it is back', async () => {
+  it('an unreachable follower gets at most one probe, and streaming resumes when it reconnects', async () => {
     await begin()
     const [behind] = cluster.followers
     cluster.network.isolate(behind!.id)
@@ -85,7 +85,7 @@ describe('a follower that was away', () => {
     expect(toBehind().length - streamed).toBe(10)
   })
 
-  it('and whose disk is slower than the rest holds nobody up and catches up', async () => {
+  it('a follower with a stalled disk does not delay commits, and catches up afterwards', async () => {
     await begin()
     const [slow] = cluster.followers
     const store = cluster.store(slow!.id)
@@ -100,7 +100,7 @@ describe('a follower that was away', () => {
 })
 
 describe('a leader under load', () => {
-  it('keeps its heartbeats going and its leadership', async () => {
+  it('a leader under load keeps sending heartbeats and stays leader', async () => {
     await begin({ options: { limits: { inflightMessages: 4, appendEntries: 8 } } })
     const { leader, clock, network } = cluster
     const { currentTerm } = leader.status()
@@ -119,8 +119,8 @@ describe('a leader under load', () => {
   })
 })
 
-describe('a write while the leader quits', () => {
-  it('ends in one of three outcomes, and what was acknowledged is kept', async () => {
+describe('writes while the leader stops', () => {
+  it('when the leader stops, acknowledged writes apply once, rejected ones never, and unknown ones at most once', async () => {
     await begin()
     const { leader } = cluster
     const [follower] = cluster.followers

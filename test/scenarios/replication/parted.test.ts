@@ -14,8 +14,8 @@ const applied = (cluster: CoreCluster, id: string): string[] => {
   return done.map((entry) => text(entry.data))
 }
 
-describe('a leader of the past', () => {
-  it('replicates nothing and commits nothing, also when it is heard by followers of the new one', () => {
+describe('a deposed leader', () => {
+  it('followers of the new leader ignore a delayed AppendEntries from the deposed leader', () => {
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.elect('a').propose('x')
     cluster.settle()
@@ -34,7 +34,7 @@ describe('a leader of the past', () => {
     for (const id of ['a', 'b', 'c']) expect(applied(cluster, id), id).toEqual(['x', 'y'])
   })
 
-  it('commits no entry of which only its own disk knows; it is overwritten when the parts meet again', () => {
+  it('an entry that only an isolated leader has is never committed, and is overwritten when the partition heals', () => {
     const cluster = new CoreCluster({ voters: FIVE, checkFreshness: false })
     cluster.elect('a').propose('x')
     cluster.run(30)
@@ -51,7 +51,7 @@ describe('a leader of the past', () => {
     for (const id of FIVE) expect(applied(cluster, id), id).toEqual(['x', 'y'])
   })
 
-  it('finds its own minority write again when it wins itself: nothing of it was lost', () => {
+  it('an entry replicated only to a minority is committed later if a node that has it wins the election', () => {
     const cluster = new CoreCluster({ voters: FIVE, checkFreshness: false })
     cluster.elect('a').propose('x')
     cluster.run(30)
@@ -72,7 +72,7 @@ describe('a leader of the past', () => {
 })
 
 describe('the longest log', () => {
-  it('wins only where a majority would vote for it', () => {
+  it('the node with the longest log cannot win without a majority, and its extra entry is overwritten', () => {
     const disks = { a: diskOf([1, 1, 1]), b: diskOf([1, 1]), c: diskOf([1, 1]), d: diskOf([1]), e: diskOf([1]) }
     const cluster = new CoreCluster({ voters: FIVE, disks })
     // Alone with one other it asks for ever; the three others can do without it.

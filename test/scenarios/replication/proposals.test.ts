@@ -24,7 +24,7 @@ describe('a proposal', () => {
     { ids: ['a', 'b', 'c', 'd'], down: 2, commits: false },
     { ids: ['a', 'b', 'c', 'd', 'e'], down: 2, commits: true },
     { ids: ['a', 'b', 'c', 'd', 'e'], down: 3, commits: false },
-  ])('with $down of $ids down commits: $commits', async ({ ids, down, commits }) => {
+  ])('a proposal commits while $down of the nodes $ids are unreachable: $commits', async ({ ids, down, commits }) => {
     await begin({ ids })
     const { leader } = cluster
     const downs = ids.filter((id) => id !== leader.id).slice(0, down)
@@ -36,7 +36,7 @@ describe('a proposal', () => {
     await cluster.runUntil(() => ids.every((id) => cluster.machine(id).total === 7))
   })
 
-  it('to any node is applied by all, one by one, at once, and from all nodes together', async () => {
+  it('sequential and concurrent proposals to any node are applied by all nodes in the same order', async () => {
     await begin()
     const everybody = [...cluster.nodes.values()]
     for (const node of everybody) await cluster.settled(node.propose(bytes(1)))
@@ -50,7 +50,7 @@ describe('a proposal', () => {
     for (const id of cluster.ids) expect(valuesOf(id), id).toEqual(expected)
   })
 
-  it('to a follower commits with one node down too', async () => {
+  it('a proposal to a follower commits while the other follower is down', async () => {
     await begin()
     const [follower, other] = cluster.followers
     cluster.network.isolate(other!.id)
@@ -58,8 +58,8 @@ describe('a proposal', () => {
   })
 })
 
-describe('a leader that is cut off from its quorum', () => {
-  it('takes no more than limits.uncommittedBytes, and all that it took is applied when it is back in time', async () => {
+describe('a leader without a quorum', () => {
+  it('an isolated leader rejects proposals beyond limits.uncommittedBytes, and commits the rest if it reconnects in time', async () => {
     await begin({ options: { limits: { uncommittedBytes: 64, commandBytes: 16 } } })
     const { leader, network, clock } = cluster
     network.isolate(leader.id)
@@ -84,7 +84,7 @@ describe('a leader that is cut off from its quorum', () => {
 })
 
 describe('a long log', () => {
-  it('travels in messages of at most appendBytes, most of them full', async () => {
+  it('a follower catches up through messages of at most appendBytes, most of them full', async () => {
     const limits = { appendBytes: 100, commandBytes: 40 }
     await begin({ options: { limits } })
     const [behind] = cluster.followers
@@ -103,7 +103,7 @@ describe('a long log', () => {
     expect(sizes.filter((size) => size === 100).length).toBeGreaterThanOrEqual(60 / 5 - 1)
   })
 
-  it('is applied whole and in order after a restart, over pages of the store and with a leader that goes on', async () => {
+  it('a restarted follower applies a long log in order, reading it in pages while the leader keeps writing', async () => {
     const commandBytes = 300 * 1024
     await begin({ options: { limits: { commandBytes } } })
     const [follower] = cluster.followers
@@ -123,7 +123,7 @@ describe('a long log', () => {
     expect(pages.length).toBeGreaterThan(2)
   })
 
-  it('is applied as far as it is durable while writes are under way, each entry once', async () => {
+  it('a leader with a slow disk applies each committed entry once, as it becomes durable locally', async () => {
     await begin()
     const { leader } = cluster
     const store = cluster.store(leader.id)

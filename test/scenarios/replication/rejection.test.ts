@@ -80,23 +80,26 @@ function pair(leader: readonly Term[], follower: readonly Term[]): CoreCluster {
   return cluster
 }
 
-describe('logs that differ', () => {
-  it.each(PAIRS)('$what: $leader and $follower', ({ leader, follower, hints, meet }) => {
-    const cluster = pair(leader, follower)
-    const refusals: [number, Term][] = []
-    let prevLogIndex = -1
-    cluster.onDeliver = ({ message, to: receiver }) => {
-      if (message.type === 'appendEntries' && receiver === 'b') prevLogIndex = message.prevLogIndex
-      if (message.type !== 'appendEntriesResponse' || message.outcome !== 'mismatch') return
-      expect(message.index).toBe(prevLogIndex)
-      refusals.push([message.hintIndex, message.hintTerm])
-    }
-    cluster.settle((packet) => packet.message.type !== 'appendEntriesResponse' || refusals.length <= hints.length)
-    expect(refusals).toEqual(hints)
-    expect(prevLogIndex).toBe(meet)
-    expect(cluster.node('b').log.map(({ term }) => term)).toEqual([...leader, 10])
-    expect(cluster.node('b').durable.log.map(({ term }) => term)).toEqual([...leader, 10])
-  })
+describe('divergent logs', () => {
+  it.each(PAIRS)(
+    'the leader with log $leader repairs a follower with log $follower ($what)',
+    ({ leader, follower, hints, meet }) => {
+      const cluster = pair(leader, follower)
+      const refusals: [number, Term][] = []
+      let prevLogIndex = -1
+      cluster.onDeliver = ({ message, to: receiver }) => {
+        if (message.type === 'appendEntries' && receiver === 'b') prevLogIndex = message.prevLogIndex
+        if (message.type !== 'appendEntriesResponse' || message.outcome !== 'mismatch') return
+        expect(message.index).toBe(prevLogIndex)
+        refusals.push([message.hintIndex, message.hintTerm])
+      }
+      cluster.settle((packet) => packet.message.type !== 'appendEntriesResponse' || refusals.length <= hints.length)
+      expect(refusals).toEqual(hints)
+      expect(prevLogIndex).toBe(meet)
+      expect(cluster.node('b').log.map(({ term }) => term)).toEqual([...leader, 10])
+      expect(cluster.node('b').durable.log.map(({ term }) => term)).toEqual([...leader, 10])
+    },
+  )
 
   it('the leader sends no second probe before the first is answered', () => {
     const cluster = pair([1, 3, 5, 7], [1, 2, 4, 6])
@@ -110,7 +113,7 @@ describe('logs that differ', () => {
     expect(cluster.node('a').state.progress.get('b')?.state).toBe('replicate')
   })
 
-  it('the first answer that fits opens the window behind it, from there and not from the end', () => {
+  it('after the first accepted probe, the leader replicates all remaining entries', () => {
     const cluster = pair([1, 1, 1, 1], [1])
     cluster.node('a').propose('x')
     cluster.settle()
@@ -118,7 +121,7 @@ describe('logs that differ', () => {
   })
 })
 
-describe('a refusal', () => {
+describe('an AppendEntries rejection', () => {
   function probing(): SoloCore {
     const leader = new SoloCore({ terms: [1, 2, 3, 4, 5, 5], currentTerm: 6 })
     leader.becomeLeader()
@@ -131,7 +134,7 @@ describe('a refusal', () => {
   }
   const nextIndex = (leader: SoloCore) => leader.state.progress.get('b')?.nextIndex
 
-  it('with a hint jumps to it, term by term and not entry by entry', () => {
+  it("the leader moves nextIndex straight to a rejection's hint, instead of back one entry at a time", () => {
     for (const [hint, next] of [
       [[4, 4], 5],
       [[3, 2], 3],
@@ -147,7 +150,7 @@ describe('a refusal', () => {
     }
   })
 
-  it('always moves, also when its hint is beyond what was asked', () => {
+  it('a rejection always lowers nextIndex, even if its hint is beyond the probed index', () => {
     const leader = probing()
     refuse(leader, 6, [9, 5])
     expect(nextIndex(leader)).toBe(6)
@@ -155,7 +158,7 @@ describe('a refusal', () => {
     expect(nextIndex(leader)).toBe(5)
   })
 
-  it('of another probe than the one under way, and one that comes twice, moves nothing', () => {
+  it('the leader ignores a duplicate rejection, and one that is not for the probe in flight', () => {
     const leader = probing()
     refuse(leader, 5, [0, 0])
     expect(nextIndex(leader)).toBe(7)
@@ -165,7 +168,7 @@ describe('a refusal', () => {
     expect([nextIndex(leader), leader.sent]).toEqual([5, []])
   })
 
-  it('in the window moves nothing when it is of what is acknowledged already, and starts over when it is not', () => {
+  it('a replicating leader ignores rejections up to matchIndex, and falls back to probing on a later one', () => {
     const leader = probing()
     leader.acknowledge('b', 7)
     for (const command of ['x', 'y', 'z']) leader.propose(command)
@@ -179,7 +182,7 @@ describe('a refusal', () => {
     expect(leader.take('appendEntries')).toMatchObject([{ to: 'b', message: { prevLogIndex: 8 } }])
   })
 
-  it('of an earlier term or session moves nothing', () => {
+  it('the leader ignores a rejection from an earlier term or another replication session', () => {
     const leader = probing()
     const stale = { outcome: 'mismatch', index: 6, hintIndex: 0, hintTerm: 0 } as const
     leader.receive('b', appendResponse({ term: 6, ...stale }))
@@ -188,8 +191,8 @@ describe('a refusal', () => {
   })
 })
 
-describe('an append without entries', () => {
-  it('that does not match is a conflict like any other, and drops nothing', () => {
+describe('an empty AppendEntries', () => {
+  it('an empty AppendEntries that fails the consistency check is rejected, and truncates nothing', () => {
     for (const [prevLogIndex, prevLogTerm] of [
       [5, 2],
       [2, 2],
@@ -202,7 +205,7 @@ describe('an append without entries', () => {
     }
   })
 
-  it('that matches is taken, and what lies behind it stays until something conflicts with it', () => {
+  it('a matching empty AppendEntries is accepted, and later entries stay until a new entry conflicts with them', () => {
     const node = new SoloCore({ terms: [1, 1, 2], currentTerm: 2 })
     node.receive('b', append({ term: 3, prevLogIndex: 2, prevLogTerm: 1 }))
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 2 })

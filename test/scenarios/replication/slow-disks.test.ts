@@ -7,7 +7,7 @@ const appendsOf = (node: SoloCore) => {
   return node.take('appendEntries').map(({ to, message }) => [to, ...message.entries.map(({ index }) => index)])
 }
 
-describe('a leader with several writes under way', () => {
+describe('a leader with several writes in flight', () => {
   function writing(): SoloCore {
     const leader = new SoloCore()
     leader.becomeLeader()
@@ -18,7 +18,7 @@ describe('a leader with several writes under way', () => {
     return leader
   }
 
-  it('sends each entry at once, whatever its own disk does', () => {
+  it('a leader sends each entry immediately, without waiting for its own disk', () => {
     const leader = writing()
     expect(leader.writes).toHaveLength(3)
     expect(appendsOf(leader)).toEqual([
@@ -31,7 +31,7 @@ describe('a leader with several writes under way', () => {
     ])
   })
 
-  it('commits by whichever quorum is durable first: its own disk and one follower, or both followers', () => {
+  it('a leader commits with whichever quorum is durable first: itself and one follower, or both followers', () => {
     const leader = writing()
     leader.acknowledge('b', 4)
     const seen = [leader.state.commitIndex]
@@ -48,7 +48,7 @@ describe('a leader with several writes under way', () => {
     expect(other.state).toMatchObject({ commitIndex: 3, persistedIndex: 2, lastApplied: 2 })
   })
 
-  it('counts none of them after it was deposed, and gives them up when they are overwritten', () => {
+  it('a deposed leader does not count its pending writes as persisted once their entries are overwritten', () => {
     const leader = writing()
     leader.receive('c', append({ term: 2, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 2), leaderCommit: 2 }))
     expect(leader.state).toMatchObject({ role: 'follower', commitIndex: 2, persistedIndex: 1, lastApplied: 1 })
@@ -62,8 +62,8 @@ describe('a leader with several writes under way', () => {
   })
 })
 
-describe('a follower with several writes under way', () => {
-  it('acknowledges each when it is durable, in order, and none before', () => {
+describe('a follower with several writes in flight', () => {
+  it('a follower acknowledges each AppendEntries in order, and only once it is durable', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     for (const index of [1, 2, 3]) {
@@ -78,7 +78,7 @@ describe('a follower with several writes under way', () => {
     expect(acknowledged).toEqual([[1], [2], [3]])
   })
 
-  it('answers heartbeats meanwhile, and says in them no more than is durable', () => {
+  it('a follower answers heartbeats during pending writes, but reports only its durable index', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1) }))
@@ -86,7 +86,7 @@ describe('a follower with several writes under way', () => {
     expect(node.last('heartbeatResponse')).toMatchObject({ index: 0, round: 4 })
   })
 
-  it('whose entries are replaced and replaced again ends with the last ones, and acknowledges what each message held', () => {
+  it('a follower whose pending entries are overwritten twice keeps the last ones, and acknowledges each in its term', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     for (const term of [1, 2, 3]) node.receive('b', append({ term, entries: entriesOf(1, term, term) }))
@@ -108,8 +108,8 @@ describe('a follower with several writes under way', () => {
   })
 })
 
-describe('a candidate with writes under way', () => {
-  it('asks for votes when they are durable, and votes for nobody else meanwhile', () => {
+describe('a candidate with writes in flight', () => {
+  it('a candidate requests votes only after its pending writes are durable, and rejects other candidates meanwhile', () => {
     const node = new SoloCore({ currentTerm: 1, votedFor: 'b' })
     node.persistence = 'later'
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1) }))
@@ -131,7 +131,7 @@ describe('a candidate with writes under way', () => {
     expect(node.durable.hardState).toEqual({ currentTerm: 2, votedFor: 'a' })
   })
 
-  it('sends everything of its new term at once when it wins, its own no-op not yet durable', () => {
+  it('a newly elected leader sends its no-op immediately, before it is durable locally', () => {
     const node = new SoloCore({ terms: [1, 1], currentTerm: 1 })
     node.becomeCandidate()
     node.persistence = 'later'
@@ -149,8 +149,8 @@ describe('a candidate with writes under way', () => {
   })
 })
 
-describe('applying that lags behind', () => {
-  it('holds back neither commits nor proposals, and is told in any portions', () => {
+describe('a lagging state machine', () => {
+  it('a lagging state machine delays neither commits nor proposals, and may report progress in any increments', () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.applies = 'later'
@@ -166,7 +166,7 @@ describe('applying that lags behind', () => {
     expect(() => leader.step({ type: 'applied', now: leader.clock, index: 7 })).toThrow(/committed/)
   })
 
-  it('never goes beyond what is durable here, and never back', () => {
+  it('the core fails an assertion if the applied index exceeds the durable index or goes backwards', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     node.applies = 'later'

@@ -5,7 +5,7 @@ import { acknowledge, becomeProbe, maySend, newProgress, type Progress, sentRang
 import { appendResponse, heartbeatResponse, type SoloCore } from '../../support/solo-core.js'
 import { answerHeartbeat, progressOf, sentTo, streaming } from './leaders.js'
 
-describe('the window of messages', () => {
+describe('the in-flight window', () => {
   const WINDOW = 4
   const full = (): SoloCore => {
     const leader = streaming({ inflightMessages: WINDOW })
@@ -19,7 +19,7 @@ describe('the window of messages', () => {
     return leader
   }
 
-  it('gives each proposal a message of its own at once, while there is room', () => {
+  it('the leader sends each proposal immediately in its own message while the in-flight window has capacity', () => {
     const leader = streaming()
     for (let index = 2; index < 12; index++) {
       leader.propose('x')
@@ -28,7 +28,7 @@ describe('the window of messages', () => {
     }
   })
 
-  it('lets nothing out when it is full', () => {
+  it('the leader sends no entries while the in-flight window is full', () => {
     const leader = full()
     for (let count = 0; count < 10; count++) {
       leader.propose('more')
@@ -37,7 +37,7 @@ describe('the window of messages', () => {
     expect(progressOf(leader)?.inflight).toEqual([2, 3, 4, 5])
   })
 
-  it('moves ahead by what is acknowledged, with an old answer by nothing', () => {
+  it('an acknowledgement frees the in-flight messages that it covers, and a stale one frees none', () => {
     const leader = full()
     for (const command of ['w', 'x', 'y', 'z']) leader.propose(command)
     leader.sent = []
@@ -54,7 +54,7 @@ describe('the window of messages', () => {
     expect(progressOf(leader)?.inflight).toEqual([5, 9, 10])
   })
 
-  it('is opened for one question by the answer to a heartbeat, once in an interval, and stays full', () => {
+  it('with a full window, heartbeat responses trigger one empty AppendEntries per interval, and free no slot', () => {
     const leader = full()
     leader.propose('waits')
     for (let beat = 0; beat < 3; beat++) {
@@ -70,7 +70,7 @@ describe('the window of messages', () => {
     expect(sentTo(leader)).toEqual([[5, 6]])
   })
 
-  it('forgets what was under way when the peer is unreachable, and probes from what matches', () => {
+  it('the leader clears the in-flight window when the connection closes, and probes from matchIndex', () => {
     const leader = full()
     leader.acknowledge('b', 3)
     leader.peerStatus('b', 'closed')
@@ -78,7 +78,7 @@ describe('the window of messages', () => {
   })
 })
 
-describe('the window after a busy answer', () => {
+describe('the in-flight window after a busy response', () => {
   const WINDOW = 8
   const HEARTBEAT_MS = 30
   /** Busy at a time that is returned, and the range that began the window again is answered. */
@@ -93,7 +93,7 @@ describe('the window after a busy answer', () => {
     leader.acknowledge('b', (progressOf(leader)?.nextIndex ?? 0) - 1)
   }
 
-  it('is one range, until a heartbeat interval later it is two, and then twice as many each time', () => {
+  it('a busy response shrinks the in-flight window to one message, and it then doubles every heartbeat interval', () => {
     const leader = busyOnce()
     expect(sentTo(leader)).toEqual([])
     leader.tick(HEARTBEAT_MS)
@@ -110,7 +110,7 @@ describe('the window after a busy answer', () => {
     expect(widths).toEqual([2, 4, 8, 8])
   })
 
-  it('is one range again after another', () => {
+  it('a second busy response shrinks the in-flight window to one message again', () => {
     const leader = busyOnce()
     leader.tick(HEARTBEAT_MS)
     answerHeartbeat(leader)
@@ -126,7 +126,7 @@ describe('the window after a busy answer', () => {
   })
 })
 
-describe('the wait after a busy answer', () => {
+describe('the backoff after a busy response', () => {
   const HEARTBEAT_MS = 30
   const busyAfter = (elapsedMs: number): SoloCore => {
     const leader = streaming({ appendEntries: 1 })
@@ -137,14 +137,14 @@ describe('the wait after a busy answer', () => {
     return leader
   }
 
-  it('ends with the answer to the next heartbeat, though that comes before a whole interval is over', () => {
+  it('the backoff after a busy response ends with the next heartbeat response, even before a full interval', () => {
     const leader = busyAfter(5)
     leader.tick(HEARTBEAT_MS - 4)
     answerHeartbeat(leader)
     expect(sentTo(leader)).toEqual([[1, 2]])
   })
 
-  it('is at least half an interval, however many heartbeats reads cause', () => {
+  it('the backoff after a busy response lasts at least half an interval, however many heartbeats reads trigger', () => {
     const leader = busyAfter(0)
     for (let elapsed = 1; elapsed < HEARTBEAT_MS / 2; elapsed++) {
       leader.tick(1)
@@ -157,7 +157,7 @@ describe('the wait after a busy answer', () => {
   })
 })
 
-describe('what is in flight, as a list', () => {
+describe('Progress.inflight', () => {
   const hasRoom = (progress: Progress, inflightMessages: number): boolean => {
     return maySend(progress, 0, { inflightMessages, heartbeatIntervalMs: 30 })
   }
@@ -171,7 +171,7 @@ describe('what is in flight, as a list', () => {
     return progress
   }
 
-  it('is full at its size, not before', () => {
+  it('maySend returns false exactly when inflightMessages messages are in flight', () => {
     expect(hasRoom(window(3, 1, 2), 3)).toBe(true)
     expect(hasRoom(window(3, 1, 2, 3), 3)).toBe(false)
     expect(hasRoom(window(1, 9), 1)).toBe(false)
@@ -185,21 +185,21 @@ describe('what is in flight, as a list', () => {
     { acknowledged: 7, left: [9] },
     { acknowledged: 9, left: [] },
     { acknowledged: 20, left: [] },
-  ])('acknowledged up to $acknowledged is $left', ({ acknowledged, left }) => {
+  ])('acknowledging index $acknowledged leaves $left in flight', ({ acknowledged, left }) => {
     const progress = window(4, 2, 5, 7, 9)
     acknowledge(progress, acknowledged)
     expect(progress.inflight).toEqual(left)
     expect(progress.nextIndex).toBe(Math.max(10, acknowledged + 1))
   })
 
-  it('counts a range that joined the one before as one', () => {
+  it('a range merged into the previous message counts as one in-flight message', () => {
     const progress = window(2, 3)
     sentRange(progress, 6, true)
     expect(progress.inflight).toEqual([6])
     expect(hasRoom(progress, 2)).toBe(true)
   })
 
-  it('is empty after a return to probing, which never goes below what matches', () => {
+  it('becomeProbe clears the in-flight list, and keeps nextIndex above matchIndex', () => {
     const progress = window(4, 2, 5)
     acknowledge(progress, 2)
     becomeProbe(progress, 1)

@@ -23,8 +23,8 @@ const valuesOf = (all: TestCluster, id: string) =>
     .entries.filter(({ type }) => type === 'command')
     .map(({ data }) => data[0])
 
-describe('an entry that was not committed when all nodes died', () => {
-  test('is committed by the next leader where a majority had written it', async () => {
+describe('an uncommitted entry across restarts', () => {
+  test('after all nodes restart, the next leader commits an uncommitted entry that a majority had written', async () => {
     cluster = await new TestCluster().start()
     const { leader, network } = cluster
     const [has, lacks] = cluster.followers.map(({ id }) => id) as [string, string]
@@ -41,7 +41,7 @@ describe('an entry that was not committed when all nodes died', () => {
     expect(await cluster.settled(cluster.leader.propose(bytes(1)))).toMatchObject({ result: 6 })
   })
 
-  test('gives way where only its leader had written it and the others go on without', async () => {
+  test('an entry that only the old leader had written is overwritten when that node restarts', async () => {
     cluster = await new TestCluster().start()
     const { leader, network, clock } = cluster
     network.isolate(leader.id)
@@ -64,8 +64,8 @@ describe('an entry that was not committed when all nodes died', () => {
   })
 })
 
-describe('an entry that the store refused', () => {
-  test('is in no memory of the next life, and another one takes its place', async () => {
+describe('an entry whose write failed', () => {
+  test('an entry whose write failed is gone after a restart, and its index is reused', async () => {
     cluster = await new TestCluster({ ids: ['a'] }).start()
     const { leader } = cluster
     await cluster.settled(leader.propose(bytes(1)))
