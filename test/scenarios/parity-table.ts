@@ -1,7 +1,7 @@
-// PARITY.md as data: its rows by group, and what each says of our tests. Reads and never judges; parity.test.ts judges.
+// Parses PARITY.md into rows by group, each with the tests that it cites. The assertions are in parity.test.ts.
 import { existsSync, readFileSync } from 'node:fs'
 
-/** Where a row says that its scenario is asserted: a file from the root, and the test in it unless the file is a script. */
+/** A test that a row cites: a path from the repository root, and the test title (empty for a script). */
 interface TestReference {
   readonly file: string
   readonly name: string
@@ -16,13 +16,13 @@ export type Verdict =
 
 interface ParityRow {
   readonly group: string
-  /** Suite and scenario, as scenario-names.txt has them. */
+  /** Suite and scenario name, as listed in scenario-names.txt. */
   readonly name: string
   readonly asserts: string
   readonly verdict: Verdict
 }
 
-/** What a row may wait for. A feature that exists goes from this list, and its rows get tests. */
+/** Missing features that a row may wait for. Once a feature exists, remove it here and add tests for its rows. */
 export const AWAITED_FEATURES: readonly string[] = ['chaos', 'WAL store']
 
 export function parseTable(markdown: string): readonly ParityRow[] {
@@ -37,7 +37,7 @@ export function parseTable(markdown: string): readonly ParityRow[] {
   return rows
 }
 
-/** The names of scenario-names.txt by group, as `group: name`. */
+/** Returns the names in scenario-names.txt as `group: name`. */
 export function parseNames(text: string): readonly string[] {
   const names: string[] = []
   let group = ''
@@ -58,7 +58,7 @@ function verdictOf(cell: string): Verdict {
   return tests.every(({ file }) => file !== '') ? { type: 'tests', tests } : { type: 'unreadable' }
 }
 
-/** What is wrong with a reference, or null: the file must exist, and a test of exactly that name in it. */
+/** Returns an error message if the referenced file or the test with exactly that title doesn't exist, or else null. */
 export function complaintAbout({ file, name }: TestReference, root: URL): string | null {
   const url = new URL(file, root)
   if (!existsSync(url)) return `there is no ${file}`
@@ -66,7 +66,7 @@ export function complaintAbout({ file, name }: TestReference, root: URL): string
   return testNames(file, readFileSync(url, 'utf8')).has(name) ? null : `${file} has no test '${name}'`
 }
 
-/** The names in `it('…')`, `test('…')` and `test.each(…)('…')`; in a conformance suite those of its cases. */
+/** Returns the titles in `it('…')`, `test('…')` and `test.each(…)('…')`, or the case names of a conformance suite. */
 function testNames(file: string, source: string): ReadonlySet<string> {
   const isSuite = /^src\/testing\/suites\/[\w-]+-cases\.ts$/.test(file)
   const call = isSuite

@@ -1,5 +1,4 @@
-// The table of PARITY.md has no hole: every scenario of scenario-names.txt has one row, and each row that claims a test
-// names one that exists.
+// Checks that PARITY.md is complete: every scenario in scenario-names.txt has one row, and every cited test exists.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { AWAITED_FEATURES, complaintAbout, parseNames, parseTable, type Verdict } from './parity-table.js'
@@ -9,7 +8,7 @@ const read = (name: string): string => readFileSync(new URL(name, import.meta.ur
 const rows = parseTable(read('PARITY.md'))
 const names = parseNames(read('scenario-names.txt'))
 
-/** Groups in which no row may be open any more. */
+/** Groups that must have no open rows. */
 const FINISHED: readonly string[] = [
   'Election',
   'Replication, commit, flow',
@@ -36,7 +35,7 @@ describe('scenario parity', () => {
   it('PARITY.md has no open rows in finished groups', () => {
     const open = rows.filter(({ group, verdict }) => FINISHED.includes(group) && verdict.type === 'open')
     expect(open.map(({ name }) => name)).toEqual([])
-    // A group that was renamed would be finished for ever.
+    // A renamed group would otherwise pass this test unchecked.
     expect(FINISHED.filter((group) => rows.every((row) => row.group !== group))).toEqual([])
   })
 

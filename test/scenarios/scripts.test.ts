@@ -1,5 +1,5 @@
-// Runs every golden script of this folder and compares. `UPDATE_SCRIPTS=1` writes what happens now instead: read the
-// difference as text before it is kept.
+// Runs every golden script in this folder and compares the output. `UPDATE_SCRIPTS=1` rewrites the scripts instead.
+// Review the diff before committing it.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { runScript } from '../support/script.js'

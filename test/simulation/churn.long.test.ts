@@ -1,4 +1,4 @@
-// Locks, roles, jobs, a map and a queue on processes that come and go.
+// Locks, roles, jobs, a map and a queue on processes that repeatedly join and leave.
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 

@@ -1,4 +1,4 @@
-// The simulator's profile of locks, roles, jobs and maps.
+// The simulator profile for locks, roles, jobs and maps.
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
@@ -18,7 +18,7 @@ describe('the cluster profile', () => {
     },
   )
 
-  // Each hunt begins at a seed that finds the bug.
+  // Each search starts at a seed that is known to find the bug.
   it.each([
     ['job-free-too-early', 'once-in-time', 1n],
     ['job-freed-by-jump', 'once-in-time', 77n],

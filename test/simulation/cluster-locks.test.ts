@@ -1,5 +1,5 @@
-// The replicated state of `helios-raft/cluster` in the simulator: clients take a lock and give it back while nodes crash, messages are
-// lost and snapshots are sent. The checker of linearizability has the last word.
+// The replicated state of `helios-raft/cluster` in the simulator: clients acquire and release a lock while nodes crash,
+// messages are lost and snapshots are sent. The history is then checked for linearizability.
 import {
   type Action,
   type FaultPlan,
@@ -24,7 +24,10 @@ const step = (atMs: number, client: number, command: ClusterCommand): WorkloadSt
   action: { type: 'propose', command, session: true },
 })
 
-/** The first client says hello for all, so that each life has the number of its client. */
+/**
+ * The first client sends the `hello` (registration) commands for all, so that each incarnation's number equals its
+ * client's.
+ */
 const hellos = Array.from({ length: CLIENTS }, (_, at) =>
   step(1_500, 0, ['processes', { type: 'hello', id: `p${at}`, after: 0, aliveMs: 10_000, foundingId: 'f' }]),
 )
@@ -37,7 +40,10 @@ const attempts = Array.from({ length: CLIENTS * ATTEMPTS }, (_, at) => {
   ]
 }).flat()
 
-/** The model of one lock. Each attempt is an owner of its own; a `leave` says nothing of whether the lock was held. */
+/**
+ * Returns the model of one lock. Each attempt is a separate owner. The result of `leave` doesn't reveal whether the
+ * lock was held.
+ */
 function modelOfDoor(): LinearizabilityModel<unknown, ClusterAction, ClusterAnswer> {
   const lock = models.lock() as LinearizabilityModel<unknown, LockInput, LockOutput>
   return {

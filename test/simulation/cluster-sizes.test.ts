@@ -1,12 +1,12 @@
-// The same few stories in clusters of three to seven (§5): somebody wins, the leader dies, a quorum is missing, a part is
-// cut off, links come and go.
+// The same scenarios in clusters of three to seven nodes (§5): an election, a leader crash, a lost quorum, a partition,
+// and flapping links.
 import { describe, expect, it } from 'vitest'
 import { sized } from '../support/sized.js'
 import { ELECTION_TIMEOUT_MS, type Process, Stage } from './stage.js'
 
 const SIZES = sized({ quick: [3, 4], long: [3, 4, 5, 6, 7] })
 
-/** The processes that are neither `leader` nor crashed, as many as asked. */
+/** Returns up to `count` running processes other than `leader`. */
 function othersThan(stage: Stage, leader: Process, count: number): readonly Process[] {
   return stage.cluster.processes.filter(({ id, isUp }) => id !== leader.id && isUp).slice(0, count)
 }

@@ -1,5 +1,5 @@
-// The changes of role (figure 4): which may follow which, what each leaves of term and leader, and that what belongs to a
-// role that is over (an own vote, an own write, a late answer) counts for nothing any more.
+// Role transitions (figure 4): which are allowed, how each affects the term and the known leader, and that leftovers
+// from a previous role (the node's own vote, its own write, a late response) are ignored.
 import type { Message, Role } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../../support/core-cluster.js'
@@ -85,7 +85,7 @@ describe('a higher term', () => {
       const node = new SoloCore({ terms: [1, 2], currentTerm: 2 })
       BECOME[role](node)
       const { length } = node.log
-      // A leader that hears its quorum helps nobody to replace it; one that lost it obeys as everybody does.
+      // A leader in contact with a quorum ignores RequestVote, so let it lose the quorum first.
       if (role === 'leader' && message.type === 'requestVote') node.tick(100)
       node.receive('b', message)
       expect(node.state).toMatchObject({ role: 'follower', currentTerm: 7, leaderId })

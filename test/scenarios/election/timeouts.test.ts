@@ -1,11 +1,11 @@
-// How election timeouts are spread (§5.2, thesis §9.3; H8): the share of nodes that has timed out at each moment, and
-// that candidates draw anew as followers do, so that they rarely meet again.
+// The distribution of election timeouts (§5.2, thesis §9.3; H8): the fraction of nodes that has timed out at each
+// moment. Candidates re-randomize their timeout as followers do, so they rarely collide again.
 import { describe, expect, it } from 'vitest'
 import { SoloCore } from '../../support/solo-core.js'
 
 const SEEDS = Array.from({ length: 500 }, (_, seed) => seed)
 
-/** A candidate whose votes do not come: how long until it asks again. */
+/** Makes the node a candidate, and returns how long it waits for votes before retrying. */
 function candidateTimeoutMs(node: SoloCore): number {
   node.becomeCandidate()
   expect(node.state.role).toBe('candidate')

@@ -1,12 +1,14 @@
-// The vote, in each role that may be asked for it: what is granted, what the asking changes, and what a late or strange
-// answer is worth (§5.1, §5.2, §5.4.1, thesis §4.2.3 and §9.6).
+// Voting in every role: which requests are granted, what a request changes, and how late or unsolicited responses are
+// handled (§5.1, §5.2, §5.4.1, thesis §4.2.3 and §9.6).
 import type { Role } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { heartbeat, preVote, requestVote, SoloCore, type SoloOptions } from '../../support/solo-core.js'
 
 const ROLES: readonly Role[] = ['follower', 'preCandidate', 'candidate', 'leader']
 
-/** A node of voters a, b and c in that role. Its log ends at 2/2, and one entry later once it has led. */
+/**
+ * Creates one of the voters a, b and c in the given role. Its log ends at index 2, term 2; a leader also has its no-op.
+ */
 function nodeAs(role: Role, options: SoloOptions = {}): SoloCore {
   const node = new SoloCore({ terms: [1, 2], currentTerm: 2, ...options })
   if (role === 'preCandidate') node.timeOut()
@@ -85,7 +87,7 @@ describe('RequestVote in the current term', () => {
       const node = nodeAs(role)
       node.receive('b', requestVote({ term: 3, lastLogIndex: 9, lastLogTerm: 3 }))
       expect(node.state).toMatchObject({ role, currentTerm: 3, votedFor: 'a' })
-      // A leader answers as well: it is asked in its own term, about which there is nothing to be sticky.
+      // Even a leader responds, because stickiness applies only to requests with a higher term.
       expect(node.last('requestVoteResponse')).toMatchObject({ term: 3, voteGranted: false })
     },
   )
@@ -97,7 +99,7 @@ describe('a pre-vote', () => {
     const { currentTerm, votedFor } = node.state
     node.receive('b', preVote({ term: 9, round: 4, lastLogIndex: 9, lastLogTerm: 8 }))
     const voteGranted = role !== 'leader'
-    // A grant repeats the term asked about; a refusal tells the voter's own (H10).
+    // A grant echoes the proposed term, and a rejection carries the voter's own term (H10).
     expect(node.last('preVoteResponse')).toMatchObject({ term: voteGranted ? 9 : currentTerm, round: 4, voteGranted })
     expect(node.state).toMatchObject({ role, currentTerm, votedFor })
     expect(node.durable.hardState.currentTerm).toBe(currentTerm)
@@ -131,7 +133,7 @@ describe('unsolicited votes', () => {
 
 describe('a learner that is unaware of its promotion', () => {
   it('a learner that is unaware of its promotion casts the deciding vote, and follows the new leader', () => {
-    // a is dead. b knows that c was promoted; c has not heard of it.
+    // a is down. b knows that c was promoted, but c does not.
     const candidate = new SoloCore({ id: 'b', terms: [1, 1], currentTerm: 1 })
     const learner = new SoloCore({ id: 'c', voters: ['a', 'b'], learners: ['c'], terms: [1], currentTerm: 1 })
     const carry = (from: SoloCore, to: SoloCore): void => {

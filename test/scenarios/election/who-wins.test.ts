@@ -1,12 +1,12 @@
-// Who wins an election in nets whose nodes are up, down or ahead in their logs, and what it leaves behind (§5.2, §5.4.1,
-// thesis §9.6). PreVote is always on, so a node that can not win must leave every term as it was.
+// Who wins an election when peers are up, down or have newer logs, and the resulting state (§5.2, §5.4.1, thesis §9.6).
+// PreVote is always on, so a node that cannot win must leave every term unchanged.
 import { describe, expect, it } from 'vitest'
 import { CoreCluster, diskOf } from '../../support/core-cluster.js'
 import { SoloCore } from '../../support/solo-core.js'
 
 const IDS = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 
-/** What a peer of the candidate is: dead, as long as the candidate's own empty log, or a log of these terms. */
+/** A peer of the candidate: up with an empty log like the candidate's, down, or up with a log of these terms. */
 type Peer = 'up' | 'down' | readonly number[]
 
 interface Net {
@@ -42,7 +42,7 @@ describe('an election', () => {
     cluster.campaign('a')
     cluster.settle()
     expect(cluster.node('a').state).toMatchObject({ role: wins ? 'leader' : 'preCandidate', currentTerm: wins ? 3 : 2 })
-    // Who lost has moved nobody, and whoever is up follows who won, its own log given up.
+    // A loser changes no node's term. After a win, every running node follows the winner and adopts its log.
     for (const { state } of cluster.up) expect(state.currentTerm).toBe(wins ? 3 : 2)
     for (const { state, log } of wins ? cluster.up : []) {
       expect(state.leaderId).toBe('a')
@@ -107,7 +107,7 @@ describe('after an election', () => {
       const second = cluster.leader?.id as string
       cluster.restart(outdated)
       cluster.crash(second)
-      // Of three nodes the outdated one has to vote, but can not win itself: it lacks what is committed.
+      // In a cluster of three, the outdated node must vote, but cannot win because it lacks a committed entry.
       cluster.run(2_000)
       expect(cluster.leader).not.toBeNull()
       if (size === 3) expect(cluster.leader?.id).not.toBe(outdated)
@@ -133,7 +133,7 @@ describe('after an election', () => {
     cluster.crash('a')
     cluster.heal()
     cluster.run(1_000)
-    // b holds what c lacks, so it is b that wins, with the vote of c.
+    // b has entries that c lacks, so b wins with c's vote.
     expect(cluster.leader?.id).toBe('b')
     expect(cluster.node('c').state).toMatchObject({ role: 'follower', leaderId: 'b' })
   })

@@ -1,5 +1,5 @@
-// Scenarios of the membership group at the level of the core: who is counted when, what a change commits, what a
-// truncation takes back, and what the next leader does with what it finds.
+// Membership scenarios at the level of the core: which members count when, what a change commits, what a truncation
+// rolls back, and how the next leader handles an unfinished change.
 import { describe, expect, it } from 'vitest'
 import { CoreCluster, ofType, to } from '../../support/core-cluster.js'
 import type { SimulatedNode } from '../../support/core-node.js'
@@ -121,7 +121,7 @@ describe('removing a member', () => {
     const id = leader.change('remove', ['c'])
     cluster.run(60)
     expect(leader.changes).toMatchObject([{ type: 'done', id }])
-    // And when it comes back, it may ask for votes and gets none.
+    // After the partition heals, the removed member campaigns but gets no votes.
     cluster.heal()
     cluster.crash('a')
     cluster.run(40)
@@ -205,7 +205,7 @@ describe('an unfinished change from an earlier leader', () => {
     cluster.run(100)
     cluster.campaign('b')
     cluster.settle(ofType('preVote', 'preVoteResponse', 'requestVote', 'requestVoteResponse'))
-    // b, c and d are a majority of the five and of the three.
+    // b, c and d contain a majority of both the five new and the three old voters.
     expect(cluster.node('b').state.role).toBe('leader')
     cluster.run(100)
     expect(cluster.node('b').voters).toBe('abcde/')
@@ -222,7 +222,7 @@ describe('an unfinished change from an earlier leader', () => {
       leader.propose('lost')
       cluster.run(1_500)
       if (first === 'ab') {
-        // b alone is no majority of a and b: the leader comes back and keeps its entries.
+        // b alone is not a majority of a and b, so the old leader's entries survive.
         cluster.heal()
         cluster.run(600)
         expect(leaderOf(cluster).voters).toBe('abc/')
@@ -232,7 +232,7 @@ describe('an unfinished change from an earlier leader', () => {
       cluster.heal()
       cluster.run(600)
       expect(cluster.node('a').voters).toBe('abc/')
-      // And works when it is asked for again.
+      // A membership change still works after the rollback.
       leaderOf(cluster).change('remove', ['a'])
       cluster.run(600)
       expect(leaderOf(cluster).voters).toBe('bc/')

@@ -1,4 +1,4 @@
-// Scenarios of the membership group with whole nodes: rolling replacement, restarts, and a state that comes as a snapshot.
+// Membership scenarios with full nodes: rolling replacement, restarts, and catching up from a snapshot.
 import { type Configuration, memoryStorage, MemoryNetwork, RaftNode, type RaftStorage } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 
@@ -166,7 +166,7 @@ describe('a joining node', () => {
     const green = await start(network, 'b', 'green')
     const joiner = await start(network, 'j')
     expect(joiner.node.status().clusterId).toBe('')
-    // Both of them speak to it; the first leader that does wins.
+    // Both clusters try to add the node, and the first leader to reach it wins.
     await blue.node.addMember({ id: 'j', address: 'j' })
     expect(joiner.node.status().clusterId).toBe('blue')
     await expect(green.node.addMember({ id: 'j', address: 'j' })).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })

@@ -1,4 +1,5 @@
-// Executions that lost data or froze clusters elsewhere, named after where they were found; told in our words on our core.
+// Scenarios that lost data or stalled clusters in other Raft libraries, reproduced on this core and named after the
+// original issues.
 import { describe, expect, it } from 'vitest'
 import { configurationOf, CoreCluster, diskOf, ofType, to } from '../../support/core-cluster.js'
 import { installSnapshot } from '../../support/core-node.js'
@@ -25,7 +26,7 @@ describe('regressions from other libraries: membership', () => {
     const leader = cluster.elect('a')
     leader.change('set', ['a', 'd', 'e'])
     cluster.deliver(to('b', 'c', 'd', 'e'))
-    // It hears the acknowledgements, commits, appends C_new, and dies before anybody gets that.
+    // The leader receives the acknowledgements, commits, appends C_new, and crashes before replicating it.
     cluster.settle(to('a'))
     expect(leader.voters).toBe('ade/')
     cluster.network = []
@@ -52,7 +53,7 @@ describe('regressions from other libraries: membership', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
     cluster.partition(['a'], ['b', 'c'])
-    // Appended by a leader of the past, and in force there until it hears better.
+    // The isolated leader appends this change, which stays in effect there until it is overwritten.
     cluster.node('a').change('remove', ['c'])
     expect(cluster.node('a').voters).toBe('ab/')
     cluster.run(600)
@@ -89,7 +90,7 @@ describe('regressions from other libraries: membership', () => {
     cluster.settle()
     leader.change('remove', ['c'])
     cluster.run(60)
-    // It comes back with an empty disk, as a member that is still to get everything.
+    // c is re-added as a new member, which the leader must treat as having an empty log.
     cluster.crash('c')
     leader.change('add', ['c?'])
     cluster.settle()
@@ -118,7 +119,7 @@ describe('regressions from other libraries: voting and campaigning', () => {
       node.receive('b', requestVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1 }))
       return node
     }
-    // There is no place between: term and vote are one write, and the answer waits for it.
+    // There is no intermediate state: term and vote are a single write, and the response waits for it.
     expect(voter().writes.map(({ hardState }) => hardState)).toEqual([{ currentTerm: 2, votedFor: 'b' }])
     for (const written of [0, 1]) {
       const node = voter()
@@ -143,7 +144,7 @@ describe('regressions from other libraries: voting and campaigning', () => {
     expect(cluster.node('b').state.lastApplied).toBe(0)
     for (const id of ['b', 'c']) cluster.crash(id)
     for (const id of ['b', 'c']) cluster.restart(id)
-    // Two of the three that were: a majority of members that are none any more.
+    // b and c are a majority of the old three voters, but not of the current five.
     cluster.partition(['b', 'c'], ['a', 'd', 'e'])
     cluster.run(1_500)
     expect(cluster.up.filter(({ state }) => state.role === 'leader').map(({ id }) => id)).toEqual(['a'])
@@ -201,7 +202,7 @@ describe('regressions from other libraries: voting and campaigning', () => {
       cluster.cut(other, 'e')
     }
     cluster.run(2_000)
-    // 'a' hears 'b' only. It yields, says nothing more, and the three that hear each other have a leader.
+    // 'a' reaches only 'b'. It steps down and stops sending heartbeats, so the three connected nodes elect a leader.
     const { leader } = cluster
     expect(['b', 'c', 'd']).toContain(leader?.id)
     const written = leader?.propose('x')
@@ -221,7 +222,7 @@ describe('regressions from other libraries: leadership transfer', () => {
     leader.transfer('b')
     const held = leader.propose('too early')
     expect(leader.results.at(-1)).toEqual({ type: 'transferring', id: held })
-    // Long enough for its quorum to be gone, too short for the transfer to be given up.
+    // Depose the leader before the transfer times out.
     leader.receive('c', requestVote({ term: 2, leadershipTransfer: true }))
     expect(leader.state.role).toBe('follower')
     expect(leader.transfers.at(-1)).toMatchObject({ type: 'ended', to: 'b', wasTold: false })
@@ -282,14 +283,14 @@ describe('regressions from other libraries: commit safety', () => {
     expect(node.state).toMatchObject({ role: 'leader', commitIndex: 1 })
     node.propose('x')
     expect(node.results.at(-1)).toMatchObject({ type: 'appended', firstIndex: 2 })
-    // A learner has the entry, but only the disk of the voter counts.
+    // A learner has the entry, but only the voter's disk counts.
     node.acknowledge('l', 2)
     expect(node.state).toMatchObject({ commitIndex: 1, lastApplied: 1 })
     node.crash()
     node.start()
     node.tick(0)
     node.persist()
-    // Nobody was told of it, so it may be gone; what is told now stays.
+    // 'x' was never acknowledged, so it may be lost. 'y' is committed, so it must survive the next crash.
     node.propose('y')
     node.persist()
     const { commitIndex } = node.state
@@ -320,7 +321,7 @@ describe('regressions from other libraries: commit safety', () => {
       const appends = node.sent.flatMap(({ message }) => (message.type === 'appendEntries' ? [message] : []))
       for (const { term, entries } of appends) expect(entries.filter((entry) => entry.term > term)).toEqual([])
       expect(appends.filter(({ term }) => term !== 2)).toEqual([])
-      // Index 2 and term 3 are one entry, that of the leader of term 3; and a vote that is told is one that is written.
+      // Index 2 holds the entry of the leader of term 3, and a vote is granted only if it was persisted.
       expect(node.log.map(({ index, term }) => `${index}:${term}`)).toEqual(['1:1', '2:3'])
       expect(node.durable.log.at(-1)?.data).toEqual(entriesOf(2, 3)[0]?.data)
       const isGranted = node.take('requestVoteResponse').some(({ message }) => message.voteGranted)
@@ -347,7 +348,7 @@ describe('regressions from other libraries: commit safety', () => {
     const now = cluster.leader
     now?.propose('x')
     cluster.run(100)
-    // Once: then the entries that follow it fit.
+    // One snapshot is enough: the following entries then pass the consistency check.
     expect(sent).toBe(1)
     expect(cluster.node('c').state).toMatchObject({ snapshotIndex: 5, commitIndex: now?.state.commitIndex })
     expect(cluster.node('c').log).toEqual(now?.log)

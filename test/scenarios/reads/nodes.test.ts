@@ -1,5 +1,5 @@
-// Reads in whole nodes: verified leadership, local reads that may be old, and every way in which a read that
-// waits comes to an end.
+// Reads on full nodes: leadership confirmation, possibly stale local reads, and every way in which a waiting read can
+// end.
 import { afterEach, describe, expect, it } from 'vitest'
 import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../support/test-cluster.js'
 
@@ -51,7 +51,7 @@ describe('leadership confirmation', () => {
       expect(cluster.followers.filter((node) => node.isLeader)).toEqual([])
       await clock.run(1)
     }
-    // What was promised, less the drift.
+    // The promised duration, minus clock drift.
     expect(clock.now() - since).toBeLessThanOrEqual(150 / 1.1 + 1)
     expect(leader.isLeader).toBe(true)
     expect(await errorOf(read())).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'rejected' })
@@ -66,7 +66,7 @@ describe('leadership confirmation', () => {
     let ran = false
     const read = leader.read(() => void (ran = true), { timeoutMs: 20 })
     const ended = errorOf(read)
-    // The round is answered, in a later term.
+    // The heartbeat is answered with a higher term.
     network.isLost = () => true
     const clocks = { sentMs: 0, boot: 1, echoMs: 0, leaseMs: 0 }
     const stray = { type: 'heartbeatResponse', addedAt: 0, round: 1, index: -1, ...clocks } as const
@@ -107,7 +107,7 @@ describe('a local read', () => {
   it('a leader unaware that it was deposed serves stale local reads, but no linearizable reads', async () => {
     await begin()
     const old = cluster.leader
-    // The others see its connection end and elect early; its own clock has not run out yet.
+    // The followers see the connection reset and elect early, before the old leader's quorum check expires.
     const others = cluster.followers
     cluster.network.isolate(old.id)
     for (const { id } of others) cluster.network.local(id).peerStatus(old.id, 'reset')

@@ -1,5 +1,5 @@
-// Linearizable reads over several cores (§8, thesis §6.4; H62-H66): wherever they are asked, however often the network
-// repeats the question, and whoever leads by then.
+// Linearizable reads across several cores (§8, thesis §6.4; H62-H66): on any node, with duplicated messages, and across
+// leader changes.
 import { describe, expect, it } from 'vitest'
 import { between, both, CoreCluster, ofType } from '../../support/core-cluster.js'
 import { heartbeatResponse, SoloCore } from '../../support/solo-core.js'
@@ -60,7 +60,7 @@ describe('a read', () => {
     cluster.settle()
     const kept = () => cluster.up.map(({ state }) => state.reads.length + state.forwardedReads.size)
     expect(kept()).toEqual([0, 0, 0])
-    // Questions and rounds that are lost, then the end of the leadership, then everybody's timeout.
+    // The requests and heartbeats are lost, then the leader steps down, then every node times out.
     for (const id of ['a', 'b', 'c']) cluster.read(id)
     cluster.drop()
     expect(kept()).toEqual([1, 1, 1])
@@ -71,7 +71,7 @@ describe('a read', () => {
   })
 
   it('a read sent to a former leader gets a retry, and then succeeds through the new leader', () => {
-    // Given b, which still follows a, while a knows already that c leads.
+    // Given: b still follows a, while a already knows that c is leader.
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.elect('a')
     cluster.cut('c', 'b')
@@ -84,14 +84,14 @@ describe('a read', () => {
     cluster.settle((packet) => packet.to !== 'b')
     expect(cluster.node('c').state).toMatchObject({ role: 'leader', currentTerm: 2 })
     expect(cluster.node('b').state).toMatchObject({ leaderId: 'a', currentTerm: 1 })
-    // When it asks a, which leads no more.
+    // When: b sends its read to a, which is no longer leader.
     const first = cluster.read('b')
     cluster.deliver(both(ofType('readIndexRequest'), between('b', 'a')))
     const [answer] = cluster.network.filter(ofType('readIndexResponse'))
     expect(answer?.message).toMatchObject({ term: 2, readIndex: -1 })
     cluster.settle()
     expect(cluster.node('b').reads).toEqual([{ type: 'retry', id: first }])
-    // Then, when it has heard from c, the read that is asked again is answered with what c committed.
+    // Then: once b has heard from c, the retried read gets c's commit index.
     cluster.heal()
     cluster.node('c').propose('x')
     cluster.run(60)

@@ -1,5 +1,5 @@
-// What is committed, by whom and when (§5.3, §5.4.2): the leader's count of replicas in every size of cluster, what a
-// follower may call committed, and what becomes of it when leaders change.
+// Commit rules (§5.3, §5.4.2): how the leader counts replicas in clusters of every size, what a follower may treat as
+// committed, and what happens across leader changes.
 import type { Term } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { text } from '../../support/core-node.js'
@@ -8,7 +8,7 @@ import { append, entriesOf, heartbeat, SoloCore } from '../../support/solo-core.
 
 const VOTERS = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 
-/** Commands of a node's log up to what it applied. */
+/** Returns the commands that a node has applied. */
 const applied = (cluster: CoreCluster, id: string): string[] => {
   const { log, state } = cluster.node(id)
   const done = log.slice(0, state.lastApplied).filter((entry) => entry.type === 'command')
@@ -45,27 +45,30 @@ describe('a cluster', () => {
 })
 
 describe("the leader's commitIndex", () => {
-  /** What each voter holds durably, the leader's own first; the log's terms; and what a leader of `term` may commit. */
+  /**
+   * Each voter's durable index (leader first), the terms in the log, and the index that the leader of `term` may
+   * commit.
+   */
   const table: readonly { match: number[]; terms: Term[]; term: Term; commits: number }[] = [
     // One voter.
     { match: [1], terms: [1], term: 1, commits: 1 },
     { match: [1], terms: [1], term: 2, commits: 0 },
     { match: [2], terms: [1, 2], term: 2, commits: 2 },
     { match: [1], terms: [2], term: 2, commits: 1 },
-    // Three: two of them.
+    // Three voters: a quorum is two.
     { match: [2, 1, 1], terms: [1, 1], term: 1, commits: 1 },
     { match: [2, 1, 1], terms: [1, 1], term: 2, commits: 0 },
     { match: [2, 1, 2], terms: [1, 2], term: 2, commits: 2 },
     { match: [2, 1, 2], terms: [1, 1], term: 2, commits: 0 },
     { match: [2, 0, 0], terms: [2, 2], term: 2, commits: 0 },
-    // Four: three of them.
+    // Four voters: a quorum is three.
     { match: [2, 1, 1, 1], terms: [1, 1], term: 1, commits: 1 },
     { match: [2, 1, 1, 2], terms: [1, 1], term: 1, commits: 1 },
     { match: [2, 1, 1, 2], terms: [1, 1], term: 2, commits: 0 },
     { match: [2, 1, 2, 2], terms: [1, 2], term: 2, commits: 2 },
     { match: [2, 1, 2, 2], terms: [1, 1], term: 2, commits: 0 },
     { match: [2, 2, 0, 0], terms: [2, 2], term: 2, commits: 0 },
-    // Five: three of them. Six: four.
+    // Five voters: a quorum is three. Six or seven voters: four.
     { match: [3, 3, 2, 1, 0], terms: [2, 2, 2], term: 2, commits: 2 },
     { match: [3, 3, 3, 0, 0], terms: [1, 1, 2], term: 2, commits: 3 },
     { match: [3, 3, 0, 0, 0], terms: [2, 2, 2], term: 2, commits: 0 },
@@ -77,7 +80,8 @@ describe("the leader's commitIndex", () => {
   it.each(table)(
     'the leader of term $term with log terms $terms and match indexes $match has commitIndex $commits',
     ({ match, terms, term, commits }) => {
-      // A leader of `term` whose log is exactly that: its own no-op is taken out of what it says, not out of what it does.
+      // Build a leader of `term` with that log. Its no-op serves as the first entry of `term`, or else stays
+      // unacknowledged.
       const before = terms.filter((of) => of < term)
       const leader = new SoloCore({ voters: VOTERS.slice(0, match.length), terms: before, currentTerm: term - 1 })
       leader.persistence = 'later'
@@ -132,7 +136,7 @@ describe("the leader's commitIndex", () => {
   })
 
   it("a new leader's commitIndex does not advance until its no-op reaches a majority", () => {
-    // Given entries 2..4 of term 1 on a and b only, of five, and then b, which leads, with its no-op held up.
+    // Given: of five nodes, only a and b have entries 2..4 of term 1. Then b becomes leader, and its no-op is delayed.
     const cluster = new CoreCluster({ voters: VOTERS.slice(0, 5), appendEntries: 1, inflightMessages: 1 })
     cluster.elect('a')
     cluster.partition(['a', 'b'], ['c', 'd', 'e'])
@@ -143,7 +147,7 @@ describe("the leader's commitIndex", () => {
     cluster.crash('a')
     cluster.pass(100)
     cluster.campaign('b')
-    // When all which is of term 1 gets to everybody, and nothing of term 2: a probe with it is let through to be refused.
+    // When: all entries of term 1 are delivered, but none of term 2, except in probes that will be rejected.
     cluster.settle(({ to: receiver, message }) => {
       if (message.type !== 'appendEntries' || !message.entries.some(({ term }) => term === 2)) return true
       return cluster.node(receiver).entry(message.prevLogIndex) === undefined
@@ -151,7 +155,7 @@ describe("the leader's commitIndex", () => {
     for (const id of ['c', 'd', 'e']) expect(cluster.node(id).log.map(({ term }) => term)).toEqual([1, 1, 1, 1])
     expect(cluster.node('b').state).toMatchObject({ role: 'leader', currentTerm: 2, commitIndex: 1 })
     expect(cluster.node('b').state.log.lastIndex).toBe(5)
-    // Then, with it, all of them at once.
+    // Then: once the no-op is delivered, all entries commit together.
     cluster.run(60)
     expect(cluster.node('b').state.commitIndex).toBe(5)
     for (const id of ['b', 'c', 'd', 'e']) expect(applied(cluster, id), id).toEqual(['x', 'y', 'z'])
@@ -215,7 +219,7 @@ describe('commit and durability', () => {
   })
 })
 
-/** Gets the pre-votes and the votes of everybody else, whatever the disk of the leader holds back. */
+/** Grants the node the pre-votes and votes that it needs, and completes the write of its own vote. */
 function elect(leader: SoloCore, size: number): void {
   const others = VOTERS.slice(1, size)
   for (const from of others) {

@@ -1,5 +1,5 @@
-// What a leader sends a peer, and when: one probe at a time until one fits, what each answer changes, and what
-// heartbeats say. The window that follows is in window.test.ts.
+// What a leader sends to a peer, and when: one probe at a time until one matches, the effect of each response, and the
+// contents of heartbeats. The in-flight window that follows is tested in window.test.ts.
 import { describe, expect, it } from 'vitest'
 import { between, both, CoreCluster, ofType } from '../../support/core-cluster.js'
 import { appendResponse, SoloCore } from '../../support/solo-core.js'
@@ -18,7 +18,7 @@ describe('a probe', () => {
       answerHeartbeat(leader)
       const [probe, ...more] = sentTo(leader)
       expect([probe?.[0], more]).toEqual([0, []])
-      // A second answer within the interval asks for nothing.
+      // A second response within the same interval triggers no probe.
       answerHeartbeat(leader)
       expect(sentTo(leader)).toEqual([])
     }
@@ -44,14 +44,14 @@ describe('a probe', () => {
     expect(sentTo(leader, 'c')).toEqual([])
     leader.propose('y')
     expect(sentTo(leader)).toEqual([[2, 3]])
-    // The answer of c, however late, gets it everything at once.
+    // However late c responds, it then gets all missing entries in one message.
     leader.acknowledge('c', 1)
     expect(sentTo(leader, 'c')).toEqual([[1, 2, 3]])
   })
 })
 
 describe("a follower's response", () => {
-  /** Entries 1..3, of which b was asked about 2 and has acknowledged nothing yet. */
+  /** The log has entries 1..3. b was probed with prevLogIndex 2 and has acknowledged nothing yet. */
   const table = [
     { what: 'a success', answer: { index: 2 }, match: 2, next: 4, sends: [[2, 3]], commits: 0 },
     { what: 'a success beyond it', answer: { index: 3 }, match: 3, next: 4, sends: [], commits: 3 },
@@ -158,7 +158,7 @@ describe('reordered replication messages', () => {
     const cluster = new CoreCluster({ inflightMessages: 8, appendEntries: 1 })
     cluster.elect('a')
     for (const command of ['1', '2', '3', '4', '5', '6']) cluster.node('a').propose(command)
-    // The entries arrive from the last to the first, then the answers too.
+    // Deliver the entries in reverse order, and then the responses in reverse order.
     const entries = both(ofType('appendEntries'), between('a', 'b'))
     for (const packet of cluster.network.filter(entries).reverse()) cluster.deliverPacket(packet)
     const answers = both(ofType('appendEntriesResponse'), between('b', 'a'))

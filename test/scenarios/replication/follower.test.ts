@@ -1,5 +1,5 @@
-// What a follower does with AppendEntries and heartbeats, case by case (§5.3, receiver of figure 2): what it refuses,
-// keeps, drops, writes and acknowledges, and what a slow disk changes in that.
+// How a follower handles AppendEntries and heartbeats, case by case (§5.3, the receiver in figure 2): what it rejects,
+// keeps, truncates, writes and acknowledges, and how a slow disk affects that.
 import type { LogEntry, Term } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { RULES } from 'helios-raft/core'
@@ -31,7 +31,10 @@ describe('the consistency check', () => {
 })
 
 describe('entries', () => {
-  /** For each case: the log, prevLogIndex and terms of the message, the log afterwards, and what of it had to be written. */
+  /**
+   * Each case: the initial log, the message's prevLogIndex and entry terms, the resulting log, and the number of
+   * entries written.
+   */
   const table: readonly { log: Term[]; prev: number; entries: Term[]; becomes: Term[]; writes: number }[] = [
     { log: [], prev: 0, entries: [1], becomes: [1], writes: 1 },
     { log: [1], prev: 1, entries: [2, 3], becomes: [1, 2, 3], writes: 2 },
@@ -206,7 +209,7 @@ describe('a heartbeat', () => {
 
 describe('a follower with a slow disk', () => {
   it('a follower applies committed entries only once they are durable locally', () => {
-    // It led, with a slow disk, and a majority without it committed its entries.
+    // The node was leader with a slow disk, and the other two nodes committed its entry.
     const node = new SoloCore()
     node.becomeLeader()
     node.acknowledge('b', 1)
@@ -215,7 +218,7 @@ describe('a follower with a slow disk', () => {
     node.acknowledge('b', 2)
     node.acknowledge('c', 2)
     expect(node.state).toMatchObject({ commitIndex: 2, lastApplied: 1, persistedIndex: 1 })
-    // A new leader brings the next entry; the commit goes on, and applying still waits for the disk.
+    // A new leader sends the next entry. commitIndex advances, but applying still waits for the disk.
     const next = append({ term: 2, prevLogIndex: 2, prevLogTerm: 1, entries: entriesOf(3, 2), leaderCommit: 3 })
     node.receive('b', next)
     expect(node.state).toMatchObject({ role: 'follower', commitIndex: 3, lastApplied: 1 })
@@ -228,7 +231,7 @@ describe('a follower with a slow disk', () => {
   })
 
   it('a follower acknowledges only the index that the message verified, even if its log is longer', () => {
-    // Entry 2 is of another leader; whoever asks about index 1 hears about index 1.
+    // Entry 2 is from another leader, so a message that verifies index 1 must be answered with index 1.
     const node = new SoloCore({ terms: [1, 2], currentTerm: 2 })
     node.receive('c', heartbeat({ term: 3, prevLogIndex: 1, prevLogTerm: 1, leaderCommit: 2 }))
     expect(node.last('heartbeatResponse')).toMatchObject({ index: 1 })
@@ -244,7 +247,7 @@ describe('a follower with a slow disk', () => {
     node.receive('c', heartbeat({ term: 2, prevLogIndex: 1, prevLogTerm: 1 }))
     node.persist()
     const told = node.sent.map(({ to, message }) => [to, message.type, message.term])
-    // The acknowledgement is for b in its term, and says so; c hears of index 1.
+    // The acknowledgement goes to b and carries b's term. c is only told about index 1.
     expect(told).toEqual([
       ['b', 'appendEntriesResponse', 1],
       ['c', 'heartbeatResponse', 2],

@@ -1,8 +1,8 @@
-// Leaders in the middle of their work, and what they send: the start of the scenarios of flow control.
+// Helpers for the flow control scenarios: leaders in a given state, and the messages that they send.
 import type { AppendEntries, Output, Progress } from 'helios-raft/core'
 import { heartbeatResponse, SoloCore, type SoloOptions } from '../../support/solo-core.js'
 
-/** A new leader that has sent nothing yet. */
+/** Creates a new leader and clears its sent messages. */
 export function leaderOf(options: SoloOptions = {}): SoloCore {
   const leader = new SoloCore(options)
   leader.becomeLeader()
@@ -10,7 +10,7 @@ export function leaderOf(options: SoloOptions = {}): SoloCore {
   return leader
 }
 
-/** A leader whose peer b has acknowledged everything and streams. */
+/** Creates a leader whose peer b has acknowledged everything and is in the replicate state. */
 export function streaming(options: SoloOptions = {}): SoloCore {
   const leader = leaderOf(options)
   leader.acknowledge('b', leader.state.log.lastIndex)
@@ -18,13 +18,13 @@ export function streaming(options: SoloOptions = {}): SoloCore {
   return leader
 }
 
-/** What the leader knows of a peer. */
+/** Returns the leader's replication progress for a peer. */
 export const progressOf = (leader: SoloCore, peer = 'b'): Progress | undefined => leader.state.progress.get(peer)
-/** A peer answers the leader's heartbeat. */
+/** Delivers a heartbeat response from a peer to the leader. */
 export const answerHeartbeat = (leader: SoloCore, from = 'b'): Output =>
   leader.receive(from, heartbeatResponse({ term: leader.state.currentTerm }))
 
-/** What left for one peer since the last look: prevLogIndex and the entries. */
+/** Returns the AppendEntries sent to a peer since the last call, each as [prevLogIndex, ...entry indexes]. */
 export function sentTo(leader: SoloCore, peer = 'b'): [number, ...number[]][] {
   const appends = leader.take('appendEntries').filter((sent) => sent.to === peer)
   const indexes = ({ entries }: AppendEntries) => entries.map(({ index }) => index)

@@ -1,4 +1,4 @@
-// Whole nodes that fall behind, are loaded, or lose their leader, and come together again.
+// Full nodes that fall behind, run under load or lose their leader, and then converge.
 import { afterEach, describe, expect, it } from 'vitest'
 import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../support/test-cluster.js'
 
@@ -64,7 +64,7 @@ describe('a lagging follower', () => {
     await begin()
     const [behind] = cluster.followers
     cluster.network.isolate(behind!.id)
-    // What was streaming is told to be lost.
+    // Report the connection as closed, so the leader treats in-flight entries as lost.
     cluster.network.local(cluster.leader.id).peerStatus(behind!.id, 'closed')
     await cluster.clock.run(10)
     const from = cluster.network.sent.length

@@ -1,5 +1,5 @@
-// A cluster in two parts (§5.3, §5.4; figure 3): what the smaller one took gives way or is found again, and who may win when
-// they meet.
+// A partitioned cluster (§5.3, §5.4; figure 3): whether entries accepted by the minority are overwritten or survive,
+// and which node can win an election.
 import { describe, expect, it } from 'vitest'
 import { text } from '../../support/core-node.js'
 import { CoreCluster, diskOf } from '../../support/core-cluster.js'
@@ -7,7 +7,7 @@ import { append, entriesOf } from '../../support/solo-core.js'
 
 const FIVE = ['a', 'b', 'c', 'd', 'e']
 
-/** Commands of a node's log up to what it applied. */
+/** Returns the commands that a node has applied. */
 const applied = (cluster: CoreCluster, id: string): string[] => {
   const { log, state } = cluster.node(id)
   const done = log.slice(0, state.lastApplied).filter((entry) => entry.type === 'command')
@@ -24,7 +24,7 @@ describe('a deposed leader', () => {
     cluster.elect('b').propose('y')
     cluster.settle()
     const log = cluster.node('c').log.map(({ term }) => term)
-    // An append of term 1 that was on its way all the time arrives at both.
+    // A delayed AppendEntries from term 1 now arrives at b and c.
     const old = append({ term: 1, prevLogIndex: 2, prevLogTerm: 1, entries: entriesOf(3, 1), leaderCommit: 3 })
     for (const id of ['b', 'c']) cluster.node(id).receive('a', old)
     expect(cluster.node('c').log.map(({ term }) => term)).toEqual(log)
@@ -64,7 +64,7 @@ describe('a deposed leader', () => {
     cluster.drop()
     cluster.heal()
     cluster.pass(200)
-    // b holds the longest log; a log without that entry is refused by b but not by the others.
+    // b has the longest log. It would reject a candidate without that entry, but the majority would not.
     cluster.elect('b')
     cluster.run(30)
     for (const id of FIVE) expect(applied(cluster, id), id).toEqual(['x', 'kept'])
@@ -75,14 +75,14 @@ describe('the longest log', () => {
   it('the node with the longest log cannot win without a majority, and its extra entry is overwritten', () => {
     const disks = { a: diskOf([1, 1, 1]), b: diskOf([1, 1]), c: diskOf([1, 1]), d: diskOf([1]), e: diskOf([1]) }
     const cluster = new CoreCluster({ voters: FIVE, disks })
-    // Alone with one other it asks for ever; the three others can do without it.
+    // With only one peer, a campaigns in vain. The other three can elect a leader without it.
     cluster.partition(['a', 'd'], ['b', 'c', 'e'])
     for (let attempt = 0; attempt < 3; attempt++) {
       cluster.campaign('a')
       cluster.settle()
     }
     expect(cluster.node('a').state).toMatchObject({ role: 'preCandidate', currentTerm: 1 })
-    // A shorter one is refused by a longer one, and e alone is no majority for it.
+    // b and c reject e's shorter log, so e gets no majority.
     cluster.campaign('e')
     cluster.settle()
     expect(cluster.node('e').state).toMatchObject({ role: 'preCandidate', currentTerm: 1 })
@@ -90,7 +90,7 @@ describe('the longest log', () => {
     cluster.elect('b')
     cluster.heal()
     cluster.run(100)
-    // Entry 3 of a was on one disk only: it gives way.
+    // Entry 3 existed only on a, so it is overwritten.
     expect(cluster.node('a').log.map(({ term }) => term)).toEqual([1, 1, 2])
   })
 })

@@ -1,5 +1,5 @@
-// Proposals in whole nodes: which nets commit them, where they may be made, how far what is not committed grows, and how
-// they are cut for the wire and for the state machine.
+// Proposals on full nodes: when they commit, which nodes accept them, the limit on uncommitted entries, and how entries
+// are batched for the network and the state machine.
 import { afterEach, describe, expect, it } from 'vitest'
 import { bytes, errorOf, TestCluster, type TestClusterOptions } from '../../support/test-cluster.js'
 
@@ -10,7 +10,7 @@ const begin = async (options: TestClusterOptions = {}) => {
 }
 afterEach(() => cluster.stop())
 
-/** Values that a node applied, in order, without the gaps of the no-ops. */
+/** Returns the values that a node has applied, in order, excluding no-ops. */
 const valuesOf = (id: string) => cluster.machine(id).calls.map(({ value }) => value)
 const sizeOf = (entries: readonly { data: Uint8Array }[]) => entries.reduce((sum, { data }) => sum + data.length, 0)
 
@@ -133,7 +133,7 @@ describe('a long log', () => {
       proposals.push(leader.propose(bytes(value)))
       await cluster.clock.run(3)
     }
-    // A quorum of the others holds all of it; here nothing is durable.
+    // The followers form a quorum that has all five entries, but none is durable on the leader.
     const { lastIndex } = leader.status()
     expect(leader.status()).toMatchObject({ commitIndex: lastIndex, lastApplied: lastIndex - 5 })
     expect(valuesOf(leader.id)).toEqual([])

@@ -1,5 +1,5 @@
-// How leader and follower find the place where their logs meet (§5.3; H28): refusal by refusal for pairs of logs of
-// every shape, and one probe for each kind of stale answer.
+// How the leader finds the last entry that it shares with a follower (§5.3; H28): the sequence of rejections for many
+// pairs of logs, and one test for each kind of stale response.
 import type { Term } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { both, CoreCluster, diskOf, ofType, to } from '../../support/core-cluster.js'
@@ -9,9 +9,9 @@ interface Pair {
   readonly what: string
   readonly leader: readonly Term[]
   readonly follower: readonly Term[]
-  /** What the follower says to each probe that is refused: index and term. */
+  /** The hint (index and term) that the follower returns for each rejected probe. */
   readonly hints: readonly (readonly [number, Term])[]
-  /** prevLogIndex of the probe that is taken. */
+  /** prevLogIndex of the accepted probe. */
   readonly meet: number
 }
 
@@ -70,7 +70,7 @@ const PAIRS: readonly Pair[] = [
   },
 ]
 
-/** a leads with one log, b follows with another, c has none and votes for a. b has heard nothing yet. */
+/** Elects a with one log, while b has the other. c has an empty log and votes for a. b has received nothing yet. */
 function pair(leader: readonly Term[], follower: readonly Term[]): CoreCluster {
   const cluster = new CoreCluster({ disks: { a: diskOf(leader, 9), b: diskOf(follower, 9), c: diskOf([], 9) } })
   cluster.partition(['a', 'c'], ['b'])

@@ -1,5 +1,5 @@
-// Writes and applies that lag behind the messages (thesis §10.2.1; H1, H26, H111): several under way on a leader, on
-// a follower, on a candidate, and over a change of leader.
+// Writes and applies that lag behind the messages (thesis §10.2.1; H1, H26, H111): several writes in flight on a
+// leader, a follower and a candidate, and across a leader change.
 import { describe, expect, it } from 'vitest'
 import { append, entriesOf, heartbeat, requestVote, SoloCore } from '../../support/solo-core.js'
 
@@ -91,11 +91,11 @@ describe('a follower with several writes in flight', () => {
     node.persistence = 'later'
     for (const term of [1, 2, 3]) node.receive('b', append({ term, entries: entriesOf(1, term, term) }))
     expect(node.state).toMatchObject({ epoch: 2, persistedIndex: 0 })
-    // A heartbeat of the third leader says 'committed'; nothing of that is durable here yet.
+    // The third leader's heartbeat commits the entries, but none of them is durable here yet.
     node.receive('b', heartbeat({ term: 3, prevLogIndex: 2, prevLogTerm: 3, leaderCommit: 2 }))
     const applied: number[] = []
     while (node.persist(1) > 0) applied.push(node.state.lastApplied)
-    // Three writes of entries and two of terms; the last of them brings the entries that were committed.
+    // There are three entry writes and two term writes. The last write contains the committed entries.
     expect(applied.slice(0, -1).every((index) => index === 0)).toBe(true)
     expect(applied.at(-1)).toBe(2)
     expect(node.durable.log.map(({ term }) => term)).toEqual([3, 3])
@@ -115,7 +115,7 @@ describe('a candidate with writes in flight', () => {
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1) }))
     node.sent = []
     node.becomeCandidate()
-    // Term 2 and its own vote wait behind the entries, and so does everything that it may say in term 2.
+    // Term 2 and the node's own vote are queued after the entries, so all messages in term 2 must wait as well.
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 2, votedFor: 'a' })
     node.receive('b', requestVote({ term: 2, lastLogIndex: 9, lastLogTerm: 1 }))
     expect([...node.take('requestVote'), ...node.take('requestVoteResponse')]).toEqual([])

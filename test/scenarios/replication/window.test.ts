@@ -1,5 +1,5 @@
-// The window of messages that a leader has under way to a peer (thesis §10.2.1): acknowledgements move it, heartbeats
-// ask about it, the loss of a connection empties it.
+// The window of in-flight messages from a leader to a peer (thesis §10.2.1): acknowledgements advance it, heartbeat
+// responses trigger a check on it, and a lost connection clears it.
 import { describe, expect, it } from 'vitest'
 import { acknowledge, becomeProbe, maySend, newProgress, type Progress, sentRange } from '../../../src/core/progress.js'
 import { appendResponse, heartbeatResponse, type SoloCore } from '../../support/solo-core.js'
@@ -41,14 +41,14 @@ describe('the in-flight window', () => {
     const leader = full()
     for (const command of ['w', 'x', 'y', 'z']) leader.propose(command)
     leader.sent = []
-    // One message is free: it takes all that waited, up to appendEntries.
+    // One slot is free, so the next message carries all waiting entries, up to appendEntries.
     leader.acknowledge('b', 2)
     expect(sentTo(leader)).toEqual([[5, 6, 7, 8, 9]])
     for (const old of [1, 2]) leader.acknowledge('b', old)
     leader.propose('later')
     expect(sentTo(leader)).toEqual([])
     expect(progressOf(leader)?.inflight).toEqual([3, 4, 5, 9])
-    // An answer in the middle of the window frees all before it.
+    // An acknowledgement in the middle of the window frees all earlier messages too.
     leader.acknowledge('b', 4)
     expect(sentTo(leader)).toEqual([[9, 10]])
     expect(progressOf(leader)?.inflight).toEqual([5, 9, 10])
@@ -65,7 +65,7 @@ describe('the in-flight window', () => {
       expect(sentTo(leader)).toEqual([[5]])
       expect(progressOf(leader)?.inflight).toEqual([2, 3, 4, 5])
     }
-    // All of it had arrived: the answer to the question frees everything.
+    // All entries had arrived, so the response to the empty AppendEntries frees the whole window.
     leader.acknowledge('b', 5)
     expect(sentTo(leader)).toEqual([[5, 6]])
   })
@@ -81,7 +81,7 @@ describe('the in-flight window', () => {
 describe('the in-flight window after a busy response', () => {
   const WINDOW = 8
   const HEARTBEAT_MS = 30
-  /** Busy at a time that is returned, and the range that began the window again is answered. */
+  /** Creates a leader with a full window and a backlog, which has just received a busy response from b. */
   const busyOnce = (): SoloCore => {
     const leader = streaming({ inflightMessages: WINDOW, appendEntries: 1 })
     for (let count = 0; count < 40; count++) leader.propose(`${count}`)

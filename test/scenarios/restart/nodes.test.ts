@@ -1,5 +1,5 @@
-// Restarts as the application sees them: whole nodes whose stores outlive them. What was written and not committed comes back
-// and is decided by the next leader; what a store refused was never there.
+// Restarts as the application sees them, with full nodes whose stores persist. An entry that was written but not
+// committed survives, and the next leader decides its fate. An entry whose write failed leaves no trace.
 import { afterEach, describe, expect, test } from 'vitest'
 import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
 
@@ -9,7 +9,7 @@ afterEach(async () => {
   cluster = null
 })
 
-/** A new life of every node, over the store that its last one left. */
+/** Stops every node and restarts it on its existing store. */
 async function restartAll(all: TestCluster): Promise<void> {
   await all.settled(all.stop())
   all.network.heal()
@@ -28,7 +28,7 @@ describe('an uncommitted entry across restarts', () => {
     cluster = await new TestCluster().start()
     const { leader, network } = cluster
     const [has, lacks] = cluster.followers.map(({ id }) => id) as [string, string]
-    // One follower writes it; nobody hears that it did.
+    // One follower writes the entry, but its acknowledgement is lost.
     network.isLost = ({ from, to }) => from !== leader.id || to === lacks
     const proposal = errorOf(leader.propose(bytes(5)))
     await cluster.runUntil(() => valuesOf(cluster!, has).length === 1)
@@ -54,7 +54,7 @@ describe('an uncommitted entry across restarts', () => {
     network.heal()
     await cluster.runUntil(() => [...cluster!.nodes.values()].some((node) => node.isLeader))
     await cluster.settled(cluster.leader.propose(bytes(1)))
-    // It comes back with an entry that was never committed, and takes what was.
+    // The old leader restarts with an uncommitted entry, and replaces it with the committed ones.
     const again = cluster.make(old)
     await again.start()
     expect(again.status().lastApplied).toBe(0)
@@ -77,7 +77,7 @@ describe('an entry whose write failed', () => {
     expect(valuesOf(cluster, 'a')).toEqual([1])
     await restartAll(cluster)
     const { index, result } = await cluster.settled(cluster.leader.propose(bytes(2)))
-    // Behind the first entry of the new term.
+    // The command follows the no-op of the new term.
     expect({ index, result }).toEqual({ index: lastIndex + 2, result: 3 })
     expect(valuesOf(cluster, 'a')).toEqual([1, 2])
   })
