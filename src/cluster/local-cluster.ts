@@ -1,4 +1,4 @@
-// The cluster as one process holds it: hands out locks, roles, jobs, maps and queues, and closes them all.
+// This process's handle on the cluster. It creates locks, roles, jobs, maps and queues, and closes them all.
 import { RaftError } from '../errors.js'
 import type { StateMachine } from '../interfaces/state-machine.js'
 import type { CallOptions } from '../node/options/call-options.js'
@@ -51,7 +51,7 @@ export class LocalCluster implements Cluster {
   #closed: Promise<void> | null = null
   #isLeaving = false
 
-  /** The engine has begun, or begins with the first call. */
+  /** The engine may already be started; otherwise it starts on the first call. */
   constructor(
     engine: Engine,
     states: ClusterStates = {},
@@ -70,13 +70,17 @@ export class LocalCluster implements Cluster {
     this.#onClosed = onClosed
   }
 
-  /** For stores that have commands of their own. @param caller - for the error. @throws RaftError RAFT_INVALID_OPTION */
+  /**
+   * Returns a cluster's engine, for stores that propose their own commands.
+   * @param caller - the caller's name, for the error message
+   * @throws RaftError RAFT_INVALID_OPTION
+   */
   static engineOf(cluster: unknown, caller: string): Engine {
     if (cluster instanceof LocalCluster) return cluster.#engine
     return refuseCluster(caller, cluster)
   }
 
-  /** @param drain - called on close, which then waits for its promise. Null if there is nothing to wait for */
+  /** @param drain - called on close, which awaits the returned promise. Returns null if there is nothing to wait for */
   static beforeClose(cluster: Cluster, drain: () => Promise<unknown> | null): void {
     if (cluster instanceof LocalCluster) cluster.#drains.push(drain)
   }
@@ -122,7 +126,7 @@ export class LocalCluster implements Cluster {
   }
 
   once(key: string, options: { readonly forMs: number }, task: (held: Held) => Promise<void> | void): Promise<boolean> {
-    // While the close waits for the jobs of queues: it would take the job from the others, and then cut it short.
+    // While `close` is draining the queues, this process would claim the job from other processes and then abort it.
     if (this.#closed !== null) return Promise.reject(new RaftError('RAFT_STOPPED', 'the cluster was closed here'))
     return this.#jobs.once(key, options, task)
   }
@@ -154,12 +158,12 @@ export class LocalCluster implements Cluster {
     if (this.#closed === null) {
       if (leave) this.#members.checkLeave()
       this.#isLeaving = leave
-      // Closing aborts signals at once, and their listeners may call this again.
+      // Closing aborts signals synchronously, and their listeners may re-enter this method, so set `#closed` first.
       let follow: (closed: Promise<void>) => void = () => {}
       this.#closed = new Promise((resolve) => (follow = resolve))
       follow(this.#close(leave, this.#closed).finally(this.#onClosed))
     }
-    // Only the caller that asked to leave learns that it failed.
+    // A failure to leave is reported only to the caller that asked to leave.
     if (!leave) return this.#closed.catch((error: unknown) => (this.#isLeaving ? undefined : Promise.reject(error)))
     await this.#closed
     if (this.#isLeaving) return
@@ -171,10 +175,10 @@ export class LocalCluster implements Cluster {
     await this.close()
   }
 
-  /** The jobs of queues, then tasks and locks, then the vote, then the leadership and the node. */
+  /** Shuts down in order: queue jobs, then tasks and locks, then the vote, then leadership and the node. */
   async #close(leaves: boolean, closed: Promise<void>): Promise<void> {
     const drained = this.#drains.flatMap((drain) => drain() ?? [])
-    // Without jobs, signals abort in the turn of the call.
+    // If no jobs are running, skip the `await`, so that signals abort synchronously with the call.
     if (drained.length > 0) await Promise.all(drained)
     await this.#engine.close(closed)
     this.#queues.leave()
@@ -186,7 +190,11 @@ export class LocalCluster implements Cluster {
   }
 }
 
-/** As a listener, `close` is given the name of a signal, an event or an error. Those mean nothing. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Reads the `leave` option. When `close` is used as a listener, it receives a signal name, an event or an error, which
+ * are ignored.
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
 function leaveIn(options: CloseOptions): boolean {
   if (options === (true as unknown)) refuse('close is given true: write close({ leave: true })')
   if (!isOptions(options) || options.constructor?.name !== 'Object') return false

@@ -1,5 +1,6 @@
-// The life of this process in the cluster: says hello, sends signs of life, and starts over if the others declared it
-// dead. Provides the one session that everything goes through, so that each command is applied once.
+// Keeps this process registered with the cluster: sends a `hello` command, then heartbeats, and registers again if the
+// process is declared dead. Also provides the single session that all commands go through, so that each is applied only
+// once.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
@@ -14,11 +15,11 @@ import type { ProcessAnswer } from '../state/processes.js'
 import { Waiters } from './waiters.js'
 
 /**
- * Number of checks per `aliveMs` for whether a sign of life is due. One is due at every second check, or at every check
- * while none is answered.
+ * Number of checks per `aliveMs` for whether a heartbeat is due. A heartbeat is sent on every second check, or on every
+ * check while none is acknowledged.
  */
 const LOOKS = 6
-/** A failed attempt is repeated after this fraction of `aliveMs`. */
+/** A failed registration is retried after `aliveMs` divided by this number. */
 const RETRIES = 40
 
 export interface LivenessOptions {
@@ -29,11 +30,11 @@ export interface LivenessOptions {
   readonly rules: ClusterRules
   readonly aliveMs: number
   readonly maxClockDriftRatio: number
-  /** The command as the state machine of the node takes it. */
+  /** Wraps a cluster command in the form that the node's state machine accepts. */
   readonly wrap: (command: ClusterCommand) => unknown
 }
 
-/** What a command needs. */
+/** The session and incarnation that a command is proposed with. */
 export interface Registration {
   readonly session: Session<unknown, unknown>
   readonly process: Incarnation
@@ -46,10 +47,10 @@ export class Liveness {
   readonly #over = new AbortController()
   #session: Registration['session'] | null = null
   #process: Incarnation | null = null
-  /** Both of them, when they are known to be good. */
+  /** The current session and incarnation, while both are known to be valid. */
   #link: Registration | null = null
   #isLinking = false
-  /** When the last sign of life that was answered was sent. */
+  /** Send time of the last acknowledged heartbeat. */
   #saidAt = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
 
@@ -72,24 +73,27 @@ export class Liveness {
     return this.#over.signal.aborted
   }
 
-  /** Aborts when it is over. The reason is a RaftError, whose cause is what ended the node, if that failed. */
+  /** Aborts when the cluster closes. The reason is a RaftError; if the node failed, its cause is the node's error. */
   get closeSignal(): AbortSignal {
     return this.#over.signal
   }
 
-  /** For what is said between the end and the goodbye. */
+  /** The session, for commands sent during shutdown, between `end` and the `bye` command. */
   get session(): Registration['session'] | null {
     return this.#session
   }
 
-  /** May be called again. */
+  /** Starts registering and sending heartbeats. Idempotent. */
   begin(): void {
     if (this.#timer !== null || this.isClosed) return
     void this.#join()
     this.#scheduleHeartbeat()
   }
 
-  /** Begins, if need be, and resolves when this process is part of the cluster. @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED */
+  /**
+   * Starts registration if necessary, and resolves when this process is registered with the cluster.
+   * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED
+   */
   registered({ timeoutMs, signal }: CallOptions): Promise<Registration> {
     this.begin()
     const what = (): string => {
@@ -99,7 +103,7 @@ export class Liveness {
     return this.waiters.until(() => this.#link ?? undefined, { what, timeoutMs, signal })
   }
 
-  /** The session of `link` has ended. */
+  /** Discards the registration's expired session and opens a new one. */
   expired({ session }: Registration): void {
     if (session !== this.#session) return
     this.#session = null
@@ -107,7 +111,7 @@ export class Liveness {
     void this.#join()
   }
 
-  /** Aborts what is held. Nothing new starts, and all waiters are notified. */
+  /** Aborts everything this process holds, stops heartbeats and rejects all waiters. */
   end(reason: RaftError): void {
     if (this.isClosed) return
     this.#over.abort(reason)
@@ -116,7 +120,10 @@ export class Liveness {
     this.waiters.end(reason)
   }
 
-  /** After `end`, keeps giving signs of life until `wait` is over: the others ignore the goodbye of a process that they took for dead. */
+  /**
+   * Keeps sending heartbeats after `end`, until `wait` settles, because the cluster ignores a `bye` from a process that
+   * it has declared dead.
+   */
   async linger(wait: Promise<void>): Promise<void> {
     const { clock, aliveMs } = this.#options
     const beatLater = (): Timer =>
@@ -132,7 +139,10 @@ export class Liveness {
     }
   }
 
-  /** Tells the others that this process is over: they needn't wait for its silence. @throws RaftError */
+  /**
+   * Sends a `bye` command, so that the cluster needn't wait for this process's heartbeats to time out.
+   * @throws RaftError
+   */
   async leave(timeoutMs: number): Promise<void> {
     const [session, process] = [this.#session, this.#process]
     if (session === null) return
@@ -142,8 +152,8 @@ export class Liveness {
   }
 
   /**
-   * Its hello may be under way. The others would consider it alive, and might give it a vote. After the end of the
-   * session that is known.
+   * Leaves while the `hello` command may still be in flight. If it were applied, the cluster would consider this
+   * process alive and might make it a voter. Closing the session first settles whether it was applied.
    */
   async #leaveUnanswered(session: Registration['session'], timeoutMs: number): Promise<void> {
     const { node, state, clock, wrap } = this.#options
@@ -171,11 +181,11 @@ export class Liveness {
   async #register(): Promise<void> {
     const { node, state } = this.#options
     const call = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#over.signal }
-    // Nobody here asks again for the answer of a call that was given up.
+    // This layer never asks again for the result of an abandoned call.
     this.#session ??= await node.openSession({ ...call, forgetAbandonedCalls: true })
     const session = this.#session
     this.#process ??= await this.#sayHello(session, call)
-    // It may have ended before its answer was heard.
+    // The incarnation may have ended before the result of its `hello` arrived.
     if (state.processes.get(this.#process) === undefined) this.#process = null
     else this.#link = { session, process: this.#process }
   }
@@ -211,7 +221,7 @@ export class Liveness {
     const { clock, aliveMs } = this.#options
     if (this.isClosed) return
     this.#timer = clock.schedule(clock.now() + aliveMs / LOOKS, () => {
-      // One and a half check intervals: the last sign of life was sent at a check, or slightly later.
+      // Use 1.5 check intervals, because the last heartbeat was sent at a check or slightly after one.
       const isDue = clock.now() - this.#saidAt > (1.5 * aliveMs) / LOOKS
       if (isDue && this.#process !== null) void this.#beat(this.#process)
       this.#scheduleHeartbeat()
@@ -219,8 +229,8 @@ export class Liveness {
   }
 
   /**
-   * Not through the session, where it would queue after everything else. It may come late or twice: it says only that
-   * this process lived.
+   * Sends a heartbeat. It bypasses the session, where it would queue behind other commands. A late or duplicate
+   * heartbeat is harmless: it only shows that this process was alive.
    */
   async #beat(process: Incarnation): Promise<void> {
     const { node, clock, state, aliveMs, wrap } = this.#options
@@ -235,7 +245,7 @@ export class Liveness {
       const isAlive = (result as ProcessAnswer).type === 'alive' && process === this.#process
       if (isAlive && !this.isClosed) this.#onAnswered(saidAt)
     } catch (error) {
-      // Otherwise the next one may get through.
+      // Ignore other errors: the next heartbeat may get through.
       if (isRaftError(error, 'RAFT_STOPPED')) this.end(error)
     }
   }
@@ -247,7 +257,7 @@ export class Liveness {
     this.waiters.changed()
   }
 
-  /** The others declared this process dead, or it was restarted. It continues with a new life. */
+  /** Registers a new incarnation after this process was declared dead or restarted. */
   #onEnded(): void {
     this.#process = null
     this.#link = null

@@ -1,25 +1,26 @@
-// Handles what ends here while the cluster closes, such as a lock being released. The call must not settle before the
-// others know, because the program may exit after that call, and they would have to wait for it to time out.
+// Handles releases (of a lock, for example) that happen while the cluster is closing. The call must not settle until
+// the cluster has the release: the program may exit right after it, and other processes would then have to wait for a
+// timeout.
 import type { Clock } from '../../interfaces/clock.js'
 import type { Registration } from './liveness.js'
 import { Waiters } from './waiters.js'
 
 /**
- * The goodbye frees everything at once, and is queued after these. So their number is limited; further calls wait for
- * it.
+ * Maximum number of individual releases during shutdown. The `bye` command frees everything but is queued behind them,
+ * so further calls just wait for `bye`.
  */
 const MAX_WORDS = 1_024
-/** Longest wait for an answer, and for the end of the closing. */
+/** Timeout for a release's result, and for the shutdown to finish. */
 const CALL = { timeoutMs: 5_000 }
 
 export class ShutdownReleases {
-  /** Those of the life have ended by now. */
+  /** Separate from the waiters of `Liveness`, which have already been ended. */
   readonly #waits: Waiters
   readonly #closed: Promise<unknown>
   readonly #hasTasks: () => boolean
   #count = 0
 
-  /** @param closed - settles when nothing is left to do before the process may end */
+  /** @param closed - settles when shutdown is complete and the process may exit */
   constructor(clock: Clock, closed: Promise<unknown>, hasTasks: () => boolean) {
     this.#waits = new Waiters(clock)
     this.#closed = closed
@@ -27,9 +28,9 @@ export class ShutdownReleases {
   }
 
   /**
-   * Resolves when the closing is over. While tasks are running, it resolves as soon as the entry is applied: the caller
-   * may be one of them, and the closing waits for those.
-   * @param session - null if there is nothing to say but the goodbye
+   * Proposes a release and resolves when shutdown is complete. While tasks are running, it resolves as soon as the
+   * entry is applied, because the caller may be one of the tasks that shutdown is waiting for.
+   * @param session - null to skip the proposal and rely on the `bye` command
    */
   async say(session: Registration['session'] | null, entry: unknown): Promise<void> {
     const isSaid = session === null || (await this.#propose(session, entry))
@@ -43,7 +44,7 @@ export class ShutdownReleases {
       await session.propose(entry, CALL)
       return true
     } catch {
-      // The goodbye frees it, if anything does.
+      // Leave the release to the `bye` command, if that gets through.
       return false
     }
   }

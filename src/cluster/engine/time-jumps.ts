@@ -1,25 +1,26 @@
-// Jumps of log time that no clock here has seen pass. A node that starts and leads at once sets log time to its wall clock, and if that
-// is ahead, the replicated state frees jobs before their time. This process then doesn't ask for those. Nothing of it is replicated.
+// Detects jumps in log time that the local clock didn't observe. A node that starts and immediately becomes leader sets
+// log time from its wall clock. If that clock is ahead, the replicated state frees `once` jobs early, and this process
+// must not claim them. Nothing here is replicated.
 import type { Clock } from '../../interfaces/clock.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { Incarnation } from '../state/part.js'
 
-/** Jumps that are remembered. Beyond it the oldest is forgotten, whose jobs the later ones have taken over. */
+/** Maximum number of jumps remembered. Beyond that the oldest is dropped; later jumps have inherited its jobs. */
 const MAX_JUMPS = 8
 
 interface TakenJob {
-  /** The log time at which it ends if the jump doesn't count. */
+  /** The log time at which the claim expires if the jump is discounted. */
   readonly until: number
   readonly token: number
 }
 
 interface Jump {
-  /** By key. */
+  /** The claims that the jump affects, by job key. */
   readonly jobs: Map<string, TakenJob>
   readonly lastUntil: number
   /**
-   * The processes that were alive before the jump. If all of them end without another word, the whole cluster was down,
-   * and only wall clocks know for how long.
+   * The processes that were alive before the jump. If they all end without another heartbeat, the whole cluster was
+   * down, and only wall clocks know for how long.
    */
   readonly witnesses: ReadonlySet<Incarnation>
   isLivedThrough: boolean
@@ -29,15 +30,15 @@ interface TimeJumpsOptions {
   readonly state: ClusterState
   readonly clock: Clock
   readonly aliveMs: number
-  /** `isTaken` may have an answer now. */
+  /** Called when the result of `isTaken` may have become known. */
   readonly onKnown: () => void
 }
 
-/** Make it before the node applies entries. */
+/** Create this before the node applies any entries. */
 export class TimeJumps {
   readonly #options: TimeJumpsOptions
   #jumps: readonly Jump[] = []
-  /** Log time minus this process's clock, at the last sign of life of anybody. */
+  /** Log time minus this process's clock, as of the last heartbeat from any process. */
   #aheadMs = 0
 
   constructor(options: TimeJumpsOptions) {
@@ -61,8 +62,10 @@ export class TimeJumps {
   }
 
   /**
-   * Whether only a jump has freed the job. Undefined until a process from before the jump is heard, or all of them have ended.
-   * @param ownToken - of the claim that asks. A jump may come right after it, and it must not block itself
+   * Returns whether the job is free only because of a jump. Undefined until a process from before the jump sends a
+   * heartbeat, or all of those have ended.
+   * @param ownToken - token of the caller's own claim. A jump may directly follow that claim, which must not block
+   * itself
    */
   isTaken(key: string, ownToken?: number): boolean | undefined {
     const jumps = this.#jumps.filter(({ jobs }) => {
@@ -73,7 +76,7 @@ export class TimeJumps {
     return jumps.some(({ isLivedThrough }) => isLivedThrough) || undefined
   }
 
-  /** As it would be now without a jump. */
+  /** The current log time, estimated as if there were no jump. */
   get #logTime(): number {
     const { state, clock } = this.#options
     return Math.max(state.logTime, clock.now() + this.#aheadMs)
@@ -88,7 +91,7 @@ export class TimeJumps {
     const { state, clock, aliveMs } = this.#options
     const { parts, processes } = state
     const jumpMs = timestamp - this.#logTime
-    // Signs of life leave shorter gaps, and a process that reads its log again sees none of them pass.
+    // Ignore short gaps: they occur between heartbeats, and a process that replays its log sees no time pass for them.
     if (jumpMs <= aliveMs) return
     const jobs = new Map<string, TakenJob>()
     let lastUntil = 0

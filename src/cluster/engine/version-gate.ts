@@ -1,25 +1,26 @@
-// Asks for a newer version of the state at its first use, and waits until every member can apply its commands.
+// Requests a newer version of the replicated state when a feature first needs it, and waits until every member can
+// apply its commands.
 import { isRaftError, RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import type { Engine } from './engine.js'
 import type { CommandOf } from '../state/cluster-state.js'
 import type { Incarnation } from '../state/part.js'
 
-/** The first pause between two checks for the version, ms. */
+/** Initial interval between version checks, in ms. */
 const FIRST_LOOK_MS = 20
 
 interface Need {
   readonly version: number
-  /** The command of version 1 that asks for it. */
+  /** The version 1 command that requests the version. */
   readonly wanted: CommandOf<'orders'>
-  /** What needs it, in the plural, for errors. */
+  /** The feature that needs the version, in the plural, for error messages. */
   readonly what: string
 }
 
 export class VersionGate {
   readonly #engine: Engine
   readonly #need: Need
-  /** The processes that said that they know the version, while it isn't in force. */
+  /** The processes that have reported support for the version while it is not yet active. */
   readonly #upgraded = new Set<Incarnation>()
   #isLooking = false
 
@@ -36,12 +37,16 @@ export class VersionGate {
     return this.#engine.state.versionInForce >= this.#need.version
   }
 
-  /** @param left - as `deadline` of the engine gives it. @throws RaftError RAFT_VERSION, and as `propose` of the engine */
+  /**
+   * Requests the version if necessary, and resolves when it is active.
+   * @param left - the function returned by `Engine.deadline`
+   * @throws RaftError RAFT_VERSION, and the errors of `Engine.propose`
+   */
   async opened(left: () => CallOptions): Promise<void> {
     if (this.isOpen) return
     const { liveness, state } = this.#engine
     const { wanted, what } = this.#need
-    // Not by `wantedVersion`: members that know only this version don't understand the wish for a later one.
+    // Don't check `wantedVersion`: members that support only this version don't understand a request for a later one.
     if (state.parts.orders.get(wanted.key) !== undefined) await liveness.registered(left())
     else if ((await this.#engine.propose('orders', wanted, left())).type === 'full') {
       const text = `the first use of ${what} needs room for one job of once, and the cluster remembers too many: call again when one is over`
@@ -56,8 +61,8 @@ export class VersionGate {
   }
 
   /**
-   * The state learns of a version with the next command. In a new cluster that is soon; later on, signs of life are
-   * enough.
+   * Proposes ticks with backoff, because the state only sees a new version when the next command is applied. In a new
+   * cluster the version changes quickly; after that, heartbeats are frequent enough.
    */
   async #look(): Promise<void> {
     if (this.#isLooking) return

@@ -1,17 +1,17 @@
-// Promises of this layer that wait for something: each ends once, also by its deadline, its AbortSignal, or when the
-// cluster is closed, and leaves neither a timer nor a listener behind. All time is measured by the node's clock.
+// Condition waits for the cluster layer. Each wait settles once (on its condition, its deadline, its AbortSignal or the
+// cluster closing) and leaks neither a timer nor a listener. All times use the node's clock.
 import { RaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 
 export interface WaitOptions {
-  /** What is waited for, for the error: as it is when the call ends, if this is a function. */
+  /** Description of the awaited condition, for the error message. A function is evaluated when the wait fails. */
   readonly what: string | (() => string)
   /** @defaultValue Infinity */
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
-  /** A change of something else doesn't matter. @defaultValue every change does */
+  /** Limits wake-ups to changes of this topic. @defaultValue any change wakes the waiter */
   readonly topic?: unknown
 }
 
@@ -24,10 +24,10 @@ interface Waiter {
   fail(error: unknown): void
 }
 
-/** The waiters for one thing. Code that changes it calls `changed`. */
+/** A set of pending waits. Code that changes the awaited state calls `changed`. */
 export class Waiters {
   readonly #clock: Clock
-  /** By topic. */
+  /** Pending waiters, by topic. */
   readonly #waiters = new Map<unknown, Set<Waiter>>()
   #end: RaftError | null = null
 
@@ -36,7 +36,7 @@ export class Waiters {
   }
 
   /**
-   * Resolves with the first value that `look` returns: now, or after a change.
+   * Resolves with the first value that the check returns, immediately or after a change.
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED
    */
   async until<T>(look: Check<T>, options: WaitOptions): Promise<T> {
@@ -73,12 +73,12 @@ export class Waiters {
     })
   }
 
-  /** Resolves after that time, or when the signal aborts. */
+  /** Resolves after `ms`, or when the signal aborts. */
   async pause(ms: number, signal?: AbortSignal): Promise<void> {
     await this.until(() => undefined, { what: 'a pause', timeoutMs: ms, signal }).catch(() => {})
   }
 
-  /** Resolves when the promise has settled, the time is over, or the signal aborts. */
+  /** Resolves when the promise settles, the timeout elapses or the signal aborts. */
   async settled(promise: Promise<unknown>, options: CallOptions): Promise<void> {
     const topic = {}
     let isSettled = false
@@ -90,13 +90,13 @@ export class Waiters {
     await this.until(() => isSettled || undefined, { ...options, what: 'a promise', topic }).catch(() => {})
   }
 
-  /** Something has changed: only what belongs to `topic`, if one is given. */
+  /** Reruns the checks of all waiters, or only of those on `topic` if one is given. */
   changed(topic?: unknown): void {
     const waiters = topic === undefined ? this.#all() : [...(this.#waiters.get(topic) ?? [])]
     for (const waiter of waiters) waiter.look()
   }
 
-  /** Notifies all current and future waiters. */
+  /** Rejects all current and future waiters with the error. */
   end(error: RaftError): void {
     this.#end = error
     for (const waiter of this.#all()) waiter.fail(error)

@@ -1,5 +1,5 @@
-// A lock, as an application holds it: runs a task while it has the lock, or hands the lock out. Reports why a call did
-// not get it.
+// The application's handle on a lock. It runs a task while holding the lock or returns the held lock, and reports why
+// an acquisition failed.
 import { isRaftError, RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
@@ -10,17 +10,22 @@ import { withCallContext } from '../engine/call-errors.js'
 import { type Holding, Tickets } from './tickets.js'
 import type { Held, HeldLock, Lock, LockOptions } from '../types.js'
 
-/** A call that has waited this long for the same holder in its own process is logged, ms. */
+/** A warning is logged when a call has waited this long for the same holder in its own process, in ms. */
 const OWN_HOLDER_MS = 5_000
-/** Maximum number of lock names remembered as logged; beyond that, the oldest may be logged again. */
+/**
+ * Maximum number of lock names remembered as already warned about. Beyond that, the oldest may cause another warning.
+ */
 const MAX_WARNED = 256
-/** Whether it does can't be known: a task may also start a call that it doesn't wait for, and that one gets the lock after it. */
+/**
+ * Worded as a possibility, because a deadlock can't be detected: the holder may start a call without awaiting it, and
+ * that call simply gets the lock next.
+ */
 const WAITS_FOR_ITSELF =
   "If the task that has the lock awaits this call, it waits for itself: a lock can't be taken twice"
 
 type Task<T> = (held: Held) => Promise<T> | T
 
-/** What the locks of a process have in common. */
+/** State shared by all locks of a process. */
 export class ClusterLocks {
   readonly engine: Engine
   readonly tickets: Tickets
@@ -35,7 +40,10 @@ export class ClusterLocks {
     return new ClusterLock(this, name)
   }
 
-  /** Once for each lock: calls that merely follow long tasks would fill the log. */
+  /**
+   * Warns of a possible self-deadlock, once per lock. Otherwise calls that merely queue behind long tasks would flood
+   * the log.
+   */
   warnOfOwnHolder(name: string): void {
     if (this.#warned.has(name)) return
     this.#warned.set(name, true)
@@ -91,9 +99,9 @@ class ClusterLock implements Lock {
 
   async #take(waitMs: number, signal: AbortSignal | undefined): Promise<Holding> {
     const { clock, state } = this.#engine
-    // A caller that doesn't wait for the lock still needs an answer.
+    // Even with `waitMs` 0, the call must wait for the cluster's response.
     const waits = waitMs > 0
-    /** Log time minus the time of the clock, once the cluster has answered that the lock is taken. */
+    /** Log time minus local clock time, set once the cluster has reported that the lock is held. */
     let offsetMs: number | null = null
     let timer = null as Timer | null
     const onAsked = (isFree: boolean): void => {
@@ -124,7 +132,11 @@ class ClusterLock implements Lock {
     })
   }
 
-  /** Without a majority nobody can give the lock back, and its holder may have tried long ago. @throws RaftError RAFT_TIMEOUT */
+  /**
+   * Reports an unreachable cluster rather than a busy lock. Without a quorum no holder can release, so the holder may
+   * have tried to long ago.
+   * @throws RaftError RAFT_TIMEOUT
+   */
   #checkAnswered(waitMs: number): void {
     const { node, liveness } = this.#engine
     const { quorumOk, explanation } = node.status()
@@ -137,7 +149,7 @@ class ClusterLock implements Lock {
     const { holder } = this
     let text = `the lock '${this.#name}' ${waitMs > 0 ? `was not free within ${waitMs} ms` : 'is not free'}`
     if (holder !== null) {
-      // A token is the log time at which it was given, unless more than a thousand are given in a second.
+      // A fencing token equals the log time at which it was issued, unless more than 1,000 are issued per second.
       const heldFor = `has had it for ${Math.max(0, Math.round((logTime - holder.token) / 100) / 10)} s`
       const isOwn = holder.id === this.#engine.node.id
       text += isOwn ? `: this process, '${holder.id}', ${heldFor}. ${WAITS_FOR_ITSELF}` : `: '${holder.id}' ${heldFor}`

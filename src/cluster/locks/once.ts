@@ -1,4 +1,5 @@
-// `once`: a job runs in the first process that asks for its key. Takes the key, runs the task, and notes how it went.
+// `once`: a job runs in the first process that claims its key. This file claims the key, runs the task and records the
+// outcome.
 import { RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { CallOptions } from '../../node/options/call-options.js'
@@ -10,8 +11,8 @@ import type { Incarnation } from '../state/part.js'
 import type { Held, JobRun } from '../types.js'
 
 /**
- * Longest wait for the cluster, ms: a late job is better than a missed one. No call waits longer than `forMs`, or two
- * processes would run the job, but each waits at least as long as any other call.
+ * Maximum time to wait for the cluster, in ms. It is long because a late job is better than a missed one. A call waits
+ * no longer than `forMs`, or two processes could run the job, but at least the default call timeout.
  */
 const LONGEST_WAIT_MS = 30_000
 
@@ -19,7 +20,7 @@ interface Claim {
   readonly process: Incarnation
   readonly ticket: number
   readonly held: Held
-  /** Forgets the signal. */
+  /** Stops the expiry timer and detaches the signal from the lease. */
   readonly end: () => void
 }
 
@@ -65,7 +66,7 @@ export class OnceRunner {
     return { id: by, token, takenAt: claimedAt, outcome }
   }
 
-  /** Null if another process has it. */
+  /** Claims the job. Resolves with null if another process has claimed it. */
   async #claim(key: string, forMs: number): Promise<Claim | null> {
     const { liveness, node } = this.#engine
     const left = this.#engine.deadline({ timeoutMs: longestWaitMs(forMs) })
@@ -80,14 +81,14 @@ export class OnceRunner {
         if (answer?.type === 'taken') return null
         if (answer?.type === 'full')
           throw new RaftError('RAFT_OVERLOADED', 'the cluster remembers too many jobs already')
-        // Null: the life of the process was over before, and nobody has taken the job for it.
+        // Null: the incarnation ended before the claim was applied, so nothing was claimed. Try again.
         if (answer?.type !== 'claimed') continue
         // Log time may have jumped at this very entry.
         if (await this.#isStillTaken(key, left(), answer.token)) {
           await this.#engine.release(process, 'orders', { type: 'withdraw', key, ticket })
           return null
         }
-        // Null: this process was declared dead before it could begin, and another one may have run it.
+        // Returns null if this process was declared dead before it could start; another process may have run the job.
         const begin = (): Claim | null | undefined => {
           const order = this.#engine.state.parts.orders.get(key)
           if (order?.process !== process || order.ticket !== ticket || order.outcome !== 'running') return null
@@ -96,14 +97,14 @@ export class OnceRunner {
         const claim = await liveness.waiters.until(begin, { ...left(), what: 'the cluster to answer this process' })
         if (claim !== null) return claim
       } catch (error) {
-        // It never began, so others may take it.
+        // The task never started, so withdraw the claim for other processes.
         void this.#engine.release(process, 'orders', { type: 'withdraw', key, ticket })
         throw error
       }
     }
   }
 
-  /** Whether the time of the last run is over by a jump of log time alone. */
+  /** Resolves with whether the previous claim has expired only because log time jumped. */
   #isStillTaken(key: string, call: CallOptions, ownToken?: number): Promise<boolean> {
     const { liveness, jumps } = this.#engine
     const what = 'the other processes to show whether log time has jumped correctly'
@@ -121,7 +122,7 @@ export class OnceRunner {
       if (clock.now() < until) return
       stop()
       abort.abort(new RaftError('RAFT_TIMEOUT', 'the time of the job is over: another process may run it'))
-      // Until then nobody else may, whatever log time says.
+      // Until this command is applied, no other process may run the job, regardless of log time.
       void this.#engine.release(process, 'orders', { type: 'finish', key, ticket, isDone: false })
     }
     const abort = liveness.lease.controller(endIfOver)
@@ -132,13 +133,16 @@ export class OnceRunner {
       stop()
       unwatchAbort(liveness.closeSignal, stop)
     }
-    // A task that never ends must not keep the program from ending.
+    // Cancel the timer on close, so that a task that never finishes doesn't keep the program alive.
     watchAbort(liveness.closeSignal, stop)
     return { process, ticket, held: { token, signal: abort.signal }, end }
   }
 }
 
-/** How long a call for a job waits for the cluster. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Returns how long a `once` call waits for the cluster.
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
 export function longestWaitMs(forMs: number): number {
   if (!(typeof forMs === 'number' && forMs > 0 && Number.isFinite(forMs))) {
     refuse(`forMs is ${show(forMs)}: use a number of ms above 0, for how long no other process may run the job`)

@@ -1,5 +1,5 @@
-// One process's candidacy for a role: waits for the role, runs the task, keeps the role when the task returns, and
-// applies again if the role is lost or the task fails.
+// One process's candidacy for a role. It waits for the role, runs the task, keeps the role after the task returns, and
+// requests the role again if it is lost or the task fails.
 import { isRaftError } from '../../errors.js'
 import { reportError } from '../../node/platform/fallback-logger.js'
 import type { Engine } from '../engine/engine.js'
@@ -7,7 +7,7 @@ import type { RoleStagger } from './role-stagger.js'
 import type { Holding, Tickets } from './tickets.js'
 import type { Held, Standing } from '../types.js'
 
-/** Pause after a task that failed, ms: doubled after each further failure. */
+/** Backoff after a failed task, in ms. It doubles with each consecutive failure. */
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 60_000
 
@@ -45,7 +45,7 @@ export class RoleCandidate implements Standing {
     while (!signal.aborted && !liveness.isClosed) {
       const beganAt = clock.now()
       const hasFailed = await this.#leadOnce()
-      // A task that ran well for a long time is failing for a new reason.
+      // Reset the backoff: after a long healthy run, a failure has a new cause.
       if (clock.now() - beganAt > LONGEST_PAUSE_MS) pauseMs = FIRST_PAUSE_MS
       if (!hasFailed) continue
       await liveness.waiters.pause(pauseMs, signal)
@@ -53,7 +53,7 @@ export class RoleCandidate implements Standing {
     }
   }
 
-  /** Whether the task failed, or the role couldn't be asked for. */
+  /** Acquires the role and runs the task once. Resolves with true if the task or the request for the role failed. */
   async #leadOnce(): Promise<boolean> {
     const { signal } = this.#stopped
     const { node, logger } = this.#engine

@@ -1,8 +1,8 @@
-// In what order this process asks for roles, and how fast: one after the other, with a pause after one that was free. Processes that start
-// together would otherwise leave all roles to the one that was first.
+// Staggers this process's role requests: one at a time, with a pause after each role that was free. Otherwise, when
+// processes start together, the first one would get all the roles.
 import type { Engine } from '../engine/engine.js'
 
-/** How long the others have to ask for the next role, ms. */
+/** Time that other processes get to request the next role, in ms. */
 const PAUSE_MS = 500
 
 export class RoleStagger {
@@ -14,8 +14,8 @@ export class RoleStagger {
   }
 
   /**
-   * Resolves when it is the caller's turn, or the signal aborts. Then call the function it returns, with whether the
-   * role was free.
+   * Resolves when it is the caller's turn, or when the signal aborts. The caller must then call the returned function
+   * with whether the role was free.
    */
   async next(signal: AbortSignal): Promise<(isFree: boolean) => void> {
     const before = this.#last

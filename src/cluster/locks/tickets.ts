@@ -1,5 +1,5 @@
-// Waiting for a lock or a role, from request to release. This node sees a grant when it applies the entry, so nobody
-// asks twice.
+// Acquires and releases a lock or a role. This node sees a grant when it applies the entry, so a waiter never has to
+// poll.
 import { RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
@@ -8,18 +8,21 @@ import type { Incarnation } from '../state/part.js'
 import type { Held } from '../types.js'
 
 export interface TakeOptions {
-  /** False: at once or not at all. */
+  /** Whether to queue for the lock. If false, the call acquires it immediately or gives up. */
   readonly waits: boolean
   readonly timeoutMs: number
   /** Also aborts the hold once it is granted. */
   readonly signal?: AbortSignal | undefined
-  /** Called with whether it was free, once the cluster has answered. May be called again. */
+  /** Called once the cluster has responded, with whether the lock was free. May be called more than once. */
   readonly onAsked?: ((isFree: boolean) => void) | undefined
 }
 
 /** A lock or role, held until it is released. */
 export interface Holding extends Held {
-  /** Aborts the signal, if it isn't yet. Resolves when others may have it, or the cluster can't be reached for some seconds. */
+  /**
+   * Aborts the signal and releases the lock or role. Resolves when other processes can acquire it, or after the cluster
+   * has been unreachable for a few seconds.
+   */
   release(): Promise<void>
 }
 
@@ -39,13 +42,14 @@ export class Tickets {
   }
 
   /**
-   * Null if it is taken, and the call doesn't wait.
+   * Acquires the lock or role. Resolves with null if it is held and `waits` is false.
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_OVERLOADED, RAFT_STOPPED
    */
   async take(name: string, { waits, timeoutMs, signal, onAsked }: TakeOptions): Promise<Holding | null> {
     const left = this.#engine.deadline({ timeoutMs, signal })
     for (;;) {
-      // A ticket belongs to one life of the process. If asking fails, it has to leave in that same life.
+      // A ticket belongs to one incarnation. If the request fails, the ticket must be withdrawn in that same
+      // incarnation.
       const { process } = await this.#engine.liveness.registered(left())
       this.#last += 1
       const mine = { process, ticket: this.#last }
@@ -58,24 +62,25 @@ export class Tickets {
         const held = answer === null ? null : await this.#granted(mine, left())
         if (held !== null && !held.signal.aborted) return held
         await held?.release()
-        // This life of the process is over, and with it the place among those who wait: it asks again.
+        // The incarnation has ended and lost its position in the wait queue, so request again.
       } catch (error) {
-        // It may be in the queue anyway.
+        // The ticket may have been queued despite the error.
         const hasLeft = this.#leave(mine)
-        // After a close or the `stop` of a role the process may end, and must not be next in line. Other errors come on time.
+        // After a close or a role's `stop` the process may exit, so wait until it has left the queue. Other errors are
+        // thrown without delay.
         if (this.#engine.liveness.isClosed || this.#part === 'roles') await hasLeft
         throw error
       }
     }
   }
 
-  /** Null when the life of the process has ended. */
+  /** Waits for the grant. Resolves with null if the incarnation has ended. */
   #granted(mine: Ticket, options: CallOptions): Promise<Holding | null> {
     const { liveness, state } = this.#engine
     const look = (): Holding | null | undefined => {
       const token = state.parts[this.#part].tokenOf(mine.process, mine.ticket)
       if (token === null) return null
-      // Nothing begins while nobody answers this process: others may declare it dead.
+      // Don't start without a valid lease, because the cluster may declare this process dead.
       return token > 0 && liveness.lease.isValid ? this.#hold(mine, token, options.signal) : undefined
     }
     return liveness.waiters.until(look, { ...options, what: 'others to give it back', topic: mine.ticket })

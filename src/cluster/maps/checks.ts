@@ -1,4 +1,4 @@
-// Validates the arguments of map calls, turns them into commands, and reports exceeded bounds.
+// Validates the arguments of map calls, turns them into commands, and reports exceeded limits.
 import { RaftError } from '../../errors.js'
 import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
@@ -61,7 +61,10 @@ export function checkValueBytes({ length }: Uint8Array): void {
   )
 }
 
-/** The same call succeeds only when somebody has deleted something. */
+/**
+ * Returns the error for an exceeded map limit. It isn't retryable, because the call can only succeed after something is
+ * deleted.
+ */
 export function fullError(limit: FullLimit): RaftError {
   const { maps, keys, bytes, keysOfProcess } = MAP_LIMITS
   const texts: Readonly<Record<FullLimit, string>> = {

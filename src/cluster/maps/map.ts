@@ -1,4 +1,4 @@
-// The replicated maps of one process. Reads look into the state of its own node; writes go through the cluster.
+// The replicated maps of one process. Reads are served from the local node's state; writes go through the log.
 import type { RaftError } from '../../errors.js'
 import { checkFunction, checkGivenKeys, checkMethods } from '../../option-checks.js'
 import type { Engine } from '../engine/engine.js'
@@ -16,7 +16,7 @@ import type { Change, ReplicatedMap, SetOptions, WatchOptions } from '../types.j
 
 const NO_ENTRIES: ReadonlyMap<string, MapEntry> = new Map()
 
-/** What the maps of a process have in common. */
+/** State shared by all maps of a process. */
 export class ClusterMaps implements WatchContext {
   readonly engine: Engine
   readonly updates: MapUpdates = new MapUpdates()
@@ -52,7 +52,10 @@ export class ClusterMaps implements WatchContext {
     return new ClusterMap<V>(this, name)
   }
 
-  /** No error, because programs that make this mistake have always run. */
+  /**
+   * Warns once that a signal was passed instead of options. It doesn't throw, because existing programs with this
+   * mistake must keep running.
+   */
   warnOfBareSignal(map: string): void {
     if (this.#hasWarned) return
     this.#hasWarned = true
@@ -76,7 +79,9 @@ export class ClusterMaps implements WatchContext {
     for (const map of [...this.#waiting.keys()]) this.#wake(map, null, 0)
   }
 
-  /** Each waiter removes itself when it wakes. Waiters for other keys stay asleep, however many there are. */
+  /**
+   * Wakes the watchers whose prefix matches the key; all others stay asleep. Each waiter removes itself when it wakes.
+   */
   #wake(map: string, key: string | null, version: number): void {
     for (const { prefix, wake } of this.#waiting.get(map) ?? []) {
       if (key === null) wake(null)
@@ -98,7 +103,7 @@ export class ClusterMap<V> implements ReplicatedMap<V> {
     this.#state = maps.engine.state
   }
 
-  /** As `sync` of the cluster, for a store that has only the map. */
+  /** Same as `Cluster.sync`, for a store that only has the map. */
   async sync(): Promise<void> {
     await this.#maps.engine.node.read(() => undefined)
   }
@@ -176,7 +181,7 @@ export class ClusterMap<V> implements ReplicatedMap<V> {
     return new MapWatcher<V>(this.#maps, this.#name, options)
   }
 
-  /** Looked up again when a snapshot replaces the node's state. */
+  /** The map's entries. The cached table is looked up again when a snapshot replaces the node's state. */
   get #entries(): ReadonlyMap<string, MapEntry> {
     const { parts } = this.#state
     if (this.#parts === parts && this.#table !== undefined) return this.#table.entries

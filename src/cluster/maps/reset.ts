@@ -1,11 +1,11 @@
-// The full contents of a map at one version, for watchers that can't continue change by change. It is built in slices,
+// The full contents of a map at one version, for watchers that can't catch up incrementally. It is built in slices,
 // because a map may be large. Watchers that need it at about the same time share one copy, so that many slow watchers
 // don't each hold a whole map in memory.
 import type { Clock } from '../../interfaces/clock.js'
 import type { MapEntry } from '../state/maps/entry.js'
 import type { MapTable } from '../state/maps/table.js'
 
-/** Entries that are read in one turn. */
+/** Number of entries read per event-loop turn. */
 const SLICE = 5_000
 
 export interface MapContents {
@@ -20,19 +20,19 @@ interface Held {
   readonly everything: Promise<MapContents>
 }
 
-/** Maximum number kept for reuse, across all maps and prefixes. */
+/** Maximum number of cached copies, across all maps and prefixes. */
 const MAX_HELD = 8
 
 export class MapResets {
   readonly #clock: Clock
-  /** The newest come last. */
+  /** Cached copies, newest last. */
   #held: readonly Held[] = []
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  /** At the current version, or an earlier one that the history still covers. */
+  /** Returns the map's contents at the current version, or at an earlier one that the history still covers. */
   of(table: MapTable, prefix: string): Promise<MapContents> {
     this.#forgetOld()
     const held = this.#held.find((each) => each.table === table && each.prefix === prefix)
@@ -42,7 +42,7 @@ export class MapResets {
     return everything
   }
 
-  /** A map has changed. */
+  /** Evicts outdated copies. Call it when a map has changed. */
   changed(): void {
     if (this.#held.length > 0) this.#forgetOld()
   }
@@ -51,14 +51,14 @@ export class MapResets {
     this.#held = []
   }
 
-  /** Those that no watcher can continue from any more. */
+  /** Evicts the copies that are older than their map's history, since no watcher can continue from them. */
   #forgetOld(): void {
     if (this.#held.every(isOfUse)) return
     this.#held = this.#held.filter(isOfUse)
   }
 
   async #read({ entries, version }: MapTable, prefix: string): Promise<MapContents> {
-    // All of them at this moment; entries never change.
+    // Capture all entries synchronously. Entries are immutable, so the result stays consistent across turns.
     const captured: readonly MapEntry[] = [...entries.values()]
     const all = new Map<string, unknown>()
     for (const [at, entry] of captured.entries()) {
@@ -68,7 +68,7 @@ export class MapResets {
     return { version, entries: sealed(all) }
   }
 
-  /** Lets everything else that is due have its turn. */
+  /** Yields to the event loop. */
   #pause(): Promise<void> {
     return new Promise((resolve) => {
       this.#clock.schedule(this.#clock.now(), resolve)
@@ -80,7 +80,7 @@ function isOfUse({ table, version }: Held): boolean {
   return version >= table.history.base
 }
 
-/** Several watchers read it, so none may change it. */
+/** Makes the map read-only, because several watchers share it. */
 function sealed<Value>(map: Map<string, Value>): ReadonlyMap<string, Value> {
   const value = (): never => {
     throw new TypeError('these entries are read-only: copy them with new Map(entries)')

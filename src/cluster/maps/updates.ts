@@ -1,5 +1,6 @@
-// `update` of a replicated map. Concurrent changes to one key in this process are written together, as if they had run
-// back to back: a thousand callers that increment the same key cost a few entries, and don't get in each other's way.
+// Implements `update` for a replicated map. Concurrent updates of one key in this process are batched into one write,
+// as if they had run back to back. A thousand callers that increment the same key cost only a few log entries and don't
+// conflict with each other.
 import { bytesOfValue, storedValue } from '../state/stored-value.js'
 
 export type ValueChange = (value: unknown) => unknown
@@ -15,15 +16,15 @@ export interface UpdatedKey {
   readonly map: string
   readonly key: string
   read(): { readonly value: unknown; readonly version: number } | undefined
-  /** Resolves with whether the key still had that version. */
+  /** Writes the value if the key still has that version, and resolves with whether it did. */
   write(bytes: Uint8Array, ifVersion: number): Promise<boolean>
 }
 
-/** Its `cause` is an error of the application, which gets it back as it is. */
+/** Wraps an error thrown by the application's update function. The caller gets the `cause` back unchanged. */
 export class ThrownByChange extends Error {}
 
 export class MapUpdates {
-  /** By map and key, while one is under way. */
+  /** Queued updates, by map and key. An entry exists while a write for that key is in flight. */
   readonly #waiting = new Map<string, Update[]>()
 
   /** Resolves with the value that was written. Rejects with a `ThrownByChange` if `change` throws. */
@@ -48,7 +49,7 @@ export class MapUpdates {
   }
 }
 
-/** Never rejects. */
+/** Applies a batch of updates with compare-and-set, retrying on conflict. Never rejects. */
 async function writeAll(target: UpdatedKey, given: readonly Update[]): Promise<void> {
   let updates = given
   try {
@@ -74,8 +75,8 @@ interface Changed {
 }
 
 /**
- * Each change receives the result of the previous one. One that throws, or returns an unstorable value, is skipped and
- * its caller gets the error.
+ * Applies the updates in order, each to the previous result. An update that throws or returns an unstorable value is
+ * skipped, and its caller gets the error.
  */
 function changedBy({ map }: UpdatedKey, updates: readonly Update[], first: unknown): readonly Changed[] {
   let next = first

@@ -1,5 +1,6 @@
-// One reader of a map's changes. It holds only a position in its node's history, so it costs nothing while nobody asks
-// for the next change. If the history no longer has that position, it continues with the full contents of the map.
+// One reader of a map's changes. It holds only a position in the local node's history, so it costs nothing until the
+// next change is requested. If the history no longer covers that position, the watcher delivers the map's full contents
+// and continues from there.
 import { isRaftError, type RaftError } from '../../errors.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import type { Engine } from '../engine/engine.js'
@@ -8,23 +9,26 @@ import type { MapChange } from '../state/maps/history.js'
 import type { MapTable } from '../state/maps/table.js'
 import type { Change, WatchOptions } from '../types.js'
 
-/** What all watchers of a process have in common. */
+/** State shared by all watchers of a process. */
 export interface WatchContext {
   readonly engine: Pick<Engine, 'node' | 'state' | 'clock'>
   readonly resets: MapResets
-  /** Set when no changes come any more; `failure` tells why if the cluster wasn't closed. */
+  /** Set once no more changes will arrive. `failure` is the reason, or null after a normal close. */
   readonly end: { readonly failure: RaftError | null } | null
-  /** Until what it returns is called. */
+  /** Registers a waiter for the map's changes. Returns a function that unregisters it. */
   onNext(map: string, waiting: Waiting): () => void
 }
 
 export interface Waiting {
   readonly prefix: string
-  /** Called with the version of a change of such a key; with null when the state was replaced, or `end` is set. */
+  /**
+   * Called with the new version when a key with this prefix changes, or with null when the state was replaced or `end`
+   * is set.
+   */
   readonly wake: (version: number | null) => void
 }
 
-/** Some errors come at once. */
+/** Delay before retrying a failed read, in ms. Some errors are immediate and would otherwise cause a busy loop. */
 const RETRY_MS = 100
 
 const DONE = { done: true, value: undefined } as const
@@ -34,13 +38,13 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
   readonly #name: string
   readonly #prefix: string
   readonly #signal: AbortSignal | undefined
-  /** What it has seen, in versions of the map. */
+  /** The last map version that this watcher has seen. */
   #version: number
-  /** Whether this node has been as far as the cluster was since the watch began. */
+  /** Whether this node has caught up with the cluster at some point since the watch began. */
   #isCaughtUp = false
   #isOver = false
   #wake: () => void = () => {}
-  /** The last call of `next`. They take turns. */
+  /** The most recent `next` call. Calls are serialized by chaining onto it. */
   #turn: Promise<unknown> = Promise.resolve()
 
   constructor(context: WatchContext, name: string, { prefix = '', from, signal }: WatchOptions) {
@@ -86,7 +90,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
     return this.#context.engine.state.parts.maps.table(this.#name)
   }
 
-  /** @throws what ended the node */
+  /** @throws the error that made the node fail */
   #hasEnded(): boolean {
     if (this.#isOver) return true
     const { end } = this.#context
@@ -96,12 +100,18 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
     return this.#isOver
   }
 
-  /** Its position may come from another node, and this node may not have got that far yet. */
+  /**
+   * Returns whether the position is ahead of the local map. The position may come from another node that this one lags
+   * behind.
+   */
   #isAhead(): boolean {
     return !this.#isCaughtUp && this.#version > (this.#table?.version ?? 0)
   }
 
-  /** Whether the changes after its position are no longer here, or never were because it watched another cluster. */
+  /**
+   * Returns whether the changes after the position are unavailable: dropped from the history, or from a different
+   * cluster.
+   */
   #isLost(): boolean {
     const table = this.#table
     return this.#version > (table?.version ?? 0) || this.#version < (table?.history.base ?? 0)
@@ -126,7 +136,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
     return { type: 'reset', entries: entries as ReadonlyMap<string, V>, version }
   }
 
-  /** After it, what was committed anywhere is here; or it has to be tried again. */
+  /** Waits until this node has applied everything committed so far. On failure it pauses, and the caller retries. */
   async #catchUp(): Promise<void> {
     const { node, clock } = this.#context.engine
     const signal = this.#signal
@@ -136,7 +146,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
     } catch (error) {
       if (this.#hasEnded()) return
       if (!isRaftError(error) || error.code === 'RAFT_STOPPED') throw error
-      // Without a quorum, or before this process was taken in, nobody can tell yet.
+      // There is no quorum, or this process hasn't joined yet. Retry later.
       await new Promise<void>((resolve) => void clock.schedule(clock.now() + RETRY_MS, resolve))
     }
   }
@@ -147,7 +157,8 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
       const wake = (version: number | null): void => {
         callOff()
         if (signal !== undefined) unwatchAbort(signal, end)
-        // It was notified of none in between: they were not for it, so it needn't look at them or find them here.
+        // Skip the versions in between: they didn't wake this watcher, so they are outside its prefix and needn't be in
+        // the history.
         if (version !== null) this.#version = version - 1
         resolve()
       }

@@ -1,23 +1,20 @@
-// What an operator would do for processes that come and go, done by the leader: gives votes to those that should have
-// them, forgets those that stay away, and hands over to a better leader. One change at a time, each based on a fresh
-// view, through the node's public API.
+// Automatic membership management, run by the leader as processes come and go: it assigns votes, removes members that
+// stay offline, and transfers leadership to a preferred member. It makes one change at a time, each from a fresh view,
+// through the node's public API.
 import type { MemberSpec } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
 import { named } from './health.js'
 import { isBusy, type MembersView, type MemberMonitor } from './monitor.js'
 import type { MemberHealth } from './member-health.js'
 
-/**
- * Maximum number of non-voting members kept while they are away. Deployments under new names leave some behind each
- * time.
- */
+/** Maximum number of offline non-voting members to keep. Each deployment that uses new ids leaves some behind. */
 const MAX_AWAY = 8
 const RANKS = { rather: 1, seldom: -1 }
 
 export class Autopilot {
   readonly #monitor: MemberMonitor
   readonly #signal: AbortSignal
-  /** Since when each voter that should rather lead has been fit. */
+  /** Time since which each voter with a higher leadership preference has been healthy. */
   #fitSince = new Map<string, number>()
   /** Warnings already issued during this leadership, by topic. */
   readonly #warned = new Map<string, string>()
@@ -42,7 +39,7 @@ export class Autopilot {
     }
   }
 
-  /** Returns whether something was changed. */
+  /** Makes at most one change, and resolves with whether it did. */
   async #step(look: MembersView): Promise<boolean> {
     const { status, seen, wanted } = look
     if (status.configuration.votersOutgoing.length > 0) return false
@@ -77,8 +74,9 @@ export class Autopilot {
   }
 
   /**
-   * A spare that has closed checks once more whether it votes, and ends. It must not get a vote after that. For one
-   * that has failed the node would wait ten election timeouts, and make no other change meanwhile.
+   * Aborts the membership change if a spare that is being promoted stops responding. A closing spare checks one last
+   * time whether it is a voter and then exits, so it must not be promoted after that. For a crashed spare, the node
+   * would wait ten election timeouts and make no other change meanwhile.
    */
   async #callOffIfMissing(spares: readonly string[], change: AbortController): Promise<void> {
     const areThere = (): boolean =>
@@ -88,7 +86,10 @@ export class Autopilot {
     change.abort()
   }
 
-  /** Its votes are lost with its disk, so it is no longer a member. The process then asks to be added as a new one. */
+  /**
+   * Removes a member that lost its disk, and with it the record of its votes. Its process then asks to join as a new
+   * member.
+   */
   async #makeRoom({ id, tags }: MemberHealth): Promise<void> {
     const { node, logger } = this.#monitor.engine
     await node.removeMember(id, { signal: this.#signal })
@@ -107,7 +108,10 @@ export class Autopilot {
     )
   }
 
-  /** Elections know nothing of preferences, so these can never hinder one. */
+  /**
+   * Transfers leadership to a preferred voter. Elections ignore preferences, so a preference can never block an
+   * election.
+   */
   async #handOver(seen: readonly MemberHealth[]): Promise<boolean> {
     const { tags, engine } = this.#monitor
     const { node, clock, aliveMs } = engine
@@ -120,7 +124,7 @@ export class Autopilot {
       .filter(({ id }) => clock.now() - (this.#fitSince.get(id) ?? Number.NaN) >= aliveMs)
       .toSorted((one, other) => rankOf(other.tags?.leads) - rankOf(one.tags?.leads))
     if (best === undefined) return false
-    // If it fails, the other one has to prove itself again.
+    // If the transfer fails, the target must stay healthy for another `aliveMs` before the next attempt.
     this.#fitSince.delete(best.id)
     await node.transferLeadership(best.id, { signal: this.#signal })
     return true
@@ -143,7 +147,7 @@ export class Autopilot {
   }
 }
 
-/** Only members with marks are forgotten: they ask again by themselves. */
+/** Returns the offline members to remove. Only members with tags qualify, because they rejoin automatically. */
 function forgottenAmong(seen: readonly MemberHealth[]): readonly string[] {
   const away = seen.filter(({ votes, tags, isGone, isAway }) => !votes && tags !== null && isGone && isAway)
   const mayReturn = away.filter(({ tags, isLongGone }) => tags?.votes !== 'diskless' && !isLongGone)

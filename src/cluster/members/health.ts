@@ -1,10 +1,10 @@
-// How many more failures the cluster can tolerate, in numbers and in words.
+// Computes how many more failures the cluster can tolerate, as numbers and as text.
 import type { Health } from '../types.js'
 import { failureTolerance, weakerHalf } from '../../node/rules/failure-tolerance.js'
 import type { MembersView } from './monitor.js'
 import { type MemberHealth, votersIn } from './member-health.js'
 
-/** @param isInside - false while this process has not caught up, and so doesn't know who is there */
+/** @param isInside - false until this process has caught up and knows which members are alive */
 export function healthOf({ status, seen, outgoing }: MembersView, isInside: boolean): Omit<Health, 'ready' | 'wanted'> {
   const incoming = seen.filter(({ votes }) => votes)
   const silent = isInside ? [...incoming, ...outgoing].filter(({ isResponsive }) => !isResponsive) : []
@@ -17,7 +17,7 @@ export function healthOf({ status, seen, outgoing }: MembersView, isInside: bool
   if (!isInside)
     return { ...counts, bears: 0, text: "This process hears a leader, and doesn't know yet who else answers" }
   const voters = weakerHalf({ incoming, outgoing }, ({ isResponsive }) => isResponsive)
-  // A leader is heard, so there is a majority, even if not all of it has said hello yet.
+  // This process hears from a leader, so a quorum exists even if some of its voters haven't registered yet.
   const bears = Math.max(
     0,
     failureTolerance(voters, ({ isResponsive }) => isResponsive),
@@ -27,7 +27,9 @@ export function healthOf({ status, seen, outgoing }: MembersView, isInside: bool
   return { ...counts, bears, text: `${answer}: ${more}${missing.length === 0 ? '' : `. Missing: ${named(missing)}`}` }
 }
 
-/** The warning from a closed voter that takes the majority with it while others keep running; otherwise null. */
+/**
+ * Returns the warning to log if closing this voter loses the quorum while other processes keep running; otherwise null.
+ */
 export function lastWordOf(id: string, seen: readonly MemberHealth[]): string | null {
   const voters = seen.filter(({ votes }) => votes)
   const goesOn = (one: MemberHealth): boolean => one.isResponsive && one.id !== id

@@ -1,5 +1,5 @@
-// The members as one process sees them at a moment: who answers, and who is gone. The leader hears all of them itself.
-// The others rely on the signs of life in the log, and so notice a killed process some seconds later.
+// One process's current view of the members' health. The leader is in direct contact with every member. Other processes
+// rely on the heartbeats in the log, so they notice a killed process a few seconds later.
 import type { Configuration, Member } from '../../core/types.js'
 import type { PeerStatus } from '../../node/driver/peer-status.js'
 import type { RaftStatus } from '../../node/driver/status.js'
@@ -9,37 +9,42 @@ import type { Presence } from './presence.js'
 export interface MemberHealth {
   readonly id: string
   readonly votes: boolean
-  /** Null for an older release. */
+  /** The member's tags, or null if it runs an older release. */
   readonly tags: MemberTags | null
   /** Larger for members that were added later. */
   readonly addedAt: number
-  /** It runs, is heard, and has caught up since its start. */
+  /** Whether the member is running, reachable, and has caught up since it started. */
   readonly isResponsive: boolean
-  /** It answers, and keeps up with the log. */
+  /** Whether the member is responsive and keeps up with the log. */
   readonly isHealthy: boolean
-  /** It has closed, lost its disk, or been silent for longer than a restart takes: a spare should have its vote. */
+  /**
+   * Whether the member has closed, lost its disk, or been silent for longer than a restart takes. A spare should then
+   * take over its vote.
+   */
   readonly isGone: boolean
-  /** Nobody should count on its return. */
+  /** Whether the member is no longer expected to return. */
   readonly isLongGone: boolean
-  /** It holds nothing any more, and its node is not heard. */
+  /** Whether the member has no live process, and so holds nothing, and its node is unreachable. */
   readonly isAway: boolean
-  /** A process of its name is there without its disk, and can't come in until the member is removed. */
+  /** Whether a process with this id is running without its disk. It can't join until this member is removed. */
   readonly blocksItsName: boolean
 }
 
-/** Times of silence, in `aliveMs`: by default 30 seconds and ten minutes. */
+/** Silence thresholds, as multiples of `aliveMs`: 30 seconds and 10 minutes by default. */
 const GONE = 3
 const LONG_GONE = 60
-/** Signs of life come three times in `aliveMs`. One may be missed. */
+/**
+ * Maximum age of a recent heartbeat, as a fraction of `aliveMs`. Three are sent per `aliveMs`, so one may be missed.
+ */
 const RECENT = 0.75
-/** A member keeps up while it lacks committed entries for less than this fraction of `aliveMs`. */
+/** A member counts as keeping up if it has lagged the commit index for less than this fraction of `aliveMs`. */
 const BEHIND = 0.1
 
 interface Sight {
   readonly status: RaftStatus
   readonly presence: Presence
   readonly aliveMs: number
-  /** For how long this node has led, ms; 0 if it doesn't. */
+  /** How long this node has been leader, in ms; 0 if it isn't the leader. */
   readonly ledMs: number
 }
 
@@ -47,7 +52,8 @@ export function seenBy(members: readonly Member[], sight: Sight): readonly Membe
   const peers = new Map(sight.status.peers.map((peer) => [peer.id, peer]))
   const all = members.map((member) => see(member, peers.get(member.id), sight))
   const staying = all.filter(({ votes, isGone }) => votes && !isGone)
-  // A deployment has replaced a voter that has closed when all that stay came after it. The next one may begin at any moment.
+  // A closed voter counts as replaced by a deployment if all remaining voters were added after it. The next deployment
+  // may begin at any moment.
   const isReplaced = ({ id, votes, addedAt }: MemberHealth): boolean =>
     votes && sight.presence.hasClosed(id) && staying.every((voter) => voter.addedAt > addedAt)
   return all.map((one) => (isReplaced(one) ? { ...one, isLongGone: true } : one))
@@ -60,14 +66,14 @@ function see(member: Member, peer: PeerStatus | undefined, sight: Sight): Member
   const silentMs = isKnownToRun ? 0 : silenceOf(id, peer, sight)
   const isHeard = peer === undefined ? silentMs < RECENT * aliveMs : peer.silent !== true
   const [isAlive, hasClosed] = [presence.isAlive(id), presence.hasClosed(id)]
-  // While the member itself is heard, a second process of its name takes nothing from it.
+  // While the member itself is reachable, a second process with the same id has no effect on it.
   const hasLostDisk = peer?.lostStore === true && !isHeard
   const isResponsive = isAlive && isHeard
   return {
     ...{ id, votes: member.suffrage === 'voter', tags: tagsOf(member), addedAt, isResponsive },
     isHealthy: isResponsive && (peer === undefined || (peer.matchIndex > 0 && (peer.behindMs ?? 0) < BEHIND * aliveMs)),
     isGone: hasClosed || hasLostDisk || silentMs >= GONE * aliveMs,
-    // A process that closed cleanly and stays away was taken out on purpose. A silent one may only be cut off.
+    // A process that closed cleanly and stays offline was removed on purpose. A silent one may just be partitioned.
     isLongGone: silentMs >= (hasClosed ? GONE : LONG_GONE) * aliveMs,
     isAway: !isAlive && !isHeard,
     blocksItsName: hasLostDisk && silentMs >= aliveMs,
@@ -77,7 +83,8 @@ function see(member: Member, peer: PeerStatus | undefined, sight: Sight): Member
 function silenceOf(id: string, peer: PeerStatus | undefined, { presence, aliveMs, ledMs }: Sight): number {
   if (peer === undefined) return presence.silentMs(id)
   if (peer.lastContactMs !== null) return peer.lastContactMs
-  // While there was no leader nobody could be heard, so a new one first gives everybody the time to answer.
+  // No heartbeat could be committed while there was no leader, so a new leader first gives every member time to
+  // respond.
   return ledMs < aliveMs ? ledMs : Math.max(ledMs, presence.silentMs(id))
 }
 
