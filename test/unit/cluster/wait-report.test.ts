@@ -16,8 +16,8 @@ afterEach(() => {
 
 const waiting = (): string[] => fleet.warnings.filter((text) => text.includes('The cluster does not answer yet'))
 
-describe('a process of a cluster', () => {
-  it('computes the status of its node for no write, read, lock or job', async () => {
+describe('startup logging and status polling', () => {
+  it('writes, reads, locks and once jobs do not call node.status()', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.add('d')
     const status = vi.spyOn(RaftNode.prototype, 'status')
@@ -33,7 +33,7 @@ describe('a process of a cluster', () => {
     expect(status.mock.calls.length).toBeLessThan(10)
   })
 
-  it('says how old the last warning of its transport is, which may be over by now', async () => {
+  it('StartupLogger includes the age of the last transport warning, which may be outdated', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.stop()
     const { node } = await fleet.open('a')
@@ -46,7 +46,7 @@ describe('a process of a cluster', () => {
     expect(said).toEqual([expect.stringMatching(/ Last warning, 4 s ago: ECONNREFUSED$/)])
   })
 
-  it('says once what it waits for, and nothing after its node has stopped', async () => {
+  it('a waiting process logs the reason once, and logs nothing after its node has stopped', async () => {
     await fleet.found(['a', 'b', 'c'])
     await fleet.stop()
     await fleet.open('a')

@@ -28,7 +28,7 @@ async function timed<T>(call: Promise<T>): Promise<[T, number]> {
   return stage.settled(result)
 }
 
-describe('a rate limit', () => {
+describe('rateLimitStore', () => {
   async function storesOf(processes: readonly Process[], options?: OutageOptions): Promise<RateLimitStore[]> {
     const stores = processes.map(({ cluster }) => rateLimitStore(cluster, 'api', options))
     await stage.run(1_000)
@@ -63,14 +63,17 @@ describe('a rate limit', () => {
     { limit: 100, requests: 1_000, writes: 35 },
     { limit: 1_000, requests: 900, writes: 90 },
     { limit: 1_000_000, requests: 9_000, writes: 40 },
-  ])('of $limit takes at most $writes writes for $requests requests', async ({ limit, requests, writes }) => {
-    const stores = await storesOf(all)
-    const draws = countDraws()
-    expect(await passed(stores, requests, limit)).toBe(Math.min(limit, requests))
-    expect(draws()).toBeLessThanOrEqual(writes)
-  })
+  ])(
+    'a rate limit of $limit needs at most $writes writes for $requests requests',
+    async ({ limit, requests, writes }) => {
+      const stores = await storesOf(all)
+      const draws = countDraws()
+      expect(await passed(stores, requests, limit)).toBe(Math.min(limit, requests))
+      expect(draws()).toBeLessThanOrEqual(writes)
+    },
+  )
 
-  it('takes two writes for a thousand requests at once', async () => {
+  it('a thousand concurrent rate limit requests need only two writes', async () => {
     const [store] = await storesOf([all[0]!])
     const draws = countDraws()
     const takes = Array.from({ length: 1_000 }, () => store!.take('ada', { limit: 100, windowMs: HOUR }))
@@ -78,13 +81,13 @@ describe('a rate limit', () => {
     expect(draws()).toBe(2)
   })
 
-  it('refuses a client early by less than a dozen for each process that it has left', async () => {
+  it('a client that moves between processes loses fewer than 12 requests of its quota per process', async () => {
     const [a, b, c] = await storesOf(all)
     const before = (await passed([a!], 41, 200)) + (await passed([b!], 41, 200))
     expect(before + (await passed([c!], 200, 200))).toBeGreaterThanOrEqual(200 - 2 * 11)
   })
 
-  it('allows as many again in the next window', async () => {
+  it('a rate limit allows the full quota again in the next window', async () => {
     const stores = await storesOf(all)
     expect(await passed(stores, 20, 10, 5_000)).toBe(10)
     const { leftMs } = await stage.settled(stores[0]!.take('ada', { limit: 10, windowMs: 5_000 }))
@@ -94,7 +97,7 @@ describe('a rate limit', () => {
     expect(await passed(stores, 20, 10, 5_000)).toBe(10)
   })
 
-  it('uses no number of a window that is over, although it hears nothing', async () => {
+  it('a partitioned rate limiter does not use quota reserved in an expired window', async () => {
     const [store] = await storesOf([all[0]!], { alone: false })
     await passed([store!], 5, 100, 2_000)
     stage.cutOff(all[0]!)
@@ -103,7 +106,7 @@ describe('a rate limit', () => {
     await expect(passed([store!], 1, 100, 2_000)).rejects.toThrow("the rate limit 'api' failed")
   })
 
-  it('waits for the next leader, and lets no more pass for it', async () => {
+  it('a rate limiter waits out a leader failover without exceeding the limit', async () => {
     const stores = await storesOf(stage.followers)
     const before = await passed(stores, 50, 100)
     await stage.kill(stage.leader)
@@ -111,7 +114,7 @@ describe('a rate limit', () => {
     expect(warnings).toEqual([])
   })
 
-  it('allows its share of what is left while it is cut off, waits only once, and counts with the others again', async () => {
+  it('a partitioned rate limiter waits once, allows its share of the remaining quota, and resyncs after healing', async () => {
     const [a, b] = await storesOf(stage.followers)
     const [lost] = stage.followers
     for (let count = 0; count < 3; count++) await passed([b!], 1, 12)
@@ -128,7 +131,7 @@ describe('a rate limit', () => {
     expect((await stage.settled(b!.take('bob', { limit: 1, windowMs: HOUR }))).allowed).toBe(false)
   })
 
-  it('leaves the version as it is until there is one, and counts alone until every member knows it', async () => {
+  it('the first rate limiter raises the state version, and counts locally until every member supports it', async () => {
     const versions = (): number[] => all.map(({ state }) => state.versionInForce)
     await stage.run(3_000)
     expect(versions()).toEqual([1, 1, 1])
@@ -143,7 +146,7 @@ describe('a rate limit', () => {
     expect(await passed(stores, 100, 30)).toBe(30)
   })
 
-  it('tells keys apart that differ in half a character', async () => {
+  it('a rate limiter distinguishes keys that differ only in a lone surrogate', async () => {
     const [store] = await storesOf([all[0]!])
     const allowed: boolean[] = []
     for (const key of ['\ud800', '\ud801', '\ud800'])
@@ -151,7 +154,7 @@ describe('a rate limit', () => {
     expect(allowed).toEqual([true, true, false])
   })
 
-  it('says when the state is at its bounds: once a minute for keys, and by an error for limiters', async () => {
+  it('a rate limiter warns once a minute about too many keys, and throws on too many limiters', async () => {
     const [store] = await storesOf([all[0]!])
     const apply = vi.spyOn(all[0]!.state.parts.rates, 'apply')
     apply.mockReturnValue({ type: 'drawn', window: 1, first: 1, leftMs: 1, crowded: 'pages' })
@@ -161,7 +164,7 @@ describe('a rate limit', () => {
     await expect(passed([store!], 1, 5)).rejects.toThrow('give a limiter a fixed name')
   })
 
-  it('forgets the oldest keys that it counts alone, when they are too many', async () => {
+  it('a rate limiter that counts locally evicts its oldest keys beyond 100,000', async () => {
     const [store] = await storesOf([all[0]!])
     stage.cutOff(all[0]!)
     const allows = async (key: number) => (await store!.take(`${key}`, { limit: 1, windowMs: HOUR })).allowed
@@ -175,7 +178,7 @@ describe('a rate limit', () => {
     ])
   })
 
-  it('holds without the cluster, and leaves no listeners, if a store is made for each request', async () => {
+  it('creating a rateLimitStore per request still enforces the limit in an outage, and leaks no listeners', async () => {
     const [lost] = stage.followers
     await storesOf([lost!])
     const listeners = lost!.state.events.listenerCount('raised')
@@ -189,7 +192,7 @@ describe('a rate limit', () => {
     expect(lost!.state.events.listenerCount('raised')).toBe(listeners)
   })
 
-  it('warns once a minute, not for each request, while the cluster refuses at once', async () => {
+  it('a rate limiter warns once a minute, not per request, while the cluster rejects its calls', async () => {
     const [store] = await storesOf([all[0]!])
     vi.spyOn(all[0]!.engine, 'propose').mockRejectedValue(new RaftError('RAFT_OVERLOADED', 'too many calls wait'))
     expect(await passed([store!], 20, 6)).toBe(2)
@@ -199,7 +202,7 @@ describe('a rate limit', () => {
     expect(warnings).toHaveLength(2)
   })
 
-  it('names no key in its errors and warnings', async () => {
+  it('rate limiter errors and warnings never include the key', async () => {
     const stores = [...(await storesOf([all[0]!], { alone: false })), ...(await storesOf([all[0]!]))]
     stage.cutOff(all[0]!)
     const calls = stores.flatMap((store) => [
@@ -211,14 +214,14 @@ describe('a rate limit', () => {
     expect(told).not.toContain('lovelace')
   })
 
-  it('fails once the cluster is closed', async () => {
+  it('a rate limiter rejects with RAFT_STOPPED once the cluster is closed', async () => {
     const [store] = await storesOf([all[0]!])
     await stage.settled(all[0]!.cluster.close())
     await expect(passed([store!], 1, 5)).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
   })
 })
 
-describe('a session', () => {
+describe('sessionStore', () => {
   const storeOf = ({ cluster }: Process, options?: OutageOptions) => {
     const { get, set, touch } = sessionStore(cluster, options)
     return {
@@ -229,7 +232,7 @@ describe('a session', () => {
   }
   const withEnd = (basket: string) => ({ basket, cookie: { expires: new Date(Date.now() + HOUR) } })
 
-  it.each(['Pwqc', "a' failed: \nPwqc"])('has its id %j in no error', async (id) => {
+  it.each(['Pwqc', "a' failed: \nPwqc"])('the session id %j does not appear in any error', async (id) => {
     const { set, touch } = storeOf(all[0]!)
     await stage.settled(set(id, withEnd('bolt')))
     stage.cutOff(all[0]!)
@@ -247,7 +250,7 @@ describe('a session', () => {
     expect(errors[1]).toMatchObject({ code: 'RAFT_TOO_LARGE', outcome: 'rejected' })
   })
 
-  it('is read as it was last saved, also by a process that hears late', async () => {
+  it('get returns the last saved session, even on a lagging follower', async () => {
     const [late] = stage.followers
     await stage.settled(storeOf(stage.leader).set('id', { basket: 'old' }))
     await stage.run(100)
@@ -256,7 +259,7 @@ describe('a session', () => {
     expect(await stage.settled(storeOf(late!).get('id'))).toMatchObject({ basket: 'new' })
   })
 
-  it('is saved although it looks unchanged to a process that hears late', async () => {
+  it('set saves a session even if it looks unchanged on a lagging follower', async () => {
     const [late] = stage.followers
     await stage.settled(storeOf(stage.leader).set('id', { basket: 'old' }))
     await stage.run(100)
@@ -266,7 +269,7 @@ describe('a session', () => {
     expect(await stage.settled(storeOf(stage.leader).get('id'))).toMatchObject({ basket: 'old' })
   })
 
-  it('is not brought back by the touch of a process that has not heard of the logout', async () => {
+  it('touch on a lagging follower does not resurrect a deleted session', async () => {
     const [late] = stage.followers
     await stage.settled(storeOf(stage.leader).set('id', withEnd('bolt')))
     await stage.run(100)
@@ -277,7 +280,7 @@ describe('a session', () => {
     expect(await stage.settled(storeOf(stage.leader).get('id'))).toBeNull()
   })
 
-  it('is found when the leader died before it told anybody of the login', async () => {
+  it('get finds a session even if the leader crashed before announcing its commit', async () => {
     const { leader, followers } = stage
     const [next] = followers
     await stage.settled(storeOf(leader).set('other', {}))
@@ -289,7 +292,7 @@ describe('a session', () => {
     expect(await stage.settled(storeOf(next!).get('id'))).toMatchObject({ basket: 'bolt' })
   })
 
-  it('can be read and touched without a majority, after one wait, and not be changed', async () => {
+  it('without a quorum, get and touch succeed after one wait, but changing a session fails', async () => {
     const [a, b, c] = all
     const [store, strict] = [storeOf(a!), storeOf(a!, { alone: false })]
     await stage.settled(store.set('id', withEnd('bolt')))
@@ -302,7 +305,7 @@ describe('a session', () => {
     await expect(stage.settled(strict.get('id'))).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
   })
 
-  it('is fresh again after an outage, from the first request on', async () => {
+  it('session reads are up to date again from the first request after an outage', async () => {
     const [lost] = stage.followers
     const store = storeOf(lost!)
     stage.cutOff(lost!)
@@ -316,7 +319,7 @@ describe('a session', () => {
   })
 })
 
-it('keyvStore reads what another process has just written if it is fresh, and else what it has heard', async () => {
+it("keyvStore sees another process's latest write with fresh: true, and otherwise reads the local replica", async () => {
   const [late] = stage.followers
   const map = late!.cluster.map('codes')
   stage.delay(late!, 60)

@@ -11,7 +11,7 @@ const { pagesOf } = (await import(new URL('../../../scripts/api-pages/book.mjs',
   pagesOf(root: string): ReadonlyMap<string, string>
 }
 
-it('each export has a comment that says what it is', () => {
+it('every export in the API reference has a description', () => {
   const names = readdirSync(FOLDER).filter((name) => name !== 'README.md')
   const silent = names.flatMap((name) => {
     const sections = readFileSync(join(FOLDER, name), 'utf8').split(/^### /m).slice(1)
@@ -26,7 +26,7 @@ function hasText(section: string): boolean {
   return lines.some((line) => line !== '' && !/^(?:\||- |#|\[Errors\]|More: |As in )/.test(line))
 }
 
-it('the API reference says what the types and their comments say', () => {
+it('the API reference is up to date with the types and their doc comments', () => {
   const pages = pagesOf(root)
   const shown = new Map(readdirSync(FOLDER).map((name) => [name, readFileSync(join(FOLDER, name), 'utf8')]))
   const different = [...new Set([...pages.keys(), ...shown.keys()])].filter(

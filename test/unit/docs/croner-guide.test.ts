@@ -10,7 +10,7 @@ const DUE_AT = Date.parse('2030-01-01T12:00:00.000Z')
 afterEach(() => void vi.useRealTimers())
 
 it.each([0, 1, 999, 1_400, 59_999])(
-  'names a run by when it was due, on a server that is %i ms late',
+  'the croner example keys a run by its due time on a server that is %i ms late',
   async (lateMs) => {
     const [, program = ''] = /^(new Cron\(.*?)^```/ms.exec(guide) ?? []
     const keys: string[] = []

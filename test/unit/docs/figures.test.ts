@@ -22,7 +22,7 @@ function unproved(page: string): readonly string[] {
   return [top, ...others].filter((section) => figuresOf(section).length > 0 && !COMMAND.test(section))
 }
 
-it('each section with a figure of speed names the command that measures it', () => {
+it('every section with a performance figure names the command that measures it', () => {
   const faults = pages.flatMap((page) =>
     unproved(page).map((section) => {
       const [figure] = figuresOf(section)
@@ -35,7 +35,7 @@ it('each section with a figure of speed names the command that measures it', () 
   expectFaultless('figures name their command', found.length, faults)
 })
 
-it.each(['README.md', 'docs/reference/benchmark-results.md'])('%s has the figures that were last measured', (page) => {
+it.each(['README.md', 'docs/reference/benchmark-results.md'])('%s shows the latest benchmark results', (page) => {
   const root = fileURLToPath(new URL('../../..', import.meta.url))
   expect(read(page), 'node scripts/readme-figures.mjs rewrites them').toBe(withFigures(root, page))
 })

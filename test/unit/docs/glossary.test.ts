@@ -5,12 +5,12 @@ import { filesIn, read } from './named-places.js'
 describe('the glossary', () => {
   const words = [...read('docs/reference/glossary.md').matchAll(/^\| \[([^\]]+)\]\(/gm)].map(([, word = '']) => word)
 
-  it('goes from A to Z, with each word once', () => {
+  it('the glossary is sorted alphabetically and has no duplicates', () => {
     expect(words.length).toBeGreaterThan(40)
     expect(words).toEqual([...new Set(words)].sort((one, other) => (one.toLowerCase() < other.toLowerCase() ? -1 : 1)))
   })
 
-  it('has the words that the tutorial sets in bold where it explains them', () => {
+  it('the glossary has every term that the tutorial introduces in bold', () => {
     const pages = filesIn('docs/tutorial/learn-raft', /^\d.*\.md$/).map((page) => read(page))
     const bold = pages.flatMap((page) => [...page.matchAll(/\*\*([\w -]+)\*\*/g)].map(([, word = '']) => word))
     const known = words.map((word) => word.toLowerCase())
@@ -19,7 +19,7 @@ describe('the glossary', () => {
     expect(missing).toEqual([])
   })
 
-  it('has each role, each kind of member and each outcome', () => {
+  it('the glossary covers every role, suffrage and error outcome', () => {
     const types = read('src/core/types.ts')
     const roles = /type Role = (.+)/.exec(types)?.[1] ?? ''
     const suffrages = /readonly suffrage: (.+)/.exec(types)?.[1] ?? ''

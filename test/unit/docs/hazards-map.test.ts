@@ -15,19 +15,19 @@ interface Row {
   readonly proof: string
 }
 
-describe('the map of hazards', () => {
+describe('hazards map', () => {
   const rows = rowsOf(read(PAGE))
 
-  it('has one row for each hazard, in order', () => {
+  it('the hazards map has one row per hazard, in order', () => {
     const numbers = Array.from({ length: LAST_HAZARD }, (_, at) => at + 1)
     expect(rows.map(({ hazard }) => hazard)).toEqual(numbers)
   })
 
-  it('names only files, functions and tests that exist', () => {
+  it('the hazards map names only files, functions and tests that exist', () => {
     expect(rows.flatMap(complaintsAbout)).toEqual([])
   })
 
-  it('has a row for each hazard that a source or a test speaks of', () => {
+  it('the hazards map has a row for every hazard that a source or test mentions', () => {
     const known = new Set(rows.map(({ hazard }) => `H${hazard}`))
     const files = ['src', 'test'].flatMap((folder) => filesIn(folder, /\.(ts|txt|md)$/))
     const named = files.flatMap((file) => [...read(file).matchAll(/\bH\d+\b/g)].map(([hazard]) => ({ file, hazard })))
@@ -36,12 +36,12 @@ describe('the map of hazards', () => {
   })
 })
 
-describe('the reader of the map', () => {
+describe('hazards map checker', () => {
   const complaints = (prevention: string, proof: string): readonly string[] => {
     return rowsOf(`| H1 a hazard | ${prevention} | ${proof} |`).flatMap(complaintsAbout)
   }
 
-  it('finds nothing wrong with what exists', () => {
+  it('the hazards map checker accepts a row whose references exist', () => {
     const proof = '`paper/figure-2.test.ts` "1. replies false if term < currentTerm"; seeded bug `two-votes-a-term`'
     expect(complaints('`core/rules.ts` `RULES`, `isUpToDate`; all of `core/`', proof)).toEqual([])
   })
@@ -54,7 +54,7 @@ describe('the reader of the map', () => {
     ['', '`paper/figure-2.test.ts` "no such title"', 'H1: paper/figure-2.test.ts has no test "no such title"'],
     ['', '"a title"', 'H1: no file stands before "a title"'],
     ['', 'seeded bug `no-such-bug`', 'H1: the simulator knows no no-such-bug'],
-  ])('complains of %s%s', (prevention, proof, complaint) => {
+  ])('the hazards map checker reports the broken reference %s%s', (prevention, proof, complaint) => {
     expect(complaints(prevention, proof)).toEqual([complaint])
   })
 })

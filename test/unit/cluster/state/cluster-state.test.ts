@@ -17,7 +17,7 @@ async function* inPieces(whole: Uint8Array, size: number): AsyncGenerator<Uint8A
   for (let at = 0; at < whole.length; at += size) yield whole.subarray(at, at + size)
 }
 
-it('wants a newer version only after a process has asked for it, and reports each rise once', () => {
+it("wantedVersion rises only when a process requests it, and 'raised' is emitted once per upgrade", () => {
   const state = new ClusterState()
   let rises = 0
   state.events.on('raised', () => void rises++)
@@ -35,7 +35,7 @@ it('wants a newer version only after a process has asked for it, and reports eac
   expect(subject.state.wantedVersion).toBe(3)
 })
 
-it('reports a gap of more than a second before it applies the entry', () => {
+it("a log time gap of more than a second emits 'gap' before the entry is applied", () => {
   const seen: number[][] = []
   subject.state.events.on('gap', (timestamp) => void seen.push([subject.state.logTime, timestamp]))
   subject.pass(1_000)
@@ -43,7 +43,7 @@ it('reports a gap of more than a second before it applies the entry', () => {
   expect(seen).toEqual([[STARTED + 1_000, STARTED + 2_001]])
 })
 
-it('is next due when the first of its parts is', () => {
+it('nextDue returns the earliest due time of all parts', () => {
   expect([subject.apply(['tick']), subject.state.nextDue()]).toEqual([{ type: 'none' }, null])
   subject.send('queues', { type: 'add', queue: 'q', data: bytes(1), inMs: 50 })
   expect(subject.state.nextDue()).toBe(STARTED + 50)
@@ -51,7 +51,7 @@ it('is next due when the first of its parts is', () => {
   expect(subject.state.nextDue()).toBe(STARTED + 20)
 })
 
-it('reports what happens to processes', () => {
+it('ClusterState emits heard, knows, ended and closed events for process commands', () => {
   const [heard, knows, ended, closed] = (['heard', 'knows', 'ended', 'closed'] as const).map((name) =>
     subject.listen(name),
   )
@@ -68,7 +68,7 @@ it('reports what happens to processes', () => {
   })
 })
 
-it('passes the error of a listener on, and applies the entry', () => {
+it('an error thrown by a listener is reported, and the entry is still applied', () => {
   const [errors, error] = [[] as unknown[], new Error('of a listener')]
   subject.state.events.report = (thrown) => void errors.push(thrown)
   subject.state.events.on('heard', () => {
@@ -77,13 +77,13 @@ it('passes the error of a listener on, and applies the entry', () => {
   expect([subject.hello('c'), errors]).toEqual([{ type: 'alive', process: 3 }, [error]])
 })
 
-it('refuses process 4,097, but not the next life of one that is there', () => {
+it('the 4,097th process is rejected, but a new incarnation of a registered process is accepted', () => {
   for (let at = 3; at < 4_096; at++) subject.hello(`p${at}`)
   const answers = [subject.hello('last'), subject.hello('more'), subject.hello('a', { after: 1 })]
   expect(answers.map(({ type }) => type)).toEqual(['alive', 'full', 'alive'])
 })
 
-it('takes log time and version from the snapshot, and reports that it was restored', async () => {
+it("restore takes log time and state version from the snapshot, then emits 'restored'", async () => {
   const state = new ClusterState()
   const seen: number[][] = []
   state.events.on('restored', () => void seen.push([state.logTime, state.versionInForce]))
@@ -102,13 +102,13 @@ it.each([
   [['processes'], 'RAFT_CORRUPTION', /has no end/],
   [['pigeons', 0], 'RAFT_VERSION', /'pigeons'.*start a newer one/],
   [['constructor', 0], 'RAFT_VERSION', /'constructor'/],
-])('refuses a snapshot of %j, and stays as it was', async (records, code, message) => {
+])('restore rejects a snapshot with the records %j and leaves the state unchanged', async (records, code, message) => {
   const before = subject.state.digest()
   const error = await subject.state.restore(encodeRecords(records)).catch((thrown) => thrown)
   expect([error.code, error.message, subject.state.digest()]).toEqual([code, expect.stringMatching(message), before])
 })
 
-it('writes records in chunks that end with the record which reaches 64 KiB', async () => {
+it('encodeRecords ends a chunk with the record that reaches 64 KiB', async () => {
   // With its length and its header, each takes 32 KiB.
   const half = bytes(32_768 - 7)
   const sizesOf = async (count: number) =>
@@ -119,7 +119,7 @@ it('writes records in chunks that end with the record which reaches 64 KiB', asy
   ])
 })
 
-it('reads records from chunks of any size, and refuses a stream that ends within one', async () => {
+it('decodeRecords reads chunks of any size, and rejects a stream that ends inside a record', async () => {
   const records = ['first', { second: 2 }, 'x'.repeat(40), 4]
   const whole = Buffer.concat(await listOf(encodeRecords(records)))
   for (let size = 1; size <= whole.length; size++)

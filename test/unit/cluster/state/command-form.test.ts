@@ -70,11 +70,11 @@ it.each<[string, unknown, unknown[]]>([
   ['has a bounded list', drop(1_000), [drop(1_001)]],
   ['has text as the key of a rate', reset(''), [reset([])]],
   ['draws a count', draw(0), [draw(-1)]],
-])('a command %s', (_, good, bad) => {
+])('isCommand rejects %s', (_, good, bad) => {
   expect([good, ...bad].map((command) => isCommand(command, 3))).toEqual([true, ...bad.map(() => false)])
 })
 
-it('a command needs the version that introduced its part', () => {
+it('isCommand accepts a command only from the state version that introduced its part', () => {
   const commands = [['maps', 1, set], pause(true), write([], []), reset('k'), meta(['a', 'b'])]
   const firstVersions = commands.map((command) => [1, 2, 3].find((version) => isCommand(command, version)))
   expect(firstVersions).toEqual([1, 2, 2, 3, 3])

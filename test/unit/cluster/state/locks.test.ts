@@ -9,7 +9,7 @@ beforeEach(() => void (subject = new Subject()))
 const ask = (part: 'locks' | 'roles', lock: string, ticket: number, process: number) =>
   subject.send(part, { type: 'ask', lock, ticket, waits: true }, process)
 
-it('reports to a waiting process that its ticket was granted', () => {
+it("a 'granted' event is emitted when a waiting ticket acquires the lock", () => {
   const granted = subject.listen('granted')
   const tokens = () => [1, 2, 3].map((process) => subject.state.parts.locks.tokenOf(process, 7))
   for (const process of [1, 2]) ask('locks', 'x', 7, process)
@@ -18,7 +18,7 @@ it('reports to a waiting process that its ticket was granted', () => {
   expect([tokens(), granted]).toEqual([[null, STARTED + 1, null], [[2, 7]]])
 })
 
-it('frees the locks of a process in the order of its tickets, and gives it none on the way', () => {
+it("a dead process's locks are released in ticket order, and none is granted to its own waiting tickets", () => {
   const granted = subject.listen('granted')
   ask('locks', 'y', 2, 1)
   ask('locks', 'x', 1, 1)
@@ -32,7 +32,7 @@ it('frees the locks of a process in the order of its tickets, and gives it none 
   ])
 })
 
-it('gives a role to the first of the processes that hold the fewest', () => {
+it('a role goes to the earliest waiter among the processes that hold the fewest roles', () => {
   subject.hello('c')
   const holders = ['x', 'y', 'z'].map((lock, ticket) => {
     for (const process of [1, 2, 3]) ask('roles', lock, ticket, process)
@@ -46,7 +46,7 @@ it('gives a role to the first of the processes that hold the fewest', () => {
   expect(subject.state.parts.roles.holderOf('w')?.process).toBe(2)
 })
 
-it('refuses ticket 100,001', () => {
+it('the 100,001st lock ticket is rejected', () => {
   const locks = new Locks(() => {}, 'first')
   const context = { index: 1, term: 1, timestamp: 1, nextToken: () => 1 }
   const answerTo = (ticket: number) => locks.apply({ type: 'ask', lock: 'x', ticket, waits: true }, 1, context).type

@@ -21,7 +21,7 @@ const table = (name = 'm') => subject.state.parts.maps.table(name)!
 const entryOf = (value: unknown) =>
   new MapEntry({ name: 'm', number: 0 }, { key: 'key', version: 1, endsAt: 0, owner: 0 }, bytesOfValue('m', value))
 
-it('refuses a key, or a map, beyond the bound, but still changes those that are there', () => {
+it('at the limit, a new key or map is rejected, but existing keys can still be changed', () => {
   withLimits(MAP_LIMITS, { keys: 2, maps: 1 }, () => {
     expect([set('a'), set('a', { map: 'other' }), set('b'), set('c'), set('b')]).toEqual([
       'changed',
@@ -35,7 +35,7 @@ it('refuses a key, or a map, beyond the bound, but still changes those that are 
   })
 })
 
-it('counts the bytes of keys and values, and only what a new value adds', () => {
+it('the byte limit counts keys and values, and only the growth when a value is replaced', () => {
   withLimits(MAP_LIMITS, { bytes: 10 }, () => {
     const answers = [9, 8, 8, 9, 4].map((size) => set('ab', { value: bytes(size) }))
     expect(answers).toEqual(['bytes', 'changed', 'changed', 'bytes', 'changed'])
@@ -43,7 +43,7 @@ it('counts the bytes of keys and values, and only what a new value adds', () => 
   })
 })
 
-it('bounds the keys that end with one process', () => {
+it('the number of whileAlive keys per process is limited', () => {
   withLimits(MAP_LIMITS, { keysOfProcess: 1 }, () => {
     const own = { whileAlive: true }
     expect([set('a', own), set('a', own), set('b', own), set('b')]).toEqual([
@@ -60,7 +60,7 @@ it('bounds the keys that end with one process', () => {
   })
 })
 
-it('writes all changes and jobs, or none', () => {
+it('a write command applies all of its changes and jobs, or none', () => {
   const job = { type: 'add', queue: 'q', id: 'j', data: bytes(1) }
   expect(write([change('a'), change('b', { ifVersion: 4 })], [job])).toEqual({ type: 'other' })
   withLimits(MAP_LIMITS, { keys: 1 }, () => {
@@ -71,7 +71,7 @@ it('writes all changes and jobs, or none', () => {
   expect([...table().entries.keys()]).toEqual(['a', 'b'])
 })
 
-it('reports each change, and ends the keys of a process map by map, the oldest first', () => {
+it("a dead process's keys expire map by map, oldest first, each with a 'changed' event", () => {
   const changed = subject.listen('changed')
   set('first')
   for (const [map, key] of [
@@ -90,7 +90,7 @@ it('reports each change, and ends the keys of a process map by map, the oldest f
   ])
 })
 
-it('keeps each change with the entry before it', () => {
+it('the map history records each change together with the previous entry', () => {
   set('a')
   set('a', { ttlMs: 5 })
   subject.pass(5)
@@ -106,7 +106,7 @@ it('keeps each change with the entry before it', () => {
   ])
 })
 
-it('begins the history again after a snapshot, and in a new cluster', async () => {
+it('the map history is reset after a snapshot restore and when the cluster is recreated', async () => {
   set('a')
   await subject.restart()
   expect([table().history.base, table().history.after(1)]).toEqual([1, undefined])
@@ -120,7 +120,7 @@ it('begins the history again after a snapshot, and in a new cluster', async () =
   expect(table().history.base).toBe(STARTED * 1_000 + 1)
 })
 
-it('shares the memory for histories equally among the maps', () => {
+it('the memory budget for histories is divided equally among the maps', () => {
   set('large', { value: bytes(HISTORY_BYTES / 256) })
   for (let at = 2; at < 256; at++) set('a', { map: `${at}` })
   expect(table().history.base).toBe(0)
@@ -128,7 +128,7 @@ it('shares the memory for histories equally among the maps', () => {
   expect(table().history.base).toBe(1)
 })
 
-it('a history forgets its oldest changes beyond its size', () => {
+it('MapHistory evicts its oldest changes beyond its size limit', () => {
   const history = new MapHistory()
   const entry = entryOf(1)
   const changeAt = (at: number): MapChange => ({ type: 'set', key: `${1_000 + at}`, entry, previous: entry })
@@ -139,14 +139,14 @@ it('a history forgets its oldest changes beyond its size', () => {
   expect(history.base).toBe(1_098)
 })
 
-it('a value is frozen and shared, unless it has bytes in it', () => {
+it('a map value is frozen and shared between reads, unless it contains bytes', () => {
   const [plain, withBytes] = [entryOf({ list: [null, Number.NaN] }), entryOf({ bytes: bytes(2), last: 1 })]
   expect([plain.value, withBytes.value]).toEqual([{ list: [null, Number.NaN] }, { bytes: bytes(2), last: 1 }])
   expect([plain.value === plain.value, Object.isFrozen((plain.value as any).list)]).toEqual([true, true])
   expect(withBytes.value === withBytes.value).toBe(false)
 })
 
-it.each([0, 1, 256, 257])('an entry keeps its own copy of %i bytes', (size) => {
+it.each([0, 1, 256, 257])('MapEntry keeps its own copy of a %i-byte value', (size) => {
   const given = bytes(size)
   const entry = new MapEntry({ name: 'm', number: 0 }, entryOf(1), given)
   given.fill(0)
@@ -154,7 +154,7 @@ it.each([0, 1, 256, 257])('an entry keeps its own copy of %i bytes', (size) => {
   expect([entry.bytes, entry.size]).toEqual([bytes(size), 3 + size])
 })
 
-it('a value that cannot be stored is refused with the name of the map and a way out', () => {
+it("an unsupported value is rejected with the map's name and a suggested fix", () => {
   const refusal = (message: RegExp) =>
     expect.objectContaining({ code: 'RAFT_INVALID_OPTION', message: expect.stringMatching(message) })
   expect(() => entryOf(undefined)).toThrow(refusal(/map 'm'.*delete the key/))

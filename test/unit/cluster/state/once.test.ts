@@ -12,13 +12,13 @@ const finish = (key: string, ticket: number, process = 1, isDone = true) =>
   subject.send('orders', { type: 'finish', key, ticket, isDone }, process)
 const outcomeOf = (key: string) => subject.state.parts.orders.get(key)?.outcome
 
-it('answers a repeated claim with the same token, and refuses all others', () => {
+it('a repeated claim gets the same token, and all other claims of the key are rejected', () => {
   const claimed = { type: 'claimed', token: STARTED }
   const taken = { type: 'taken' }
   expect([claim('k', 1), claim('k', 1), claim('k', 2), claim('k', 1, 2)]).toEqual([claimed, claimed, taken, taken])
 })
 
-it('frees a key when its time is over and its task has ended', () => {
+it('a once key can be claimed again only when forMs has elapsed and its task has ended', () => {
   for (const key of ['a', 'b', 'c', 'd', 'e', 'f', 'runs', 'ended']) claim(key, 1)
   finish('ended', 1)
   subject.pass(99)
@@ -27,7 +27,7 @@ it('frees a key when its time is over and its task has ended', () => {
   expect([claim('ended', 2).type, claim('runs', 2).type]).toEqual(['claimed', 'taken'])
 })
 
-it('takes the end of a task only from the claim that began it', () => {
+it('finish is ignored unless it comes from the claim that started the task', () => {
   for (const key of ['good', 'bad']) claim(key, 1)
   const noted = { type: 'noted' }
   expect([finish('good', 2), finish('good', 1, 2), finish('none', 1)]).toEqual([noted, noted, noted])
@@ -37,7 +37,7 @@ it('takes the end of a task only from the claim that began it', () => {
   expect(['good', 'bad'].map(outcomeOf)).toEqual(['done', 'failed'])
 })
 
-it('frees a key at once that is withdrawn, and reports it', () => {
+it("withdraw frees a once key immediately and emits 'withdrawn'", () => {
   const withdrawn = subject.listen('withdrawn')
   claim('k', 1)
   subject.send('orders', { type: 'withdraw', key: 'k', ticket: 1 })
@@ -46,14 +46,14 @@ it('frees a key at once that is withdrawn, and reports it', () => {
   expect(outcomeOf('k')).toBe('running')
 })
 
-it('marks the running tasks of a process that ends as broken', () => {
+it("the running once jobs of a dead process are marked 'broken'", () => {
   for (const key of ['first', 'done', 'last']) claim(key, 1)
   finish('done', 1)
   subject.kill(1)
   expect(['first', 'done', 'last'].map(outcomeOf)).toEqual(['broken', 'done', 'broken'])
 })
 
-it('forgets two keys that are over with each claim', () => {
+it('each claim evicts up to two expired keys', () => {
   for (const key of ['a', 'b', 'c']) claim(key, 1)
   for (const key of ['a', 'b', 'c']) finish(key, 1)
   subject.pass(100)
@@ -61,7 +61,7 @@ it('forgets two keys that are over with each claim', () => {
   expect(left).toEqual([1, 0])
 })
 
-it('refuses key 100,001, and looks further for keys that are over before it does', () => {
+it('at 100,000 keys, a claim searches further for an expired key before it is rejected', () => {
   const orders = new OnceJobs(() => {})
   const order = { process: 1, ticket: 1, by: 'a', token: 1, claimedAt: 0, outcome: 'done' }
   for (let at = 0; at < 100_000; at++) orders.load({ ...order, key: `${at}`, until: at === 50 ? 1 : 9 })

@@ -18,7 +18,7 @@ function drain(): string {
   return order.join()
 }
 
-it('hands jobs out by priority, then in the order in which they became ready', () => {
+it('jobs are dispatched by priority, then in the order in which they became ready', () => {
   const told = q.listen('job')
   q.put('late', { inMs: 6 })
   q.put('due', { inMs: 5 })
@@ -32,14 +32,14 @@ it('hands jobs out by priority, then in the order in which they became ready', (
   expect([drain(), q.state.nextDue()]).toEqual(['high,plain,due,also,low', STARTED + 6])
 })
 
-it('gives a job to the worker that has waited longest', () => {
+it('a job is dispatched to the worker that has waited longest', () => {
   q.room(2, {}, 2)
   q.room(2)
   for (const id of ['a', 'b', 'c', 'd', 'e']) q.put(id)
   expect([q.running(2), q.running(1), q.table.counts.waiting]).toEqual(['a,c', 'b,d', 1])
 })
 
-it('lists the jobs of a process in the order in which it got them, over all its queues', () => {
+it("jobsOf lists a process's jobs in dispatch order, across all queues", () => {
   q.room(2)
   q.room(1, { queue: 'r', worker: 2 })
   for (const [id, queue] of [
@@ -52,7 +52,7 @@ it('lists the jobs of a process in the order in which it got them, over all its 
   expect(q.room(1, { worker: 2 })).toEqual(NO)
 })
 
-it('keeps to the limits for the queue and for each group, as the last worker stated them', () => {
+it('dispatch respects the global and group concurrency set by the most recent worker', () => {
   for (const id of ['g1', 'g2', 'g3', 'h1', 'h2']) q.put(id, { group: id[0] })
   for (const id of ['x', 'y']) q.put(id)
   q.room(9, { atOnceInAll: 3, atOncePerGroup: 1 })
@@ -68,13 +68,13 @@ it('keeps to the limits for the queue and for each group, as the last worker sta
   expect(q.running()).toBe('h1,x,g2,g3,y,h2')
 })
 
-it('remembers the running job of a group in which nothing waits', () => {
+it('group concurrency counts a running job even when no other job of its group is waiting', () => {
   q.room(9, { atOncePerGroup: 1 })
   for (const id of ['a', 'b']) q.put(id, { group: 'g' })
   expect([q.running(), drain()]).toEqual(['a', 'a,b'])
 })
 
-it('keeps a paused queue, and hands out nothing until it is resumed', () => {
+it('an empty paused queue is kept, and dispatches nothing until it is resumed', () => {
   expect(q.do('pause', { isPaused: true })).toEqual(YES)
   q.room(1)
   q.put('a')
@@ -83,7 +83,7 @@ it('keeps a paused queue, and hands out nothing until it is resumed', () => {
   expect(q.running()).toBe('a')
 })
 
-it('adds an id only once, unless its job has failed, and never makes an id that is taken', () => {
+it('a duplicate id is ignored unless its job has failed, and a generated id never collides with an existing one', () => {
   const first = q.put(idOf(STARTED * 1_000 + 1))
   expect([q.put(first.id), q.put(undefined).id]).toEqual([{ ...first, isNew: false }, idOf(STARTED * 1_000 + 2)])
   q.room(1)
@@ -91,7 +91,7 @@ it('adds an id only once, unless its job has failed, and never makes an id that 
   expect(q.put(first.id).isNew).toBe(true)
 })
 
-it('retries after pauses that grow fourfold up to an hour, until the attempts are used up', () => {
+it('retry backoff grows fourfold up to one hour, until the attempts are exhausted', () => {
   q.room(1)
   q.put('a', { attempts: 5, retryMs: 100_000 })
   const pauses = [1, 2, 3, 4].map(() => {
@@ -105,7 +105,7 @@ it('retries after pauses that grow fourfold up to an hour, until the attempts ar
   expect(q.get('a')).toMatchObject({ state: 'failed', failures: 5, at: q.now, error: { message: 'why', stack: 'at' } })
 })
 
-it('keeps a first pause that is longer than an hour', () => {
+it('a retryMs of more than one hour is not capped', () => {
   q.room(1)
   q.put('a', { retryMs: 4_000_000 })
   q.end('a', 'failed')
@@ -114,7 +114,7 @@ it('keeps a first pause that is longer than an hour', () => {
   expect(q.get('a')?.at).toBe(q.now + 4_000_000)
 })
 
-it('gives a failed job one more attempt on request, and no other job', () => {
+it('retry gives a failed job one more attempt, and is rejected for any other job', () => {
   q.room(1)
   q.put('a')
   expect([
@@ -128,7 +128,7 @@ it('gives a failed job one more attempt on request, and no other job', () => {
   expect(q.get('a')).toMatchObject({ state: 'done', result: '', error: null })
 })
 
-it('takes progress and the end of a run only with its token', () => {
+it("progress and finish are accepted only with the run's token", () => {
   q.room(1)
   for (const id of ['a', 'waits']) q.put(id)
   const { token } = q.get('a')!.run!
@@ -143,7 +143,7 @@ it('takes progress and the end of a run only with its token', () => {
   expect([q.end('a', 'done', { result: bytes(3) }), q.get('a')?.result, progress('a', token)]).toEqual([YES, 'aaa', NO])
 })
 
-it('removes a cancelled job at once, or when its run has ended', () => {
+it('cancel removes a waiting job immediately, and a running job when its run ends', () => {
   const cancelled = q.listen('cancelled')
   q.room(1)
   for (const id of ['done', 'runs', 'waits']) q.put(id)
@@ -159,7 +159,7 @@ it.each([
   [0, 'running'],
   [5, 'running'],
   [6, 'delayed'],
-])('lets a job with a delay of %i ms wait for the cancelled run of its id', (inMs, state) => {
+])('a job added with a delay of %i ms waits for the cancelled run with the same id to end', (inMs, state) => {
   q.room(2)
   q.put('a')
   const { token } = q.get('a')!.run!
@@ -170,7 +170,7 @@ it.each([
   expect([q.get('a')?.state, q.get('a')?.run?.token === token]).toEqual([state, false])
 })
 
-it('fails a job at its third stall, and runs those with two stalls one at a time', () => {
+it('a job fails on its third stall, and jobs with two stalls run one at a time', () => {
   q.room(9)
   for (const id of ['a', 'b']) q.put(id)
   for (const id of ['a', 'b', 'a', 'b']) q.end(id, 'stalled')
@@ -181,7 +181,7 @@ it('fails a job at its third stall, and runs those with two stalls one at a time
   expect([q.running(), q.get('a')]).toMatchObject(['plain,b', { state: 'failed', stalls: 3, error }])
 })
 
-it('counts a stall for the end of a process, but not after a close or before the job began again', () => {
+it('a process crash counts as a stall, but not a graceful close or a crash before the job restarted', () => {
   q.put('a')
   const stallsAfter = (end: (process: number) => unknown): number | undefined => {
     const { process } = q.hello('worker')
@@ -195,7 +195,7 @@ it('counts a stall for the end of a process, but not after a close or before the
   expect([q.get('a')?.state, q.table.workers.size]).toEqual(['waiting', 0])
 })
 
-it('forgets a stopped worker after its last job, and a queue with nothing in it', () => {
+it('a stopped worker is removed after its last job, and an empty queue is removed', () => {
   q.room(1)
   q.put('a')
   q.room(0)
@@ -208,7 +208,7 @@ it('forgets a stopped worker after its last job, and a queue with nothing in it'
   expect(q.table).toBeUndefined()
 })
 
-it('refuses a queue beyond the bound only to commands that would leave it behind', () => {
+it('at the queue limit, only commands that would create another queue are rejected', () => {
   withLimits(QUEUE_LIMITS, { queues: 1, jobsOfProcess: 2 }, () => {
     const hasRoom = (queue: string) => q.state.parts.queues.hasRoomFor(1, queue)
     expect([hasRoom('r'), q.room(1).room, hasRoom('r'), hasRoom('q')]).toEqual([true, 1, false, true])
@@ -227,7 +227,7 @@ it('refuses a queue beyond the bound only to commands that would leave it behind
   })
 })
 
-it('counts the jobs of a stopped worker against the room of its process', () => {
+it("a stopped worker's running jobs count against its process's capacity", () => {
   withLimits(QUEUE_LIMITS, { jobsOfProcess: 3 }, () => {
     q.room(2)
     for (const id of ['a', 'b']) q.put(id)
@@ -236,7 +236,7 @@ it('counts the jobs of a stopped worker against the room of its process', () => 
   })
 })
 
-it('bounds the open jobs, also for a retry', () => {
+it('the openJobs limit applies to both add and retry', () => {
   withLimits(QUEUE_LIMITS, { openJobs: 1 }, () => {
     q.room(1)
     expect([q.put('a').isNew, q.put('a').isNew, q.put('b')]).toEqual([true, false, full('openJobs')])
@@ -249,7 +249,7 @@ it('bounds the open jobs, also for a retry', () => {
   })
 })
 
-it('bounds the bytes of ids, data, groups and schedules together', () => {
+it('the openBytes limit covers ids, data, groups and schedules together', () => {
   withLimits(QUEUE_LIMITS, { openBytes: 20, schedules: 1 }, () => {
     const schedule = (size: number, name = 's') => q.do('schedule', { name, data: bytes(size) })
     expect([schedule(21), schedule(20), schedule(20), schedule(3)]).toEqual([full('openBytes'), YES, YES, YES])
@@ -258,7 +258,7 @@ it('bounds the bytes of ids, data, groups and schedules together', () => {
   })
 })
 
-it('leaves out the error of a retry that does not fit, but not that of a final failure', () => {
+it('at the byte limit, the error of a retried job is dropped, but that of a final failure is kept', () => {
   withLimits(QUEUE_LIMITS, { openBytes: 10 }, () => {
     q.room(3)
     for (const id of ['a', 'b', 'c']) q.put(id)
@@ -269,7 +269,7 @@ it('leaves out the error of a retry that does not fit, but not that of a final f
   })
 })
 
-it('does a bounded amount of due work at one entry', () => {
+it('one entry promotes or evicts only a bounded number of due jobs', () => {
   withLimits(QUEUE_LIMITS, { dueAtOnce: 2 }, () => {
     for (const id of ['a', 'b', 'c']) q.put(id, { inMs: 1 })
     q.pass(1)
@@ -285,7 +285,7 @@ it.each([
   [3, 'd1,d2,f1'],
   [2, 'd2,f1'],
   [1, 'f1'],
-])('with room for %i finished jobs, forgets those of the kind that takes more', (count, left) => {
+])('with space for %i finished jobs, eviction picks the state (done or failed) that uses more', (count, left) => {
   q.room(3)
   for (const id of ['d1', 'd2', 'f1']) q.put(id)
   for (const id of ['d1', 'd2']) q.end(id, 'done', { result: bytes(2) })
@@ -294,7 +294,7 @@ it.each([
   expect([...q.table.jobs.keys()].join()).toBe(left)
 })
 
-it('gives no more jobs to a worker whose room shrinks to what it runs', () => {
+it('a worker gets no more jobs after its capacity is reduced to the number that it is running', () => {
   q.room(2)
   q.put('a')
   q.room(1)

@@ -10,7 +10,7 @@ const draw = (name: string, key: string, windowMs = 100) =>
   subject.send('rates', { type: 'draw', name, key, want: 1, windowMs })
 const drawn = (name: string, key: string) => subject.state.parts.rates.get(name, key)?.drawn
 
-it('refunds only within the window of the request, and never below zero', () => {
+it("a refund applies only within the request's window, and never takes the counter below zero", () => {
   const { window } = draw('api', 'ada')
   const after = [window + 1, window, window].map((of) => {
     expect(subject.send('rates', { type: 'refund', name: 'api', key: 'ada', window: of })).toEqual({ type: 'noted' })
@@ -20,7 +20,7 @@ it('refunds only within the window of the request, and never below zero', () => 
   expect(subject.send('rates', { type: 'reset', name: 'none', key: 'ada' })).toEqual({ type: 'noted' })
 })
 
-it('forgets each counter at the end of its own window', () => {
+it('each counter is evicted at the end of its own window', () => {
   for (const windowMs of [30, 10, 20]) draw('api', `${windowMs}`, windowMs)
   const left = [9, 1, 10, 10].map((ms) => {
     subject.pass(ms)
@@ -34,7 +34,7 @@ it.each([
   [['c', 'a', 'b'], 'a'],
   [['b', 'b', 'a'], 'b'],
   [['a', 'b', 'b'], 'b'],
-])('among %j, makes room at the cost of the largest limiter, then the first by name', (names, crowded) => {
+])('with counters for %j, eviction picks the largest limiter, then the first by name', (names, crowded) => {
   withLimits(RATE_LIMITS, { counters: 3 }, () => {
     for (const [at, name] of names.entries()) expect(draw(name, `${at}`, 100 + at).crowded).toBeUndefined()
     expect(draw('new', 'ada').crowded).toBe(crowded)

@@ -14,7 +14,7 @@ const answer = (dueAt?: number, question = schedule().question) => q.do('date', 
 const dueIn = () => q.state.nextDue()! - STARTED
 const ids = () => [...q.table.jobs.keys()]
 
-it('adds a job at each interval, and one for all intervals that were missed', () => {
+it('an interval schedule adds one job per interval, and a single job for several missed intervals', () => {
   q.room(9)
   declare({ everyMs: 100, priority: 3 })
   q.pass(99)
@@ -24,7 +24,7 @@ it('adds a job at each interval, and one for all intervals that were missed', ()
   expect([ids(), dueIn(), q.get(ids()[0]!)?.priority]).toEqual([[`s@${STARTED + 100}`, `s@${STARTED + 200}`], 500, 3])
 })
 
-it('leaves a run out while the last one waits, also for its retry and after a new declaration', () => {
+it('a schedule skips a run while its last job is waiting or awaiting a retry, even if redeclared', () => {
   declare({ everyMs: 100 })
   q.pass(100)
   declare({ everyMs: 100 })
@@ -35,14 +35,14 @@ it('leaves a run out while the last one waits, also for its retry and after a ne
   expect([ids(), dueIn()]).toEqual([[`s@${STARTED + 100}`], 400])
 })
 
-it('does not put a run off when an interval is declared again', () => {
+it('redeclaring an interval schedule does not postpone its next run', () => {
   declare({ everyMs: 100 })
   q.pass(60)
   declare({ everyMs: 80 })
   expect([dueIn(), schedule().knownTo]).toEqual([80, []])
 })
 
-it('takes schedules by date, then in the order in which they were declared', () => {
+it('due schedules run by due time, then in declaration order', () => {
   for (const [name, everyMs] of [
     ['c', 20],
     ['b', 10],
@@ -55,7 +55,7 @@ it('takes schedules by date, then in the order in which they were declared', () 
   expect(ids().map((id) => id[0])).toEqual(['j', 'b', 'a', 'c'])
 })
 
-it('asks for each date of a rule, and takes only the first answer to the latest question', () => {
+it('a rule schedule requests each due date, and accepts only the first answer to its latest request', () => {
   const undated = q.listen('undated')
   declare()
   expect([q.state.nextDue(), answer(STARTED + 9, 1), answer(STARTED + 50), answer(STARTED + 9)]).toEqual([
@@ -70,7 +70,7 @@ it('asks for each date of a rule, and takes only the first answer to the latest 
   expect([ids(), dueIn()]).toEqual([[`s@${STARTED + 50}`], 71])
 })
 
-it('asks again from now on when a rule is declared again, unless its date was still open', () => {
+it('redeclaring a rule recomputes its date from now, unless a date request is still pending', () => {
   declare()
   q.pass(10)
   declare()
@@ -80,7 +80,7 @@ it('asks again from now on when a rule is declared again, unless its date was st
   expect(schedule()).toMatchObject({ after: STARTED + 10, dueAt: 0 })
 })
 
-it('lists the living processes that know a rule, the last to declare it first', () => {
+it('knownTo lists the live processes that have a rule, the most recent declarer first', () => {
   const knows = (process: number) => q.do('knows', { name: 's' }, process)
   q.hello('c')
   for (const process of [1, 2, 1]) declare({}, process)
@@ -93,7 +93,7 @@ it('lists the living processes that know a rule, the last to declare it first', 
   expect(knows(2)).toEqual(NO)
 })
 
-it('reports when a rule ends: by an interval, by having no next date, or on request', () => {
+it("'unruled' is emitted when a rule is replaced by an interval, has no next date, or is unscheduled", () => {
   const unruled = q.listen('unruled')
   for (const everyMs of [5, 6, undefined, undefined]) declare({ everyMs })
   expect(unruled).toHaveLength(0)

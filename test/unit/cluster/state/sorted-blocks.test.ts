@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { SortedBlocks } from '../../../../src/cluster/state/queues/sorted-blocks.js'
 
-it('slices and counts as a sorted array does, over the borders of its blocks', () => {
+it('SortedBlocks slices and counts like a sorted array, across block boundaries', () => {
   const blocks = new SortedBlocks<number>((one, other) => one - other)
   const sorted = Array.from({ length: 1_100 }, (_, at) => at)
   for (const item of sorted) blocks.add(item)

@@ -14,7 +14,7 @@ const roomOf = (client: number, process = 1) => q.store.clients.get(process, cli
 const rest = (runs: number[] = [], closes = false) => q.do('rest', { client: 1, runs, closes })
 const unlock = (id: string, run = q.runOf(id)) => q.do('unlock', { id, run })
 
-it('serves only a client that is open, and of that queue', () => {
+it('take is rejected unless the client is open and belongs to that queue', () => {
   q.begin('a')
   const none = refused('noClient')
   expect([
@@ -28,7 +28,7 @@ it('serves only a client that is open, and of that queue', () => {
   expect([q.store.clients.size, q.table.clients.size]).toEqual([0, 0])
 })
 
-it('bounds the clients, and the jobs of each', () => {
+it('the number of clients and the number of jobs per client are limited', () => {
   withLimits(BULL_LIMITS, { clients: 2, jobsOfWorker: 2 }, () => {
     expect([q.open(2), q.open(3)]).toEqual([1, refused('clients')])
     putAll('a', 'b', 'c')
@@ -38,7 +38,7 @@ it('bounds the clients, and the jobs of each', () => {
   })
 })
 
-it('gives one job for a take, and with room each job to the client that has waited longest', () => {
+it('take dispatches one job, and with free capacity each new job goes to the longest-waiting client', () => {
   const told = q.listen('bullmq')
   q.open(2, { workerName: 'second' })
   putAll('a', 'b')
@@ -58,14 +58,14 @@ it('gives one job for a take, and with room each job to the client that has wait
   expect(q.job('d')).toMatchObject({ processedBy: 'second', processedOn: STARTED, attemptsStarted: 1 })
 })
 
-it('keeps to the concurrency of the queue', () => {
+it("dispatch respects the queue's global concurrency", () => {
   q.do('meta', { set: [['concurrency', '2']], unset: [] })
   putAll('a', 'b', 'c')
   q.take({ room: 9 })
   expect(q.ids('active')).toBe('a,b')
 })
 
-it('promotes delayed jobs by the date of the worker, a bounded number at a time', () => {
+it("take promotes delayed jobs according to the worker's clock, in bounded batches", () => {
   for (const delay of [3, 4, 5, 6]) q.put(`${delay}`, { delay })
   withLimits(BULL_LIMITS, { atOnce: 2 }, () => q.take({ now: STARTED + 5 }))
   expect(q.ids('delayed')).toBe('5,6')
@@ -73,7 +73,7 @@ it('promotes delayed jobs by the date of the worker, a bounded number at a time'
   expect(q.job('5')?.delay).toBe(0)
 })
 
-it('takes back the jobs that never began, in their order and as they were', () => {
+it('the rest command requeues jobs that never started, in order and with their counters restored', () => {
   q.begin('again')
   q.do('retry', { id: 'again', isLifo: false })
   putAll('a', 'b', 'c')
@@ -90,7 +90,7 @@ it('takes back the jobs that never began, in their order and as they were', () =
   ])
 })
 
-it('ends a run only for the holder of its lock', () => {
+it("only the holder of a job's lock can finish the run", () => {
   q.begin('a')
   q.put('waits')
   const run = q.runOf('a')
@@ -104,7 +104,7 @@ it('ends a run only for the holder of its lock', () => {
   ])
 })
 
-it('reports how a job finished, and that the queue is drained', () => {
+it('finish emits completed, failed, retries-exhausted and drained events', () => {
   for (const id of ['a', 'b', 'c']) q.begin(id)
   expect(q.eventsOf(() => q.complete('a', { run: q.runOf('a') }))).toEqual([
     'completed a returnvalue=result prev=active',
@@ -132,7 +132,7 @@ it.each<[string, () => unknown, boolean, boolean]>([
   ],
   ['a job is prioritized', () => q.put('b', { priority: 1 }), false, false],
   ['two jobs wait', () => [q.put('b'), q.put('c', { priority: 1 })], false, false],
-])('reports drained, or not, when %s', (_, prepare, without, withNext) => {
+])('finish emits drained only if no other job is ready, when %s', (_, prepare, without, withNext) => {
   const isDrained = (next: number | undefined): boolean => {
     q = new BullSubject()
     q.begin('a')
@@ -142,7 +142,7 @@ it.each<[string, () => unknown, boolean, boolean]>([
   expect([isDrained(undefined), isDrained(1)]).toEqual([without, withNext])
 })
 
-it('gives the next job in the entry that ends a run, unless the worker rests', () => {
+it('the entry that finishes a job also dispatches the next one, unless the worker has paused', () => {
   putAll('a', 'b', 'c', 'd')
   q.take()
   q.complete('a', { next: 1 })
@@ -153,7 +153,7 @@ it('gives the next job in the entry that ends a run, unless the worker rests', (
   expect([q.ids('completed'), q.ids('wait')]).toEqual(['a,b,c', 'd'])
 })
 
-it('delays a job that ran, and counts that as an attempt on request', () => {
+it('delay moves an active job to delayed, optionally counting an attempt', () => {
   for (const id of ['a', 'b']) q.begin(id)
   q.do('delay', { id: 'a', delay: 7, isAttempt: true, failedReason: 'why' })
   expect(q.eventsOf(() => q.do('delay', { id: 'b', delay: 5, isAttempt: false }))).toEqual([
@@ -165,7 +165,7 @@ it('delays a job that ran, and counts that as an attempt on request', () => {
   ])
 })
 
-it('retries after the jobs that are due, or at the front, and returns a job to the front', () => {
+it('retry queues a job after due jobs or at the front (lifo), and return always at the front', () => {
   q.begin('ranked', { priority: 1 })
   for (const id of ['back', 'front', 'returned']) q.begin(id)
   q.put('due', { delay: 1 })
@@ -177,7 +177,7 @@ it('retries after the jobs that are due, or at the front, and returns a job to t
   expect([q.ids('wait'), q.ids('prioritized')]).toEqual(['returned,front,due,back', 'equal,ranked'])
 })
 
-it('in a full queue, replaces an error only by one that is no longer, unless the job finishes', () => {
+it('in a full queue, a retry cannot store a longer error than before, but a final failure can', () => {
   q.begin('a')
   const retry = (failedReason: string, stacktrace: string) => {
     q.do('retry', { id: 'a', isLifo: false, failedReason, stacktrace, next: 1 })
@@ -191,7 +191,7 @@ it('in a full queue, replaces an error only by one that is no longer, unless the
   expect(q.job('a')?.stacktrace).toBe('the last')
 })
 
-it('lets only so many jobs begin in a window, and says how long it lasts', () => {
+it("a worker's rate limit caps job starts per window, and take returns the time remaining", () => {
   q.open(2, { max: 2, durationMs: 100 })
   putAll('a', 'b', 'c', 'd', 'e')
   expect([q.take({ client: 2, room: 9 }), q.ids('active'), roomOf(2)]).toEqual([0, 'a,b', 0])
@@ -204,7 +204,7 @@ it('lets only so many jobs begin in a window, and says how long it lasts', () =>
   expect([q.take({ client: 2, room: 9 }), q.ids('active')]).toEqual([0, 'b,c'])
 })
 
-it('prefers the rate limit of the queue, which can be closed and opened by hand', () => {
+it("the queue's rate limit takes precedence, and the limit command sets or clears its window", () => {
   q.do('meta', {
     set: [
       ['max', '1'],
@@ -218,7 +218,7 @@ it('prefers the rate limit of the queue, which can be closed and opened by hand'
   expect([q.do('limit', { forMs: 7 }), q.take(), q.ids('active')]).toEqual([0, 7, 'a,b'])
 })
 
-it('ignores a window without a limit', () => {
+it('a manual rate limit window has no effect if no limit is configured', () => {
   q.begin('a')
   expect(q.table.head.begun).toBe(0)
   q.do('limit', { forMs: 7 })
@@ -226,7 +226,7 @@ it('ignores a window without a limit', () => {
   expect(q.ids('active')).toBe('a,b')
 })
 
-it('recovers the jobs without a lock, and dooms one that stalls too often', () => {
+it('recover requeues active jobs without a lock, and marks one that stalls too often for failure', () => {
   for (const id of ['a', 'locked', 'b']) q.begin(id)
   q.put('waits')
   for (const id of ['b', 'a']) unlock(id)
@@ -248,7 +248,7 @@ it('recovers the jobs without a lock, and dooms one that stalls too often', () =
 it.each([
   ['close', 0, false],
   ['kill', 1, true],
-] as const)('after a %s, the jobs of a process wait again in their order', (end, stalls, isOrphan) => {
+] as const)("after a %s, a process's active jobs are requeued in their original order", (end, stalls, isOrphan) => {
   q.open(1, {}, 2)
   putAll('a', 'b', 'c', 'waits')
   q.take({ room: 3 }, 2)
@@ -260,7 +260,7 @@ it.each([
   expect([q.job('a')?.isOrphan, q.store.clients.size]).toEqual([false, 1])
 })
 
-it('ends the clients of a process by their numbers, and passes their jobs on', () => {
+it('when a process closes, its clients are closed in numeric order and their jobs go to other workers', () => {
   putAll('a', 'b')
   for (const client of [9, 8]) q.open(client, {}, 2)
   for (const client of [9, 8]) q.take({ client }, 2)
@@ -269,7 +269,7 @@ it('ends the clients of a process by their numbers, and passes their jobs on', (
   expect([q.ids('active'), q.ids('wait')]).toEqual(['a', 'b'])
 })
 
-it('lets another process ask for a job that its death would fail', () => {
+it('a job that one more stall would fail is not pushed to another process, which must request it', () => {
   q.open(1, { maxStalls: 0 }, 2)
   q.take({ room: 1 }, 2)
   q.put('a')
@@ -282,7 +282,7 @@ it('lets another process ask for a job that its death would fail', () => {
   expect([q.ids('wait'), roomOf(1)]).toEqual(['a,b', 0])
 })
 
-it('keeps finished jobs by count and by age, and removes a bounded number at a time', () => {
+it('finished jobs are retained by count and by age, and removed in bounded batches', () => {
   const finish = (id: string, keep: object = {}): string => {
     q.begin(id)
     q.complete(id, keep)
@@ -296,7 +296,7 @@ it('keeps finished jobs by count and by age, and removes a bounded number at a t
   expect(finish('i', { keepMs: 0 })).toBe('')
 })
 
-it('counts finished jobs for each minute, and keeps so many points', () => {
+it('metrics count finished jobs per minute and keep the configured number of data points', () => {
   const finish = (afterMs: number, points = 4) => {
     q.pass(afterMs)
     q.begin('a')
@@ -318,7 +318,7 @@ it('counts finished jobs for each minute, and keeps so many points', () => {
   ])
 })
 
-it('forgets the oldest finished jobs of the kind that takes more, a bounded number at a time', () => {
+it('the oldest finished jobs are evicted in bounded batches, from the state that uses more space', () => {
   for (const id of ['a', 'b', 'c', 'd']) q.begin(id)
   for (const id of ['c', 'b', 'd']) q.fail(id)
   q.complete('a', { value: 'yes' })
