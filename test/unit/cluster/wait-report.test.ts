@@ -1,4 +1,5 @@
-// What a process of openCluster says while it waits, and that looking at its node costs a write nothing.
+// What an `openCluster` process logs while it waits for the cluster, and that monitoring the node adds no cost to
+// writes.
 import { RaftNode } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { StartupLogger } from '../../../src/cluster/startup/startup-logger.js'
@@ -29,7 +30,7 @@ describe('startup logging and status polling', () => {
         await fleet.settled(cluster.once(`${id}${round}`, { forMs: 1_000 }, () => {}))
       }
     }
-    // Timers look now and then: fewer times than there were rounds, let alone turns.
+    // Timers poll the status occasionally, but far less than once per operation.
     expect(status.mock.calls.length).toBeLessThan(10)
   })
 

@@ -1,4 +1,4 @@
-// The stores for rate limits, sessions and Keyv on virtual time: what they write, and what they do while the cluster has trouble.
+// The rate limit, session and Keyv stores in virtual time: what they write, and how they behave during cluster outages.
 import { inspect, promisify } from 'node:util'
 import { RaftError } from 'helios-raft'
 import { keyvStore, type OutageOptions, type RateLimitStore, rateLimitStore, sessionStore } from 'helios-raft/cluster'
@@ -21,7 +21,7 @@ afterEach(async () => {
   await stage.stop()
 })
 
-/** With the virtual time that it took. */
+/** Returns the call's result and the virtual time that it took. */
 async function timed<T>(call: Promise<T>): Promise<[T, number]> {
   const startedAt = stage.clock.now()
   const result = call.then((value): [T, number] => [value, stage.clock.now() - startedAt])
@@ -35,7 +35,7 @@ describe('rateLimitStore', () => {
     return stores
   }
 
-  /** How many of so many requests pass, one after the other and at each store in turn. */
+  /** Sends `requests` requests sequentially, round-robin over the stores, and returns how many were allowed. */
   function passed(
     stores: readonly RateLimitStore[],
     requests: number,

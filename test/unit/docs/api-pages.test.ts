@@ -1,4 +1,4 @@
-// The API reference against the types that it is written from.
+// Checks the API reference against the type declarations that it is generated from.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -20,7 +20,7 @@ it('every export in the API reference has a description', () => {
   expect(silent).toEqual([])
 })
 
-/** Beside what the declaration says by itself. */
+/** Returns whether the section has any prose besides the declaration. */
 function hasText(section: string): boolean {
   const [, ...lines] = section.replace(/^```[^]*?^```$/gm, '').split('\n')
   return lines.some((line) => line !== '' && !/^(?:\||- |#|\[Errors\]|More: |As in )/.test(line))
@@ -39,7 +39,7 @@ it('the API reference is up to date with the types and their doc comments', () =
   expectFaultless('reference equals the types', parts.length, faults)
 })
 
-/** The number of the line. */
+/** Returns the number of the first line that differs. */
 function firstDifference(due: string, shown: string): number {
   const lines = shown.split('\n')
   return 1 + due.split('\n').findIndex((line, at) => line !== lines[at])

@@ -1,16 +1,17 @@
-// What tests hold the documentation against, for the lines of `npm run docs:check`. In any other run nothing is noted.
+// Records what the tests check in the documentation, for the summary of `npm run docs:check`. Other runs record
+// nothing.
 import { appendFileSync } from 'node:fs'
 import { expect } from 'vitest'
 
 type CheckedKind = 'links resolve' | 'reference equals the types' | 'figures name their command' | 'commands exist'
 
-/** Each fault says where it is, as `page:line`. */
+/** Records the check and expects no faults. Each fault includes its location as `page:line`. */
 export function expectFaultless(kind: CheckedKind, count: number, faults: readonly string[]): void {
   note({ kind, count, faults })
   expect(faults).toEqual([])
 }
 
-/** A block of code that a test has run in its own way; those of `samplesOf` are noted when Node loads them. */
+/** Records a code block that a test ran by its own means. Blocks from `samplesOf` are recorded when Node loads them. */
 export function noteRun(page: string, code: string): void {
   note({ page, code })
 }

@@ -1,4 +1,5 @@
-// The croner program of the cron guide, with croner itself on a clock that the test moves: whenever its timer fires, the key is the same.
+// Runs the croner example from the cron guide with the real croner on fake timers. The key must be the same however
+// late the timer fires.
 import { readFileSync } from 'node:fs'
 import { runInNewContext } from 'node:vm'
 import { Cron } from 'croner'

@@ -1,4 +1,4 @@
-// The page of features links each feature to its page, and names an alternative for everything that is not offered.
+// The features page links each feature to its page, and names an alternative for everything that is not offered.
 import { describe, expect, it } from 'vitest'
 import { read } from './named-places.js'
 

@@ -1,11 +1,14 @@
-// A figure of speed says how it was measured: its section names the command that makes it again.
+// Every performance figure must be reproducible: its section names the command that measures it.
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { expectFaultless } from './checked.js'
 import { read } from './named-places.js'
 import { pages, placeOf, sectionsOf } from './pages.js'
 
-/** So many of something a second, or so many µs: nobody sets these, they are measured. Times in ms are timeouts as often as not. */
+/**
+ * Matches rates per second and times in µs, which are always measured. Times in ms are excluded because they are often
+ * configured timeouts.
+ */
 const FIGURE = /(?<![\w.,])\d[\d.,]* ?(?:µs|[KMG]i?B\/s|[a-z]+\/s|(?:[a-z]+ )?a second)(?!\w)/g
 const COMMAND = /\b(?:npm run [\w:]+|node benchmarks\/|redis-benchmark)/
 
@@ -15,7 +18,7 @@ const { withFigures } = (await import(new URL('../../../scripts/readme-figures.m
 
 const figuresOf = (section: string) => section.match(FIGURE) ?? []
 
-/** A page about measuring has its command at the top. */
+/** Returns the sections that have a figure but no command. A benchmark page names its command once, at the top. */
 function unproved(page: string): readonly string[] {
   const [top = '', ...others] = sectionsOf(page)
   if (top.includes('npm run bench')) return []

@@ -1,4 +1,4 @@
-// The glossary has every word that the tutorial introduces, and every name that a status or an error shows.
+// The glossary covers every term that the tutorial introduces, and every name that appears in a status or an error.
 import { describe, expect, it } from 'vitest'
 import { filesIn, read } from './named-places.js'
 
@@ -30,7 +30,7 @@ describe('the glossary', () => {
   })
 })
 
-/** As the glossary has it: `apply` for "applying", `node` for "nodes". */
+/** Returns the word's glossary form: `apply` for "applying", `node` for "nodes". */
 function baseOf(word: string): string {
   const forms: Readonly<Record<string, string>> = { applying: 'apply', committed: 'commit', nodes: 'node' }
   return forms[word] ?? word.toLowerCase()

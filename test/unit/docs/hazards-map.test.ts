@@ -1,17 +1,17 @@
-// The map of hazards against the code: a row for each hazard, and no row names a file, a function or a test that is gone.
+// Checks the hazards map against the code: every hazard has a row, and no row names a missing file, function or test.
 // Reads sources as text, as links.test.ts does.
 import { describe, expect, it } from 'vitest'
 import { complaintsIn, declares, filesIn, isOfSimulator, read, textOf } from './named-places.js'
 
 const PAGE = 'docs/internals/hazards-map.md'
-/** Hazards are numbered from H1 without a gap. A new one raises this. */
+/** Hazards are numbered consecutively from H1. Raise this when adding one. */
 const LAST_HAZARD = 132
 
 interface Row {
   readonly hazard: number
-  /** Where it is prevented: files, each with functions, methods or constants of it behind it. */
+  /** Where the hazard is prevented: files, each followed by its relevant functions, methods or constants. */
   readonly prevention: string
-  /** Files of tests, each with titles behind it, and names of the simulator. */
+  /** Test files, each followed by test titles, and names used by the simulator. */
   readonly proof: string
 }
 

@@ -1,4 +1,4 @@
-// What ClusterState does around its parts: versions, processes, events for its own node, and snapshots that it must refuse.
+// The logic of ClusterState outside its parts: versions, processes, local events, and snapshots that it must reject.
 import { beforeEach, expect, it } from 'vitest'
 import { ClusterState, QUEUES_WANTED, THIRD_WANTED } from '../../../../src/cluster/state/cluster-state.js'
 import { decodeRecords, encodeRecords } from '../../../../src/cluster/state/records.js'
@@ -109,7 +109,7 @@ it.each([
 })
 
 it('encodeRecords ends a chunk with the record that reaches 64 KiB', async () => {
-  // With its length and its header, each takes 32 KiB.
+  // Each record takes 32 KiB, including its length prefix and header.
   const half = bytes(32_768 - 7)
   const sizesOf = async (count: number) =>
     (await listOf(encodeRecords(Array(count).fill(half)))).map(({ length }) => length)

@@ -1,4 +1,4 @@
-// A malformed command would stop every node that applies it, so it must be refused before it reaches the log.
+// A malformed command would crash every node that applies it, so it must be rejected before it reaches the log.
 import { expect, it } from 'vitest'
 import { isCommand, MAX_SPAN_MS } from '../../../../src/cluster/state/command-schema.js'
 import { jobOf } from '../../bullmq/state.js'

@@ -1,4 +1,5 @@
-// What the model of locks in ../cluster-state.test.ts doesn't see: events, the view of a process, and the bound.
+// Lock behaviour that the model test in ../cluster-state.test.ts doesn't cover: events, `tokenOf`, and the ticket
+// limit.
 import { beforeEach, expect, it } from 'vitest'
 import { Locks } from '../../../../src/cluster/state/locks.js'
 import { STARTED, Subject } from './subject.js'

@@ -1,4 +1,5 @@
-// What the model of maps in ../maps-model.test.ts doesn't see: bounds, writes of several keys, values, and the history for watchers.
+// Map behaviour that the model test in ../maps-model.test.ts doesn't cover: limits, multi-key writes, values, and the
+// history for watchers.
 import { beforeEach, expect, it } from 'vitest'
 import { MapEntry } from '../../../../src/cluster/state/maps/entry.js'
 import { HISTORY_BYTES, type MapChange, MapHistory } from '../../../../src/cluster/state/maps/history.js'
@@ -10,7 +11,7 @@ let subject: Subject
 beforeEach(() => void (subject = new Subject()))
 
 const change = (key: string, more: object = {}) => ({ type: 'set', map: 'm', key, value: bytes(1), ...more })
-/** The limit that refuses it, or the type of the answer. */
+/** Sets a key. Returns the name of the limit that rejected it, otherwise the result's type. */
 function set(key: string, more: object = {}, process = 1): string {
   const { type, limit } = subject.send('maps', change(key, more), process)
   return type === 'full' ? limit : type

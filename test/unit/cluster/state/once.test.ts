@@ -1,4 +1,4 @@
-// The jobs of `once`: who may take a key, what becomes of it, and when it is forgotten.
+// The state behind `once`: claiming a key, recording the outcome, and evicting the key.
 import { beforeEach, expect, it } from 'vitest'
 import { OnceJobs } from '../../../../src/cluster/state/once.js'
 import { STARTED, Subject } from './subject.js'

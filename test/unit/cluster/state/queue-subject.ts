@@ -1,4 +1,4 @@
-// Shorthands for the commands of `cluster.queue`, all for the queue `q` unless they name another.
+// Shorthands for the commands of `cluster.queue`. All use the queue `q` unless they name another.
 import { bytes, Subject } from './subject.js'
 
 export class QueueSubject extends Subject {
@@ -26,7 +26,7 @@ export class QueueSubject extends Subject {
     return this.do('finish', { id, token: this.get(id)?.run?.token, how, ...more })
   }
 
-  /** The ids of the jobs that a process runs. */
+  /** Returns the comma-separated ids of the jobs that a process is running. */
   running(process = 1): string {
     return this.state.parts.queues
       .jobsOf(process)

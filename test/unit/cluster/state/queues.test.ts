@@ -1,4 +1,4 @@
-// The rules of `cluster.queue`, command by command: who gets which job, and what becomes of it.
+// The state machine behind `cluster.queue`, command by command: job dispatch and job state transitions.
 import { beforeEach, expect, it } from 'vitest'
 import { idOf } from '../../../../src/cluster/state/queues/job.js'
 import { QUEUE_LIMITS } from '../../../../src/cluster/state/queues/limits.js'
@@ -11,7 +11,7 @@ const full = (limit: string) => ({ type: 'full', limit })
 let q: QueueSubject
 beforeEach(() => void (q = new QueueSubject()))
 
-/** Finishes the running jobs one by one, and lists them. */
+/** Finishes the running jobs one by one, and returns their ids in that order. */
 function drain(): string {
   const order: string[] = []
   for (let id = q.running().split(',')[0]; id; id = q.running().split(',')[0]) order.push(q.end(id, 'done') && id)

@@ -1,4 +1,4 @@
-// The counters of rate limits: refunds, the order in which they end, and who pays for room.
+// Rate limit counters: refunds, expiry order, and which limiter loses a counter at the limit.
 import { beforeEach, expect, it } from 'vitest'
 import { RATE_LIMITS } from '../../../../src/cluster/state/rates.js'
 import { Subject, withLimits } from './subject.js'

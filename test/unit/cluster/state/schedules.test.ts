@@ -1,4 +1,4 @@
-// The schedules of `cluster.queue`: by interval, and by a rule that only processes know.
+// Schedules of `cluster.queue`: fixed intervals, and custom rules that only the processes can evaluate.
 import { beforeEach, expect, it } from 'vitest'
 import { QueueSubject } from './queue-subject.js'
 import { bytes, STARTED } from './subject.js'

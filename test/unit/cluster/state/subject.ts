@@ -1,13 +1,13 @@
-// The replicated state without a node, with shorthands for commands and for what the state reports to its own node.
+// The replicated state without a node, with shorthands for sending commands and recording local events.
 import type { ClusterCommand, PartName } from '../../../../src/cluster/state/cluster-state.js'
 import type { StateEvents } from '../../../../src/cluster/state/events.js'
 import { Replica } from '../../bullmq/state.js'
 
 export { STARTED } from '../../bullmq/state.js'
 
-/** Processes 1 (`a`) and 2 (`b`) are alive. */
+/** Starts with processes 1 (`a`) and 2 (`b`) registered. */
 export class Subject extends Replica {
-  /** Through the check of its form and the codec, as in a node. */
+  /** Applies a command after passing it through validation and the codec, as a node does. */
   send(part: PartName, command: object, process = 1): any {
     return this.apply([part, process, command] as ClusterCommand, true)
   }
@@ -24,13 +24,13 @@ export class Subject extends Replica {
     return this.apply(['processes', { type: 'silent', process, beats: 0 }])
   }
 
-  /** Lets log time pass. */
+  /** Advances log time. */
   pass(ms: number): void {
     this.now += ms
     this.apply(['tick'])
   }
 
-  /** The arguments of each such event from now on. */
+  /** Returns a live list of the arguments of each `name` event from now on. */
   listen(name: keyof StateEvents): any[][] {
     const heard: any[][] = []
     this.state.events.on(name, (...values: any[]) => void heard.push(values))
@@ -38,7 +38,7 @@ export class Subject extends Replica {
   }
 }
 
-/** Runs `check` with smaller bounds: filling the real ones would take a million commands. */
+/** Runs `check` with smaller limits, because reaching the real ones would take a million commands. */
 export function withLimits<Limits extends object>(
   limits: Limits,
   smaller: { readonly [Name in keyof Limits]?: number },

@@ -1,4 +1,4 @@
-// BullMQ's workers: who is given which job, how a run ends, rate limits, and stalls.
+// BullMQ worker commands: job dispatch, finishing a run, rate limits and stalls.
 import { beforeEach, expect, it } from 'vitest'
 import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { STARTED, withLimits } from '../subject.js'
