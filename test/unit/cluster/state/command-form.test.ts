@@ -18,9 +18,9 @@ const reset = (key: unknown) => ['rates', 1, { type: 'reset', name: 'n', key }]
 const draw = (want: number) => ['rates', 1, { type: 'draw', name: 'n', key: 'k', want, windowMs: 1 }]
 
 it.each<[string, unknown, unknown[]]>([
-  ['is a list', ['tick'], ['tick', null, { 0: 'tick' }, []]],
+  ['anything but a non-empty array', ['tick'], ['tick', null, { 0: 'tick' }, []]],
   [
-    'names a known part',
+    'an unknown part',
     ['maps', 1, set],
     [
       ['pigeons', 1, set],
@@ -28,7 +28,7 @@ it.each<[string, unknown, unknown[]]>([
     ],
   ],
   [
-    'names a process',
+    'an invalid process key',
     ['maps', 0, set],
     [
       ['maps', -1, set],
@@ -37,7 +37,7 @@ it.each<[string, unknown, unknown[]]>([
     ],
   ],
   [
-    'is an object of a known type',
+    'a missing body or an unknown type',
     ['maps', 1, set],
     [
       ['maps', 1],
@@ -46,30 +46,34 @@ it.each<[string, unknown, unknown[]]>([
     ],
   ],
   [
-    'of processes comes second',
+    'a processes command with a process key',
     ['processes', { type: 'bye', process: 1 }],
     [['processes', 1, { type: 'bye', process: 1 }]],
   ],
-  ['has text', ['maps', 1, set], [['maps', 1, { ...set, key: 1 }]]],
-  ['has a flag', pause(false), [pause(0)]],
-  ['has a duration above 0', claim(0.5), [claim(0), claim('1'), claim(Number.POSITIVE_INFINITY)]],
+  ['a number in a string field', ['maps', 1, set], [['maps', 1, { ...set, key: 1 }]]],
+  ['a number in a boolean field', pause(false), [pause(0)]],
+  ['a duration that is not positive and finite', claim(0.5), [claim(0), claim('1'), claim(Number.POSITIVE_INFINITY)]],
   [
-    'has a span that leaves a date',
+    'a delay beyond MAX_SPAN_MS',
     ['queues', 1, { ...add, inMs: MAX_SPAN_MS }],
     [['queues', 1, { ...add, inMs: MAX_SPAN_MS + 1 }]],
   ],
-  ['ends a run in a known way', finish('returned'), [finish('lost')]],
+  ['an unknown job outcome', finish('returned'), [finish('lost')]],
   [
-    'writes only changes and new jobs',
+    'a write with anything but map changes and new jobs',
     write([set], [add]),
     [write({}, []), write([set, add], []), write([], [add, { type: 'cancel', queue: 'q', id: 'a' }])],
   ],
-  ['has a short name', withJob({ id: 'x'.repeat(1_024) }), [withJob({ id: [] })]],
-  ['has an object', withJob({ parent: undefined }), [withJob({ parent: null }), withJob({ parent: 'p' })]],
-  ['has pairs of text', meta(['a', 'b']), [meta(['a', 1]), meta('ab'), meta(['a', 'b', 'c'])]],
-  ['has a bounded list', drop(1_000), [drop(1_001)]],
-  ['has text as the key of a rate', reset(''), [reset([])]],
-  ['draws a count', draw(0), [draw(-1)]],
+  ['a job id that is not a string', withJob({ id: 'x'.repeat(1_024) }), [withJob({ id: [] })]],
+  [
+    'a parent that is not an object',
+    withJob({ parent: undefined }),
+    [withJob({ parent: null }), withJob({ parent: 'p' })],
+  ],
+  ['metadata that is not string pairs', meta(['a', 'b']), [meta(['a', 1]), meta('ab'), meta(['a', 'b', 'c'])]],
+  ['a list of more than 1,000 ids', drop(1_000), [drop(1_001)]],
+  ['a rate limit key that is not a string', reset(''), [reset([])]],
+  ['a negative draw count', draw(0), [draw(-1)]],
 ])('isCommand rejects %s', (_, good, bad) => {
   expect([good, ...bad].map((command) => isCommand(command, 3))).toEqual([true, ...bad.map(() => false)])
 })
