@@ -26,8 +26,8 @@ async function traced(maxVersion = 3) {
   return { cluster, tree, run, follower: cluster.followers[0]! }
 }
 
-describe('a node that is traced', () => {
-  test('shows the stages of a proposal on the leader', async () => {
+describe('proposal spans', () => {
+  test('a proposal on the leader is traced with one span per stage', async () => {
     const { cluster, tree, run } = await traced()
     await run(cluster.leader.propose(bytes(1)))
     expect(tree.text()).toEqual([
@@ -43,7 +43,7 @@ describe('a node that is traced', () => {
     await cluster.stop()
   })
 
-  test('shows a proposal of a follower as one tree over the nodes', async () => {
+  test('a forwarded proposal is traced as one span tree across the follower and the leader', async () => {
     const { cluster, tree, run, follower } = await traced()
     await run(follower.propose(bytes(1)))
     expect(tree.text()).toEqual([
@@ -64,7 +64,7 @@ describe('a node that is traced', () => {
     await cluster.stop()
   })
 
-  test('sends no traces to a leader of an earlier release, which would end the connection', async () => {
+  test('a follower sends no trace context to an older leader, which would close the connection', async () => {
     const { cluster, tree, run, follower } = await traced(2)
     await run(follower.propose(bytes(1)))
     expect(cluster.network.sent.filter(({ message }) => message.type === 'traceContext')).toEqual([])
@@ -73,7 +73,7 @@ describe('a node that is traced', () => {
     await cluster.stop()
   })
 
-  test('takes and sends no name of a span that is too long', async () => {
+  test('a trace context with an overlong span id is neither sent nor accepted', async () => {
     const { cluster, tree, run, follower } = await traced()
     await run(follower.propose(bytes(1)))
     const [context] = cluster.network.sent.flatMap(({ message }) => (message.type === 'traceContext' ? [message] : []))
@@ -88,7 +88,7 @@ describe('a node that is traced', () => {
     await cluster.stop()
   })
 
-  test('shows commands of a session, and what they share below the first one', async () => {
+  test('each session command gets a span, and their shared proposal is a child of the first', async () => {
     const { cluster, tree, run, follower } = await traced()
     const session = await run(follower.openSession())
     tree.spans.length = 0
@@ -103,7 +103,7 @@ describe('a node that is traced', () => {
     await cluster.stop()
   })
 
-  test('says how a proposal failed, and what it waited for', async () => {
+  test('a failed proposal records its error on its own span and on the stages still open', async () => {
     const { cluster, tree, run } = await traced()
     cluster.network.isolate(cluster.leader.id)
     const written = cluster.leader.propose(bytes(1), { timeoutMs: 20 })
@@ -115,7 +115,7 @@ describe('a node that is traced', () => {
     await cluster.stop()
   })
 
-  test('makes nothing below a span that nobody records, on no node', async () => {
+  test('an unsampled span gets no child spans on any node', async () => {
     const names: string[] = []
     const unsampled: Instrumentation = {
       name: 'unsampled',
@@ -133,7 +133,7 @@ describe('a node that is traced', () => {
     await cluster.stop()
   })
 
-  test('drops an instrument that throws, and goes on', async () => {
+  test('an instrumentation whose span() throws is disabled, and the node keeps running', async () => {
     let calls = 0
     const broken: Instrumentation = {
       name: 'broken',

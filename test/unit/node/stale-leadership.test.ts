@@ -9,8 +9,8 @@ afterEach(async () => {
   cluster = null
 })
 
-describe('a leader that is replaced in the turn in which it asks a peer', () => {
-  test('tells the peer nothing of the new log in the name of the old term (H128)', async () => {
+describe('a leader deposed in the turn in which it probes a peer', () => {
+  test("a deposed leader does not send the new term's commit index in a message of its old term (H128)", async () => {
     cluster = await new TestCluster({ options: { limits: { inflightBytes: 1 } } }).start()
     const { leader, network, clock } = cluster
     const term = leader.status().currentTerm

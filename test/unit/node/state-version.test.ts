@@ -51,8 +51,8 @@ function makeCluster() {
   return Object.assign(make, { storageOf: (id: string) => stores.get(id) as RaftStorage })
 }
 
-describe('the version of the state machine', () => {
-  it('is raised on all nodes at the same index, when the last member can', async () => {
+describe('state machine versions', () => {
+  it('the state version is raised on all nodes at the same index once the last member supports it', async () => {
     const make = makeCluster()
     const [a, b, old] = [make('a', 2), make('b', 2), make('c')]
     await Promise.all([a, b, old].map((each) => each.start()))
@@ -72,7 +72,7 @@ describe('the version of the state machine', () => {
     }
   })
 
-  it('waits for a node that is away, and for whoever holds it back', async () => {
+  it("the state version is not raised while a member is down, or beyond any member's maxVersion", async () => {
     const make = makeCluster()
     const [a, b, old] = [make('a', 3), make('b', 3, 2), make('c')]
     await Promise.all([a, b, old].map((each) => each.start()))
@@ -94,7 +94,7 @@ describe('the version of the state machine', () => {
     expect((await a.node.propose('free')).result).toBe(3)
   })
 
-  it('is raised when the last member gets the wish for it by a snapshot, and no entry follows', async () => {
+  it("the state version is raised when the last member's wantedVersion changes through a snapshot, with no later entry", async () => {
     const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
     onTestFinished(() => cluster.stop())
     for (const id of cluster.ids) cluster.make(id, { ...memoryStorage(), stateMachine: new Hesitant(2) as never })
@@ -112,7 +112,7 @@ describe('the version of the state machine', () => {
     expect(leader.status().configuration.stateVersion).toBe(2)
   })
 
-  it('stays when the members change, and in snapshots', async () => {
+  it('the state version survives membership changes and snapshots', async () => {
     const make = makeCluster()
     const nodes = [make('a', 2), make('b', 2), make('c', 2)]
     const [a, b, c] = nodes as [(typeof nodes)[0], (typeof nodes)[0], (typeof nodes)[0]]
@@ -127,7 +127,7 @@ describe('the version of the state machine', () => {
     expect((await again[0]?.node.propose('two'))?.result).toBe(2)
   })
 
-  it('stays in a backup, and when one survivor goes on alone', async () => {
+  it('the state version survives restoreBackup and recoverCluster', async () => {
     const make = makeCluster()
     const nodes = [make('a', 2), make('b', 2), make('c', 2)]
     await Promise.all(nodes.map((each) => each.start()))
@@ -161,7 +161,7 @@ describe('the version of the state machine', () => {
     }
   })
 
-  it('refuses a program that is too old for the snapshot, and takes a newer one with all data', async () => {
+  it('start() fails with RAFT_VERSION if the program is too old for the snapshot, and a newer one has all data', async () => {
     const make = makeCluster()
     const nodes = [make('a', 2), make('b', 2), make('c', 2)]
     await Promise.all(nodes.map((each) => each.start()))
@@ -180,7 +180,7 @@ describe('the version of the state machine', () => {
     expect(current.stateMachine.seen).toEqual([['one', 2]])
   })
 
-  it('stops a program that is too old before the first entry that it would apply otherwise', async () => {
+  it('a node whose program is too old stops before it applies an entry of a newer version', async () => {
     const make = makeCluster()
     const nodes = [make('a', 2), make('b', 2), make('c', 2)]
     await Promise.all(nodes.map((each) => each.start()))
@@ -197,7 +197,7 @@ describe('the version of the state machine', () => {
     expect(tooOld.stateMachine.seen).not.toContainEqual(['under 2', 1])
   })
 
-  it('never counts on a new member whose program is too old: it stops before it acknowledges anything', async () => {
+  it('a new member whose program is too old stops before it acknowledges any entry', async () => {
     const network = new MemoryNetwork()
     const storage = memoryStorage()
     const leader = new RaftNode({
@@ -221,7 +221,7 @@ describe('the version of the state machine', () => {
     expect((await leader.propose('still served')).result).toBe(2)
   })
 
-  it.each([0, 1.5, '2', 2 ** 32])('refuses %j as a version', (version) => {
+  it.each([0, 1.5, '2', 2 ** 32])('%j is rejected as stateMachine.version and as maxVersion', (version) => {
     expect(() => makeCluster()('a', version as number)).toThrow(/stateMachine.version is .*: use a whole number from 1/)
     expect(() => makeCluster()('a', 1, version as number)).toThrow(/maxVersion is .*: use a whole number from 1/)
   })

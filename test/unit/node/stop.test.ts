@@ -6,14 +6,14 @@ import { bytes, errorOf, settle } from '../../support/test-cluster.js'
 import { single } from './single-voter.js'
 
 describe('stop', () => {
-  test('is idempotent, and harmless before the start', async () => {
+  test('stop() is idempotent, and harmless before start()', async () => {
     const { node, logStore } = single()
     await Promise.all([node.stop(), node.stop()])
     expect(logStore.closeCount).toBe(0)
     expect(node.status().role).toBe('stopped')
   })
 
-  test('during a start ends it, whichever wait it is in, and closes everything (H109)', async () => {
+  test('stop() at any point during start() ends the start and closes the log store (H109)', async () => {
     for (let turns = 0; turns < 12; turns++) {
       const { node, logStore } = single()
       const starting = node.start().then(
@@ -28,7 +28,7 @@ describe('stop', () => {
     }
   })
 
-  test('lets the running write end before the transport and the stores are closed (H109)', async () => {
+  test('stop() waits for the write in flight before it closes the transport and the stores (H109)', async () => {
     const { node, clock, logStore, transport } = single()
     await node.start()
     await clock.run(0)
@@ -46,7 +46,7 @@ describe('stop', () => {
     expect(await errorOf(proposal)).toMatchObject({ code: 'RAFT_STOPPED', outcome: 'unknown' })
   })
 
-  test('waits no longer than two election timeouts for a start that hangs, which closes its stores when it goes on', async () => {
+  test('stop() waits at most two election timeouts for a hung start(), which closes its stores when it resumes', async () => {
     const { node, clock, logStore, transport } = single()
     logStore.isHeld = true
     const starting = errorOf(node.start())
@@ -67,7 +67,7 @@ describe('stop', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  test('waits no longer than two election timeouts for a transport that hangs, and closes the stores without it', async () => {
+  test('stop() waits at most two election timeouts for a hung transport, then closes the stores', async () => {
     const { node, clock, logStore, transport } = single()
     await node.start()
     await clock.run(0)
@@ -81,7 +81,7 @@ describe('stop', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  test('leaves no timer behind (H107)', async () => {
+  test('stop() leaves no timer running (H107)', async () => {
     const { node, clock } = single()
     await node.start()
     await clock.run(100)
@@ -90,7 +90,7 @@ describe('stop', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  test('works through Symbol.asyncDispose', async () => {
+  test('Symbol.asyncDispose stops the node', async () => {
     const { node } = single()
     await node.start()
     await node[Symbol.asyncDispose]()

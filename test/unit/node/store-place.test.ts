@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest'
 import { memoryStorage, MemoryNetwork, RaftError, RaftNode } from '../../../src/index.js'
 import { Counter } from '../../support/counter.js'
 
-test('a node logs the warnings about its log, and stops when another process took the place, though it writes nothing', async () => {
+test("a node logs its store's warnings, and fails with RAFT_LOCKED when it loses the lock, even while idle", async () => {
   let lose: (error: Error) => void = () => undefined
   const lost = new Promise<Error>((resolve) => {
     lose = resolve

@@ -54,8 +54,8 @@ class DamagedStore extends MemorySnapshotStore {
   }
 }
 
-describe('a restart', () => {
-  it('restores the snapshot, then applies what is behind it and nothing else', async () => {
+describe('restarting from a snapshot', () => {
+  it('a restart restores the snapshot, then applies only the entries after it', async () => {
     const stage = await new SnapshotStage({ snapshot: ALL }).start()
     await stage.propose(1, 2)
     const meta = await stage.settled(stage.node.takeSnapshot())
@@ -69,7 +69,7 @@ describe('a restart', () => {
     await stage.node.stop()
   })
 
-  it('skips what the trailing entries hold twice', async () => {
+  it('a restart does not reapply trailing entries that the snapshot already covers', async () => {
     const stage = await new SnapshotStage({ snapshot: KEEP }).start()
     await stage.propose(1, 2)
     await stage.settled(stage.node.takeSnapshot())
@@ -79,7 +79,7 @@ describe('a restart', () => {
     await stage.node.stop()
   })
 
-  it('serves from an empty log behind a snapshot, again and again', async () => {
+  it('a node restarts repeatedly from a snapshot with a fully compacted log', async () => {
     const stage = await new SnapshotStage({ snapshot: ALL }).start()
     await stage.propose(1, 2)
     await stage.settled(stage.node.takeSnapshot())
@@ -93,7 +93,7 @@ describe('a restart', () => {
     await stage.node.stop()
   })
 
-  it('answers takeSnapshot with the one that it began with while nothing else is applied', async () => {
+  it('takeSnapshot returns the snapshot that the node started from if nothing was applied since', async () => {
     const stage = new SnapshotStage({ snapshot: ALL, bootstrap: undefined })
     await put(stage.snapshotStore, { ...metaOf(5, 0), configuration: twoVoters() }, 1)
     await stage.start()
@@ -102,7 +102,7 @@ describe('a restart', () => {
     await stage.node.stop()
   })
 
-  it('goes on in log time where the snapshot ends, whatever the wall clock says (H127)', async () => {
+  it("log time resumes from the snapshot's timestamp, even if the wall clock is earlier (H127)", async () => {
     const stage = new SnapshotStage({ snapshot: ALL })
     await put(stage.snapshotStore, metaOf(5, 0), 1, 2)
     await stage.start()
@@ -114,7 +114,7 @@ describe('a restart', () => {
     await stage.node.stop()
   })
 
-  it('has the configuration of the snapshot, also without a bootstrap list', async () => {
+  it('a node takes its configuration from the snapshot, even without a bootstrap list', async () => {
     const stage = new SnapshotStage({ snapshot: ALL, bootstrap: undefined })
     await put(stage.snapshotStore, { ...metaOf(5, 0), configuration: twoVoters(), configurationIndex: 3 }, 1)
     const heard: unknown[] = []
@@ -126,8 +126,8 @@ describe('a restart', () => {
   })
 })
 
-describe('reconciliation at a start', () => {
-  it('resets a log that ends before the snapshot, in the write that raises the boot counter', async () => {
+describe('reconciling log and snapshot at startup', () => {
+  it('startup resets a log that ends before the snapshot, in the same write that increments the boot count', async () => {
     const logStore = new NotedLogStore()
     const stage = await new SnapshotStage({ snapshot: KEEP }, { logStore }).start()
     await stage.propose(1, 2)
@@ -145,7 +145,7 @@ describe('reconciliation at a start', () => {
     await stage.node.stop()
   })
 
-  it('resets a log that holds another entry where the snapshot ends', async () => {
+  it("startup resets a log that has a conflicting entry at the snapshot's last index", async () => {
     const logStore = new MemoryLogStore()
     await logStore.open()
     const data = Uint8Array.of(5)
@@ -160,7 +160,7 @@ describe('reconciliation at a start', () => {
     await stage.node.stop()
   })
 
-  it('keeps a log that holds the last entry of the snapshot, and what is behind it', async () => {
+  it("startup keeps a log that contains the snapshot's last entry, including the entries after it", async () => {
     const logStore = new NotedLogStore()
     const stage = await new SnapshotStage({ snapshot: KEEP }, { logStore }).start()
     await stage.propose(1, 2, 3)
@@ -175,22 +175,27 @@ describe('reconciliation at a start', () => {
     await stage.node.stop()
   })
 
-  it.each(['none', 'an older one'])('refuses a log that begins behind the latest snapshot: %s', async (which) => {
-    const stage = await new SnapshotStage({ snapshot: ALL }).start()
-    await stage.propose(1, 2)
-    await stage.settled(stage.node.takeSnapshot())
-    await stage.node.stop()
-    const snapshotStore = new MemorySnapshotStore()
-    if (which !== 'none') await put(snapshotStore, metaOf(2, 1), 1)
-    const again = new SnapshotStage({}, { logStore: stage.logStore, snapshotStore })
-    const error = await errorOf(again.node.start())
-    expect(error).toMatchObject({ code: 'RAFT_CORRUPTION' })
-    expect(error.message).toContain('the log begins at index 4')
-    expect(error.message).toMatch(/to bring it back, remove the member, and add it again with a new, empty directory$/)
-    expect(again.machine.restored).toEqual([])
-  })
+  it.each(['none', 'an older one'])(
+    'startup fails with RAFT_CORRUPTION on a gap between the snapshot (%s) and the log',
+    async (which) => {
+      const stage = await new SnapshotStage({ snapshot: ALL }).start()
+      await stage.propose(1, 2)
+      await stage.settled(stage.node.takeSnapshot())
+      await stage.node.stop()
+      const snapshotStore = new MemorySnapshotStore()
+      if (which !== 'none') await put(snapshotStore, metaOf(2, 1), 1)
+      const again = new SnapshotStage({}, { logStore: stage.logStore, snapshotStore })
+      const error = await errorOf(again.node.start())
+      expect(error).toMatchObject({ code: 'RAFT_CORRUPTION' })
+      expect(error.message).toContain('the log begins at index 4')
+      expect(error.message).toMatch(
+        /to bring it back, remove the member, and add it again with a new, empty directory$/,
+      )
+      expect(again.machine.restored).toEqual([])
+    },
+  )
 
-  it('refuses a snapshot of a term that the log store never heard of', async () => {
+  it("startup fails with RAFT_CORRUPTION if the snapshot's term is higher than the stored currentTerm", async () => {
     const stage = await new SnapshotStage().start()
     await stage.propose(1)
     await stage.node.stop()
@@ -200,36 +205,42 @@ describe('reconciliation at a start', () => {
   })
 })
 
-describe('a damaged snapshot', () => {
-  it.each(['latest', 'content'] as const)('(%s) stops a start whose log begins behind it', async (damage) => {
-    const snapshotStore = new DamagedStore()
-    const stage = await new SnapshotStage({ snapshot: ALL }, { snapshotStore }).start()
-    await stage.propose(1, 2)
-    await stage.settled(stage.node.takeSnapshot())
-    await stage.node.stop()
-    snapshotStore.damage = damage
-    stage.make()
-    expect(await errorOf(stage.node.start())).toMatchObject({ code: 'RAFT_CORRUPTION' })
-    expect(stage.machine.values).toEqual([])
-  })
-
-  it.each(['latest', 'content'] as const)('(%s) is replaced by the whole log where there is one', async (damage) => {
-    const snapshotStore = new DamagedStore()
-    const stage = await new SnapshotStage({ snapshot: KEEP }, { snapshotStore }).start()
-    await stage.propose(1, 2)
-    await stage.settled(stage.node.takeSnapshot())
-    snapshotStore.damage = damage
-    await stage.restart()
-    expect(stage.machine.values).toEqual([1, 2])
-    expect(stage.said('Snapshot damaged, replaying the whole log')).toHaveLength(1)
-    snapshotStore.damage = 'none'
-    const meta = await stage.settled(stage.node.takeSnapshot())
-    expect(meta.lastIncludedIndex).toBe(4)
-    await stage.node.stop()
-  })
+describe('a corrupt snapshot at startup', () => {
+  it.each(['latest', 'content'] as const)(
+    'a corrupt snapshot (%s) fails the start if the log was compacted',
+    async (damage) => {
+      const snapshotStore = new DamagedStore()
+      const stage = await new SnapshotStage({ snapshot: ALL }, { snapshotStore }).start()
+      await stage.propose(1, 2)
+      await stage.settled(stage.node.takeSnapshot())
+      await stage.node.stop()
+      snapshotStore.damage = damage
+      stage.make()
+      expect(await errorOf(stage.node.start())).toMatchObject({ code: 'RAFT_CORRUPTION' })
+      expect(stage.machine.values).toEqual([])
+    },
+  )
 
   it.each(['latest', 'content'] as const)(
-    '(%s) keeps the log until a newer one is there, whatever is taken while the log is replayed (H53, H60)',
+    'a node with a corrupt snapshot (%s) replays the whole log if it is still complete',
+    async (damage) => {
+      const snapshotStore = new DamagedStore()
+      const stage = await new SnapshotStage({ snapshot: KEEP }, { snapshotStore }).start()
+      await stage.propose(1, 2)
+      await stage.settled(stage.node.takeSnapshot())
+      snapshotStore.damage = damage
+      await stage.restart()
+      expect(stage.machine.values).toEqual([1, 2])
+      expect(stage.said('Snapshot damaged, replaying the whole log')).toHaveLength(1)
+      snapshotStore.damage = 'none'
+      const meta = await stage.settled(stage.node.takeSnapshot())
+      expect(meta.lastIncludedIndex).toBe(4)
+      await stage.node.stop()
+    },
+  )
+
+  it.each(['latest', 'content'] as const)(
+    'with a corrupt snapshot (%s), the log is not compacted until a snapshot with a higher index exists (H53, H60)',
     async (damage) => {
       const snapshotStore = new DamagedStore()
       const logStore = new MemoryLogStore()
@@ -260,7 +271,7 @@ describe('a damaged snapshot', () => {
     },
   )
 
-  it('is told from a state machine that can not restore', async () => {
+  it('a failing restore() is reported as RAFT_STATE_MACHINE, not as a corrupt snapshot', async () => {
     const stage = await new SnapshotStage({ snapshot: KEEP }).start()
     await stage.propose(1)
     await stage.settled(stage.node.takeSnapshot())
@@ -276,7 +287,7 @@ describe('a damaged snapshot', () => {
     await stage.node.stop()
   })
 
-  it('is not taken for whole by a state machine that swallows the failure', async () => {
+  it('startup fails on a corrupt snapshot even if restore() swallows the read error', async () => {
     const snapshotStore = new DamagedStore()
     const stage = await new SnapshotStage({ snapshot: KEEP }, { snapshotStore }).start()
     await stage.propose(1)
@@ -295,7 +306,7 @@ describe('a damaged snapshot', () => {
     expect(await errorOf(stage.node.start())).toMatchObject({ code: 'RAFT_STATE_MACHINE' })
   })
 
-  it('is not taken for sound by a state machine that does not read to its end', async () => {
+  it('startup fails on a corrupt snapshot even if restore() does not read to the end', async () => {
     const snapshotStore = new DamagedStore()
     const stage = await new SnapshotStage({ snapshot: KEEP }, { snapshotStore }).start()
     await stage.propose(1)

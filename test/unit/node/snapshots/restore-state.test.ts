@@ -7,7 +7,7 @@ import { ManualClock, settle } from '../../../support/test-cluster.js'
 const meta = { lastIncludedIndex: 7, lastIncludedTerm: 1, lastIncludedTimestamp: 0, configurationIndex: 1 }
 const snapshot = { meta, sizeBytes: 0, async *read() {} } as unknown as StoredSnapshot
 
-it('is told of after 20 s, then after twice as long each time, and no more once it is done', async () => {
+it('a slow restore is logged after 20 s, then at doubling intervals until it finishes', async () => {
   const clock = new ManualClock()
   const lines: unknown[] = []
   const nothing = () => undefined

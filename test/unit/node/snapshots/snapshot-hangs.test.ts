@@ -8,7 +8,7 @@ const POLICY = { everyEntries: 3, everyBytes: Number.POSITIVE_INFINITY, trailing
 describe('a snapshot that hangs', () => {
   const hang = (): Promise<void> => new Promise(() => undefined)
 
-  it('is given up when no chunk has come for too long, and a later one lets the log forget', async () => {
+  it('a snapshot is abandoned when no chunk arrives in time, and a retry compacts the log', async () => {
     const stage = await new SnapshotStage({ snapshot: POLICY }).start()
     stage.machine.onChunk = (at) => (at === 1 ? hang() : undefined)
     await stage.propose(1, 2)
@@ -28,7 +28,7 @@ describe('a snapshot that hangs', () => {
     await stage.node.stop()
   })
 
-  it('lets apply go on when it hangs before its first chunk', async () => {
+  it('applying resumes once a snapshot that hangs before its first chunk is abandoned', async () => {
     const stage = await new SnapshotStage({ snapshot: POLICY }).start()
     stage.machine.onSnapshot = () => new Promise(() => undefined)
     await stage.propose(1, 2)
@@ -42,7 +42,7 @@ describe('a snapshot that hangs', () => {
     await stage.node.stop()
   })
 
-  it('is told from one that is slow: each chunk has its time, and twice as much after each that had too little', async () => {
+  it('a slow snapshot succeeds, because the timeout is per chunk and doubles after each expiry', async () => {
     const stage = await new SnapshotStage({ snapshot: POLICY }).start()
     const { clock, machine } = stage
     let chunkMs = CHUNK_PATIENCE_MS - 500
@@ -57,7 +57,7 @@ describe('a snapshot that hangs', () => {
     await stage.node.stop()
   })
 
-  it('is not taken for one because the process stood still (H105)', async () => {
+  it('a process pause is not mistaken for a hung snapshot (H105)', async () => {
     const stage = await new SnapshotStage({ snapshot: POLICY }).start()
     let open = (): void => undefined
     const opened = new Promise<void>((resolve) => {

@@ -21,29 +21,29 @@ function rests(entriesPerPiece: number, { pieces = 100, tookMs = 4 } = {}): numb
 }
 
 describe('SnapshotPace', () => {
-  it('rests longer than it works while entries are applied', () => {
+  it('SnapshotPace pauses longer than it writes while entries are being applied', () => {
     expect(new Set(rests(10))).toEqual(new Set([8]))
   })
 
-  it('does not rest on a node that has nothing else to do', () => {
+  it('SnapshotPace does not pause on an idle node', () => {
     expect(new Set(rests(0))).toEqual(new Set([0]))
   })
 
-  it('does not rest while the log grows half as fast as the snapshot', () => {
+  it('SnapshotPace does not pause while the log grows at least half as fast as the snapshot', () => {
     const entries = PIECE / 2 / (100 + 256)
     expect(new Set(rests(Math.ceil(entries)))).toEqual(new Set([0]))
     expect(new Set(rests(Math.floor(entries)))).toEqual(new Set([8]))
   })
 
-  it('does not wait long for a disk that hung', () => {
+  it('SnapshotPace caps the pause after a stalled write', () => {
     expect(rests(1, { pieces: 1, tookMs: 10_000 })).toEqual([20])
   })
 
-  it('goes on at once after a chunk that took no time', () => {
+  it('SnapshotPace does not pause after a chunk that was written almost instantly', () => {
     expect(rests(1, { tookMs: 0.01, pieces: 50 })).toEqual(new Array(50).fill(0))
   })
 
-  it('works at full speed again when the node has been quiet for a while', () => {
+  it('SnapshotPace returns to full speed once the node has been idle for a while', () => {
     const applied = { appliedIndex: 1, appliedBytes: 0 }
     const pace = new SnapshotPace(applied, 0)
     applied.appliedIndex = 2

@@ -59,20 +59,20 @@ class Stage {
   }
 }
 
-describe('the reception of snapshots', () => {
-  it('ignores a late chunk of an earlier transfer of the same leader (H56)', async () => {
+describe('SnapshotReception', () => {
+  it('SnapshotReception ignores a late chunk from an earlier transfer by the same leader (H56)', async () => {
     const stage = new Stage()
     await stage.take(chunk(9, 2, 0), chunk(5, 1, 0), chunk(9, 2, 1))
     expect(stage.offsets).toEqual([1, 2])
   })
 
-  it('begins anew with another snapshot of a newer transfer, and goes on with the same one', async () => {
+  it('a newer transfer resumes a partial snapshot if it is the same snapshot, and restarts otherwise', async () => {
     const stage = new Stage()
     await stage.take(chunk(5, 1, 0), chunk(5, 2, 1), chunk(9, 3, 0))
     expect(stage.offsets).toEqual([1, 2, 1])
   })
 
-  it('asks the core at the end, and installs or drops what it has as the core says', async () => {
+  it('SnapshotReception installs or discards a complete snapshot as the core decides', async () => {
     for (const decision of ['install', 'discard'] as const) {
       const stage = new Stage()
       await stage.take(chunk(9, 1, 0), chunk(9, 1, 1), chunk(9, 1, 2))
@@ -86,7 +86,7 @@ describe('the reception of snapshots', () => {
     }
   })
 
-  it('keeps all of it when the core can not decide, and asks again with the next chunk', async () => {
+  it("SnapshotReception keeps a complete snapshot on 'keep', and asks the core again at the next chunk", async () => {
     const stage = new Stage()
     await stage.take(chunk(9, 1, 0), chunk(9, 1, 1), chunk(9, 1, 2))
     stage.reception.decide('keep')
@@ -95,14 +95,17 @@ describe('the reception of snapshots', () => {
     expect(asked).toMatchObject([{ source: { transfer: 1 } }, { source: { transfer: 2 } }])
   })
 
-  it.each([-1, 0, 1])('holds chunks up to its bound: %i beyond', async (beyond) => {
-    const stage = new Stage()
-    // The first one is taken in hand at once.
-    await stage.take(chunk(5, 1, 3), ...Array.from({ length: MAX_WAITING_CHUNKS + beyond }, () => chunk(5, 1, 3)))
-    expect(stage.offsets.length).toBe(Math.min(MAX_WAITING_CHUNKS, 1 + MAX_WAITING_CHUNKS + beyond))
-  })
+  it.each([-1, 0, 1])(
+    'SnapshotReception queues up to MAX_WAITING_CHUNKS chunks and drops the rest (limit offset %i)',
+    async (beyond) => {
+      const stage = new Stage()
+      // The first one is taken in hand at once.
+      await stage.take(chunk(5, 1, 3), ...Array.from({ length: MAX_WAITING_CHUNKS + beyond }, () => chunk(5, 1, 3)))
+      expect(stage.offsets.length).toBe(Math.min(MAX_WAITING_CHUNKS, 1 + MAX_WAITING_CHUNKS + beyond))
+    },
+  )
 
-  it('takes nothing after it was closed, and leaves what came to the store', async () => {
+  it('SnapshotReception accepts no chunks after close(), and leaves the partial snapshot in the store', async () => {
     const stage = new Stage()
     await stage.take(chunk(5, 1, 0))
     stage.reception.close()

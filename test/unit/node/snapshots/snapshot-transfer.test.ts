@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest'
 import { WINDOW_CHUNKS } from '../../../../src/node/snapshots/snapshot-streams.js'
 import { TransferStage } from '../transfer-stage.js'
 
-describe('a follower whose entries are gone', () => {
-  it('is brought up by a snapshot and the entries behind it, while writes go on', async () => {
+describe('a follower that needs compacted entries', () => {
+  it('a follower catches up from a snapshot and the entries after it while writes continue', async () => {
     const stage = await new TransferStage().start()
     const id = await stage.leaveBehind()
     const { node, machine, lines, installed } = await stage.startNode(id)
@@ -21,7 +21,7 @@ describe('a follower whose entries are gone', () => {
     expect(sending[0]?.fields).toMatchObject({ peer: id, index: installed[0]?.lastIncludedIndex })
   })
 
-  it('is shown in state snapshot by the leader meanwhile', async () => {
+  it("the leader's status shows a peer in state 'snapshot' during a transfer", async () => {
     const stage = await new TransferStage().start()
     const id = await stage.leaveBehind()
     stage.meddle((message) => (message.type === 'installSnapshotResponse' ? null : undefined))
@@ -33,7 +33,7 @@ describe('a follower whose entries are gone', () => {
     await stage.converge()
   })
 
-  it('starts from that snapshot the next time', async () => {
+  it('a follower restarts from the snapshot that it installed', async () => {
     const stage = await new TransferStage().start()
     const id = await stage.leaveBehind()
     await stage.startNode(id)
@@ -49,28 +49,31 @@ describe('a follower whose entries are gone', () => {
     { distance: 'near', latencyMs: 1, window: 1 },
     { distance: 'at some distance', latencyMs: 13, window: 2 },
     { distance: 'far', latencyMs: 40, window: WINDOW_CHUNKS },
-  ])('has $window chunks under way to one that is $distance, one byte each here', async ({ latencyMs, window }) => {
-    const stage = await new TransferStage({ everyEntries: 25 }).start()
-    const id = await stage.leaveBehind()
-    stage.network.latencyMs = latencyMs
-    let answered = 0
-    let most = 0
-    stage.meddle((message) => {
-      if (message.type === 'installSnapshotResponse') answered = Math.max(answered, message.offset)
-      if (message.type === 'installSnapshot' && message.chunk.length > 0) {
-        most = Math.max(most, message.offset + message.chunk.length - answered)
-      }
-      return undefined
-    })
-    await stage.startNode(id)
-    await stage.converge()
-    expect(most).toBe(window)
-    for (const { chunk } of stage.chunksTo(id)) expect(chunk).toHaveLength(1)
-  })
+  ])(
+    'the leader keeps $window one-byte chunks in flight to a follower that is $distance',
+    async ({ latencyMs, window }) => {
+      const stage = await new TransferStage({ everyEntries: 25 }).start()
+      const id = await stage.leaveBehind()
+      stage.network.latencyMs = latencyMs
+      let answered = 0
+      let most = 0
+      stage.meddle((message) => {
+        if (message.type === 'installSnapshotResponse') answered = Math.max(answered, message.offset)
+        if (message.type === 'installSnapshot' && message.chunk.length > 0) {
+          most = Math.max(most, message.offset + message.chunk.length - answered)
+        }
+        return undefined
+      })
+      await stage.startNode(id)
+      await stage.converge()
+      expect(most).toBe(window)
+      for (const { chunk } of stage.chunksTo(id)) expect(chunk).toHaveLength(1)
+    },
+  )
 })
 
-describe('a transfer', () => {
-  it('goes on where it was when its messages were lost for a while', async () => {
+describe('a snapshot transfer', () => {
+  it('a snapshot transfer resumes at its offset after a period of message loss', async () => {
     const stage = await new TransferStage({ everyEntries: 25 }).start()
     const id = await stage.leaveBehind()
     await stage.startNode(id)
@@ -85,7 +88,7 @@ describe('a transfer', () => {
     expect(new Set(stage.chunksTo(id).map(({ transfer }) => transfer)).size).toBe(1)
   })
 
-  it('goes on where it is in chunks of another size, when that is changed', async () => {
+  it('a snapshot transfer continues at its offset when snapshotChunkBytes is changed', async () => {
     const stage = await new TransferStage({ everyEntries: 25 }).start()
     const id = await stage.leaveBehind(500)
     const { machine, installed } = await stage.startNode(id)
@@ -110,7 +113,7 @@ describe('a transfer', () => {
     }
   })
 
-  it('goes on where it was when the receiver was restarted', async () => {
+  it('a snapshot transfer resumes at its offset after the receiver restarts', async () => {
     const stage = await new TransferStage({ everyEntries: 25 }).start()
     const id = await stage.leaveBehind()
     await stage.startNode(id)
@@ -125,7 +128,7 @@ describe('a transfer', () => {
     expect(machine.values).toHaveLength(30)
   })
 
-  it('is begun anew by the next leader, and chunks of the first one that come late change nothing (H56)', async () => {
+  it('a new leader restarts a snapshot transfer, and late chunks from the old leader have no effect (H56)', async () => {
     const stage = await new TransferStage({ everyEntries: 25 }).start()
     const id = await stage.leaveBehind()
     const { installed } = await stage.startNode(id)
@@ -140,7 +143,7 @@ describe('a transfer', () => {
     expect(installed).toHaveLength(1)
   })
 
-  it('sends nothing twice to a disk that is slow, however often it asks meanwhile', async () => {
+  it('the leader sends no chunk twice to a follower with a slow disk, however often it probes', async () => {
     const stage = await new TransferStage({ everyEntries: 25 }).start()
     const id = await stage.leaveBehind()
     const store = stage.snapshotStores.get(id)!
@@ -164,7 +167,7 @@ describe('a transfer', () => {
     expect(questions.length).toBeGreaterThan(3)
   })
 
-  it('survives chunks that come twice and out of order', async () => {
+  it('a snapshot transfer tolerates duplicated and reordered chunks', async () => {
     const stage = await new TransferStage().start()
     const id = await stage.leaveBehind()
     let count = 0
@@ -182,7 +185,7 @@ describe('a transfer', () => {
     expect(installed).toHaveLength(1)
   })
 
-  it('that is not wanted any more lets the snapshot go', async () => {
+  it('the leader stops a snapshot transfer to an unreachable follower, which catches up after reconnecting', async () => {
     const stage = await new TransferStage({ everyEntries: 25 }).start()
     const id = await stage.leaveBehind()
     await stage.startNode(id)
@@ -197,8 +200,8 @@ describe('a transfer', () => {
   })
 })
 
-describe('a snapshot that was damaged', () => {
-  it('on its way, in one chunk, is asked for again from there, and nothing else', async () => {
+describe('a corrupt snapshot in a transfer', () => {
+  it('a chunk corrupted in transit is dropped and resent without restarting the transfer', async () => {
     const stage = await new TransferStage({ everyEntries: 25 }).start()
     const id = await stage.leaveBehind()
     let isDone = false
@@ -214,7 +217,7 @@ describe('a snapshot that was damaged', () => {
     expect(new Set(stage.chunksTo(id).map(({ transfer }) => transfer)).size).toBe(1)
   })
 
-  it('and fails its digest replaces nothing; the leader is told, and the next transfer begins anew', async () => {
+  it('a snapshot with a wrong digest is not installed, the leader is notified, and a new transfer starts', async () => {
     const stage = await new TransferStage({ everyEntries: 25 }).start()
     const id = await stage.leaveBehind()
     let isWrong = true
@@ -239,7 +242,7 @@ describe('a snapshot that was damaged', () => {
     expect(new Set(stage.chunksTo(id).map(({ transfer }) => transfer)).size).toBeGreaterThan(1)
   })
 
-  it('at the leader is said by it, and it takes another one', async () => {
+  it('a leader whose own snapshot is corrupt logs it and takes a new one to send', async () => {
     const stage = await new TransferStage({ everyEntries: 25 }).start()
     const id = await stage.leaveBehind()
     const { leader } = stage
@@ -264,31 +267,34 @@ describe('a snapshot that was damaged', () => {
 })
 
 describe('a receiver that crashes', () => {
-  it.each(['between commit and reset', 'between reset and restore'])('%s begins behind the snapshot', async (when) => {
-    const stage = await new TransferStage().start()
-    const id = await stage.leaveBehind()
-    const logStore = stage.logStores.get(id)!
-    const write = logStore.write.bind(logStore)
-    logStore.write = async (batch) => {
-      if (batch.resetTo !== undefined && when === 'between commit and reset') throw new Error('power cut')
-      await write(batch)
-    }
-    const { machine, node } = await stage.startNode(id)
-    machine.restore = async () => {
-      throw new Error('power cut')
-    }
-    await stage.until(() => node.status().role === 'failed')
-    await stage.clock.run(10)
-    logStore.write = write
-    const restarted = await stage.startNode(id)
-    await stage.converge()
-    expect(restarted.machine.restored).toHaveLength(1)
-    expect(restarted.installed).toEqual([])
-  })
+  it.each(['between commit and reset', 'between reset and restore'])(
+    'a follower that crashes %s restarts from the received snapshot',
+    async (when) => {
+      const stage = await new TransferStage().start()
+      const id = await stage.leaveBehind()
+      const logStore = stage.logStores.get(id)!
+      const write = logStore.write.bind(logStore)
+      logStore.write = async (batch) => {
+        if (batch.resetTo !== undefined && when === 'between commit and reset') throw new Error('power cut')
+        await write(batch)
+      }
+      const { machine, node } = await stage.startNode(id)
+      machine.restore = async () => {
+        throw new Error('power cut')
+      }
+      await stage.until(() => node.status().role === 'failed')
+      await stage.clock.run(10)
+      logStore.write = write
+      const restarted = await stage.startNode(id)
+      await stage.converge()
+      expect(restarted.machine.restored).toHaveLength(1)
+      expect(restarted.installed).toEqual([])
+    },
+  )
 })
 
-describe('what waits while a snapshot jumps past it', () => {
-  it('a proposal of an earlier leadership is unknown', async () => {
+describe('pending calls when a snapshot is installed', () => {
+  it("a former leader's proposal has outcome 'unknown' when an installed snapshot covers its index", async () => {
     const stage = await new TransferStage().start()
     const { id, node } = stage.leader
     stage.network.isolate(id)
@@ -308,7 +314,7 @@ describe('what waits while a snapshot jumps past it', () => {
     expect(stage.member(id).installed).toHaveLength(1)
   })
 
-  it('a read runs when it is there, on the new state, and no query before', async () => {
+  it('a read waits for a running restore and sees the restored state', async () => {
     const stage = await new TransferStage().start()
     const id = await stage.leaveBehind()
     const { node, machine } = await stage.startNode(id)

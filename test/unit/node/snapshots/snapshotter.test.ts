@@ -45,7 +45,7 @@ class FailingStore extends MemorySnapshotStore {
 }
 
 describe('takeSnapshot', () => {
-  it('takes an iterator that answers without promises, as those of arrays do', async () => {
+  it('takeSnapshot accepts an async iterable whose next() returns plain results, as an array iterator does', async () => {
     const stage = await new SnapshotStage({ snapshot: { ...NEVER, everyEntries: 3 } }).start()
     const list = [Uint8Array.of(7), Uint8Array.of(8)]
     const chunks = { [Symbol.asyncIterator]: () => list[Symbol.iterator]() } as unknown as AsyncIterable<Uint8Array>
@@ -56,7 +56,7 @@ describe('takeSnapshot', () => {
     await stage.node.stop()
   })
 
-  it('resolves when the snapshot is durable, with what it stands for', async () => {
+  it("takeSnapshot resolves with the snapshot's metadata once it is durable", async () => {
     const stage = await new SnapshotStage({ snapshot: NEVER }).start()
     await stage.propose(1, 2, 3)
     const events: unknown[] = []
@@ -77,7 +77,7 @@ describe('takeSnapshot', () => {
     await stage.node.stop()
   })
 
-  it('answers with the one that holds everything already', async () => {
+  it('takeSnapshot returns the existing snapshot if nothing was applied since', async () => {
     const stage = await new SnapshotStage({ snapshot: NEVER }).start()
     await stage.propose(1)
     const first = await stage.settled(stage.node.takeSnapshot())
@@ -86,7 +86,7 @@ describe('takeSnapshot', () => {
     await stage.node.stop()
   })
 
-  it('waits for the one under way, and for another when more was applied since it began', async () => {
+  it('takeSnapshot joins a snapshot in progress, or takes another if entries were applied since it began', async () => {
     const stage = await new SnapshotStage({ snapshot: NEVER }).start()
     await stage.propose(1)
     const { opened, open } = gate()
@@ -105,7 +105,7 @@ describe('takeSnapshot', () => {
     await stage.node.stop()
   })
 
-  it('waits until something is applied, within its deadline', async () => {
+  it('takeSnapshot waits for a first applied entry, until its timeout or stop()', async () => {
     const stage = new SnapshotStage({ snapshot: NEVER, bootstrap: undefined })
     await stage.start()
     const call = errorOf(stage.node.takeSnapshot({ timeoutMs: 50 }))
@@ -117,7 +117,7 @@ describe('takeSnapshot', () => {
     expect(await errorOf(stage.node.takeSnapshot())).toMatchObject({ code: 'RAFT_STOPPED' })
   })
 
-  it('takes as many calls as its bound, and no more', async () => {
+  it('takeSnapshot fails with RAFT_OVERLOADED beyond MAX_SNAPSHOT_CALLS pending calls', async () => {
     const stage = new SnapshotStage({ snapshot: NEVER, bootstrap: undefined })
     await stage.start()
     const calls = Array.from({ length: MAX_SNAPSHOT_CALLS }, () => errorOf(stage.node.takeSnapshot()))
@@ -126,7 +126,7 @@ describe('takeSnapshot', () => {
     for (const error of await Promise.all(calls)) expect(error).toMatchObject({ code: 'RAFT_STOPPED' })
   })
 
-  it('refuses options that it does not know, and a signal that was aborted before', async () => {
+  it('takeSnapshot rejects unknown options and an already aborted signal', async () => {
     const stage = await new SnapshotStage({ snapshot: NEVER }).start()
     const wrong = { deadline: 1 } as object
     expect(await errorOf(stage.node.takeSnapshot(wrong))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
@@ -136,8 +136,8 @@ describe('takeSnapshot', () => {
   })
 })
 
-describe('a snapshot under way', () => {
-  it('holds the state as of its first pull; apply goes on while its chunks are pulled (H52)', async () => {
+describe('a snapshot in progress', () => {
+  it('a snapshot has the state as of its first pull, and applying continues while its chunks are read (H52)', async () => {
     const stage = await new SnapshotStage({ snapshot: NEVER }).start()
     await stage.propose(1, 2)
     const { opened, open } = gate()
@@ -153,7 +153,7 @@ describe('a snapshot under way', () => {
     await stage.node.stop()
   })
 
-  it('keeps the next apply waiting until a checkpoint is taken, and pulls in the turn in which it is', async () => {
+  it('an async snapshot() blocks the next apply until it resolves, and its first chunk is pulled in that turn', async () => {
     const stage = await new SnapshotStage({ snapshot: NEVER }).start()
     await stage.propose(1)
     const { opened, open } = gate()
@@ -176,7 +176,7 @@ describe('a snapshot under way', () => {
     await stage.node.stop()
   })
 
-  it('does not begin while an entry is being applied', async () => {
+  it('a snapshot does not begin while an entry is being applied', async () => {
     class SlowList extends ByteList {
       gate = gate()
       override readonly apply = (command: Uint8Array): number => {
@@ -201,7 +201,7 @@ describe('a snapshot under way', () => {
     await stage.node.stop()
   })
 
-  it('is given up by stop, which lets the iterator and the sink go and does not wait for the state machine', async () => {
+  it('stop() abandons a snapshot in progress, closing its iterator and sink without waiting for the state machine', async () => {
     const store = new FailingStore()
     const stage = await new SnapshotStage({ snapshot: NEVER }, { snapshotStore: store }).start()
     await stage.propose(1)
@@ -218,8 +218,8 @@ describe('a snapshot under way', () => {
   })
 })
 
-describe('the policy', () => {
-  it('asks for a snapshot after so many entries, and keeps the trailing ones', async () => {
+describe('the snapshot policy', () => {
+  it('snapshot.everyEntries triggers a snapshot, and trailingEntries entries stay in the log', async () => {
     const stage = await new SnapshotStage({ snapshot: { everyEntries: 4, trailingEntries: 2 } }).start()
     await stage.propose(1, 2)
     expect(stage.node.status().snapshotIndex).toBe(0)
@@ -234,7 +234,7 @@ describe('the policy', () => {
     await stage.node.stop()
   })
 
-  it('asks for one after so many bytes of payload', async () => {
+  it('snapshot.everyBytes triggers a snapshot after that many payload bytes', async () => {
     const stage = await new SnapshotStage({ snapshot: { ...NEVER, everyBytes: 3 } }).start()
     await stage.propose(1, 2)
     expect(stage.node.status().snapshotIndex).toBe(0)
@@ -243,7 +243,7 @@ describe('the policy', () => {
     await stage.node.stop()
   })
 
-  it('asks for one by the default bytes where entries are turned off, and again when that failed and nothing follows', async () => {
+  it('the default everyBytes triggers a snapshot when everyEntries is off, and it is retried without new writes', async () => {
     const stage = await new SnapshotStage({ snapshot: { everyEntries: Number.POSITIVE_INFINITY } }).start()
     stage.machine.onSnapshot = () => raise('broken')
     const megabytes = Array.from({ length: 5 }, () => new Uint8Array(1024 * 1024))
@@ -256,7 +256,7 @@ describe('the policy', () => {
     await stage.node.stop()
   })
 
-  it('asks for one after an interval that differs from time to time, if anything was applied', async () => {
+  it('snapshot.everyMs triggers snapshots at jittered intervals, but only if entries were applied', async () => {
     const stage = await new SnapshotStage({ snapshot: { ...NEVER, everyMs: 1_000 } }).start()
     const takenAt: number[] = []
     stage.node.on('snapshot', () => takenAt.push(stage.clock.now()))
@@ -274,7 +274,7 @@ describe('the policy', () => {
     await stage.node.stop()
   })
 
-  it('keeps the whole log with infinitely many trailing entries', async () => {
+  it('trailingEntries: Infinity keeps the whole log', async () => {
     const stage = await new SnapshotStage({ snapshot: { everyEntries: 2, trailingEntries: Infinity } }).start()
     await stage.propose(1, 2, 3)
     expect(stage.node.status()).toMatchObject({ snapshotIndex: 4, firstIndex: 1 })
@@ -302,30 +302,33 @@ describe('a snapshot that fails', () => {
     ['the commit fails', (_, store) => (store.failsAt = 'commit'), 'RAFT_STORAGE'],
   ]
 
-  it.each(cases)('because %s: is warned of, forgets nothing, and stops nobody', async (_, breakIt, code) => {
-    const store = new FailingStore()
-    const stage = await new SnapshotStage({ snapshot: NEVER }, { snapshotStore: store }).start()
-    await stage.propose(1, 2)
-    breakIt(stage, store)
-    const failed = errorOf(stage.node.takeSnapshot())
-    await stage.clock.run(5)
-    expect(await failed).toMatchObject({ code, outcome: 'rejected' })
-    expect(stage.said('Snapshot failed')).toMatchObject([
-      { level: 'warn', fields: { code, retryMs: SNAPSHOT_RETRY_MS } },
-    ])
-    expect(stage.node.status()).toMatchObject({ snapshotIndex: 0, firstIndex: 1, role: 'leader' })
-    await stage.propose(3)
-    stage.machine.onSnapshot = null
-    stage.machine.onChunk = () => undefined
-    store.failsAt = null
-    const again = stage.node.takeSnapshot()
-    await stage.clock.run(5)
-    expect((await again).lastIncludedIndex).toBe(4)
-    expect(await stage.content()).toEqual([1, 2, 3])
-    await stage.node.stop()
-  })
+  it.each(cases)(
+    'when %s, the snapshot fails with a warning, the log is kept and the node keeps running',
+    async (_, breakIt, code) => {
+      const store = new FailingStore()
+      const stage = await new SnapshotStage({ snapshot: NEVER }, { snapshotStore: store }).start()
+      await stage.propose(1, 2)
+      breakIt(stage, store)
+      const failed = errorOf(stage.node.takeSnapshot())
+      await stage.clock.run(5)
+      expect(await failed).toMatchObject({ code, outcome: 'rejected' })
+      expect(stage.said('Snapshot failed')).toMatchObject([
+        { level: 'warn', fields: { code, retryMs: SNAPSHOT_RETRY_MS } },
+      ])
+      expect(stage.node.status()).toMatchObject({ snapshotIndex: 0, firstIndex: 1, role: 'leader' })
+      await stage.propose(3)
+      stage.machine.onSnapshot = null
+      stage.machine.onChunk = () => undefined
+      store.failsAt = null
+      const again = stage.node.takeSnapshot()
+      await stage.clock.run(5)
+      expect((await again).lastIncludedIndex).toBe(4)
+      expect(await stage.content()).toEqual([1, 2, 3])
+      await stage.node.stop()
+    },
+  )
 
-  it('is tried again later and later, as the policy asks', async () => {
+  it('a failed automatic snapshot is retried with exponential backoff, up to MAX_SNAPSHOT_RETRY_MS', async () => {
     const stage = await new SnapshotStage({ snapshot: { ...NEVER, everyEntries: 2 } }).start()
     stage.machine.onSnapshot = () => raise('broken')
     await stage.propose(1)
@@ -349,7 +352,7 @@ describe('a snapshot that fails', () => {
     await stage.node.stop()
   })
 
-  it('calls return on the iterator that it gives up', async () => {
+  it("a failed snapshot calls return() on the state machine's iterator and aborts the sink", async () => {
     const store = new FailingStore()
     const stage = await new SnapshotStage({ snapshot: NEVER }, { snapshotStore: store }).start()
     await stage.propose(1, 2)
