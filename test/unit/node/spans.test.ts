@@ -1,11 +1,11 @@
-// What a node tells instruments that take spans. Each message takes a millisecond, and a write none.
+// The spans that a node reports to its instrumentation. Each message takes 1 ms, and writes take no time.
 import type { Instrumentation } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { decodeHello, encodeHello } from '../../../src/codec/hello.js'
 import { SpanTree } from '../../support/span-tree.js'
 import { bytes, TestCluster } from '../../support/test-cluster.js'
 
-/** A cluster that has begun, whose nodes speak up to that version of the protocol as far as the others know. */
+/** Starts a traced cluster whose nodes announce protocol versions up to `maxVersion` to each other. */
 async function traced(maxVersion = 3) {
   let now = (): number => 0
   const tree = new SpanTree(() => now())

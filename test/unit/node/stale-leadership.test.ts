@@ -1,4 +1,4 @@
-// What was put out in the name of a leadership that ended within the same turn (H128).
+// Messages queued on behalf of a leadership that ends within the same turn (H128).
 import type { LogEntry } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
 import { bytes, TestCluster } from '../../support/test-cluster.js'
@@ -16,7 +16,7 @@ describe('a leader deposed in the turn in which it probes a peer', () => {
     const term = leader.status().currentTerm
     const [b = '', c = ''] = cluster.ids.filter((id) => id !== leader.id)
 
-    // b has the first command and can't say so, so the second one is held back; c has neither.
+    // 'b' has the first command but its acknowledgement is lost, so the second is held back. 'c' has neither.
     network.isLost = ({ to, message }) => message.type !== 'appendEntries' || to === c
     leader.propose(bytes(1), { timeoutMs: 60_000 }).catch(() => undefined)
     await clock.run(2)
@@ -25,7 +25,8 @@ describe('a leader deposed in the turn in which it probes a peer', () => {
     expect(leader.isLeader).toBe(true)
     expect(leader.status().lastIndex).toBe(3)
 
-    // Together arrive: an answer, for which b is asked what it has, and c's log of the next term, committed without both.
+    // Two messages arrive in one turn: a response that triggers a probe of 'b', and committed entries from 'c' in the
+    // next term that replace both commands.
     const sentBefore = network.sent.length
     network.inject(b, leader.id, {
       type: 'heartbeatResponse',
@@ -42,7 +43,7 @@ describe('a leader deposed in the turn in which it probes a peer', () => {
     await clock.run(0)
     expect(leader.status()).toMatchObject({ role: 'follower', currentTerm: term + 1, commitIndex: 3 })
 
-    // The old leadership knew of one committed entry, its no-op.
+    // In the old term only the no-op was committed.
     const later = network.sent.slice(sentBefore).map(({ message }) => message)
     const commits = later.flatMap((message) =>
       'leaderCommit' in message ? [[message.term, message.leaderCommit]] : [],

@@ -1,10 +1,10 @@
-// The rules of the state machine change on all nodes at one index, once every member can apply them.
+// The state machine version changes on all nodes at the same index, once every member supports it.
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { RaftStorage, StateMachine } from '../../../src/index.js'
 import { MemoryNetwork, memoryStorage, RaftNode, recoverCluster, restoreBackup } from '../../../src/index.js'
 import { bytes, TestCluster } from '../../support/test-cluster.js'
 
-/** Each command with the version that it was applied by. */
+/** Records each command with the version under which it was applied. */
 class Witness implements StateMachine<string, number> {
   readonly version: number | undefined
   seen: [command: string, version: number][] = []
@@ -29,7 +29,7 @@ class Witness implements StateMachine<string, number> {
   }
 }
 
-/** Asks for version 2 once it has seen a command. */
+/** Requests version 2 only after it has applied a command. */
 class Hesitant extends Witness {
   get wantedVersion(): number {
     return this.seen.length === 0 ? 1 : 2
@@ -80,13 +80,13 @@ describe('state machine versions', () => {
     const { node: leader } = await Promise.race(
       [a, b].map(({ node }) => node.waitFor(() => node.isLeader).then(() => ({ node }))),
     )
-    // Several rounds of questions and answers pass.
+    // Let several heartbeat rounds pass.
     for (let round = 0; round < 5; round++) await leader.read(() => null)
     expect((await a.node.propose('without c')).result).toBe(1)
     await make('c', 3).start()
     await a.node.waitFor(({ configuration }) => configuration.stateVersion === 2, { timeoutMs: 10_000 })
     expect((await a.node.propose('b holds it back')).result).toBe(2)
-    // Its leader, which would go further, says who doesn't.
+    // The leader, which supports version 3, shows which peer is holding it back.
     if (!a.node.isLeader) await a.node.transferLeadership('a')
     await a.node.waitFor(({ peers }) => peers.some(({ id, stateVersion }) => id === 'b' && stateVersion === 2))
     b.node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
@@ -99,7 +99,7 @@ describe('state machine versions', () => {
     onTestFinished(() => cluster.stop())
     for (const id of cluster.ids) cluster.make(id, { ...memoryStorage(), stateMachine: new Hesitant(2) as never })
     const { leader, followers } = await cluster.start()
-    // A node asks for versions only those whose hello it has seen.
+    // A node queries the versions only of peers whose hello it has received.
     const locals = cluster.ids.map((id) => cluster.network.local(id))
     for (const one of locals) for (const other of locals) if (one !== other) one.accept(other.hello)
     cluster.network.isolate(followers[0]?.id ?? '')

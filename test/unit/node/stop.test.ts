@@ -1,4 +1,4 @@
-// How a node ends: everything that it has begun, within a bound, whatever hangs.
+// Stopping a node shuts down everything that it started, within a time limit, even if something hangs.
 import type { RaftError } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { DEFAULTS } from '../../../src/node/options/options.js'

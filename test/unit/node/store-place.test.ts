@@ -1,4 +1,5 @@
-// What a log store knows of its place reaches whoever runs the node: warnings once at the start, a lost place at once.
+// What a log store reports about its location reaches the operator: warnings once at startup, and a lost lock
+// immediately.
 import { expect, test, vi } from 'vitest'
 import { memoryStorage, MemoryNetwork, RaftError, RaftNode } from '../../../src/index.js'
 import { Counter } from '../../support/counter.js'

@@ -1,5 +1,5 @@
-// Three voters over stores that outlive them, which compact their logs early and send snapshots byte by byte, so that a test
-// can stop, lose or change any chunk on its way.
+// Three voters that can restart on the same stores. They compact their logs early and send snapshots one byte per
+// chunk, so that a test can delay, drop or modify any chunk.
 import {
   decodeMessage,
   encodeMessage,
@@ -48,7 +48,7 @@ export class TransferStage {
     return { id, ...member }
   }
 
-  /** The first follower that runs. */
+  /** Id of the first running follower. */
   get followerId(): string {
     return [...this.members].find(([, { node }]) => !node.isLeader && node.status().role === 'follower')![0]
   }
@@ -59,7 +59,7 @@ export class TransferStage {
     return this
   }
 
-  /** A new life over the stores of `id`. */
+  /** Starts a new node on the stores of `id`. */
   async startNode(id: string): Promise<Member> {
     const machine = new ByteList()
     const lines: LogLine[] = []
@@ -84,7 +84,7 @@ export class TransferStage {
     return member
   }
 
-  /** Stops a follower, writes until the log no longer holds what it needs, and gives its id. */
+  /** Stops a follower, writes until the entries that it needs are compacted, and returns its id. */
   async leaveBehind(values = 30): Promise<string> {
     const id = this.followerId
     await this.stop(id)
@@ -101,7 +101,7 @@ export class TransferStage {
     await this.settled(this.leader.node.propose(Uint8Array.of(value)))
   }
 
-  /** Everybody who runs has applied what the leader has, and holds the same. */
+  /** Waits until every running node has applied the leader's whole log, and checks that their states match. */
   async converge(): Promise<void> {
     const { node, machine } = this.leader
     const running = () => [...this.members.values()].filter((member) => member.node.status().role !== 'stopped')
@@ -128,13 +128,13 @@ export class TransferStage {
     return promise
   }
 
-  /** Chunks that were sent to `id`, questions without bytes left out. */
+  /** Returns the chunks sent to `id`, excluding empty probes. */
   chunksTo(id: string): readonly InstallSnapshot[] {
     const messages = this.network.sent.filter(({ to }) => to === id).map(({ message }) => message)
     return messages.filter((message) => message.type === 'installSnapshot').filter(({ chunk }) => chunk.length > 0)
   }
 
-  /** What matches is lost, and something else comes in its place where `change` gives it. */
+  /** Intercepts messages. `change` returns undefined to deliver a message, null to drop it, or a replacement. */
   meddle(change: (message: Message, sent: Sent) => Message | null | undefined): void {
     this.network.isLost = (sent) => {
       const changed = change(sent.message, sent)

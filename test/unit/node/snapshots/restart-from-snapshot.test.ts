@@ -1,5 +1,5 @@
-// A start over stores that hold a snapshot: state machine, log, log time and configuration go on from it, and
-// what can't be true is refused.
+// Starting on stores that contain a snapshot: the state machine, log, log time and configuration resume from it, and
+// inconsistent stores are rejected.
 import { MemoryLogStore, MemorySnapshotStore, type LogWrite, type SnapshotMeta, type StoredSnapshot } from 'helios-raft'
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
@@ -19,14 +19,14 @@ const metaOf = (lastIncludedIndex: number, lastIncludedTerm: number): SnapshotMe
   configurationIndex: 0,
 })
 
-/** A snapshot as another node would have sent it. */
+/** Stores a snapshot as if another node had sent it. */
 async function put(store: MemorySnapshotStore, meta: SnapshotMeta, ...values: number[]): Promise<void> {
   const sink = await store.create(meta)
   for (const value of values) await sink.write(Uint8Array.of(value))
   await sink.commit()
 }
 
-/** Notes what is written, and whether a write comes before the state machine was restored. */
+/** A log store that records every write. */
 class NotedLogStore extends MemoryLogStore {
   readonly writes: LogWrite[] = []
 
@@ -36,7 +36,7 @@ class NotedLogStore extends MemoryLogStore {
   }
 }
 
-/** Its latest snapshot is damaged, in its header or in its content. */
+/** A snapshot store whose latest snapshot can be made corrupt, in its header or in its content. */
 class DamagedStore extends MemorySnapshotStore {
   damage: 'none' | 'latest' | 'content' = 'none'
 
@@ -300,7 +300,7 @@ describe('a corrupt snapshot at startup', () => {
       try {
         for await (const chunk of chunks) machine.values.push(...chunk)
       } catch {
-        // As if that were the end.
+        // Treat the error as the end of the stream.
       }
     }
     expect(await errorOf(stage.node.start())).toMatchObject({ code: 'RAFT_STATE_MACHINE' })

@@ -1,4 +1,4 @@
-// A state machine that takes long to restore a snapshot: nothing goes on without it, but the log tells of it.
+// A state machine that is slow to restore a snapshot. The node has to wait for it, but logs warnings.
 import { expect, it } from 'vitest'
 import type { StoredSnapshot } from '../../../../src/interfaces/snapshot-store.js'
 import { restore } from '../../../../src/node/snapshots/restore-state.js'

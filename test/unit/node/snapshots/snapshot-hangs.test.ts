@@ -1,4 +1,5 @@
-// A state machine that never ends its snapshot, or is only slow: when it is given up, and that the log is compacted all the same later.
+// A state machine whose snapshot hangs or is merely slow: when the node abandons it, and that the log is still
+// compacted later.
 import { describe, expect, it } from 'vitest'
 import { CHUNK_PATIENCE_MS, SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
 import { SnapshotStage } from '../snapshot-stage.js'

@@ -1,10 +1,10 @@
-// How a snapshot shares the disk and the processor with other work of the node.
+// How writing a snapshot shares the disk and the CPU with the node's other work.
 import { describe, expect, it } from 'vitest'
 import { SnapshotPace } from '../../../../src/node/snapshots/snapshot-pace.js'
 
 const PIECE = 512 * 1024
 
-/** A disk that takes so long for each piece, and entries that are applied meanwhile. */
+/** Returns the pause after each chunk, on a disk that takes `tookMs` per chunk while entries are being applied. */
 function rests(entriesPerPiece: number, { pieces = 100, tookMs = 4 } = {}): number[] {
   const applied = { appliedIndex: 1_000, appliedBytes: 1_000_000 }
   let now = 5

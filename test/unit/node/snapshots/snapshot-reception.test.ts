@@ -1,4 +1,5 @@
-// The receiver of snapshots alone, before a store in memory: whose chunks it takes, and how many may wait for the disk.
+// SnapshotReception in isolation, on an in-memory store: which chunks it accepts, and how many may be queued for the
+// disk.
 import type { InstallSnapshot, ReceivedChunk } from 'helios-raft/core'
 import { MemorySnapshotStore, type SnapshotSink } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
@@ -11,7 +12,7 @@ import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 const CONTENTS = { 5: Uint8Array.of(1, 2, 3, 4), 9: Uint8Array.of(6, 7, 8) } as const
 
-/** One byte of the snapshot of `index`. */
+/** Builds a one-byte chunk of the snapshot at `index`. */
 function chunk(index: 5 | 9, transfer: number, offset: number): ReceivedChunk {
   const content = CONTENTS[index]
   const bytes = content.slice(offset, offset + 1)
@@ -99,7 +100,7 @@ describe('SnapshotReception', () => {
     'SnapshotReception queues up to MAX_WAITING_CHUNKS chunks and drops the rest (limit offset %i)',
     async (beyond) => {
       const stage = new Stage()
-      // The first one is taken in hand at once.
+      // Processing of the first chunk starts immediately.
       await stage.take(chunk(5, 1, 3), ...Array.from({ length: MAX_WAITING_CHUNKS + beyond }, () => chunk(5, 1, 3)))
       expect(stage.offsets.length).toBe(Math.min(MAX_WAITING_CHUNKS, 1 + MAX_WAITING_CHUNKS + beyond))
     },

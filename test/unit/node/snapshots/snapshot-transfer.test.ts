@@ -1,5 +1,5 @@
-// Snapshots that travel, through whole nodes: a follower that was away gets one while writes go on, whatever is lost,
-// doubled, damaged or restarted on the way (H54-H61, H119).
+// Snapshot transfers between full nodes: a follower that was down receives a snapshot while writes continue, despite
+// lost, duplicated or corrupt chunks and restarts (H54-H61, H119).
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { WINDOW_CHUNKS } from '../../../../src/node/snapshots/snapshot-streams.js'
@@ -105,7 +105,7 @@ describe('a snapshot transfer', () => {
     expect(new Set(chunks.map(({ transfer }) => transfer)).size).toBe(1)
     const sizes = chunks.map(({ chunk }) => chunk.length)
     expect([sizes[0], Math.max(...sizes) > 1, sizes.at(-1)]).toEqual([1, true, 1])
-    // Nothing came twice, and nothing was left out.
+    // The chunks are contiguous, with no duplicates or gaps.
     let held = 0
     for (const { offset, chunk } of chunks) {
       expect(offset).toBe(held)
@@ -174,7 +174,7 @@ describe('a snapshot transfer', () => {
     stage.meddle((message, { from, to }) => {
       if (message.type !== 'installSnapshot') return undefined
       count += 1
-      // Every third comes twice, the second time much later; every fifth is late.
+      // Every third chunk is duplicated, with the copy arriving much later. Every fifth is delayed.
       if (count % 3 === 0) stage.clock.schedule(stage.clock.now() + 9, () => stage.network.inject(from, to, message))
       if (count % 5 !== 0) return undefined
       stage.clock.schedule(stage.clock.now() + 4, () => stage.network.inject(from, to, message))

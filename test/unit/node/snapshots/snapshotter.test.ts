@@ -1,4 +1,4 @@
-// Snapshots of a node's own state: when one is taken, what is in it, what happens meanwhile, and what a failure costs.
+// Local snapshots: when a node takes one, what it contains, what runs concurrently, and what happens when it fails.
 import { MemorySnapshotStore, type SnapshotMeta, type SnapshotSink } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { MAX_SNAPSHOT_CALLS } from '../../../../src/node/snapshots/snapshot-calls.js'
@@ -16,7 +16,7 @@ function gate(): { readonly opened: Promise<void>; readonly open: () => void } {
   return { opened, open: () => open() }
 }
 
-/** Fails where it is told to. */
+/** A snapshot store that fails at the step named by `failsAt`. */
 class FailingStore extends MemorySnapshotStore {
   failsAt: 'create' | 'write' | 'commit' | null = null
   abortCount = 0
