@@ -21,7 +21,7 @@ afterEach(async () => {
 })
 
 describe('TcpTransport, listening', () => {
-  it('says where it listens once it does', async () => {
+  it('transport.address throws before listen(), and returns the bound address afterwards', async () => {
     const transport = new TcpTransport({ listen: '127.0.0.1:0' })
     cleanups.push(() => transport.stop())
     expect(() => transport.address).toThrow(/await listen\(\) or start\(\) first/)
@@ -31,7 +31,7 @@ describe('TcpTransport, listening', () => {
     expect(transport.address).toBe(address)
   })
 
-  it('says in one line that a port is taken, and can try again', async () => {
+  it('start() fails with a one-line error when the port is in use, and can be retried', async () => {
     const other = createServer()
     await new Promise<void>((resolve) => {
       other.listen(0, '127.0.0.1', resolve)
@@ -53,14 +53,14 @@ describe('TcpTransport, listening', () => {
     expect(node.address).toBe(`127.0.0.1:${port}`)
   })
 
-  it('turns away who dials before it is started', async () => {
+  it('a transport that listens but has not started closes incoming connections', async () => {
     const a = new Node('a')
     cleanups.push(() => a.transport.stop())
     const early = await Stranger.to(await a.transport.listen())
     await until(() => early.isClosed, 'it is turned away')
   })
 
-  it('warns when other machines can reach it', async () => {
+  it('an insecure transport warns when it listens on all interfaces', async () => {
     const warnings: string[] = []
     const onWarning = (warning: string): void => void warnings.push(warning)
     const transport = new TcpTransport({ listen: '0.0.0.0:0', insecure: true, onWarning })
@@ -70,7 +70,7 @@ describe('TcpTransport, listening', () => {
     expect(warnings).toEqual([expect.stringMatching(/^0\.0\.0\.0:\d+ takes messages from every machine/)])
   })
 
-  it('warns by the process when nobody else listens to warnings', async () => {
+  it('warnings go to process.emitWarning when there is no onWarning', async () => {
     const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined)
     try {
       const transport = new TcpTransport({ listen: '0.0.0.0:0', insecure: true })
@@ -82,12 +82,12 @@ describe('TcpTransport, listening', () => {
     }
   })
 
-  it('starts once', async () => {
+  it('a second start() rejects', async () => {
     const a = await started('a')
     await expect(a.transport.start(a)).rejects.toThrow(/started twice/)
   })
 
-  it('stops while it starts, and leaves the port free', async () => {
+  it('stop() during start() makes it and all later start() and listen() calls reject with RAFT_STOPPED', async () => {
     const a = new Node('a')
     const starting = a.transport.start(a)
     await Promise.all([a.transport.stop(), expect(starting).rejects.toMatchObject({ code: 'RAFT_STOPPED' })])
@@ -95,7 +95,7 @@ describe('TcpTransport, listening', () => {
     await expect(a.transport.listen()).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
   })
 
-  it('frees its port and ends every socket when it stops, half-open ones too', async () => {
+  it('stop() frees the port and closes every socket, including those still in the handshake', async () => {
     const a = await started('a')
     const { address } = a
     const halfOpen = await Stranger.to(address)
@@ -107,7 +107,7 @@ describe('TcpTransport, listening', () => {
     expect(next.address).toBe(address)
   })
 
-  it('ends what it dialled and what never said hello, when it stops', async () => {
+  it('stop() closes an outgoing connection whose peer never sent a hello', async () => {
     const server = await StrangeServer.listen()
     const a = await started('a')
     cleanups.push(() => server.close())
@@ -121,7 +121,7 @@ describe('TcpTransport, listening', () => {
 })
 
 describe('TcpTransport, connections', () => {
-  it('dials again after a connection that was reset under its writes', async () => {
+  it('TcpTransport dials again after a connection is reset during writes', async () => {
     const server = await StrangeServer.answering('b')
     const a = await started('a')
     cleanups.push(() => server.close())
@@ -139,7 +139,7 @@ describe('TcpTransport, connections', () => {
     expect(a.statuses.slice(0, 3)).toEqual(['b up', 'b reset', 'b up'])
   })
 
-  it('dials only when there is something to send, once for each lane', async () => {
+  it('TcpTransport dials only when it has something to send, and once per lane', async () => {
     const server = await StrangeServer.answering('b')
     const a = await started('a')
     cleanups.push(() => server.close())
@@ -157,7 +157,7 @@ describe('TcpTransport, connections', () => {
     expect(a.statuses).toEqual(['b up'])
   })
 
-  it('puts the golden bytes of a message on the wire', async () => {
+  it('TcpTransport sends the exact bytes that the frame format specifies', async () => {
     const server = await StrangeServer.answering('b')
     const a = await started('a')
     cleanups.push(() => server.close())
@@ -167,7 +167,7 @@ describe('TcpTransport, connections', () => {
     expect(server.accepted[0]?.received.subarray(-golden.length)).toEqual(golden)
   })
 
-  it('uses the connection that the peer has opened and does not dial it', async () => {
+  it('TcpTransport reuses a connection that the peer opened instead of dialling', async () => {
     const [a, b] = [await started('a'), await started('b')]
     a.send(b, control(1))
     await until(() => b.received.length === 1, 'b is reached')
@@ -177,7 +177,7 @@ describe('TcpTransport, connections', () => {
     expect(b.transport.counters.failedDials).toBe(0)
   })
 
-  it('gives a restarted peer the newer of its connections', async () => {
+  it("a restarted peer's new connection replaces its old one", async () => {
     const a = await started('a')
     const first = await Stranger.accepted(a, 'b')
     await until(() => a.statuses.length === 1, 'b is up')
@@ -193,7 +193,7 @@ describe('TcpTransport, connections', () => {
   })
 
   it.each(['destroy', 'resetAndDestroy'] as const)(
-    'says reset at once and once when a process is killed (%s)',
+    "a killed peer is reported as 'reset' immediately and only once (%s)",
     async (how) => {
       const a = await started('a')
       const both = [await Stranger.accepted(a, 'b', 'control'), await Stranger.accepted(a, 'b', 'bulk')]
@@ -206,7 +206,7 @@ describe('TcpTransport, connections', () => {
     },
   )
 
-  it('says up again when a peer of which one connection was lost speaks on the other', async () => {
+  it("a peer that lost one connection is reported as 'up' again when it sends on the other", async () => {
     const a = await started('a')
     const [lost, living] = [await Stranger.accepted(a, 'b', 'control'), await Stranger.accepted(a, 'b', 'bulk')]
     lost.socket.destroy()
@@ -217,7 +217,7 @@ describe('TcpTransport, connections', () => {
     expect(a.statuses).toEqual(['b up', 'b reset', 'b up'])
   })
 
-  it('follows a member to another address', async () => {
+  it('TcpTransport reconnects to a member at its new address', async () => {
     const [a, old] = [await started('a'), await started('b')]
     a.send(old, control(1))
     await until(() => old.received.length === 1, 'the old place is reached')
@@ -230,7 +230,7 @@ describe('TcpTransport, connections', () => {
     expect(a.statuses.slice(0, 2)).toEqual(['b up', 'b closed'])
   })
 
-  it('dials a dead address again only after a pause, and drops what waited', async () => {
+  it('a failed dial drops the queued messages and is retried only after a backoff', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
     const a = await started('a', onFakeTimersOnly())
     const gone = new Node('b')
@@ -249,7 +249,7 @@ describe('TcpTransport, connections', () => {
     expect(a.transport.counters.droppedMessages).toBe(1002)
   })
 
-  it('drops the newest bulk beyond its budget while it dials, and no control', async () => {
+  it('while dialling, bulk messages beyond maxQueuedBytes are dropped, newest first, but control messages are not', async () => {
     const a = await started('a', { maxFrameBytes: 1024 * 1024, maxQueuedBytes: 1024 * 1024 })
     const b = await started('b')
     for (let number = 1; number <= 20; number += 1) a.send(b, bulk(number, 100 * 1024))
@@ -262,7 +262,7 @@ describe('TcpTransport, connections', () => {
     expect(a.transport.counters.droppedMessages).toBe(10)
   })
 
-  it('delivers what was sent just before it stopped', async () => {
+  it('messages sent just before stop() are still delivered', async () => {
     const [a, b] = [await started('a'), await started('b')]
     a.send(b, control(1))
     await until(() => b.received.length === 1, 'they are connected')
@@ -272,7 +272,7 @@ describe('TcpTransport, connections', () => {
     expect(b.received).toHaveLength(100)
   })
 
-  it('sends what was sent in one turn in few pieces', async () => {
+  it('messages sent in one event loop turn are coalesced into a few writes', async () => {
     const a = await started('a')
     const peer = await Stranger.accepted(a, 'b')
     await until(() => a.statuses.length === 1, 'b is up')
@@ -283,7 +283,7 @@ describe('TcpTransport, connections', () => {
     peer.socket.destroy()
   })
 
-  it('gives each follower the entries that are meant for it, where a leader says nearly the same to all', async () => {
+  it('each follower receives the exact appendEntries messages sent to it, even when consecutive ones barely differ', async () => {
     const [leader, ...followers] = [await started('a'), await started('b'), await started('c')]
     const heard = followers.map((follower) => {
       const messages: Message[] = []
@@ -315,7 +315,7 @@ describe('TcpTransport, connections', () => {
     expect(heard).toEqual([messages, messages])
   })
 
-  it('counts what it cannot send and goes on', async () => {
+  it('unsendable messages and invalid addresses are counted, and later sends still work', async () => {
     const [a, b] = [await started('a', { maxFrameBytes: 4096 }), await started('b')]
     a.send(b, bulk(1, 4096))
     a.send(b, { type: 'readIndexRequest', term: -1, boot: 1, number: 2, byLease: false })
@@ -330,7 +330,7 @@ describe('TcpTransport, connections', () => {
 })
 
 describe('TcpTransport, announcing', () => {
-  it('connects without a message, and the peer can answer without an address', async () => {
+  it('announceTo connects without a message, so the peer can reply without knowing an address', async () => {
     const [a, b] = [await started('a'), await started('b')]
     a.transport.announceTo({ id: 'b', address: b.address })
     await until(() => b.statuses.length > 0, 'b hears of a')
@@ -339,7 +339,7 @@ describe('TcpTransport, announcing', () => {
     expect([b.statuses, b.received]).toEqual([['a up'], []])
   })
 
-  it('begins the next dial with TLS again after an announcement was cut off', async () => {
+  it("the next dial uses TLS again after an announcement's connection is cut", async () => {
     const a = await started('a', { secret: 'a secret of more than sixteen characters', insecure: true })
     const isTls: boolean[] = []
     const server = createServer((socket) => {
@@ -359,7 +359,7 @@ describe('TcpTransport, announcing', () => {
     expect(isTls.slice(0, 2)).toEqual([true, true])
   })
 
-  it('warns of a peer that is down only when there is something to send', async () => {
+  it('an unreachable peer causes a warning on send, but not on announceTo', async () => {
     const [a, b] = [await started('a'), await started('b')]
     const to = { id: 'b', address: b.address }
     await b.transport.stop()

@@ -74,7 +74,7 @@ async function gone(pids: readonly unknown[]): Promise<void> {
 }
 
 describe('helios-raft try', () => {
-  it('lets another copy take over from one that is killed, and leaves nothing behind', async () => {
+  it('with helios-raft try, another process takes over from a killed one, and no process or data is left behind', async () => {
     const { child, next } = start()
     const copies = [await next('pid'), await next('pid'), await next('pid')]
     expect(copies.map(({ id }) => id).sort()).toEqual(['a', 'b', 'c'])
@@ -90,7 +90,7 @@ describe('helios-raft try', () => {
     expect(existsSync(join(folder, 'data'))).toBe(false)
   })
 
-  it('runs a program that joins without a disk and without a vote, and ends it by its signals', async () => {
+  it('helios-raft try runs a program that joins as a diskless non-voter, and stops it by signal', async () => {
     const joins = PROGRAM.replace(/members: .*\n.*directory: .*/, "join: 'core:7100', votes: false, signals: true,")
     expect(joins).not.toContain('directory')
     const { child, next } = start([], joins)
@@ -101,14 +101,14 @@ describe('helios-raft try', () => {
     expect(await once(child, 'close')).toEqual([0, null])
   })
 
-  it('takes its copies with it when it is killed', async () => {
+  it('the child processes exit when helios-raft try is killed', async () => {
     const { child, next } = start()
     const copies = [await next('pid'), await next('pid'), await next('pid')]
     child.kill('SIGKILL')
     await gone(copies.map(({ pid }) => pid))
   })
 
-  it('ends with the shell in which npx runs it', async () => {
+  it('helios-raft try exits when the shell that npx runs it in is terminated', async () => {
     const { child, next } = start(['sh', '-c', '"$@"; exit', 'sh'])
     const copies = [await next('pid'), await next('pid'), await next('pid')]
     child.kill('SIGTERM')

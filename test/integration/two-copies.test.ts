@@ -5,7 +5,7 @@ import { cleanUp, root, run } from './docs-samples.js'
 afterEach(cleanUp)
 
 it.skipIf(process.platform === 'win32')(
-  "take each other's transports, share a registry, and all close at a signal",
+  "two copies of the library accept each other's transports, share a metrics registry, and both close on a signal",
   async () => {
     const { printed } = await run(root, ['test/integration/two-copies.mjs'])
     expect(printed.split('\n')).toEqual([

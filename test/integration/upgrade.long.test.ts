@@ -16,14 +16,14 @@ async function release(revision: string): Promise<{ directory: string; earlier: 
 }
 
 // A shallow clone doesn't have the first release.
-describe.skipIf(!hasRevision(FIRST_RELEASE))('a cluster of the first release', { timeout: 360_000 }, () => {
-  test('becomes one of this in either order, and goes back, and no write is lost or doubled', async () => {
+describe.skipIf(!hasRevision(FIRST_RELEASE))('a cluster on the first release', { timeout: 360_000 }, () => {
+  test('a first-release cluster is upgraded in either order and rolled back, with no lost or duplicated write', async () => {
     const run = await upgrade({ ...(await release(FIRST_RELEASE)), secondsEach: 0.5 })
     expect(run.writes).toBeGreaterThan(100)
     expect(run).toMatchObject(NOTHING_WRONG)
   })
 
-  test('has the old disk of a follower repaired by a leader of this release (H131)', async () => {
+  test('a leader on the current release repairs the rolled-back disk of a first-release follower (H131)', async () => {
     expect(await repairEarlier(await release(FIRST_RELEASE))).toMatchObject(NOTHING_WRONG)
   })
 })
@@ -35,14 +35,17 @@ describe.skipIf(!hasRevision(FIXED_VOTES_RELEASE))(
     test.each([
       { order: 'first', voters: ['a', 'b', 'c'], others: ['diskless', 'spare'] },
       { order: 'last', voters: ['a', 'b', 'c', 'spare'], others: ['diskless'] },
-    ])('is upgraded with the leader $order while processes come in, and goes back', async ({ order, ...members }) => {
-      const options = { ...(await release(FIXED_VOTES_RELEASE)), isLeaderFirst: order === 'first', secondsEach: 0.3 }
-      const run = await upgradeOpenCluster(options)
-      expect(run).toMatchObject({ lost: 0, refusals: [] })
-      expect(run.steps.find(({ step }) => step === 'diskless comes in')).toMatchObject(members)
-      expect(Math.min(...run.steps.map(({ voters }) => voters.length))).toBe(3)
-      // Releases that undid each other's work would write far more.
-      expect(run.configurations).toBeLessThan(40)
-    })
+    ])(
+      'an application is upgraded with the leader $order while processes join, then rolled back, with no failed write',
+      async ({ order, ...members }) => {
+        const options = { ...(await release(FIXED_VOTES_RELEASE)), isLeaderFirst: order === 'first', secondsEach: 0.3 }
+        const run = await upgradeOpenCluster(options)
+        expect(run).toMatchObject({ lost: 0, refusals: [] })
+        expect(run.steps.find(({ step }) => step === 'diskless comes in')).toMatchObject(members)
+        expect(Math.min(...run.steps.map(({ voters }) => voters.length))).toBe(3)
+        // Releases that undid each other's work would write far more.
+        expect(run.configurations).toBeLessThan(40)
+      },
+    )
   },
 )

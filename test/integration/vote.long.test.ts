@@ -53,7 +53,7 @@ const statusOf = (id: 'a' | 'b'): Promise<RaftStatus> => ask(id, '/status')
 const membersOf = async (id: 'a' | 'b') => (await statusOf(id)).configuration.members.map((member) => member.id)
 
 describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
-  it('lets one server go on writing when the other one is killed, and leaves the lead to it', async () => {
+  it('with a tiebreaker, one server keeps writing and becomes leader when the other is killed', async () => {
     await startServers(TWO)
     machines.vote.start(JOIN)
     await machines.vote.says(/'vote' votes\. 3 of 3 voters answer: one more may fail/)
@@ -71,7 +71,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     await machines.vote.says(new RegExp(`none may fail\\. Missing: '${killed}'`))
   })
 
-  it('refuses a cluster with states by their names, and never becomes a member', async () => {
+  it('helios-raft vote refuses to join a cluster with custom states, and names them', async () => {
     await startServers(TWO, 'orders')
     const { configuration } = await statusOf('a')
     const { code, output } = await machines.vote.run(JOIN)
@@ -83,7 +83,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     expect((await statusOf('a')).configuration.members).toEqual(configuration.members)
   })
 
-  it('founds a cluster, keeps its vote while the servers get states one by one, and then leaves', async () => {
+  it('a tiebreaker bootstraps with the servers, keeps voting while they gain custom states one by one, then leaves', async () => {
     const members = { ...TWO, vote: 'vote:7100' }
     const ended = machines.vote.run(FOUND)
     await startServers(members)
@@ -103,7 +103,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     expect(await membersOf('a')).toEqual(['a', 'b'])
   })
 
-  it('says in one line what is wrong with its options', async () => {
+  it('helios-raft vote reports an invalid option in one line and exits with 1', async () => {
     const { code, output } = await machines.vote.run([...VOTE, '--join', 'a:7100', '--secret-file', 'missing'])
     expect(output).toMatch(/^[^\n]*missing[^\n]*\n$/)
     expect(code).toBe(1)

@@ -25,8 +25,8 @@ function leadsInto(allowed: string, zone: string): boolean {
   return allowed === zone || zone.startsWith(`${allowed}/`) || allowed.startsWith(`${zone}/`)
 }
 
-describe.each(TREES)('the arrows of $root', ({ root: tree, arrows }) => {
-  it('have no circle, types included', () => {
+describe.each(TREES)('allowed imports in $root', ({ root: tree, arrows }) => {
+  it('the allowed imports between folders form no cycle, including type imports', () => {
     const graph = new Map(
       arrows.map(({ zone, values, types }) => {
         const allowed = [...values, ...types]
@@ -39,7 +39,7 @@ describe.each(TREES)('the arrows of $root', ({ root: tree, arrows }) => {
     expect(findCycle(graph)).toEqual([])
   })
 
-  it('begin where there are files', () => {
+  it('every folder in the import table exists', () => {
     const files = readdirSync(join(root, tree), { recursive: true, encoding: 'utf8' })
     const isThere = (zone: string) =>
       files.some((file) => (zone.endsWith('*.ts') ? posix.dirname(file) === posix.dirname(zone) : file === zone))

@@ -43,28 +43,28 @@ const REFUSED: Readonly<Record<string, { text: string; answer: RegExp }>> = {
   "Node's own modules": { text: "import { readFileSync } from 'node:fs'\nreadFileSync('')", answer: /'node:fs'/ },
 }
 
-describe('the compiler project of the core', () => {
+describe("the core's compiler project", () => {
   const cases = Object.entries(REFUSED)
   const files = Object.fromEntries(cases.map(([, { text }], position) => [`refused-${position}.ts`, text]))
   const innocent = "import { assert } from './assert.js'\nassert(true, '')\n"
   const { of, project } = compile({ ...files, 'innocent.ts': innocent })
 
   it.each(cases.map(([what, { answer }], position) => ({ what, answer, file: `refused-${position}.ts` })))(
-    'refuses $what',
+    'using $what in the core is a compile error',
     ({ answer, file }) => {
       expect(of.get(file)?.join('\n')).toMatch(answer)
     },
   )
 
-  it('accepts a file that imports its neighbour', () => {
+  it('a core file that imports a sibling compiles', () => {
     expect(of.get('innocent.ts')).toEqual([])
   })
 
-  it('has settings that are in order', () => {
+  it("the core's tsconfig has no option errors", () => {
     expect(project).toEqual([])
   })
 
-  it('refuses an import from above', () => {
+  it('an import from outside the core is a compile error', () => {
     const { of: answers } = compile({ 'upward.ts': "import { RaftError } from '../errors.js'\nvoid RaftError\n" })
     expect(answers.get('upward.ts')?.join('\n')).toMatch(/errors\.ts' is not under 'rootDir'/)
   })

@@ -25,21 +25,21 @@ describe.each([
     tree,
     graph: importsOf(join(root, tree), 'values and types'),
   })),
-])('the graph of imports of $tree', ({ tree, graph }) => {
-  it('is one of files that exist', () => {
+])('the import graph of $tree', ({ tree, graph }) => {
+  it('every imported file exists', () => {
     const missing = [...graph].flatMap(([file, targets]) =>
       targets.filter((to) => to.endsWith('.ts') && !existsSync(join(root, tree, to))).map((to) => `${file} -> ${to}`),
     )
     expect(missing).toEqual([])
   })
 
-  it('has no cycle', () => {
+  it('the import graph has no cycle', () => {
     expect(findCycle(graph)).toEqual([])
   })
 })
 
-describe('a graph', () => {
-  it('shows a cycle where there is one', () => {
+describe('findCycle', () => {
+  it('findCycle returns the cycle in a cyclic graph', () => {
     const cyclic = new Map([
       ['a.ts', ['b.ts']],
       ['b.ts', ['c.ts']],
@@ -49,8 +49,8 @@ describe('a graph', () => {
   })
 })
 
-describe('the public root', () => {
-  it('reaches nothing that needs Node', () => {
+describe('the main entry', () => {
+  it('the main entry imports nothing that needs Node, directly or indirectly', () => {
     const reached = reachedFrom('index.ts', library)
     expect(reached.has('core/raft-core.ts')).toBe(true)
     expect([...reached].filter(([target]) => /^(node:|level$|fast-check$)/.test(target))).toEqual([])

@@ -178,7 +178,7 @@ const REFUSED: readonly (readonly [folder: string, text: string, says: string])[
   ['examples/atlas-kv/src', "import { renderInfo } from './resp/info.js'", '*.ts must not import resp/'],
 ]
 
-it.each(REFUSED)('%s refuses %s', async (folder, text, says) => {
+it.each(REFUSED)('in %s, the linter rejects %s', async (folder, text, says) => {
   const [result] = await eslint.lintText(`${text}\n`, { filePath: `${root}${folder}/bad.ts` })
   const messages = (result?.messages ?? []).map(({ ruleId, message }) => `${ruleId}: ${message}`)
   expect(messages.join('\n')).toContain(`helios/layers: ${says}`)

@@ -44,8 +44,8 @@ beforeAll(() => {
 
 afterAll(() => rmSync(project, { recursive: true, force: true }))
 
-describe('the rules that need types', () => {
-  it('refuse each mistake, and nothing else', () => {
+describe('type-aware lint rules', () => {
+  it('the type-aware lint rules report each deliberate mistake and nothing else', () => {
     expect(refused.toSorted()).toEqual([
       ['src/callback.ts', 'typescript(no-misused-promises)'],
       ['src/forgetful.ts', 'typescript(switch-exhaustiveness-check)'],

@@ -235,7 +235,7 @@ const INNOCENT: Readonly<Record<string, string>> = {
 }
 
 describe('the lint zones', () => {
-  it.each(IN_CORE)('refuse $what in the core', async ({ text, by }) => {
+  it.each(IN_CORE)('the linter rejects $what in the core', async ({ text, by }) => {
     const said = await rulesAgainst('src/core/bad.ts', `${text}\n`)
     expect(
       said.filter((line) => line.startsWith(by)),
@@ -243,7 +243,7 @@ describe('the lint zones', () => {
     ).not.toEqual([])
   })
 
-  it.each(ELSEWHERE)('refuse $what', async ({ file, text, by }) => {
+  it.each(ELSEWHERE)('the linter rejects $what', async ({ file, text, by }) => {
     const said = await rulesAgainst(file, `${text}\n`)
     expect(
       said.filter((line) => line.startsWith(by)),
@@ -251,7 +251,7 @@ describe('the lint zones', () => {
     ).not.toEqual([])
   })
 
-  it.each(Object.entries(INNOCENT))('let %s through', async (file, text) => {
+  it.each(Object.entries(INNOCENT))('the linter accepts %s', async (file, text) => {
     expect(await rulesAgainst(file, text)).toEqual([])
   })
 })

@@ -106,9 +106,9 @@ afterAll(() => {
   for (const directory of [workshop, ...projects]) rmSync(directory, { recursive: true, force: true })
 }, 600_000)
 
-describe('a program that installs the package', () => {
+describe('installing the package', () => {
   it.each(WAYS.filter(isWanted))(
-    'with $manager from $from runs nodes',
+    'the package installs with $manager from $from, and runs nodes',
     async ({ manager, commands }) => {
       const project = copyProject()
       const [command = '', ...first] = COMMANDS[manager]
@@ -121,7 +121,7 @@ describe('a program that installs the package', () => {
     600_000,
   )
 
-  it('is told by npm how to build a folder in which nothing is installed', async () => {
+  it("installing from a folder without dependencies fails with advice to run 'npm ci'", async () => {
     await expect(npm(['install', sources], copyProject())).rejects.toThrow(/Run 'npm ci' in that folder/)
   }, 180_000)
 })

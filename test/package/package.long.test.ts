@@ -26,15 +26,15 @@ beforeAll(async () => {
 afterAll(() => rmSync(project, { recursive: true, force: true }))
 
 describe('the packed package', () => {
-  it('compiles in a strict project', async () => {
+  it('the packed package compiles in a strict TypeScript project', async () => {
     expect(await compile(project, 'tsconfig.json')).toBe('')
   }, 360_000)
 
-  it('compiles for a browser, without the types of Node', async () => {
+  it("the packed package compiles for a browser, without Node's types", async () => {
     expect(await compile(project, 'tsconfig.browser.json')).toBe('')
   }, 360_000)
 
-  it('compiles with the oldest TypeScript that the README names', async () => {
+  it('the packed package compiles with the oldest TypeScript version that the README supports', async () => {
     expect(readFileSync(join(root, 'README.md'), 'utf8')).toContain(`TypeScript ${OLDEST_TYPESCRIPT} or newer`)
     const tools = join(project, 'tools')
     await npm(['install', ...QUIET, '--prefix', tools, `typescript@~${OLDEST_TYPESCRIPT}.0`], project)
@@ -44,11 +44,11 @@ describe('the packed package', () => {
     }
   }, 600_000)
 
-  it('runs three nodes in memory, each of which writes and reads', async () => {
+  it('the packed package runs three in-memory nodes that each write and read', async () => {
     await expectThreeNodesInMemory(project)
   })
 
-  it('has the same classes behind all entries, however their files are joined', async () => {
+  it('all entry points of the packed package share the same classes, however they are bundled', async () => {
     const program = `
       import * as all from 'helios-raft'
       import * as core from 'helios-raft/core'
@@ -62,7 +62,7 @@ describe('the packed package', () => {
     expect(JSON.parse(stdout)).toEqual([true, true, true])
   })
 
-  it('leads from a stack trace to the TypeScript that is in the package', async () => {
+  it('source maps resolve a stack trace to the TypeScript shipped in the package', async () => {
     const program = `import { RaftNode } from 'helios-raft'; new RaftNode({})`
     const options = ['--enable-source-maps', '--input-type=module', '--eval', program]
     const failure = await execute(process.execPath, options, { cwd: project }).catch((error: Error) => error.message)
@@ -70,7 +70,7 @@ describe('the packed package', () => {
     expect(readFileSync(String(file), 'utf8').split('\n')[Number(line) - 1]).toContain('throw new RaftError(')
   })
 
-  it('has a testing subpath that needs fast-check for its arbitraries alone', async () => {
+  it('helios-raft/testing needs fast-check only for its arbitraries', async () => {
     expect(await compile(project, 'tsconfig.testing.json')).toBe('')
     const without = await runProgram(project, 'simulated.js')
     const missing = expect.stringMatching(
@@ -88,7 +88,7 @@ describe('the packed package', () => {
   }, 360_000)
 
   it.each(['level', 'wal'] as const)(
-    'runs a node on %sStorage and TCP that restarts with its state, also after a kill',
+    'a packaged node on %sStorage and TCP keeps its state across a restart and a kill',
     async (store) => {
       await expectNodeToKeepItsState(project, store)
     },

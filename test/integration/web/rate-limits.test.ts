@@ -89,7 +89,7 @@ describe.each([
   it.each([
     ['a number', 5],
     ['a function', () => 5],
-  ])('counts down over all processes when the limit is %s', async (_, limit) => {
+  ])('the remaining count decreases across all processes when the limit is %s', async (_, limit) => {
     const { visitor } = await siteWith(limit)
     const seen: string[] = []
     for (let count = 0; count < 7; count++) {
@@ -99,14 +99,14 @@ describe.each([
     expect(seen).toEqual(['200 4', '200 3', '200 2', '200 1', '200 0', '429 0', '429 0'])
   })
 
-  it('lets 100 of 300 requests pass that come at once, and says when to come back', async () => {
+  it('exactly 100 of 300 concurrent requests pass a limit of 100, and a later one gets Retry-After', async () => {
     const { visitor } = await siteWith(100)
     const pages = (await Promise.all(times(10, 0).map(() => visitor.statuses(...times(30, '/'))))).flat()
     expect([200, 429].map((status) => pages.filter((each) => each === status).length)).toEqual([100, 200])
     expect(Math.ceil(Number((await visitor.open('/')).headers.get('retry-after')) / 600)).toBe(6)
   })
 
-  it('counts each key for itself, however long it is', async () => {
+  it('each key is counted separately, whatever its length', async () => {
     const { visitor } = await siteWith(1)
     const keys = ['', 'ada', '__proto__', `${'x'.repeat(5_000)}1`, `${'x'.repeat(5_000)}2`]
     const statuses: number[] = []
@@ -114,19 +114,19 @@ describe.each([
     expect(statuses).toEqual([...times(5, 200), ...times(5, 429)])
   })
 
-  it('refuses everybody with a limit of 0', async () => {
+  it('a limit of 0 rejects every request', async () => {
     expect(await (await siteWith(0)).visitor.statuses('/', '/')).toEqual([429, 429])
   })
 })
 
 describe('express-rate-limit', () => {
-  it('has no complaint about the store, also with two limiters for one request', async () => {
+  it("the store passes express-rate-limit's validation, even with two limiters on one request", async () => {
     const { visitor, complaints } = await expressSite({ limit: 5, standardHeaders: 'draft-8' })
     expect(await visitor.statuses('/twice', '/twice')).toEqual([200, 200])
     expect(complaints).toEqual([])
   })
 
-  it('reads and resets a key from any process', async () => {
+  it('getKey and resetKey work from any process', async () => {
     const { visitor, limiters, settledStatuses } = await expressSite({ limit: 4, keyGenerator: () => 'ada' })
     expect(await limiters[0]!.getKey('ada')).toBeUndefined()
     await visitor.statuses('/', '/')
@@ -138,7 +138,7 @@ describe('express-rate-limit', () => {
     expect(await settledStatuses(...times(5, '/'))).toEqual([200, 200, 200, 200, 429])
   })
 
-  it('counts only failures with skipSuccessfulRequests', async () => {
+  it('with skipSuccessfulRequests, only failed requests are counted', async () => {
     const { settledStatuses } = await expressSite({ limit: 2, skipSuccessfulRequests: true })
     expect(await settledStatuses(...times(7, '/'), ...times(3, '/wrong'), '/')).toEqual([
       ...times(7, 200),
@@ -149,7 +149,7 @@ describe('express-rate-limit', () => {
     ])
   })
 
-  it('frees nothing by refused requests with skipFailedRequests', async () => {
+  it('with skipFailedRequests, rate-limited requests do not free up quota', async () => {
     const { settledStatuses } = await expressSite({ limit: 2, skipFailedRequests: true })
     expect(await settledStatuses(...times(4, '/wrong'), ...times(9, '/'))).toEqual([
       ...times(4, 401),
@@ -161,13 +161,13 @@ describe('express-rate-limit', () => {
 })
 
 describe('@fastify/rate-limit', () => {
-  it('counts a route with a limit of its own apart, and the routes of a group together', async () => {
+  it('a route with its own limit is counted separately, and routes with one groupId are counted together', async () => {
     const { visitor } = await fastifySite({ max: 1 })
     expect(await visitor.statuses('/own', '/own', '/own', '/other', '/', '/')).toEqual([200, 200, 429, 200, 200, 429])
     expect(await visitor.statuses('/send', '/resend', '/send')).toEqual([200, 200, 429])
   })
 
-  it('reads without counting, and refunds down to zero', async () => {
+  it('createRateLimit can read without counting, and refunds never take the count below zero', async () => {
     const { visitor } = await fastifySite({})
     const steps = ['read', 'count', 'count', 'read', 'read', 'refund', 'read', 'refund', 'refund', 'read']
     const remaining: string[] = []
@@ -179,16 +179,19 @@ describe('@fastify/rate-limit', () => {
     expect(await visitor.read('/manual/count', '/second/count')).toEqual(['2', '3'])
   })
 
-  it('bans who goes on asking', async () => {
+  it('a client that keeps exceeding the limit is banned on all processes', async () => {
     const { visitor } = await fastifySite({ max: 1, ban: 2 })
     expect(await visitor.statuses(...times(3, '/'))).toEqual([200, 429, 429])
     await Promise.all(members.map((cluster) => cluster.sync()))
     expect(await visitor.statuses(...times(3, '/'))).toEqual(times(3, 403))
   })
 
-  it.each(['continueExceeding', 'exponentialBackoff'])('is told at its start that there is no %s', async (option) => {
-    await expect(fastifySite({ [option]: true })).rejects.toThrow(`${option} would cost a write`)
-  })
+  it.each(['continueExceeding', 'exponentialBackoff'])(
+    'registering @fastify/rate-limit with %s fails at startup',
+    async (option) => {
+      await expect(fastifySite({ [option]: true })).rejects.toThrow(`${option} would cost a write`)
+    },
+  )
 })
 
 describe('rateLimitStore', () => {
@@ -204,7 +207,7 @@ describe('rateLimitStore', () => {
     [() => store().take('ada', { limit: 0.5, windowMs: 1 }), /limit is 0.5/],
     [() => store().take('ada', { limit: 1, windowMs: Number.NaN }), /window of a rate limit is NaN/],
     [() => store().increment('ada'), /has no window/],
-  ])('says what is wrong with its arguments: %#', async (call, message) => {
+  ])('rateLimitStore explains an invalid argument (case %#)', async (call, message) => {
     await expect((async () => call())()).rejects.toThrow(message)
   })
 })

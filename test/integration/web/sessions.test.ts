@@ -131,20 +131,20 @@ describe.each([
 ])('%s', (_, siteWith) => {
   const forAnHour = { cookie: { maxAge: HOUR } }
 
-  it('has at each process what the one before has saved', async () => {
+  it('each process sees the session that the previous request saved on another process', async () => {
     const { visitor } = await siteWith()
     const items = Array.from({ length: 30 }, (_, at) => `item${at}`)
     await visitor.read(...items.map((item) => `/add/${item}`))
     expect(await visitor.read(...times(3, '/basket'))).toEqual(times(3, items.join()))
   })
 
-  it('keeps nothing of a visitor who only looks', async () => {
+  it('no session is stored for a visitor who only reads', async () => {
     const { visitor, map } = await siteWith()
     await visitor.read(...times(3, '/basket'))
     expect(await versionsIn(map)).toEqual([])
   })
 
-  it.each(['/logout', '/regenerate'])('knows the old cookie nowhere after %s', async (path) => {
+  it.each(['/logout', '/regenerate'])('the old cookie is invalid on every process after %s', async (path) => {
     const { visitor } = await siteWith()
     await visitor.read('/add/bolt')
     const { cookie } = visitor
@@ -154,7 +154,7 @@ describe.each([
     expect(visitor.cookie).not.toBe(cookie)
   })
 
-  it('reloads what another process saved during the request', async () => {
+  it('session.reload returns what another process saved during the request', async () => {
     const { visitor, slow } = await siteWith()
     await visitor.read('/add/bolt')
     const reloaded = visitor.open('/reload')
@@ -164,7 +164,7 @@ describe.each([
     expect((await reloaded).text).toBe('bolt,nut')
   })
 
-  it('writes once for many requests, and again when a tenth of the time has passed', async () => {
+  it('an unchanged session is rewritten only after a tenth of its maxAge has passed', async () => {
     const { visitor, map } = await siteWith(forAnHour)
     later(0)
     await visitor.read('/add/bolt')
@@ -180,7 +180,7 @@ describe.each([
   it.each([
     ['maxAge', forAnHour, HOUR],
     ['a day, if the cookie has no end', {}, 24 * HOUR],
-  ])('keeps a session that is used, and ends it after %s', async (_, options, ms) => {
+  ])('an active session stays alive, and an idle one expires after %s', async (_, options, ms) => {
     const { visitor } = await siteWith(options)
     await visitor.read('/add/bolt')
     for (const _ of members) {
@@ -191,7 +191,7 @@ describe.each([
     expect(await visitor.read('/basket')).toEqual([''])
   })
 
-  it('takes over a first maxAge at once, also one that hardly moves the end', async () => {
+  it('setting maxAge for the first time is saved immediately, even if it barely changes the expiry', async () => {
     const { visitor, map } = await siteWith()
     await visitor.read('/add/bolt')
     const [first] = await versionsIn(map)
@@ -199,7 +199,7 @@ describe.each([
     expect(await versionsIn(map)).toEqual([Number(first) + 1])
   })
 
-  it('takes over a shorter maxAge at once', async () => {
+  it('a shorter maxAge takes effect immediately', async () => {
     const { visitor } = await siteWith(forAnHour)
     await visitor.read('/add/bolt', '/max-age/60000')
     later(60_000)
@@ -207,7 +207,7 @@ describe.each([
   })
 })
 
-describe('a request of express-session that changes nothing', () => {
+describe('a slow express-session request that does not modify the session', () => {
   it.each([
     ['brings back no login that was ended meanwhile', '/logout', ''],
     ['writes no old basket over one that was saved meanwhile', '/add/nut', 'bolt,nut'],
@@ -223,7 +223,7 @@ describe('a request of express-session that changes nothing', () => {
     expect(await visitor.read('/basket')).toEqual([basket])
   })
 
-  it('writes no old cookie over that of a login that was saved meanwhile', async () => {
+  it('a slow read-only request does not overwrite the cookie of a login saved in the meantime', async () => {
     const { visitor, slow } = await expressSite({ cookie: { maxAge: HOUR } })
     await visitor.read('/add/bolt')
     const page = visitor.open('/slow')
@@ -239,7 +239,7 @@ describe('a request of express-session that changes nothing', () => {
   it.each([
     ['shortens', 0.8],
     ['ends', 1.2],
-  ])('%s no session that was renewed while its long answer was sent', async (_, hours) => {
+  ])('a slow streaming response %s a session that was renewed in the meantime', async (_, hours) => {
     const { visitor, slow } = await expressSite({ cookie: { maxAge: HOUR }, rolling: true })
     await visitor.read('/add/bolt')
     const stream = visitor.open('/stream')
@@ -272,7 +272,7 @@ describe('sessionStore', () => {
     })
   }
 
-  it('lists, counts and clears the sessions of all processes, without those that are over', async () => {
+  it('ids, length, all and clear cover the sessions of all processes and skip expired ones', async () => {
     const [a, b, c] = storesOf()
     await a!.set('one', { user: 'ada', cookie: {} })
     await b!.set('two', { since: new Date(0), cookie: { path: '/' } })
@@ -287,14 +287,14 @@ describe('sessionStore', () => {
     expect([await b!.length(), await c!.get('one')]).toEqual([0, null])
   })
 
-  it('destroys a session that is saved with an end in the past', async () => {
+  it('saving a session with a past expiry destroys it', async () => {
     const [a, b] = storesOf()
     await a!.set('one', { cookie: {} })
     await b!.set('one', { cookie: { expires: new Date(Date.now() - 1) } })
     expect(await versionsIn(`sessions ${sites}`)).toEqual([])
   })
 
-  it('refuses a new session beyond maxSessions, and still saves the others', async () => {
+  it('sessionStore rejects new sessions beyond maxSessions, but still updates existing ones', async () => {
     const [a] = storesOf({ maxSessions: 2 })
     for (const id of ['one', 'two']) await a!.set(id, {})
     await expect(a!.set('three', {})).rejects.toThrow(/2 sessions already.*raise maxSessions/)
@@ -304,7 +304,7 @@ describe('sessionStore', () => {
     expect(await a!.ids()).toEqual(['two', 'three'])
   })
 
-  it('gives what it cannot store to the callback, and finds nothing by any odd id', async () => {
+  it('set passes an error to its callback for an unstorable session, and get returns null for unusual ids', async () => {
     const [a] = storesOf()
     await expect(a!.set('one', { big: 1n })).rejects.toThrow(/BigInt/)
     await expect(a!.set('one', { text: 'x'.repeat(1_000_000) })).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })
@@ -324,7 +324,7 @@ describe('sessionStore', () => {
     [() => sessionStore(members[0]!, { ttl: 60 } as never), /unknown option of sessionStore 'ttl'/],
     [() => sessionStore(members[0]!, { ttlMs: 0 }), /ttlMs is 0/],
     [() => sessionStore(members[0]!, { waitMs: 0 }), /waitMs is 0/],
-  ])('says what is wrong with its arguments: %#', (call, message) => {
+  ])('sessionStore explains an invalid argument (case %#)', (call, message) => {
     expect(call).toThrow(message)
   })
 })

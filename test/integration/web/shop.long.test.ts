@@ -119,14 +119,14 @@ class Sale {
 
 const RIGHT = { sold: 20, left: 0, mails: 20, mailedTwice: 0, loginsLost: 0, failedElsewhere: 0 }
 
-it('sells 20 bolts to 30 buyers while the leader is killed', async () => {
+it('the shop sells exactly 20 bolts to 30 buyers when the leader is killed', async () => {
   const sale = await Sale.open()
   const leader = await sale.processes.leader()
   await sale.rush(USERS, () => sale.processes.end('kill', leader))
   expect(await sale.figures('the leader killed')).toMatchObject(RIGHT)
 })
 
-it('sells 20 bolts to 30 buyers during a rolling deployment, and runs no job twice', async () => {
+it('the shop sells exactly 20 bolts to 30 buyers during a rolling deployment, and runs no job twice', async () => {
   const sale = await Sale.open()
   // Bolts are left until the last process is restarted.
   const waves = [USERS.slice(0, 7), USERS.slice(7, 14), USERS.slice(14)]
@@ -139,7 +139,7 @@ it('sells 20 bolts to 30 buyers during a rolling deployment, and runs no job twi
   expect(await sale.figures('a rolling deployment')).toMatchObject({ ...RIGHT, repeatedKeys: 0 })
 }, 180_000)
 
-it('tells a browser of a sale at another process, closes everywhere, and ends with a browser listening', async () => {
+it('the shop streams a sale to browsers on all processes, closes cluster-wide, and shuts down with a stream open', async () => {
   const sale = await Sale.open()
   const { urls } = sale.processes
   const streams = await Promise.all(IDS.map(async (id) => (await fetch(`${urls.get(id)}/news`)).body!.getReader()))
