@@ -1,4 +1,4 @@
-// The life of TcpTransport on real sockets: listening, dialling, losing and finding peers, stopping.
+// The lifecycle of TcpTransport on real sockets: listening, dialling, disconnecting, reconnecting and stopping.
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { encodeMessage, type Message } from 'helios-raft'
@@ -128,7 +128,7 @@ describe('TcpTransport, connections', () => {
     const b = { id: 'b', address: server.address }
     a.transport.send(b, control(1))
     await until(() => server.accepted[0]?.kinds.length === 3, 'the first message has come')
-    // What a killed process leaves: the next writes fail.
+    // This is what a killed process causes: the next writes fail.
     server.accepted[0]?.socket.resetAndDestroy()
     let number = 1
     const isDialledAgain = (): boolean => {

@@ -1,4 +1,4 @@
-// `helios-raft try`, as it is typed: three processes, one that is killed, and nothing that stays.
+// Runs `helios-raft try` as a user would: three processes start, one is killed, and nothing is left behind.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -31,7 +31,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** Resolves to the lines that the copies printed, as values, one after the other. */
+/** Starts the command. `next` resolves with the next JSON line from a child process that has the given key. */
 function start(
   runner: readonly string[] = [],
   program = PROGRAM,
@@ -40,7 +40,7 @@ function start(
   next: (name: string) => Promise<Record<string, unknown>>
 } {
   mkdirSync(join(root, 'data'), { recursive: true })
-  // Inside the package, so that its own name means the built package.
+  // Inside the package, so that importing its name resolves to the built package.
   folder = mkdtempSync(join(root, 'data', 'try-'))
   writeFileSync(join(folder, 'app.mjs'), program)
   const main = join(root, 'dist/try-out/try-main.js')

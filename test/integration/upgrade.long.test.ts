@@ -1,4 +1,5 @@
-// Earlier releases beside this one, under load. `npm run upgrade-test` runs the same for longer, from any commit.
+// Runs earlier releases alongside the current one, under load. `npm run upgrade-test` does the same for longer, from
+// any commit.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -43,7 +44,7 @@ describe.skipIf(!hasRevision(FIXED_VOTES_RELEASE))(
         expect(run).toMatchObject({ lost: 0, refusals: [] })
         expect(run.steps.find(({ step }) => step === 'diskless comes in')).toMatchObject(members)
         expect(Math.min(...run.steps.map(({ voters }) => voters.length))).toBe(3)
-        // Releases that undid each other's work would write far more.
+        // Releases that reverted each other's membership changes would write far more entries.
         expect(run.configurations).toBeLessThan(40)
       },
     )

@@ -1,4 +1,5 @@
-// A server beside `helios-raft vote`, for vote.long.test.ts: `vote-server.mjs OPTIONS [STATE]`. It answers each request with a write.
+// A server that runs alongside `helios-raft vote`, for vote.long.test.ts: `vote-server.mjs OPTIONS [STATE]`. It handles
+// each request with a write.
 import { createServer } from 'node:http'
 import { openCluster } from 'helios-raft/cluster'
 

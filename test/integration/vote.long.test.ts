@@ -57,7 +57,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     await startServers(TWO)
     machines.vote.start(JOIN)
     await machines.vote.says(/'vote' votes\. 3 of 3 voters answer: one more may fail/)
-    // It comes back at another port.
+    // The tiebreaker restarts on another port.
     await machines.vote.stop('SIGTERM')
     machines.vote.output = ''
     machines.vote.start(JOIN)

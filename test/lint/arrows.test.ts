@@ -1,5 +1,5 @@
-// The table of arrows between rooms: it has no circle, so that each tree can be read from the ground up, and it names
-// no room that is gone.
+// Checks the table of allowed imports between folders: it is acyclic, so each tree can be read bottom-up, and it names
+// only folders that exist.
 import { readdirSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -20,7 +20,7 @@ const { TREES } = (await import(new URL('../../scripts/lint/arrows/index.js', im
   readonly TREES: readonly Tree[]
 }
 
-/** Whether an arrow to `allowed` leads into `zone`, or into a part of it. */
+/** Returns whether an allowed import of `allowed` covers `zone` or a part of it. */
 function leadsInto(allowed: string, zone: string): boolean {
   return allowed === zone || zone.startsWith(`${allowed}/`) || allowed.startsWith(`${zone}/`)
 }

@@ -1,6 +1,6 @@
-// The core is a compiler project of its own, in which forbidden code doesn't compile. The test compiles files with the
-// settings of src/core/tsconfig.json, as if they were in src/core. One of them is innocent, so that a broken set-up
-// fails, too.
+// The core is a separate compiler project in which forbidden code doesn't compile. This test compiles files with the
+// settings of src/core/tsconfig.json, as if they were in src/core. One file is valid, so that a broken setup also fails
+// the test.
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import ts from 'typescript'
@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest'
 
 const core = fileURLToPath(new URL('../../src/core', import.meta.url))
 
-/** Messages of the compiler about each file, and about the project. */
+/** Returns the compiler's diagnostics for each file and for the project. */
 function compile(files: Readonly<Record<string, string>>): { of: Map<string, string[]>; project: string[] } {
   const path = join(core, 'tsconfig.json')
   const { options, fileNames } = ts.parseJsonConfigFileContent(
@@ -31,7 +31,7 @@ function compile(files: Readonly<Record<string, string>>): { of: Map<string, str
   return { of, project: program.getOptionsDiagnostics().map(text) }
 }
 
-/** Mistakes that somebody could make in the core, and what the compiler says. */
+/** Forbidden code in the core, and the expected compiler error. */
 const REFUSED: Readonly<Record<string, { text: string; answer: RegExp }>> = {
   'a timer': { text: 'export const timer: unknown = setTimeout(() => {}, 1)', answer: /'setTimeout'/ },
   'a microtask': { text: 'queueMicrotask(() => {})\nexport {}', answer: /'queueMicrotask'/ },

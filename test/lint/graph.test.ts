@@ -1,5 +1,5 @@
-// The graph of imports: it has no circle, and nothing that the public root reaches needs Node, because the root also
-// runs in a browser.
+// The import graph is acyclic, and nothing reachable from the package's main entry needs Node, because that entry also
+// runs in browsers.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -8,7 +8,7 @@ import { findCycle, type Graph, importsOf } from './graph.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
-/** Everything that runs when `start` is imported, each file or package with the file that imports it. */
+/** Returns every file and package that is loaded when `start` is imported, mapped to the file that imports it. */
 function reachedFrom(start: string, graph: Graph): Map<string, string> {
   const reached = new Map([[start, '']])
   for (const [file] of reached) {

@@ -1,9 +1,9 @@
-// What files import, and the circles in that.
+// Builds import graphs and finds cycles in them.
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import ts from 'typescript'
 
-/** By file or room: where it leads. */
+/** Maps each file or folder to those that it imports. */
 export type Graph = ReadonlyMap<string, readonly string[]>
 
 /** What each file of a tree imports. Files are paths in the tree, packages are names. */
@@ -20,7 +20,10 @@ export function importsOf(root: string, imports: 'values' | 'values and types'):
   )
 }
 
-/** What the setting verbatimModuleSyntax erases: `import type` and `import('x').Type`. The compiler itself takes seconds for it. */
+/**
+ * Removes what verbatimModuleSyntax erases: `import type` and `import('x').Type`. Running the compiler for this would
+ * take seconds.
+ */
 function withoutTypes(source: string): string {
   return source.replace(/^(import|export) type [^']+ from '[^']+'|\bimport\('[^']+'\)\.(?=[A-Z])/gm, '')
 }
@@ -30,7 +33,7 @@ function pathOf(root: string, from: string, specifier: string): string {
   return relative(root, resolve(root, dirname(from), specifier)).replace(/\.js$/, '.ts')
 }
 
-/** The first circle that it finds, as a path that ends where it begins; empty without one. */
+/** Returns the first cycle found, as a path that ends where it starts, or an empty array. */
 export function findCycle(graph: Graph): readonly string[] {
   const done = new Set<string>()
   function visit(file: string, path: readonly string[]): readonly string[] {

@@ -1,5 +1,5 @@
-// One bad import for each room of the node, the test tools, the benchmarks and Atlas KV, as a value or as a type. The
-// linter refuses them all.
+// One forbidden import, of a value or a type, for each folder of the node, the test tools, the benchmarks and Atlas KV.
+// The linter must reject them all.
 import { fileURLToPath } from 'node:url'
 import { ESLint } from 'eslint'
 import tseslint from 'typescript-eslint'
@@ -10,7 +10,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 const untyped = tseslint.configs.disableTypeChecked as ESLint.Options['overrideConfig']
 const eslint = new ESLint({ cwd: root, overrideConfig: untyped })
 
-/** The folder of the linted file, its import, and the beginning of the refusal. */
+/** The folder of the linted file, its import, and the start of the expected message. */
 const REFUSED: readonly (readonly [folder: string, text: string, says: string])[] = [
   [
     'src/node/platform',

@@ -1,4 +1,4 @@
-// The rules that need types, with the project's own configuration, on a small project with mistakes.
+// Runs the type-aware lint rules with this project's configuration on a small project with deliberate mistakes.
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

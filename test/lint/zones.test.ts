@@ -1,6 +1,6 @@
-// The lint zones. Bad files are linted with the project's own configuration, as if they were in the tree, and the rule
-// that exists for each must refuse it. Each zone also has an innocent file, so that a rule that refuses everything
-// fails.
+// Tests the lint zones. Invalid files are linted with the project's configuration, as if they were in the tree, and the
+// matching rule must reject each. Every zone also has a valid file, so that a rule that rejects everything fails the
+// test.
 import { fileURLToPath } from 'node:url'
 import { ESLint } from 'eslint'
 import { describe, expect, it } from 'vitest'

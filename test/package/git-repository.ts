@@ -1,5 +1,5 @@
-// The sources of this project as a git repository of their own, with what isn't committed yet, and a server for it on the
-// loopback interface: the way of `git+https:` without a certificate.
+// Copies this project's sources, including uncommitted changes, into a new git repository and serves it on loopback:
+// the equivalent of `git+https:` without a certificate.
 import { spawn } from 'node:child_process'
 import { cpSync, existsSync } from 'node:fs'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'

@@ -1,6 +1,7 @@
-// Every way in which the package gets into a program: each package manager, from git, from a folder and from the packed
-// file, with the commands that docs/how-to/install.md names. After each, nodes run. A package from git is built on the machine of
-// its user, which takes a minute or two: npm always shows it, and pnpm and Yarn where EVERY_INSTALL=1 says so.
+// Installs the package in every supported way: with each package manager, from git, a folder and the tarball, using the
+// commands in docs/how-to/install.md. Nodes are run after each install. A git dependency is built on the user's
+// machine, which takes a minute or two, so it is always tested with npm, but with pnpm and Yarn only if
+// EVERY_INSTALL=1.
 import { cpSync, mkdirSync, rmSync } from 'node:fs'
 import type { Server } from 'node:http'
 import { join } from 'node:path'
@@ -29,7 +30,7 @@ const COMMANDS = {
 }
 const PACKAGES = ['pnpm@12.29.0', 'yarn@1.22.22', '@yarnpkg/cli-dist@4.18.1']
 
-/** What they download and keep goes with the workshop. */
+/** Keeps the package managers' downloads and caches in the temporary directory, which is removed afterwards. */
 const environment = {
   ...env,
   XDG_DATA_HOME: join(workshop, 'data'),
@@ -53,7 +54,10 @@ interface Way {
 }
 
 const allowed = ['--allow-build=classic-level', '--allow-build=msgpackr-extract']
-/** By default Yarn 4 makes no node_modules and puts an `fs` of its own before that of Node. It lacks fsync, so no store opens. */
+/**
+ * By default, Yarn 4 creates no node_modules and replaces Node's `fs` with its own, which lacks fsync, so no store can
+ * open.
+ */
 const nodeModules = ['config', 'set', 'nodeLinker', 'node-modules']
 const WAYS: readonly Way[] = [
   { manager: 'npm', from: 'git', commands: () => [['install', '--allow-git=root', `git+file://${sources}`]] },
@@ -84,7 +88,7 @@ const WAYS: readonly Way[] = [
 const isWanted = ({ manager, from }: Way): boolean =>
   from !== 'git' || manager === 'npm' || process.env['EVERY_INSTALL'] === '1'
 
-/** The program of a user, compiled, with nothing installed. */
+/** Returns a copy of the compiled user project, with nothing installed. */
 function copyProject(): string {
   const project = makeDirectory('user')
   projects.push(project)

@@ -1,4 +1,4 @@
-// The package as a stranger gets it: packed, installed from the tarball into an empty strict TypeScript project,
+// Tests the package as a user gets it: packed, installed from the tarball into an empty strict TypeScript project,
 // compiled without skipLibCheck, and run.
 import { readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'

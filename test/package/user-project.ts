@@ -1,5 +1,5 @@
-// A program of a user: the fixture in a directory of its own, outside of this project, and what must hold wherever the
-// package came from. Installs nothing.
+// A user's project: the fixture, copied outside this repository, and the checks that must pass however the package was
+// installed. Installs nothing itself.
 import { execFile } from 'node:child_process'
 import { cpSync, mkdtempSync, realpathSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,8 +13,8 @@ export const root: string = fileURLToPath(new URL('../..', import.meta.url))
 export const execute = promisify(execFile)
 
 /**
- * What `npm test` tells its scripts about this project must not reach the package manager of another one, nor may `--silent` hide what
- * that one says.
+ * The environment without the variables that `npm test` sets for this project. They must not reach another project's
+ * package manager, and `--silent` must not hide its output.
  */
 export const env: NodeJS.ProcessEnv = Object.fromEntries(
   Object.entries(process.env).filter(
@@ -26,7 +26,7 @@ export function makeDirectory(name: string): string {
   return realpathSync(mkdtempSync(join(tmpdir(), `helios-raft-${name}-`)))
 }
 
-/** A copy of the fixture, which nothing is installed in. */
+/** Creates a copy of the fixture, with nothing installed. */
 export function plantProject(): string {
   const project = makeDirectory('user')
   cpSync(join(root, 'test/package/fixture'), project, { recursive: true })
@@ -46,7 +46,7 @@ export async function pack(directory: string): Promise<string> {
 
 const COMPILER: string = join(root, 'node_modules/typescript-native/bin/tsc')
 
-/** What the compiler says of a program: nothing when all is well. */
+/** Returns the compiler's output, which is empty on success. */
 export async function compile(
   project: string,
   config: string,
@@ -57,7 +57,7 @@ export async function compile(
   return outcome.stdout
 }
 
-/** The last line that it printed, and the signal that ended it. */
+/** Runs a program, and returns its last output line, parsed as JSON, and the signal that terminated it. */
 export async function runProgram(
   project: string,
   name: string,

@@ -1,5 +1,5 @@
-// Three processes, each of any release, and clients that write through all of them. Each client repeats its number, on any node, until
-// it is told that it was counted: so what is counted in the end is what was acknowledged.
+// Three processes, each on any release, and clients that write through all of them. Each client retries a sequence
+// number on any node until it is acknowledged, so the final counts must equal the acknowledged writes.
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { NodeProcess } from '../node-process.mjs'
@@ -8,7 +8,7 @@ const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
 const IDS = ['a', 'b', 'c']
 const CLIENTS = 8
 const ATTEMPT_MS = 500
-/** Only a cluster that stands still takes so long, also on a slow machine. */
+/** Only a stalled cluster takes this long, even on a slow machine. */
 const PATIENCE_MS = 60_000
 
 class Client {
@@ -20,7 +20,7 @@ class Client {
     Object.assign(this, { id, cluster })
   }
 
-  /** Until `isOver`, and then until its last number is known to be counted. */
+  /** Writes until `isOver` returns true and the last sequence number is acknowledged. */
   async work(isOver) {
     while (!isOver()) {
       const sequence = this.acknowledged + 1
@@ -52,13 +52,13 @@ class Client {
 }
 
 export class Cluster {
-  /** Acknowledged. */
+  /** Number of acknowledged writes. */
   writes = 0
-  /** Of one client's acknowledged writes, the most that some node didn't count. */
+  /** Largest number of one client's acknowledged writes that any node failed to count. */
   lost = 0
-  /** The most that some node counted beyond what one client had sent. */
+  /** Largest number of writes that any node counted beyond what one client sent. */
   doubled = 0
-  /** Writes whose result was not their own. */
+  /** Writes that got another write's result. */
   wrongResults = 0
   longestGapMs = 0
   hasEnded = false
@@ -75,23 +75,23 @@ export class Cluster {
     this.#settings = settings
   }
 
-  /** Founds the cluster and lets the clients write. */
+  /** Bootstraps the cluster and starts the clients. */
   async found() {
     await Promise.all(this.processes.map((each) => this.#listen(each)))
     this.#settings = { ...this.#settings, bootstrap: this.processes.map(({ id, address }) => ({ id, address })) }
     await Promise.all(this.processes.map((each) => this.#run(each)))
     this.#work = Promise.all(this.#clients.map((client) => client.work(() => this.#isOver)))
-    // The next wait reports it.
+    // The next wait reports the error.
     this.#work.catch(() => {})
   }
 
-  /** Starts a process that has ended, on what its directory holds. Resolves when its node is ready. */
+  /** Restarts an exited process from its directory. Resolves when its node is ready. */
   async start(process) {
     await this.#listen(process)
     await this.#run(process)
   }
 
-  /** Stops it as an operator does, and starts it again on its disk with the other release. */
+  /** Stops a process gracefully, and restarts it on the same disk with another release. */
   async change(process, release) {
     await process.stop()
     process.args = [release]
@@ -110,7 +110,10 @@ export class Cluster {
     await Promise.race([this.#work, pause(ms)])
   }
 
-  /** Resolves when a write that began after this call is acknowledged: each client has only one under way. */
+  /**
+   * Resolves when a write that started after this call is acknowledged. Relies on each client having only one write in
+   * flight.
+   */
   async newWrite() {
     const goal = this.writes + CLIENTS + 1
     await this.#until('no write succeeds', () => this.writes >= goal)
@@ -125,7 +128,7 @@ export class Cluster {
   async makeLeader(process) {
     await this.#until(`${process.id} doesn't become the leader`, async () => {
       const leader = await this.leader()
-      // An election may get in the way. Then the next leader is asked.
+      // An election may interfere; then retry with the next leader.
       if (leader !== process) await leader.ask('transfer', { to: process.id }).catch(() => {})
       return leader === process
     })
@@ -152,7 +155,7 @@ export class Cluster {
     await this.compare()
   }
 
-  /** For good, in whatever state it is. */
+  /** Terminates all processes permanently, whatever their state. */
   end() {
     this.hasEnded = true
     for (const process of this.processes) process.end()

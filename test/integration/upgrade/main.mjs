@@ -1,7 +1,8 @@
-// `npm run upgrade-test -- [--from REVISION] [--seconds S]`: a cluster of an earlier release, built from git, becomes today's node by
-// node under load, goes back, and is upgraded again in the other order. Before that, today's leader repairs an old disk of that release.
-// If that release has `openCluster`, an application on it follows, in both orders.
-// Exit code 0 only if no acknowledged write was lost, doubled or given a wrong result, and the application had none refused.
+// `npm run upgrade-test -- [--from REVISION] [--seconds S]`: builds an earlier release from git and, under load,
+// upgrades a cluster node by node to the working tree, rolls it back, and upgrades it again in the opposite order.
+// Before that, a current leader repairs a rolled-back disk of that release. If the release has `openCluster`, an
+// application on it is upgraded too, in both orders. Exits with 0 only if no acknowledged write was lost, duplicated or
+// given a wrong result, and none of the application's writes was rejected.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

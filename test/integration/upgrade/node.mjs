@@ -1,5 +1,5 @@
-// One node in a process of its own, on the release in the folder that its first argument names. Written against what the earliest
-// release has, so it is also a program that must keep working. It does what it is told by IPC.
+// One node in a child process, controlled over IPC. Its first argument is the directory of the release to use. It uses
+// only the earliest release's API, so it also tests backward compatibility.
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -41,18 +41,22 @@ const handlers = {
   },
   async start({ id, directory, store = 'wal', ...options }) {
     const storage = (await load(`helios-raft/${store}`))[`${store}Storage`]({ directory })
-    // Small, so that answers of sessions travel in snapshots from release to release.
+    // Small limits, so that session results are transferred in snapshots between releases.
     const snapshot = { everyEntries: 500, trailingEntries: 50 }
     node = new RaftNode({ id, stateMachine, transport, snapshot, ...storage, ...options })
     await node.start()
-    // The first forward of this run: a leader that took it for that of an earlier run would repeat its answer (H131).
+    // The first forwarded proposal of this run. A leader that mistook it for one from an earlier run would return that
+    // run's result (H131).
     startCount = node.propose('start', { timeoutMs: 10_000 }).then(
       ({ result }) => result,
       () => null,
     )
     await node.ready({ timeoutMs: 60_000 })
   },
-  /** How many starts the cluster had counted with this one; null if that proposal failed, as it may in an election. */
+  /**
+   * Returns the number of starts that the cluster has counted, including this one, or null if that proposal failed, as
+   * it may during an election.
+   */
   async startCount() {
     return await startCount
   },

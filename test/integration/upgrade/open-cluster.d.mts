@@ -4,9 +4,9 @@ export function upgradeOpenCluster(options: {
   readonly isLeaderFirst: boolean
   readonly secondsEach: number
 }): Promise<{
-  /** Acknowledged. */
+  /** Number of acknowledged writes. */
   readonly writes: number
-  /** Of them, the most that some process lacks. */
+  /** Largest number of acknowledged writes that any process is missing. */
   readonly lost: number
   readonly refusals: readonly string[]
   readonly longestPauseMs: number

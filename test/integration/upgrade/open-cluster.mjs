@@ -1,22 +1,27 @@
-// The upgrade of an application on `openCluster`, while clients write: three founders become today's one by one, a process with a disk and
-// one without come in meanwhile, and all go back. Only today's release looks after the votes, so the two must not work against each other.
+// Upgrades an `openCluster` application while clients write: the three initial members move to the current release one
+// by one, a process with a disk and one without join meanwhile, and all are rolled back. Only the current release
+// manages the voters automatically, and the two releases must not work against each other.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Fleet } from '../deployments/fleet.mjs'
 import { ROOT } from './release.mjs'
 
-/** A lost disk is replaced after so long. */
+/** A member that lost its disk is replaced after this time. */
 const ALIVE_MS = 4_000
 
-/** The first release has none. @param release - the folder of a built release */
+/**
+ * Returns whether a release has `openCluster`; the first one doesn't.
+ * @param release - the folder of a built release
+ */
 export function hasOpenCluster(release) {
   return existsSync(join(release, 'dist/cluster/index.js'))
 }
 
 /**
  * @param earlier - the folder of a built release
- * @param isLeaderFirst - in both directions. Otherwise the earlier release leads while the others come in
+ * @param isLeaderFirst - whether the leader changes release first, in both directions. Otherwise the earlier release
+ * leads while the others join
  */
 export async function upgradeOpenCluster({ directory, earlier, isLeaderFirst, secondsEach, onStep = () => {} }) {
   const fleet = new Fleet(directory, { aliveMs: ALIVE_MS })
@@ -42,7 +47,7 @@ export async function upgradeOpenCluster({ directory, earlier, isLeaderFirst, se
     await fleet.makeLeader(leader)
     await after('spare comes in', async () => {
       await fleet.add('spare', { through: 'b' })
-      // A leader without `health` gives no vote unless it is asked.
+      // A leader without `health` promotes a member only on request.
       await fleet.until('a vote for spare', ({ bears, voters }) => bears !== undefined || voters.includes('spare'))
     })
     await after('diskless comes in', () => fleet.add('diskless', { through: 'b', hasDisk: false }))
@@ -60,7 +65,10 @@ export async function upgradeOpenCluster({ directory, earlier, isLeaderFirst, se
   }
 }
 
-/** A founder that is added again comes in without a vote. It or a spare must get the one that was lost. */
+/**
+ * Wipes an initial member's disk. It is added again as a non-voter; then either it or a spare must take over the lost
+ * vote.
+ */
 async function replaceDisk(fleet, id) {
   const { length } = (await fleet.until('a leader')).voters
   await fleet.close(id)

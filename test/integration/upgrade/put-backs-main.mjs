@@ -1,5 +1,5 @@
-// `npm run crash -- --put-backs N` starts this: `put-backs-main.mjs STORE N SEED DIRECTORY`. In each round the disk of one of three
-// processes goes back in time. Rounds and failures on stderr, the totals as JSON on stdout.
+// Started by `npm run crash -- --put-backs N` as `put-backs-main.mjs STORE N SEED DIRECTORY`. Each round rolls back the
+// disk of one of three processes. Prints rounds and failures to stderr, and the totals as JSON to stdout.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { SimulationRandom } from '../../../dist/testing/base/prng.js'
@@ -7,9 +7,9 @@ import { Cluster } from './cluster.mjs'
 import { copyDisk, PUT_BACK_SETTINGS, putBack } from './put-back.mjs'
 import { ROOT } from './release.mjs'
 
-/** Longest time before a copy, and between it and the put-back. */
+/** Longest wait before a copy, and between the copy and the rollback. */
 const LONGEST_WAIT_MS = 1_500
-/** A boot count is the store's age in seconds. It can repeat if a node starts more often than that age rises. */
+/** A boot count is the store's age in seconds, so it can repeat if a node starts more than once a second. */
 const BETWEEN_STARTS_MS = 2_000
 
 const [store, rounds, seed, parent] = process.argv.slice(2)
@@ -17,7 +17,7 @@ const random = new SimulationRandom(BigInt(seed))
 const directory = await mkdtemp(join(parent, 'helios-crash-'))
 const cluster = new Cluster({ directory, release: ROOT, settings: { ...PUT_BACK_SETTINGS, store } })
 const totals = { putBacks: 0, repaired: 0, hasFailed: false }
-// Its parent is gone. Ending the nodes makes the round fail, which cleans up.
+// The parent has exited. Killing the nodes fails the round, which triggers the cleanup.
 process.stdin
   .on('end', () => cluster.end())
   .resume()
@@ -39,7 +39,7 @@ console.log(JSON.stringify({ ...totals, acknowledged, lost, invented: doubled + 
 async function round() {
   const leader = await cluster.leader()
   const followers = cluster.processes.filter((each) => each !== leader)
-  // Drawn by role, so that a seed means the same whoever won the elections.
+  // Chosen by role, so that a seed has the same meaning whichever node won the elections.
   const [victim, other] = random.shuffle([leader, ...followers])
   const alsoKilled = random.chance(0.4) ? other : undefined
   const restarts = random.pick([0, 0, 1, 2])

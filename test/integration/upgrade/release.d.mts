@@ -5,8 +5,8 @@ export function hasRevision(revision: string): boolean
 
 export function buildRelease(revision: string): { readonly commit: string; readonly folder: string }
 
-/** The first commit whose logs, snapshots, backups and wire count as released. */
+/** The first commit whose log, snapshot, backup and wire formats count as released. */
 export const FIRST_RELEASE: string
 
-/** A release whose `openCluster` gives a vote to each process, and forgets none. */
+/** A release whose `openCluster` makes every process a voter and never removes one. */
 export const FIXED_VOTES_RELEASE: string

@@ -1,4 +1,4 @@
-// An earlier release, built from git: beside it the same program runs on the working tree's build.
+// Builds an earlier release from git, so that one program can run on both it and the working tree's build.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -6,21 +6,21 @@ import { fileURLToPath } from 'node:url'
 import { COMPILER } from '../../../scripts/compiler.mjs'
 
 export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
-/** The first commit whose logs, snapshots, backups and wire count as released. */
+/** The first commit whose log, snapshot, backup and wire formats count as released. */
 export const FIRST_RELEASE = 'dc1e10d'
-/** A release whose `openCluster` gives a vote to each process, and forgets none. */
+/** A release whose `openCluster` makes every process a voter and never removes one. */
 export const FIXED_VOTES_RELEASE = 'c9dd51dd'
 /** Below node_modules, so that a release finds its dependencies there. */
 const CACHE = join(ROOT, 'node_modules/.cache/helios-raft-releases')
 
-/** False in a shallow clone that lacks it. */
+/** Returns false in a shallow clone that lacks the revision. */
 export function hasRevision(revision) {
   return spawnSync('git', ['cat-file', '-e', `${revision}^{commit}`], { cwd: ROOT }).status === 0
 }
 
 /**
- * The folder of the built release. Builds it where that wasn't done yet.
- * @param revision - anything that git knows: a commit, a tag, a branch
+ * Builds a release unless it is cached, and returns its commit and folder.
+ * @param revision - any git revision: a commit, a tag or a branch
  */
 export function buildRelease(revision) {
   const commit = git('rev-parse', '--verify', '--quiet', `${revision}^{commit}`).toString().trim()
@@ -40,7 +40,7 @@ export function buildRelease(revision) {
   return { commit, folder }
 }
 
-/** It runs with the packages that are installed here. */
+/** Warns if the release wants other dependency versions, because it runs with those installed here. */
 function checkDependencies(folder, revision) {
   const wanted = (place) => JSON.parse(readFileSync(join(place, 'package.json'), 'utf8')).dependencies
   const [theirs, ours] = [wanted(folder), wanted(ROOT)]

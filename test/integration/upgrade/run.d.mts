@@ -1,12 +1,12 @@
-/** What became of a run. */
+/** The result of a run. */
 export interface UpgradeRun {
-  /** Acknowledged. */
+  /** Number of acknowledged writes. */
   readonly writes: number
-  /** Of them, those that some node doesn't count. */
+  /** Acknowledged writes that some node did not count. */
   readonly lost: number
-  /** Counted more often than acknowledged. */
+  /** Writes that were counted more often than they were acknowledged. */
   readonly doubled: number
-  /** Writes whose result was not their own. */
+  /** Writes that got another write's result. */
   readonly wrongResults: number
   /** Longest time between two acknowledged writes. */
   readonly longestGapMs: number

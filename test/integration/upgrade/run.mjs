@@ -1,13 +1,13 @@
-// What `npm run upgrade-test` does with an earlier release, always while clients write: an upgrade node by node in both orders with the
-// way back between them, and an old disk under a node that isn't upgraded yet.
+// The scenarios of `npm run upgrade-test`, all under client writes: a rolling upgrade in both orders with a rollback in
+// between, and a rolled-back disk on a node that isn't upgraded yet.
 import { Cluster } from './cluster.mjs'
 import { copyDisk, PUT_BACK_SETTINGS, putBack } from './put-back.mjs'
 import { ROOT } from './release.mjs'
 
 /**
- * @param directory - for the disks of the three
+ * @param directory - holds the three nodes' data
  * @param earlier - the folder of a built release
- * @param secondsEach - between two changes
+ * @param secondsEach - time between two changes
  */
 export async function upgrade({ directory, earlier, secondsEach, onChange = () => {} }) {
   const cluster = new Cluster({ directory, release: earlier })
@@ -22,7 +22,8 @@ export async function upgrade({ directory, earlier, secondsEach, onChange = () =
       const leader = await cluster.leader()
       const followers = cluster.processes.filter((process) => process !== leader)
       for (const process of isLeaderFirst ? [leader, ...followers] : [...followers, leader]) {
-        // A leader that stops hands over. It gets the lead back, or no node would ever follow a later release.
+        // A stopping leader transfers leadership. Give it back, or no node would ever follow a leader on a later
+        // release.
         await cluster.makeLeader(leader)
         await cluster.pause(secondsEach * 1_000)
         await cluster.change(process, release)
@@ -37,7 +38,10 @@ export async function upgrade({ directory, earlier, secondsEach, onChange = () =
   }
 }
 
-/** Today's leader repairs a follower of the earlier release. The other follower is dead meanwhile, so nothing else can bring it back. */
+/**
+ * A current leader repairs a follower on the earlier release. The other follower is down meanwhile, so nothing else can
+ * catch it up.
+ */
 export async function repairEarlier({ directory, earlier }) {
   const cluster = new Cluster({ directory, release: earlier, settings: PUT_BACK_SETTINGS })
   const [leader, victim, other] = cluster.processes
@@ -45,10 +49,10 @@ export async function repairEarlier({ directory, earlier }) {
   try {
     await cluster.found()
     await cluster.change(leader, ROOT)
-    // First it forgets so little that entries repair it, then so much that it needs a snapshot.
+    // First it loses so little that log entries repair it, then so much that it needs a snapshot.
     for (const forgotten of [1, 2 * (everyEntries + trailingEntries)]) {
       await cluster.makeLeader(leader)
-      // An earlier release counts its boots by one, so it must not start between the copy and the put-back.
+      // An earlier release increments its boot count by one, so it must not restart between the copy and the rollback.
       const copy = await copyDisk(victim)
       for (const goal = cluster.writes + forgotten; cluster.writes < goal; ) await cluster.newWrite()
       await cluster.compare()

@@ -1,4 +1,5 @@
-// Three real processes of a web server, run by `helios-raft try` as a reader runs them. Each says `open at URL` when it listens.
+// Three real web server processes, run with `helios-raft try` as a reader would. Each prints `open at URL` when it is
+// listening.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -14,7 +15,7 @@ export async function until(condition: () => Promise<boolean> | boolean, what: s
 
 export class Processes {
   readonly urls = new Map<string, string>()
-  /** Those that were told to end, until they are ready again. */
+  /** Processes that were stopped or killed and are not ready again yet. */
   readonly away = new Set<string>()
   readonly lines: string[] = []
   readonly #type: (line: string) => void
@@ -50,7 +51,7 @@ export class Processes {
     return ((await answer.json()) as { leader: { id: string } }).leader.id
   }
 
-  /** Resolves when it has ended. */
+  /** Kills or stops a process, and resolves when it has exited. */
   async end(how: 'kill' | 'stop', id: string): Promise<void> {
     const from = this.lines.length
     this.away.add(id)

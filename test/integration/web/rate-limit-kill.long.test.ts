@@ -1,4 +1,5 @@
-// A rate limit of 100 over three real processes. One is killed when half of the limit is used, and comes back without its memory.
+// A rate limit of 100 across three real processes. One is killed when half of the limit is used, and restarts without
+// its in-memory state.
 import { expect, it } from 'vitest'
 import { IDS, Processes } from './processes.js'
 
@@ -26,7 +27,7 @@ it.each(['the leader', 'a follower'])(
         else if (status === 429) seen.refused += 1
         else seen[id === victim ? 'failedThere' : 'failedElsewhere'] += 1
         if (seen.passed >= LIMIT / 2) killed ??= processes.end('kill', victim)
-        // Or the limit might be used up before the signal has arrived.
+        // Otherwise the limit might be used up before the signal arrives.
         await killed
       }
     }
@@ -36,7 +37,7 @@ it.each(['the leader', 'a follower'])(
     await flood(REQUESTS)
     console.log(`${whom} killed, ${sent} requests:`, JSON.stringify(seen))
     expect(seen.passed).toBeLessThanOrEqual(LIMIT)
-    // Lost are the block of the killed process, and the numbers of its requests under way.
+    // The killed process's reserved block is lost, as are the counts of its in-flight requests.
     expect(seen.passed).toBeGreaterThanOrEqual(LIMIT - 12 - AT_ONCE)
     expect(seen.failedElsewhere).toBe(0)
   },

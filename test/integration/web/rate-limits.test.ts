@@ -1,4 +1,4 @@
-// express-rate-limit and @fastify/rate-limit over three members. Each request goes to another one than the one before.
+// express-rate-limit and @fastify/rate-limit on three members, with requests distributed round-robin.
 import fastifyRateLimit, { type RateLimitPluginOptions } from '@fastify/rate-limit'
 import express from 'express'
 import { type Options, rateLimit } from 'express-rate-limit'
@@ -15,7 +15,7 @@ const keyOf = ({ headers }: { readonly headers: Record<string, unknown> }): stri
 
 async function expressSite(options: Partial<Options>) {
   const name = `limit ${++sites}`
-  /** What the package's own checks find wrong with a store. */
+  /** Errors and warnings from the package's own validation of the store. */
   const complaints: unknown[] = []
   const logger = { error: (error: unknown) => complaints.push(error), warn: (error: unknown) => complaints.push(error) }
   const stores = members.map((cluster) => rateLimitStore(cluster, name))
@@ -40,7 +40,7 @@ async function expressSite(options: Partial<Options>) {
     return serveExpress(app)
   })
   const visitor = new Visitor(await Promise.all(urls))
-  /** The package takes a request back after its answer has gone out. */
+  /** The package refunds a request only after sending its response, so this waits for refunds between requests. */
   const settledStatuses = async (...paths: readonly string[]): Promise<number[]> => {
     const statuses: number[] = []
     for (const path of paths) {
@@ -132,7 +132,7 @@ describe('express-rate-limit', () => {
     await visitor.statuses('/', '/')
     expect(await limiters[2]!.getKey('ada')).toEqual({ totalHits: 2, resetTime: expect.any(Date) })
     expect(await visitor.statuses(...times(5, '/'))).toEqual([200, 200, 429, 429, 429])
-    // Its type hides the promise.
+    // The declared type hides that it returns a promise.
     await Promise.resolve(limiters[1]!.resetKey('ada'))
     expect(await Promise.all(limiters.map(async (limiter) => limiter.getKey('ada')))).toEqual(times(3, undefined))
     expect(await settledStatuses(...times(5, '/'))).toEqual([200, 200, 200, 200, 429])

@@ -1,4 +1,4 @@
-// express-session and @fastify/session over three members. Each request goes to another one than the one before.
+// express-session and @fastify/session on three members, with requests distributed round-robin.
 import { promisify } from 'node:util'
 import fastifyCookie from '@fastify/cookie'
 import fastifySession, { type FastifySessionOptions } from '@fastify/session'
@@ -25,7 +25,7 @@ const HOUR = 3_600_000
 const members = threeMembers()
 let sites = 0
 
-/** Holds a request until the test lets it go on. */
+/** Blocks a request until the test releases it. */
 function gate(): { reached: Promise<void>; pass(): Promise<void>; open(): void } {
   let [reach, open] = [(): void => {}, (): void => {}]
   const reached = new Promise<void>((resolve) => (reach = resolve))
@@ -109,17 +109,17 @@ async function fastifySite(options: Partial<FastifySessionOptions> = {}) {
   return { visitor: new Visitor(await Promise.all(urls)), map, slow }
 }
 
-/** The versions of its sessions. A map counts its changes, so they tell how often it was written to. */
+/** Returns the versions of a map's sessions. A version counts changes, so it shows how often the map was written. */
 async function versionsIn(name: string): Promise<unknown[]> {
   await members[0]!.sync()
   const map = members[0]!.map(name)
   return [...map].map(([id]) => map.entryOf(id)?.version)
 }
 
-/** A process that is behind would be stopped by the version of its write. */
+/** Syncs all members, because a write from a lagging process would simply fail its version check. */
 const allHaveHeard = (): Promise<unknown> => Promise.all(members.map((cluster) => cluster.sync()))
 
-/** Moves the clock that cookies go by. Log time ignores such a jump. */
+/** Advances the wall clock that cookies use. Log time ignores such jumps. */
 function later(ms: number): void {
   vi.setSystemTime(Date.now() + ms)
 }

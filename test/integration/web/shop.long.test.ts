@@ -1,5 +1,6 @@
-// examples/shop as three real processes: 30 buyers want 20 bolts while the leader is killed, and while each process is restarted. A request
-// goes to the next process each time, and is repeated only if its own process was told to end.
+// Runs examples/shop as three real processes: 30 buyers compete for 20 bolts while the leader is killed, and while each
+// process is restarted. Requests are distributed round-robin, and retried only if their process was being stopped or
+// killed.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -17,7 +18,7 @@ interface Answer {
 
 class Sale {
   readonly processes: Processes
-  /** By idempotency key, as a mail service keeps them. */
+  /** Mail recipients by idempotency key, as a mail service would deduplicate them. */
   readonly mails = new Map<string, string>()
   readonly bolts = new Map<string, number | null>()
   readonly seen = { requests: 0, failedThere: 0, failedElsewhere: 0, loginsLost: 0, repeatedKeys: 0 }
@@ -65,7 +66,7 @@ class Sale {
     }
   }
 
-  /** Looks at the page before and after. */
+  /** Buys a bolt, loading the page before and after. */
   async buy(user: string): Promise<void> {
     await this.look(user)
     const { status, body } = await this.ask(user, 'POST', '/buy')
@@ -81,7 +82,9 @@ class Sale {
     return body
   }
 
-  /** They all buy at once. The trouble begins when some have been served, and everybody looks at the page meanwhile. */
+  /**
+   * All users buy concurrently. The fault starts once some have been served, and every user loads the page during it.
+   */
   async rush(users: readonly string[], trouble: () => Promise<void>): Promise<void> {
     let begun: Promise<unknown> | undefined
     const due = this.bolts.size + Math.ceil(users.length / 5)
@@ -93,7 +96,7 @@ class Sale {
     await begun
   }
 
-  /** Once no job is left that could send another mail. */
+  /** Returns the totals once no job is left that could send another mail. */
   async figures(title: string) {
     const pages = await Promise.all(USERS.map((user) => this.look(user)))
     const owners = USERS.filter((user) => this.bolts.get(user) !== null)

@@ -1,4 +1,4 @@
-// Three members of a cluster in this process, each with a web server, and a visitor whose requests go to one after the other.
+// Three cluster members in this process, each with a web server, and a visitor that sends requests to them round-robin.
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import type { Express } from 'express'
@@ -52,7 +52,7 @@ export interface Page {
   readonly headers: Headers
 }
 
-/** Keeps its cookie for ever, so that it is the store that ends a session. */
+/** A client that never discards its cookie, so only the store can expire a session. */
 export class Visitor {
   cookie = ''
   readonly #urls: readonly string[]
@@ -69,7 +69,7 @@ export class Visitor {
     return { status: response.status, text: await response.text(), headers: response.headers }
   }
 
-  /** The answers to these requests, one after the other. */
+  /** Sends these requests sequentially, and returns the response bodies. */
   async read(...paths: readonly string[]): Promise<string[]> {
     const texts: string[] = []
     for (const path of paths) texts.push((await this.open(path)).text)
