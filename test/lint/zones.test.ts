@@ -24,17 +24,25 @@ interface Case {
 
 const IN_CORE: readonly Omit<Case, 'file'>[] = [
   {
-    what: 'an import from above',
+    what: 'an import from a higher layer',
     text: "import { RaftError } from '../errors.js'",
     by: 'helios/layers: core must not',
   },
-  { what: 'a type from above', text: "import type { Clock } from '../interfaces/clock.js'", by: 'helios/layers: core' },
   {
-    what: 'an inline type from above',
+    what: 'a type import from a higher layer',
+    text: "import type { Clock } from '../interfaces/clock.js'",
+    by: 'helios/layers: core',
+  },
+  {
+    what: 'an inline type import from a higher layer',
     text: "export type C = import('../interfaces/clock.js').Clock",
     by: 'helios/layers',
   },
-  { what: 'a re-export from above', text: "export * from '../codec/crc32.js'", by: 'helios/layers: core must not' },
+  {
+    what: 'a re-export from a higher layer',
+    text: "export * from '../codec/crc32.js'",
+    by: 'helios/layers: core must not',
+  },
   {
     what: 'a bare import',
     text: "import { pack } from 'msgpackr'",
@@ -47,7 +55,11 @@ const IN_CORE: readonly Omit<Case, 'file'>[] = [
     text: 'export const x: unknown = import(name)',
     by: 'helios/layers: an import',
   },
-  { what: 'a way round by another folder', text: "import { a } from '../core/../node/calls.js'", by: 'helios/layers' },
+  {
+    what: 'a forbidden import disguised by a roundabout path',
+    text: "import { a } from '../core/../node/calls.js'",
+    by: 'helios/layers',
+  },
   { what: 'an async function', text: 'export async function f(): Promise<void> {}', by: 'no-restricted-syntax: async' },
   { what: 'an async arrow', text: 'export const f = async (): Promise<void> => {}', by: 'no-restricted-syntax: async' },
   {
@@ -61,9 +73,9 @@ const IN_CORE: readonly Omit<Case, 'file'>[] = [
   { what: 'Math.random by destructuring', text: 'export const { random } = Math', by: 'no-restricted-properties' },
   { what: 'a Promise', text: 'export const x: unknown = Promise.resolve()', by: 'no-restricted-globals' },
   { what: 'globalThis', text: "export const x: unknown = globalThis['Date']", by: 'no-restricted-globals' },
-  { what: 'an order of the locale', text: 'export const x: number = a.localeCompare(b)', by: 'no-restricted-syntax' },
+  { what: 'localeCompare', text: 'export const x: number = a.localeCompare(b)', by: 'no-restricted-syntax' },
   {
-    what: 'a throw beside assert',
+    what: 'a throw outside assert',
     text: "export function f(): void { throw new Error('') }",
     by: 'no-restricted-syntax',
   },
@@ -137,7 +149,7 @@ const ELSEWHERE: readonly Case[] = [
     by: 'helios/layers: codec must not',
   },
   {
-    what: 'a public root that brings LevelDB along',
+    what: 'a main entry that imports LevelDB',
     file: 'src/index.ts',
     text: "export { levelStorage } from './stores/level/index.js'",
     by: 'helios/layers: index.ts must not import stores/level/index.ts',
@@ -191,7 +203,7 @@ const ELSEWHERE: readonly Case[] = [
     by: '@typescript-eslint/no-non-null-assertion',
   },
   {
-    what: 'a silenced compiler',
+    what: 'a ts-ignore comment',
     file: 'src/node/bad.ts',
     text: "// @ts-ignore\nexport const x: number = ''",
     by: '@typescript-eslint/ban-ts-comment',

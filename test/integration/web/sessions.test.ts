@@ -179,7 +179,7 @@ describe.each([
 
   it.each([
     ['maxAge', forAnHour, HOUR],
-    ['a day, if the cookie has no end', {}, 24 * HOUR],
+    ['a day if the cookie has no expiry', {}, 24 * HOUR],
   ])('an active session stays alive, and an idle one expires after %s', async (_, options, ms) => {
     const { visitor } = await siteWith(options)
     await visitor.read('/add/bolt')
@@ -209,8 +209,8 @@ describe.each([
 
 describe('a slow express-session request that does not modify the session', () => {
   it.each([
-    ['brings back no login that was ended meanwhile', '/logout', ''],
-    ['writes no old basket over one that was saved meanwhile', '/add/nut', 'bolt,nut'],
+    ['a slow read-only request does not restore a session destroyed in the meantime', '/logout', ''],
+    ['a slow read-only request does not overwrite data saved in the meantime', '/add/nut', 'bolt,nut'],
   ])('%s', async (_, path, basket) => {
     const { visitor, slow } = await expressSite({ cookie: { maxAge: HOUR } })
     await visitor.read('/add/bolt')
@@ -237,8 +237,8 @@ describe('a slow express-session request that does not modify the session', () =
   })
 
   it.each([
-    ['shortens', 0.8],
-    ['ends', 1.2],
+    ['does not shorten', 0.8],
+    ['does not expire', 1.2],
   ])('a slow streaming response %s a session that was renewed in the meantime', async (_, hours) => {
     const { visitor, slow } = await expressSite({ cookie: { maxAge: HOUR }, rolling: true })
     await visitor.read('/add/bolt')
