@@ -10,27 +10,27 @@ import { expectFaultless } from './checked.js'
 import { pages, placeOf } from './pages.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
-describe('links of the documentation', () => {
-  it.each(pages)('%s has no relative link that leads nowhere', (page) => {
+describe('documentation links', () => {
+  it.each(pages)('%s has no broken relative link', (page) => {
     const links = linksOf(page)
     const dead = links.filter((link) => !isAlive(page, link))
     const faults = dead.map((link) => `${placeOf(page, `](${link})`)} leads nowhere: ${link}`)
     expectFaultless('links resolve', links.length, faults)
   })
 
-  it('finds the links that it judges, and a dead one among them', () => {
+  it('the link checker extracts links, and detects a missing page or heading', () => {
     expect(linksOf('README.md')).toContain('CONTRIBUTING.md')
     expect(isAlive('README.md', 'docs/reference/options.md#limits')).toBe(true)
     expect(isAlive('README.md', 'docs/reference/options.md#no-such-heading')).toBe(false)
     expect(isAlive('README.md', 'docs/reference/no-such-page.md')).toBe(false)
   })
 
-  it('every page below docs is linked from another one', () => {
+  it('every page under docs is linked from another page', () => {
     const targets = new Set(pages.flatMap((page) => linksOf(page).map((link) => pathOf(page, link))))
     expect(pages.filter((page) => page.includes('docs/') && !targets.has(join(root, page)))).toEqual([])
   })
 
-  it('docs/README.md leads to every page below docs, or to the README of its folder', () => {
+  it('docs/README.md links to every page under docs, or to the README of its folder', () => {
     const targets = new Set(linksOf('docs/README.md').map((link) => pathOf('docs/README.md', link)))
     const isReached = (page: string) =>
       [page, join(dirname(page), 'README.md')].some((place) => targets.has(join(root, place)))
@@ -40,7 +40,7 @@ describe('links of the documentation', () => {
 })
 
 describe.each(['src/node', 'src/testing'])('the README of %s', (house) => {
-  it('has each room in its tree and in its table', () => {
+  it('the README lists every subfolder in its tree and in its table', () => {
     const folders = readdirSync(join(root, house), { withFileTypes: true }).filter((each) => each.isDirectory())
     const text = read(`${house}/README.md`)
     const missing = folders.filter(({ name }) => !text.includes(`  ${name}/ `) || !text.includes(`\n| \`${name}\` |`))
@@ -49,8 +49,8 @@ describe.each(['src/node', 'src/testing'])('the README of %s', (house) => {
   })
 })
 
-describe('the reference', () => {
-  it('errors.md has a row for each RaftErrorCode, and for nothing else', () => {
+describe('reference pages', () => {
+  it('errors.md has a row for each RaftErrorCode, and no others', () => {
     const source = read('src/errors.ts')
     const union = source.slice(source.indexOf('export type RaftErrorCode'), source.indexOf('/** Codes after which'))
     const codes = [...union.matchAll(/'(RAFT_[A-Z_]+)'/g)].map(([, code]) => code ?? '')
@@ -75,7 +75,7 @@ describe('the reference', () => {
     expect(fieldsOf(file, name).filter((field) => !rows.includes(field))).toEqual([])
   })
 
-  it('the page on what is wrong has a row for each kind of finding', () => {
+  it('find-what-is-wrong.md has a row for each kind of finding', () => {
     const source = read('src/node/diagnosis/finding.ts')
     const union = source.slice(source.indexOf('readonly kind:'), source.indexOf('readonly severity:'))
     const kinds = [...union.matchAll(/\| '(\w+)'/g)].map(([, kind]) => kind ?? '')
@@ -84,7 +84,7 @@ describe('the reference', () => {
     expect(kinds.filter((kind) => !rows.includes(kind))).toEqual([])
   })
 
-  it('checks.md has a row for each check of the simulator, and for nothing else', () => {
+  it('checks.md has a row for each simulator check, and no others', () => {
     const source = read('src/testing/checkers/checks.ts')
     const union = source.slice(source.indexOf('export type Check'), source.indexOf('export interface Violation'))
     const checks = [...union.matchAll(/^ {2}\| '([a-z-]+)'/gm)].map(([, check]) => check ?? '')
@@ -102,7 +102,7 @@ describe('the reference', () => {
     expect(faults.filter((fault) => !rows.includes(fault))).toEqual([])
   })
 
-  it('options.md has the defaults that a node has', () => {
+  it("the defaults in options.md match the node's defaults", () => {
     const { limits, ...others } = DEFAULTS
     const page = read('docs/reference/options.md')
     for (const [name, value] of Object.entries({ ...others, ...limits })) {

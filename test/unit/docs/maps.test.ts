@@ -8,7 +8,7 @@ const page = readFileSync(new URL('../../../docs/how-to/share-settings.md', impo
 const count = (value: number): string => value.toLocaleString('en-US')
 const mebibytes = (bytes: number): string => `${bytes / 1024 ** 2} MiB`
 
-it('the page of replicated maps has their bounds', () => {
+it('share-settings.md lists the actual limits of replicated maps', () => {
   const { maps, keys, bytes, keysOfProcess, valueBytes } = MAP_LIMITS
   const expected = {
     'one value': `${count(valueBytes)} bytes as MessagePack`,

@@ -3,7 +3,7 @@ import { prometheusInstrumentation } from 'helios-raft/prometheus'
 import { Registry } from 'prom-client'
 import { expect, it } from 'vitest'
 
-it('the page about metrics has a row for each, and no other', () => {
+it('watch-a-cluster.md has a row for each metric, and no others', () => {
   const register = new Registry()
   prometheusInstrumentation({ register })
   const names = register.getMetricsAsArray().map(({ name }) => name)

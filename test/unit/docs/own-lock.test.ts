@@ -46,7 +46,7 @@ describe('Locks', () => {
   )
   void testStateMachine(() => new Locks(), { command, numRuns: 50 }, test)
 
-  it('gives a free lock to one owner, with the index of its entry, until its time is over', () => {
+  it('the sample Locks grants a free lock to one owner until it expires, with the entry index as token', () => {
     const { at } = locks()
     expect(at(START, acquire('ann'))).toEqual({ type: 'held', token: 1, untilMs: START + 100 })
     const taken = { type: 'taken', owner: 'ann', untilMs: START + 100 }
@@ -55,7 +55,7 @@ describe('Locks', () => {
     expect(at(START + 100, acquire('bob'))).toEqual({ type: 'held', token: 4, untilMs: START + 200 })
   })
 
-  it('renews under the same token, and only while it is held', () => {
+  it('the sample Locks renews with the same token, and only while the lock is held', () => {
     const { at } = locks()
     at(START, acquire('ann'))
     expect(at(START + 99, renew(1))).toEqual({ type: 'held', token: 1, untilMs: START + 199 })
@@ -65,7 +65,7 @@ describe('Locks', () => {
     expect(at(START + 199, renew(1))).toEqual({ type: 'lost' })
   })
 
-  it('is released by who holds it, not by who held it', () => {
+  it('the sample Locks lets only the current holder release a lock', () => {
     const { at } = locks()
     at(START, acquire('ann'))
     at(START + 100, acquire('bob'))
@@ -75,7 +75,7 @@ describe('Locks', () => {
     expect(at(START + 101, acquire('ann'))).toMatchObject({ type: 'held', token: 6 })
   })
 
-  it('holds up to the bound, and forgets what ended', () => {
+  it('the sample Locks holds at most MAX_LOCKS locks, and evicts expired ones', () => {
     const { at, machine } = locks()
     const answers = Array.from({ length: MAX_LOCKS }, (_, n) =>
       at(START + (n === 0 ? 0 : 1), acquire('ann', String(n))),

@@ -46,7 +46,7 @@ describe('Schedule', () => {
   )
   void testStateMachine(() => new Schedule(), { command, numRuns: 50 }, test)
 
-  it('begins a run once, whoever asks again', () => {
+  it('the sample Schedule begins each run only once', () => {
     const schedule = withJob()
     expect(at(schedule, START + 100, begin(1))).toBe('done')
     expect(at(schedule, START + 100, begin(1))).toBe('refused')
@@ -54,7 +54,7 @@ describe('Schedule', () => {
     expect(schedule.jobs.get('mail')).toMatchObject({ begun: 1 })
   })
 
-  it('begins a run when it is due by log time, and no other number than the next', () => {
+  it('the sample Schedule begins only the next run number, and only when it is due by log time', () => {
     const schedule = withJob()
     expect(at(schedule, START + 99, begin(1))).toBe('refused')
     expect(at(schedule, START + 100, begin(2))).toBe('refused')
@@ -63,7 +63,7 @@ describe('Schedule', () => {
     expect(at(schedule, START + 200, begin(2))).toBe('done')
   })
 
-  it('leaves out the times that passed while nobody led', () => {
+  it('the sample Schedule skips the runs that were missed while there was no leader', () => {
     const schedule = withJob()
     expect(at(schedule, START + 350, begin(1))).toBe('done')
     expect(schedule.jobs.get('mail')).toMatchObject({ dueAt: START + 400 })
@@ -71,7 +71,7 @@ describe('Schedule', () => {
     expect(schedule.jobs.get('mail')).toMatchObject({ dueAt: START + 600 })
   })
 
-  it('goes on behind a run that never ended, which ends no more', () => {
+  it("the sample Schedule continues after an unfinished run, and rejects that run's late end", () => {
     const schedule = withJob()
     at(schedule, START + 100, begin(1))
     at(schedule, START + 200, begin(2))
@@ -81,7 +81,7 @@ describe('Schedule', () => {
     expect(schedule.jobs.get('mail')).toMatchObject({ begun: 2, ended: 1, isOpen: false })
   })
 
-  it('adds a job once, with a period, up to the bound', () => {
+  it('the sample Schedule rejects a duplicate job, a zero period, and jobs beyond MAX_JOBS', () => {
     const schedule = withJob()
     expect(at(schedule, START, { type: 'add', job: 'mail', everyMs: 5 })).toBe('refused')
     expect(at(schedule, START, { type: 'add', job: 'never', everyMs: 0 })).toBe('refused')

@@ -11,8 +11,8 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 const pages = filesIn('docs', /\.md$/).filter((page) => read(page).includes('<!-- quote:'))
 const HOW = 'UPDATE_QUOTES=1 npx vitest run test/unit/docs/quotes.test.ts renews the quotations'
 
-describe('quotations of the sources', () => {
-  it.each(pages)('%s has them as they are', (page) => {
+describe('source quotes in the docs', () => {
+  it.each(pages)('the code quoted in %s matches the sources', (page) => {
     const text = read(page)
     if (process.env['UPDATE_QUOTES'] === '1') writeFileSync(join(root, page), renewed(text))
     else expect(text, HOW).toBe(renewed(text))
@@ -21,11 +21,11 @@ describe('quotations of the sources', () => {
     )
   })
 
-  it('are there', () => {
+  it('the docs contain source quotes to check', () => {
     expect(pages.flatMap((page) => quotesOf(read(page))).length).toBeGreaterThan(5)
   })
 
-  it('are whole functions, or members of a table', () => {
+  it('sourceOf extracts a whole function or object member, and throws for an unknown name', () => {
     expect(sourceOf('src/core/rules.ts', 'hasVoteFor')).toBe(
       'hasVoteFor(votedFor: NodeId | null, candidate: NodeId): boolean {\n  return votedFor === null || votedFor === candidate\n}\n',
     )

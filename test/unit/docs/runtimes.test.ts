@@ -9,7 +9,7 @@ interface Tried {
   readonly version: string
 }
 
-it('the table of runtimes has a row for each runtime and a column for each feature that are tried', async () => {
+it('the compatibility table has a row for each tested runtime and a column for each tested feature', async () => {
   const { FEATURES, RUNTIMES } = (await import(file('scripts/runtimes/list.mjs').href)) as {
     FEATURES: readonly Tried[]
     RUNTIMES: readonly Tried[]
@@ -24,7 +24,7 @@ it('the table of runtimes has a row for each runtime and a column for each featu
   expect(rows.map(([, name]) => name)).toEqual(RUNTIMES.map(({ name, version }) => `${name} ${version}`))
 })
 
-it('the oldest versions of Node.js that package.json allows are tried', async () => {
+it('the oldest Node.js versions that package.json allows are among the tested runtimes', async () => {
   const { engines } = JSON.parse(readFileSync(file('package.json'), 'utf8')) as { engines: { node: string } }
   const oldest = engines.node.match(/\d+\.\d+\.\d+/g) ?? []
   const { RUNTIMES } = (await import(file('scripts/runtimes/list.mjs').href)) as { RUNTIMES: readonly Tried[] }

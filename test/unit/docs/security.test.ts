@@ -2,11 +2,11 @@
 import { describe, expect, it } from 'vitest'
 import { complaintsIn, read } from './named-places.js'
 
-describe('the promises of security', () => {
+describe('security guarantees', () => {
   const [, promises = ''] = read('docs/reference/security.md').split('\n## Promises')
   const rows = [...promises.matchAll(/^\| (?!-|promise)(.+) \| ([^|]+) \|$/gm)]
 
-  it('are shown by tests that exist', () => {
+  it('the tests named in security.md exist', () => {
     const judge = (name: string) => `${name} is no file of tests`
     const complaints = rows.flatMap(([, promise, proof = '']) =>
       complaintsIn(proof, judge).map((complaint) => `${promise}: ${complaint}`),
@@ -14,12 +14,12 @@ describe('the promises of security', () => {
     expect(complaints).toEqual([])
   })
 
-  it('have each a test', () => {
+  it('every guarantee in security.md names a test', () => {
     expect(rows.length).toBeGreaterThan(15)
     expect(rows.filter(([, , proof = '']) => !/^`[^`]+\.ts`/.test(proof)).map(([, promise]) => promise)).toEqual([])
   })
 
-  it('finds a title that is only a part of one', () => {
+  it('complaintsIn with isExact rejects a partial test title', () => {
     const cell = '`unit/docs/troubles.test.ts` "leaves no trouble", "leaves no trouble without one"'
     const complaint = 'unit/docs/troubles.test.ts has no test "leaves no trouble"'
     expect(complaintsIn(cell, () => null, { isExact: true })).toEqual([complaint])

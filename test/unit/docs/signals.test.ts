@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { read } from './named-places.js'
 import { pages, placeOf } from './pages.js'
 
-it('every program that opens a cluster over the network has the option signals', () => {
+it('every documented program that opens a networked cluster sets the signals option', () => {
   const calls = pages.flatMap((page) =>
     [...read(page).matchAll(/openCluster\(\{\n[^]*?\n\}\)/g)].map(([call]) => ({ page, call })),
   )

@@ -12,7 +12,7 @@ const files = readdirSync(join(root, folder), { recursive: true, encoding: 'utf8
 )
 const source = files.map((name) => read(join(folder, name))).join('\n')
 
-it('the page about spans has each span and each attribute of the code, and no other', () => {
+it('trace-a-write.md lists every span and attribute in the code, and no others', () => {
   const named = [...source.matchAll(/'(raft\.[\w.]+)'/g)].map(([, name = '']) => name)
   const stages = /beginStage\(stage: ([^,]+),/.exec(source)?.[1] ?? ''
   const ofStages = [...stages.matchAll(/'(\w+)'/g)].map(([, stage]) => `raft.${stage}`)

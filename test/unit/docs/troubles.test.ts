@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest'
 import { complaintsIn, isOfSimulator, read } from './named-places.js'
 
-describe('the page on what can go wrong', () => {
+describe('troubles.md', () => {
   const rows = [...read('docs/reference/troubles.md').matchAll(/^\| (?!-|failure)([^|]+) \|[^|]+\|([^|]*)\|$/gm)]
 
-  it('names for each trouble tests that exist', () => {
+  it('the tests named in troubles.md exist', () => {
     const complaints = rows.flatMap(([, trouble, proof = '']) => {
       const judge = (name: string) => (isOfSimulator(name) ? null : `the simulator knows no ${name}`)
       return complaintsIn(proof, judge).map((complaint) => `${trouble}: ${complaint}`)
@@ -13,7 +13,7 @@ describe('the page on what can go wrong', () => {
     expect(complaints).toEqual([])
   })
 
-  it('leaves no trouble without one', () => {
+  it('every failure in troubles.md names a test or a seeded bug', () => {
     expect(rows.length).toBeGreaterThan(25)
     expect(
       rows.filter(([, , proof = '']) => !/\.test\.ts`|seeded bug/.test(proof)).map(([, trouble]) => trouble),

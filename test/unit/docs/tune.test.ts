@@ -19,7 +19,7 @@ const defaults = new Map<string, number | null>([
 ])
 
 describe('docs/how-to/tune.md', () => {
-  it('has a row with the default of every timing, threshold and limit, and no other', () => {
+  it('tune.md lists every timing, threshold and limit with its default, and no others', () => {
     const shown = rows.filter(({ option }) => option !== '').map(({ option, usual }) => [option, usual])
     const known = [...defaults].map(([name, value]) => [name, value?.toLocaleString('en-US') ?? ''])
     expect(shown.sort()).toEqual(known.sort())

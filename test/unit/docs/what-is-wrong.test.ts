@@ -13,14 +13,14 @@ const kinds = [...union.matchAll(/\| '(\w+)'/g)].map(([, kind]) => kind ?? '')
 const rowsOf = (part: string): readonly (readonly string[])[] =>
   [...part.matchAll(/^\| (?!`kind`)(.+) \|$/gm)].map(([, row = '']) => row.split(' | '))
 
-it('has the symptoms that people search for', () => {
+it('the troubleshooting guide has a section for each common symptom', () => {
   expect([...bySymptom.matchAll(/^### (.+)$/gm)].map(([, title]) => title)).toEqual([
     ...['No leader', 'Two nodes claim to lead', 'Repeated elections', 'A follower is far behind'],
     ...['The disk fills', 'High CPU load', 'Writes are slow', 'Keys, locks or sessions expire early or late'],
   ])
 })
 
-it('knows every finding, how to see it and what to do, and names no other', () => {
+it('the troubleshooting guide lists exactly the known findings, each with its signs and a fix', () => {
   // The last two are reported by atlasctl only.
   const known = [...kinds, 'unanswered', 'crowded'].map((kind) => `\`${kind}\``)
   const rows = rowsOf(byCause)
@@ -28,7 +28,7 @@ it('knows every finding, how to see it and what to do, and names no other', () =
   expect(rows.filter((row) => row.length !== 3 || row.some((cell) => cell.trim() === ''))).toEqual([])
 })
 
-it('leads from each symptom to findings that exist', () => {
+it('each symptom in the troubleshooting guide refers to findings that exist', () => {
   const sections = bySymptom.split(/^### /m).slice(1)
   const findings = sections.map((section) => /^Findings: (.+)\.$/m.exec(section)?.[1]?.replaceAll('`', '').split(', '))
   expect(findings.flatMap((named) => named ?? []).filter((kind) => !kinds.includes(kind))).toEqual([])
@@ -37,7 +37,7 @@ it('leads from each symptom to findings that exist', () => {
   expect(without.map((section) => section.split('\n')[0])).toEqual(['High CPU load'])
 })
 
-it('sends nobody to a log line that does not exist', () => {
+it('the troubleshooting guide mentions only log lines that exist', () => {
   const lines = [...page.matchAll(/`([A-Z][a-z-]+(?: [a-z]+)+)`/g)].map(([, line]) => line ?? '')
   expect(lines.length).toBeGreaterThan(10)
   const log = read('docs/reference/events-and-status.md')

@@ -8,21 +8,21 @@ const settingsIn = (hash: string) => {
   return { ...wish.settings, scene: wish.settings.scene.name, unknown: wish.unknown }
 }
 
-describe('the address of the playground', () => {
-  it.each(SCENES.map(({ name }) => name))('opens the scene %s, and is the shortest one for it', (name) => {
+describe('playground URLs', () => {
+  it.each(SCENES.map(({ name }) => name))('#scene=%s opens that scene, and is its shortest URL', (name) => {
     const wish = wishIn(`#scene=${name}`)
     expect(wish).toMatchObject({ type: 'scene', settings: { scene: { name } }, unknown: null })
     if (wish.type === 'scene') expect(addressOf(wish.settings)).toBe(`#scene=${name}`)
   })
 
-  it('has luck, size and rule', () => {
+  it('the playground URL sets the seed, the node count and whether the rule is broken', () => {
     expect(settingsIn('#scene=election&seed=7&nodes=3')).toMatchObject({ scene: 'election', seed: 7, nodes: 3 })
     expect(settingsIn('#scene=figure-8')).toMatchObject({ isRuleBroken: false })
     expect(settingsIn('#scene=figure-8&rule=broken')).toMatchObject({ isRuleBroken: true })
     expect(settingsIn('#scene=forgotten-vote&rule=kept')).toMatchObject({ isRuleBroken: false })
   })
 
-  it('falls back on what makes sense', () => {
+  it('invalid values in the playground URL fall back to defaults', () => {
     const usual = { scene: 'election', seed: 1, nodes: 5, isRuleBroken: false }
     for (const hash of ['', '#', '#nodes=99&seed=-1', '#scene=election&nodes=2.5&rule=broken'])
       expect(settingsIn(hash)).toMatchObject(usual)
@@ -30,7 +30,7 @@ describe('the address of the playground', () => {
     expect(settingsIn('#scene=nowhere')).toMatchObject({ ...usual, unknown: 'nowhere' })
   })
 
-  it('asks for a run only where it names one', () => {
+  it('the playground URL loads a recorded run only if #run is not empty', () => {
     expect(wishIn('#run=https%3A%2F%2Fexample.org%2Frun.ndjson')).toEqual({
       type: 'run',
       url: 'https://example.org/run.ndjson',

@@ -25,8 +25,8 @@ function stepTo(player: Player, text: RegExp): void {
   }
 }
 
-describe('a player', () => {
-  it('goes from one thing that is worth telling to the next, and back the same way', () => {
+describe('Player', () => {
+  it('Player steps from one major event to the next, and back through the same events', () => {
     const player = playerOf('election')
     const said: string[] = []
     for (let steps = 0; steps < 8; steps++) {
@@ -42,7 +42,7 @@ describe('a player', () => {
     }
   })
 
-  it('begins with all nodes running, and goes back no further', () => {
+  it('Player starts with all nodes up, and cannot rewind past the start', () => {
     const player = playerOf('election')
     const down = (): number => [...player.moment.nodes.values()].filter(({ isUp }) => !isUp).length
     expect(down()).toBe(0)
@@ -51,7 +51,7 @@ describe('a player', () => {
     expect([player.atMs, down()]).toEqual([0, 0])
   })
 
-  it('shows the same moments whether one steps or plays', () => {
+  it('Player shows the same node states whether it steps or plays', () => {
     const [stepped, played] = [playerOf('replication'), playerOf('replication')]
     stepTo(stepped, /^Entry 2 is committed/)
     played.play(true)
@@ -60,7 +60,7 @@ describe('a player', () => {
     expect(played.moment.nodes).toEqual(stepped.moment.nodes)
   })
 
-  it('stops where a rule breaks, and goes on when asked to', () => {
+  it('Player pauses at an invariant violation, and can be resumed', () => {
     const player = playerOf('forgotten-vote', true)
     player.play(true)
     for (let frames = 0; player.isPlaying; frames++) {
@@ -73,7 +73,7 @@ describe('a player', () => {
     expect(player.isPlaying).toBe(true)
   })
 
-  it('knows of a broken rule from that moment on, and not before it', () => {
+  it('Player.broken reports a violation only from the moment at which it occurs', () => {
     const player = playerOf('forgotten-vote', true)
     player.run.extendTo(1_000)
     player.jump(1_000)
@@ -82,7 +82,7 @@ describe('a player', () => {
     expect(player.broken).toBeNull()
   })
 
-  it('glides to the next step, and is there in half a second', () => {
+  it('Player animates to the next step within half a second', () => {
     const player = playerOf('election')
     player.isCalm = false
     player.step(isMajor)
@@ -96,8 +96,8 @@ describe('a player', () => {
   })
 })
 
-describe('a run up to an earlier moment', () => {
-  it('is the same until there, and another one afterwards', () => {
+describe('LiveRun.upTo', () => {
+  it('upTo reproduces a run up to the given moment, after which it can diverge', () => {
     const player = playerOf('replication')
     stepTo(player, /leads term 1/)
     const run = player.run as LiveRun
@@ -117,7 +117,7 @@ describe('a run up to an earlier moment', () => {
     expect(leaders[1]).toHaveLength(1)
   })
 
-  it('keeps the deeds that were done before it', () => {
+  it('upTo keeps only the user actions from before the given moment', () => {
     const player = playerOf('election')
     const run = player.run as LiveRun
     run.extendTo(50)

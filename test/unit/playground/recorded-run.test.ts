@@ -28,13 +28,13 @@ async function broken(bug: string): Promise<readonly string[]> {
   throw new Error(`no seed up to 100 finds ${bug}`)
 }
 
-describe('a recorded run with a planted bug', () => {
+describe('a recorded run with a seeded bug', () => {
   let lines: readonly string[] = []
   beforeAll(async () => {
     lines = await broken('vote-forgotten-at-restart')
   })
 
-  it('ends at the step that broke a rule, and the core takes the same steps again', async () => {
+  it('a recorded run ends at the violating step, and replays without diverging', async () => {
     const run = await open(lines.join('\n'))
     expect(run.divergedAt).toBeNull()
     expect(run.verdict?.broken.check).toBe('restored-as-stored')
@@ -43,14 +43,14 @@ describe('a recorded run with a planted bug', () => {
     expect(run.flights.some(({ isLost }) => !isLost)).toBe(true)
   })
 
-  it('is shown as it was recorded where this core does something else', async () => {
+  it('a recorded run is shown as recorded even if the current core diverges from it', async () => {
     const [header = '', ...rest] = lines
     const run = await open([JSON.stringify({ ...JSON.parse(header), bug: null }), ...rest].join('\n'))
     expect(run.divergedAt).toBeGreaterThan(1)
     expect(run.verdict?.broken.check).toBe('restored-as-stored')
   })
 
-  it('is refused in a sentence when it is cut off, damaged or of another version', async () => {
+  it('a truncated, corrupt or other-version trace is rejected with an explanation', async () => {
     const [header = '', ...rest] = lines
     expect(await refusalOf(open(lines.slice(0, 50).join('\n')))).toMatch(
       /^'run.ndjson' can’t be played: line 50 .* cut off\.$/,
@@ -61,25 +61,28 @@ describe('a recorded run with a planted bug', () => {
   })
 })
 
-describe('anything else', () => {
-  it.each(['', 'hello', '<!doctype html><p>404</p>', '{"a":1}'])('such as %j is no trace', async (text) => {
-    expect(await refusalOf(open(text))).toMatch(
-      /^'run.ndjson' can’t be played: it is not a trace of the simulator\. .*--trace FILE/,
-    )
-  })
+describe('invalid input', () => {
+  it.each(['', 'hello', '<!doctype html><p>404</p>', '{"a":1}'])(
+    'the input %j is rejected as not a trace',
+    async (text) => {
+      expect(await refusalOf(open(text))).toMatch(
+        /^'run.ndjson' can’t be played: it is not a trace of the simulator\. .*--trace FILE/,
+      )
+    },
+  )
 
-  it('such as a script of the simulator is told how to become one', async () => {
+  it('a simulator script is rejected with instructions for converting it to a trace', async () => {
     expect(await refusalOf(open('seed 46\nfound leader-completeness'))).toMatch(
       /it is a script\. .*--script FILE --trace OTHER/,
     )
   })
 
-  it('that is too large is refused before it is read', async () => {
+  it('a file over 64 MB is rejected before it is read', async () => {
     const file = { name: 'big', size: 65 * 1024 * 1024, stream: () => expect.unreachable() } as unknown as File
     expect(await refusalOf(runOfFile(file, nothing))).toMatch(/limit of 64 MB/)
   })
 
-  it('that claims a log without end is refused at once', async () => {
+  it('a trace that claims an enormous log is rejected immediately', async () => {
     const header = {
       format: 'helios-raft-trace',
       version: 1,
@@ -101,7 +104,7 @@ describe('anything else', () => {
     ['file:///etc/hostname', /don’t let a page read file: URLs/],
     ['javascript:alert(1)', /must begin with http: or https:, not javascript:/],
     ['http://[', /is not a valid URL/],
-  ])('such as the address %s is not asked for', async (address, why) => {
+  ])('the URL %s is rejected without being fetched', async (address, why) => {
     expect(await refusalOf(runOfUrl(address, 'http://127.0.0.1/', nothing))).toMatch(why)
   })
 })

@@ -25,15 +25,15 @@ const breachOf = ({ moments }: LiveRun): string | null =>
 const logsOf = ({ moments }: LiveRun): readonly string[] =>
   [...(moments.at(-1)?.nodes.values() ?? [])].map(({ log }) => log.map(({ term }) => term).join(' '))
 
-describe('the manual', () => {
-  it('lists each scene', () => {
+describe('playground guide', () => {
+  it('the playground guide lists every scene', () => {
     const names = [...read('docs/how-to/use-the-playground.md').matchAll(/^\| `#scene=([a-z0-9-]+)` \|/gm)].map(
       ([, name]) => name,
     )
     expect(names.toSorted()).toEqual(SCENES.map(({ name }) => name).toSorted())
   })
 
-  it('names only scenes that there are', () => {
+  it('the docs link only to scenes that exist', () => {
     const files = readdirSync(new URL('docs', ROOT), { recursive: true, encoding: 'utf8' })
     const pages = files.filter((file) => file.endsWith('.md')).map((file) => `docs/${file}`)
     const names = pages.flatMap((page) =>
@@ -43,14 +43,14 @@ describe('the manual', () => {
   })
 })
 
-describe('the story', () => {
-  it('promises that a committed entry stays only while all rules are on', () => {
+describe('playground narration', () => {
+  it('the narration says that a committed entry is permanent only when no rule is disabled', () => {
     expect(textOf(runOf('figure-8', 1, false))).toContain('Every later leader will have')
     expect(textOf(runOf('figure-8', 1, true))).toMatch(/Entr.* committed/)
     expect(textOf(runOf('figure-8', 1, true))).not.toContain('Every later leader')
   })
 
-  it('says that a command for a dead node reaches nobody', async () => {
+  it('the narration says that a client cannot reach a node that is down', async () => {
     const run = runOf('election', 1)
     const before = logsOf(run)
     run.do({ type: 'kill', node: 'n1' })
@@ -63,7 +63,7 @@ describe('the story', () => {
 
 describe.each(SEEDS)('with seed %i', (seed) => {
   it.each(SCENES.map(({ name }) => name))(
-    '%s plays all of its cues, ends with a leader, and is a trace',
+    'the scene %s plays all its cues, ends with a leader, and produces a replayable trace',
     async (name) => {
       const run = runOf(name, seed)
       const said = (sceneNamed(name)?.cues ?? []).flatMap(({ says }) => says ?? [])
@@ -73,17 +73,17 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     },
   )
 
-  it('loses a committed entry in figure 8 only without the rule', () => {
+  it('the figure-8 scene loses a committed entry only if its rule is disabled', () => {
     expect(breachOf(runOf('figure-8', seed, false))).toBeNull()
     expect(breachOf(runOf('figure-8', seed, true))).toBe('leader-completeness')
   })
 
-  it('has two leaders of one term only where a vote is forgotten', () => {
+  it('the forgotten-vote scene elects two leaders in one term only if the vote is not persisted', () => {
     expect(breachOf(runOf('forgotten-vote', seed, true))).toBe('election-safety')
     expect(breachOf(runOf('forgotten-vote', seed, false))).toBeNull()
   })
 
-  it('makes the logs of figure 7 equal', () => {
+  it('the diverged-log scene makes all logs of figure 7 converge', () => {
     expect(new Set(logsOf(runOf('diverged-log', seed)))).toEqual(new Set(['1 1 1 4 4 5 5 6 6 6 8']))
   })
 })

@@ -76,7 +76,7 @@ afterEach(() => {
 })
 
 describe('ensure.mjs', () => {
-  it('installs, compiles and runs the program, and ends with its exit code', async () => {
+  it('ensure.mjs installs, compiles and runs the program, and exits with its exit code', async () => {
     const tree = plantTree()
     const child = ensure(tree, ['node', '-e', 'process.exit(Number(process.argv[1]))', '23'])
     expect(await end(child)).toEqual({ code: 23, signal: null })
@@ -84,7 +84,7 @@ describe('ensure.mjs', () => {
     expect(readdirSync(tree).filter((name) => name.startsWith('.ensure-lock'))).toEqual([])
   })
 
-  it('installs once for the same lockfile, and again for another', async () => {
+  it('ensure.mjs reinstalls only when the lockfile changes', async () => {
     const tree = plantTree()
     await end(ensure(tree, []))
     await end(ensure(tree, []))
@@ -93,14 +93,14 @@ describe('ensure.mjs', () => {
     expect(calls(tree).filter((call) => call === 'install ends')).toHaveLength(2)
   })
 
-  it('lets one of several installs and the others wait for it', async () => {
+  it('of several concurrent ensure.mjs runs, one installs and the others wait', async () => {
     const tree = plantTree()
     const ends = await Promise.all([1, 2, 3].map(() => end(ensure(tree, ['node', '-e', '0']))))
     expect(ends).toEqual([1, 2, 3].map(() => ({ code: 0, signal: null })))
     expect(calls(tree)).toEqual(['install begins', 'install ends', 'compile', 'compile', 'compile'])
   })
 
-  it('takes the place of an owner that was killed', async () => {
+  it('ensure.mjs takes over a lock left by a dead process', async () => {
     const tree = plantTree()
     const dead = spawn(process.execPath, ['-e', '0'])
     await once(dead, 'exit')
@@ -109,7 +109,7 @@ describe('ensure.mjs', () => {
     expect(await end(ensure(tree, ['node', '-e', '0']))).toEqual({ code: 0, signal: null })
   })
 
-  it('ends with the code of an install that failed, and tries again the next time', async () => {
+  it('ensure.mjs exits with the code of a failed install, and retries on the next run', async () => {
     const tree = plantTree()
     const failed = await end(ensure(tree, ['node', '-e', '0'], { NPM_FAILS: 'yes' }))
     expect(failed).toEqual({ code: 7, signal: null })
@@ -118,7 +118,7 @@ describe('ensure.mjs', () => {
   })
 
   it.each(['SIGINT', 'SIGTERM'] as const)(
-    'passes %s on to the program and waits until it has ended',
+    'ensure.mjs forwards %s to the program and waits for it to exit',
     async (signal) => {
       const tree = plantTree()
       const program = `process.on('${signal}', () => { console.log('closing'); process.exit(5) }); console.log('up'); setInterval(() => {}, 1000)`
@@ -133,29 +133,26 @@ describe('ensure.mjs', () => {
     },
   )
 
-  it.skipIf(process.platform === 'win32')(
-    'ends the program when the shell in which npm runs it was ended',
-    async () => {
-      const tree = plantTree()
-      const program =
-        "process.on('SIGTERM', () => { console.log('closing'); process.exit() }); console.log('up'); setInterval(() => {}, 1000)"
-      writeFileSync(join(tree, 'program.cjs'), program)
-      const PATH = join(tree, 'programs') + delimiter + process.env['PATH']
-      const env = { ...process.env, PATH, npm_lifecycle_event: 'start' }
-      // What follows keeps the shell from becoming the program.
-      const script = 'node scripts/ensure.mjs node program.cjs; true'
-      const shell = spawn('sh', ['-c', script], { cwd: tree, env, stdio: ['ignore', 'pipe', 'inherit'] })
-      children.push(shell)
-      let output = ''
-      for await (const chunk of shell.stdout) {
-        output += String(chunk)
-        if (output === 'up\n') shell.kill('SIGTERM')
-      }
-      expect(output).toBe('up\nclosing\n')
-    },
-  )
+  it.skipIf(process.platform === 'win32')("ensure.mjs stops the program when npm's shell is terminated", async () => {
+    const tree = plantTree()
+    const program =
+      "process.on('SIGTERM', () => { console.log('closing'); process.exit() }); console.log('up'); setInterval(() => {}, 1000)"
+    writeFileSync(join(tree, 'program.cjs'), program)
+    const PATH = join(tree, 'programs') + delimiter + process.env['PATH']
+    const env = { ...process.env, PATH, npm_lifecycle_event: 'start' }
+    // What follows keeps the shell from becoming the program.
+    const script = 'node scripts/ensure.mjs node program.cjs; true'
+    const shell = spawn('sh', ['-c', script], { cwd: tree, env, stdio: ['ignore', 'pipe', 'inherit'] })
+    children.push(shell)
+    let output = ''
+    for await (const chunk of shell.stdout) {
+      output += String(chunk)
+      if (output === 'up\n') shell.kill('SIGTERM')
+    }
+    expect(output).toBe('up\nclosing\n')
+  })
 
-  it('ends by the signal that ended the program', async () => {
+  it('ensure.mjs terminates with the signal that killed the program', async () => {
     const tree = plantTree()
     expect(await end(ensure(tree, ['node', '-e', "process.kill(process.pid, 'SIGKILL')"]))).toEqual({
       code: null,
@@ -163,7 +160,7 @@ describe('ensure.mjs', () => {
     })
   })
 
-  it('says so when there is no such program', async () => {
+  it('ensure.mjs exits with 127 if the program does not exist', async () => {
     const tree = plantTree()
     expect(await end(ensure(tree, ['no-such-program']))).toEqual({ code: 127, signal: null })
   })

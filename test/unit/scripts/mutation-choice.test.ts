@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 
 const { changedLines, isChosen } = await import(new URL('../../mutation/choice.mjs', import.meta.url).href)
 
-it('chooses the mutants on lines that were added or changed', () => {
+it('--since selects the mutants on added or changed lines', () => {
   const diff = [
     '+++ b/src/a.ts',
     '@@ -1 +2 @@ x',
@@ -18,7 +18,7 @@ it('chooses the mutants on lines that were added or changed', () => {
   expect(['src/a.ts', 'src/b.ts', 'src/c.ts'].map(chosenIn)).toEqual([[2, 6, 7], [9], []])
 })
 
-it('draws a sample of about the size that was asked for, and an independent one for another seed', () => {
+it('--sample selects about the requested share of mutants, independently for each seed', () => {
   const ids = Array.from({ length: 2_000 }, (_, id) => `${id}`)
   const drawn = (...seeds: string[]) =>
     ids.filter((id) => seeds.every((seed) => isChosen({ percent: 25, seed }, { id })))

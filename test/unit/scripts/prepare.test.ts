@@ -36,20 +36,20 @@ function prepare(command: string, project: string, more: Readonly<Record<string,
 const isInstallNoted = () => existsSync(join(tree, 'node_modules/.helios-lock'))
 
 describe('prepare.mjs', () => {
-  it('compiles src alone and notes the install, after an install in the checkout', () => {
+  it('after an install in the checkout, prepare.mjs compiles only src and records the install', () => {
     plantCompiler()
     expect(prepare('ci', tree)).toEqual({ status: 0, stderr: '' })
     expect(readFileSync(join(tree, 'compiled'), 'utf8')).toBe('-b src --noCheck')
     expect(isInstallNoted()).toBe(true)
   })
 
-  it('leaves the compiling to the script that installs and compiles', () => {
+  it('prepare.mjs skips compiling if HELIOS_RAFT_BUILDS_LATER is set', () => {
     plantCompiler()
     expect(prepare('ci', tree, { HELIOS_RAFT_BUILDS_LATER: 'yes' })).toEqual({ status: 0, stderr: '' })
     expect(existsSync(join(tree, 'compiled'))).toBe(false)
   })
 
-  it('notes no install when the package is packed, or linked by a program elsewhere', () => {
+  it('prepare.mjs records no install when the package is packed, or linked from another project', () => {
     plantCompiler()
     expect(prepare('pack', tree).status).toBe(0)
     expect(prepare('install', tmpdir()).status).toBe(0)
@@ -57,14 +57,14 @@ describe('prepare.mjs', () => {
     expect(isInstallNoted()).toBe(false)
   })
 
-  it('tells a program that links a folder without anything in it what to do', () => {
+  it('prepare.mjs advises running npm ci if a linked checkout has no compiler and no build', () => {
     const { status, stderr } = prepare('install', tmpdir())
     expect(status).toBe(1)
     expect(stderr).toContain(tree)
     expect(stderr).toContain("Run 'npm ci' in that folder")
   })
 
-  it('has nothing to do without a compiler where dist is there, or where nobody wants development dependencies', () => {
+  it('prepare.mjs succeeds without a compiler if dist exists or dev dependencies were omitted', () => {
     expect(prepare('ci', tree)).toEqual({ status: 0, stderr: '' })
     mkdirSync(join(tree, 'dist'))
     writeFileSync(join(tree, 'dist/index.js'), '')

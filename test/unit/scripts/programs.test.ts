@@ -9,7 +9,7 @@ function textOf(path: string): string {
   return readFileSync(new URL(path, ROOT), 'utf8')
 }
 
-it('each compiled file that a script starts has its source', () => {
+it('every compiled file that a script runs has a source file', () => {
   const text = ['package.json', ...SCRIPTS.map((name) => `scripts/${name}`)].map(textOf).join('\n')
   const paths = new Set(Array.from(text.matchAll(/(?<=[\s'"/])dist\/([\w/-]+)\.js/g), ([, path]) => path))
   expect(paths.size).toBeGreaterThan(8)

@@ -25,13 +25,13 @@ function check(manifest: object) {
 
 describe('publish-check.mjs', () => {
   it.each([{}, { repository: { url: '' } }, { repository: { url: 'https://example.org/' } }])(
-    'refuses %j and names the place to fill in',
+    'publish-check.mjs rejects %j and names the field to fill in',
     (manifest) => {
       expect(check(manifest)).toEqual({ status: 1, stderr: expect.stringContaining('package.json: repository.url') })
     },
   )
 
-  it('accepts the URL of a git repository', () => {
+  it('publish-check.mjs accepts a git repository URL', () => {
     expect(check({ repository: { url: 'git+https://example.org/a/b.git' } })).toEqual({ status: 0, stderr: '' })
   })
 })

@@ -10,7 +10,7 @@ const { pictureOf } = (await import(new URL('../../../scripts/terminal-picture.m
   pictureOf(printed: Printed): string
 }
 
-it('has every line as text that can begin no element, and hides none unless it may move', () => {
+it('pictureOf escapes every line, and hides lines only when animation is allowed', () => {
   const lines = ['<script>1 & 2</script>', 'later'].map((text, at) => ({ text, atMs: at * 1_500 }))
   const picture = pictureOf({ command: 'echo "<b>"', title: 'a & b', lines })
   expect(picture).toContain('>&lt;script&gt;1 &amp; 2&lt;/script&gt;</text>')

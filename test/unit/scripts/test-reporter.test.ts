@@ -24,7 +24,7 @@ function npmTest(files: Readonly<Record<string, string>>): { status: number | nu
 }
 
 describe('npm test', () => {
-  it('prints a line for each group, what is skipped and the sum, and nothing of tests that pass', () => {
+  it('npm test prints one line per group, the skips and the totals, but no output of passing tests', () => {
     const { status, printed } = npmTest({
       'examples/shop/test/unit/cart/a.test.js': PASSING,
       'test/integration/deploy/a.test.js': "console.log('skipped: no tool'); test.skip('needs a tool', () => {})",
@@ -57,7 +57,7 @@ describe('npm test', () => {
       "test('passes', () => new Promise((done) => { Promise.reject(new Error('astray')); setImmediate(done) }))",
       [/Unhandled Rejection[^]*Error: astray/, /Errors +1 error/],
     ],
-  ])('shows %s, and fails', (_, text, shown) => {
+  ])('npm test fails and reports %s', (_, text, shown) => {
     const { status, printed } = npmTest({ 'test/paper/a.test.js': text })
     for (const pattern of shown) expect(printed).toMatch(pattern)
     expect(status).toBe(1)

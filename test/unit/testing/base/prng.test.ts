@@ -4,7 +4,7 @@ import { MAX_SEED, SimulationRandom } from '../../../../src/testing/base/prng.js
 const draw = (random: SimulationRandom, count: number): number[] => Array.from({ length: count }, () => random.uint32())
 
 describe('SimulationRandom', () => {
-  it('gives the same numbers for the same seed, on every machine', () => {
+  it('SimulationRandom produces the same numbers for the same seed on every machine', () => {
     expect(draw(new SimulationRandom(1n), 4)).toEqual(draw(new SimulationRandom(1n), 4))
     expect(draw(new SimulationRandom(42n), 3)).toMatchInlineSnapshot(`
       [
@@ -15,14 +15,14 @@ describe('SimulationRandom', () => {
     `)
   })
 
-  it('tells seeds apart in each of their 64 bits', () => {
+  it('SimulationRandom uses all 64 bits of the seed', () => {
     const first = new Set<number>()
     for (let bit = 0n; bit < 64n; bit++) first.add(new SimulationRandom(1n << bit).uint32())
     expect(first.size).toBe(64)
     expect(draw(new SimulationRandom(MAX_SEED), 2)).not.toEqual(draw(new SimulationRandom(0n), 2))
   })
 
-  it('forks a stream by its label, whatever was drawn before', () => {
+  it('a forked stream depends on its label, not on earlier draws', () => {
     const fresh = new SimulationRandom(7n)
     const used = new SimulationRandom(7n)
     draw(used, 100)
@@ -31,7 +31,7 @@ describe('SimulationRandom', () => {
     expect(draw(fresh.fork('a').fork('b'), 5)).not.toEqual(draw(fresh.fork('b').fork('a'), 5))
   })
 
-  it('keeps to its ranges and reaches both ends of them', () => {
+  it('integer, between and chance stay within their ranges, and integer reaches both ends', () => {
     const random = new SimulationRandom(3n)
     const integers = Array.from({ length: 1_000 }, () => random.integer(2, 5))
     expect([...new Set(integers)].sort()).toEqual([2, 3, 4, 5])
@@ -44,7 +44,7 @@ describe('SimulationRandom', () => {
     expect(random.chance(1)).toBe(true)
   })
 
-  it('shuffles without losing anything, and refuses to pick from nothing', () => {
+  it('shuffle keeps every element, and pick throws on an empty array', () => {
     const random = new SimulationRandom(9n)
     expect(random.shuffle([1, 2, 3, 4, 5]).sort()).toEqual([1, 2, 3, 4, 5])
     expect(() => random.pick([])).toThrow(RangeError)

@@ -43,8 +43,8 @@ function wrongMachine(bug: string, incarnation: number): { machine: Machine; see
   }
 }
 
-describe('a seeded bug of the driver', () => {
-  it('decides one thing otherwise than the table of rules', () => {
+describe('seeded driver bugs', () => {
+  it('every rule that a seeded bug overrides behaves differently from NODE_RULES', () => {
     const work = { isApplying: false, isFetching: false, isHeld: false, queryCount: 1 }
     const bytes = Uint8Array.of(1)
     const raised = { members: [], votersOutgoing: [], stateVersion: 2 }
@@ -95,7 +95,7 @@ describe('a seeded bug of the driver', () => {
     expect(count).toBeGreaterThan(10)
   })
 
-  it('entry-skipped leaves the first command out, but not in the first life', async () => {
+  it('entry-skipped skips the first command, except in the first incarnation', async () => {
     const first = wrongMachine('entry-skipped', 1)
     const second = wrongMachine('entry-skipped', 2)
     for (const { machine } of [first, second]) for (const index of [2, 3]) await machine.apply(null, at(index))
@@ -111,13 +111,13 @@ describe('a seeded bug of the driver', () => {
     expect(seen.map(({ index }) => index)).toEqual([2, 3, 3, 5])
   })
 
-  it('apply-reads-own-clock gives the time of the node', async () => {
+  it("apply-reads-own-clock passes the node's clock time instead of log time", async () => {
     const { machine, seen } = wrongMachine('apply-reads-own-clock', 1)
     await machine.apply(null, at(2))
     expect(seen[0]?.timestamp).toBeGreaterThan(1_000_000)
   })
 
-  it("buffer-of-log-given decodes to the log's own bytes", () => {
+  it("buffer-of-log-given returns the log's own buffer from decode", () => {
     const data = Uint8Array.of(1, 2)
     expect(DRIVER_BUGS['buffer-of-log-given']?.codec?.decode(data)).toBe(data)
   })
@@ -140,7 +140,7 @@ describe('StallWatch', () => {
     return { state, watch }
   }
 
-  it('refuses a campaign right behind a stall, and allows it one timeout later', () => {
+  it('StallWatch flags a campaign right after a stall, but allows it one election timeout later', () => {
     const { state, watch } = lab()
     expect(watch.observe(state, tick(50))).toBeNull()
     state.preVoteRound = 1
@@ -151,7 +151,7 @@ describe('StallWatch', () => {
     expect(watch.observe(state, tick(600))).toBeNull()
   })
 
-  it('refuses that a leader gives up on late timers, not that it hears of a later term', () => {
+  it('StallWatch flags a leader that steps down on a late timer, but not on other events', () => {
     for (const [event, problem] of [
       [tick(550), /gave its leadership up 50 ms after/],
       [{ type: 'applied', now: 550, index: 0 }, null],
@@ -167,7 +167,7 @@ describe('StallWatch', () => {
     }
   })
 
-  it('allows a campaign at once when the leader ended the connection, and to who is alone', () => {
+  it('StallWatch allows an immediate campaign after a connection reset, or by a sole voter', () => {
     const one = lab()
     expect(one.watch.observe(one.state, reset(500))).toBeNull()
     one.state.preVoteRound = 1
@@ -180,7 +180,7 @@ describe('StallWatch', () => {
 })
 
 describe('ChainMachine', () => {
-  it('shows a state of no index while it takes its time, and the same one afterwards as without', async () => {
+  it('a slow ChainMachine exposes a torn state during apply, but ends in the same state as a fast one', async () => {
     const timeline = new Timeline()
     const host = new MachineHost(timeline, new ProcessGate(timeline), new SimulationRandom(1n), 1)
     const slow = new ChainMachine({ host, slowRatio: 1, slowMs: [1, 2] })
@@ -196,7 +196,7 @@ describe('ChainMachine', () => {
     expect(await torn).toMatchObject({ count: -1 })
   })
 
-  it('writes over the command that it was given', () => {
+  it('ChainMachine overwrites the command buffer that it was given', () => {
     const command = Uint8Array.of(1, 2)
     new ChainMachine().apply(command, at(1)) as unknown
     expect([...command]).toEqual([0xa5, 0xa5])

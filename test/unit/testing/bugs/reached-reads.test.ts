@@ -46,27 +46,27 @@ function told(bug: string, message: Message, prepare: (state: CoreState) => void
   return event?.type === 'receive' ? event.message : null
 }
 
-describe('a seeded bug of reads or forwards', () => {
+describe('seeded read and forwarding bugs', () => {
   it.each(tampering)(
-    '%s tells or says something else than the library in a short run',
+    "the seeded bug %s changes the core's input or output within a short run",
     async (_name, { internals: { wrapCore } }) => {
       expect(await isReached({ wrapCore }, MOST_SEEDS)).toBe(true)
     },
     600_000,
   )
 
-  it('read-answer-of-earlier-boot takes what was meant for an earlier life', () => {
+  it('read-answer-of-earlier-boot accepts a response meant for an earlier incarnation', () => {
     const answer: Message = { type: 'readIndexResponse', term: 5, boot: 1, number: 7, readIndex: 3 }
     expect(told('read-answer-of-earlier-boot', answer, () => {})).toEqual({ ...answer, boot: 2 })
   })
 
-  it('forward-answer-of-earlier-boot takes what was meant for an earlier life', () => {
+  it('forward-answer-of-earlier-boot accepts a response meant for an earlier incarnation', () => {
     const place = { refusal: null, firstIndex: 3, entryTerm: 5 } as const
     const answer: Message = { type: 'proposeResponse', term: 5, boot: 1, number: 7, ...place }
     expect(told('forward-answer-of-earlier-boot', answer, () => {})).toEqual({ ...answer, boot: 2 })
   })
 
-  it('forward-taken-in-later-term takes what was meant for a leader of an earlier term, and only that', () => {
+  it('forward-taken-in-later-term makes only a leader accept a proposal forwarded in an earlier term', () => {
     const forward: Message = { type: 'proposeRequest', term: 4, boot: 1, number: 7, entryType: 'command', commands: [] }
     const lead = (state: CoreState): void => {
       state.role = 'leader'

@@ -16,16 +16,16 @@ const LIKELY_SEEDS: Readonly<Record<string, readonly number[]>> = {
   'match-moves-back': [4],
 }
 
-describe('a seeded bug', () => {
+describe('seeded bugs', () => {
   it.each(Object.entries({ ...ELECTION_BUGS, ...REPLICATION_BUGS }))(
-    '%s decides otherwise than the library in a short run',
+    'the seeded bug %s changes a decision within a short run',
     async (name, { internals }) => {
       expect(await isReached(internals, MOST_SEEDS, LIKELY_SEEDS[name])).toBe(true)
     },
     360_000,
   )
 
-  it('that changes nothing is seen to change nothing', async () => {
+  it('a no-op seeded bug is never counted as reached', async () => {
     const reached = new Reached()
     const harmless = { ...tampered(() => ({ before: (event) => event, after: () => {} })), answersWait: undefined }
     expect((await runSeed(1n, { internals: watched(harmless, reached) })).violation).toBeNull()

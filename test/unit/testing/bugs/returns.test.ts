@@ -8,12 +8,12 @@ const page = readFileSync(new URL('../../../../docs/internals/seeded-bugs.md', i
 const [, section = ''] = /^## What a restart or a snapshot must bring back\n([^]*?)^## /m.exec(page) ?? []
 const named = [...section.matchAll(/`([a-z-]+)`/g)].map(([, name]) => name)
 
-describe('what a restart or a snapshot must bring back', () => {
-  it('is listed with bugs that exist', () => {
+describe('state restored by a restart or a snapshot', () => {
+  it('the section of seeded-bugs.md on restored state names only bugs that exist', () => {
     expect(named.filter((name) => !bugNames().includes(name ?? ''))).toEqual([])
   })
 
-  it('is listed with each of the bugs that forget it', () => {
+  it('the section of seeded-bugs.md on restored state names every bug in RETURN_BUGS', () => {
     expect(Object.keys(RETURN_BUGS).filter((name) => !named.includes(name))).toEqual([])
   })
 })
