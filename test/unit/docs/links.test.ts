@@ -1,6 +1,6 @@
-// The documentation against the files and the code that it speaks of: every relative link leads somewhere, and every
-// error code, option, event, status field and fault has its row in the reference. Reads sources as text, because types
-// are gone when a test runs.
+// Checks the documentation against the files and code that it refers to: every relative link resolves, and every error
+// code, option, event, status field and fault has a row in the reference. Reads sources as text, because types don't
+// exist at run time.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -116,7 +116,7 @@ function read(path: string): string {
   return readFileSync(join(root, path), 'utf8')
 }
 
-/** Prose only: what stands in a block of code is no link. */
+/** Returns the page's relative links, ignoring code blocks. */
 function linksOf(page: string): readonly string[] {
   const prose = read(page).replace(/^```[^]*?^```/gm, '')
   const targets = [...prose.matchAll(/\]\(([^()\s]+)\)/g)].map(([, target]) => target ?? '')
@@ -137,7 +137,7 @@ function isAlive(page: string, link: string): boolean {
   return statSync(path).isFile() && anchorsOf(readFileSync(path, 'utf8')).includes(anchor)
 }
 
-/** The anchors that headings get where the pages are shown. */
+/** Returns the anchors that Markdown renderers generate for the headings. */
 function anchorsOf(text: string): readonly string[] {
   return [...text.matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = '']) => {
     const plain = heading.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, '')
@@ -145,13 +145,13 @@ function anchorsOf(text: string): readonly string[] {
   })
 }
 
-/** What stands in code quotes in the first cell of each row of a table. */
+/** Returns the backticked names in the first cell of each table row. */
 function rowsOf(page: string): readonly string[] {
   const cells = [...read(page).matchAll(/^\| (`[^|]+) \|/gm)].map(([, cell]) => cell ?? '')
   return cells.flatMap((cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, name]) => name ?? ''))
 }
 
-/** The names that an interface of the source declares itself. */
+/** Returns the fields that an interface declares directly, without inherited ones. */
 function fieldsOf(file: string, name: string): readonly string[] {
   const source = read(file)
   const start = new RegExp(`^export (?:interface|type) ${name}\\b[^]*?\\{$`, 'm').exec(source)
@@ -163,7 +163,7 @@ function fieldsOf(file: string, name: string): readonly string[] {
   return fields
 }
 
-/** As the tables write it. */
+/** Formats a value as the documentation tables do. */
 function shown(value: number | boolean): string {
   if (typeof value === 'boolean') return `\`${value}\``
   return value % 1024 ** 2 === 0 ? `${value / 1024 ** 2} MiB` : value.toLocaleString('en-US')

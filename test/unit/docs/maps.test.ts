@@ -1,4 +1,4 @@
-// The bounds of replicated maps, as their page has them.
+// Checks the documented limits of replicated maps against the code.
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { HISTORY_BYTES } from '../../../src/cluster/state/maps/history.js'

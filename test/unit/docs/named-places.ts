@@ -1,18 +1,18 @@
-// Names in the cells of a table of the docs, held against what there is: files, functions in them, titles of tests, and what the
-// simulator knows. Reads sources as text.
+// Checks that the names in documentation tables exist: files, their functions, test titles, and names used by the
+// simulator. Reads sources as text.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
-/** Everything of the simulator: its seeded bugs, profiles and checks are strings or keys in it. */
+/** The simulator's entire source, in which seeded bugs, profiles and checks appear as strings or keys. */
 const simulator = filesIn('src/testing', /\.ts$/)
   .map((file) => read(file))
   .join('\n')
 
 /**
- * `judge` is asked about each name in code quotes that is no path, with the file before it. `isExact` wants whole titles; without it a
- * part of one will do.
+ * Returns the broken references in a table cell. `judge` is called for each backticked name that is not a path, with
+ * the file that precedes it. `isExact` requires whole test titles; otherwise a substring is enough.
  */
 export function complaintsIn(
   cell: string,
@@ -37,7 +37,7 @@ function hasTitle(source: string, title: string, isExact: boolean): boolean {
   return isExact ? ["'", '"', '`'].some((quote) => source.includes(`${quote}${title}${quote}`)) : source.includes(title)
 }
 
-/** The page leaves `src/`, `test/` and `examples/` out. */
+/** Resolves a path from the docs, which omit the prefixes `src/`, `test/` and `examples/`. */
 function placeOf(path: string): string | null {
   return (
     ['src', 'test', 'examples'].map((folder) => join(folder, path)).find((place) => existsSync(join(root, place))) ??
@@ -45,7 +45,7 @@ function placeOf(path: string): string | null {
   )
 }
 
-/** A file without its comments; nothing for a folder. */
+/** Returns a file's text without comments, or an empty string for a folder. */
 export function textOf(path: string): string {
   const place = placeOf(path)
   if (place === null || statSync(join(root, place)).isDirectory()) return ''
@@ -54,14 +54,14 @@ export function textOf(path: string): string {
     .replaceAll("\\'", "'")
 }
 
-/** Whether a function, type or constant of the file has the name, or a member of a class or table in it. */
+/** Returns whether the source declares `name` as a function, type or constant, or as a member of a class or object. */
 export function declares(source: string, name: string): boolean {
   const top = `(?:export )?(?:async )?(?:function\\*?|const|class|interface|type) ${name}\\b`
   const member = ` {2}(?:(?:static|async|get|readonly) )*\\*?${name}\\??[(<:=;! ]`
   return new RegExp(`^(?:${top}|${member})`, 'm').test(source)
 }
 
-/** The name of a seeded bug, a profile or a check. */
+/** Returns whether `name` is a seeded bug, a profile or a check. */
 export function isOfSimulator(name: string): boolean {
   return new RegExp(`'${name}'|\\b${name}: `).test(simulator)
 }

@@ -1,4 +1,4 @@
-// The state machine of the guide to locks on RaftNode, as it stands there.
+// Tests the lock state machine exactly as printed in write-a-lock-or-scheduler.md.
 import fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
@@ -27,7 +27,7 @@ const acquire = (owner: string, lock = 'report'): Command => ({ type: 'acquire',
 const renew = (token: number): Command => ({ type: 'renew', lock: 'report', token, ttlMs: 100 })
 const release = (token: number): Command => ({ type: 'release', lock: 'report', token })
 
-/** Applies commands, each at an index of its own, at the log times given. */
+/** Returns the state machine and a function that applies a command at the next index and the given log time. */
 function locks(): { readonly machine: Locks; readonly at: (timestamp: number, command: Command) => Answer } {
   const machine = new Locks()
   let index = 0

@@ -1,4 +1,4 @@
-// The state machine of the guide to schedulers on RaftNode, as it stands there.
+// Tests the scheduler state machine exactly as printed in write-a-lock-or-scheduler.md.
 import fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
@@ -20,7 +20,7 @@ afterAll(cleanUp)
 
 const START = 1_000
 
-/** Applies at a log time. */
+/** Applies a command at the given log time. */
 function at(schedule: Schedule, timestamp: number, command: Command): Answer {
   return schedule.apply(command, { index: 1, term: 1, timestamp })
 }

@@ -1,4 +1,4 @@
-// The pages of the documentation, and what is in them by line.
+// The list of documentation pages, and helpers that locate text in them.
 import { filesIn, read } from './named-places.js'
 
 export const pages: readonly string[] = [
@@ -19,13 +19,13 @@ export const pages: readonly string[] = [
   ...['docs', 'examples/atlas-kv/docs'].flatMap((folder) => filesIn(folder, /\.md$/)),
 ]
 
-/** Where a part of the page begins, as editors and terminals open it. */
+/** Returns the location of `part` as `page:line`, which editors and terminals can open. */
 export function placeOf(page: string, part: string): string {
   const text = read(page)
   return `${page}:${text.slice(0, Math.max(0, text.indexOf(part))).split('\n').length}`
 }
 
-/** From one heading to the next, without the lines of code blocks taken for headings. */
+/** Splits a page at its headings, ignoring `#` lines inside code blocks. */
 export function sectionsOf(page: string): readonly string[] {
   const hidden = read(page).replace(/^```[^]*?^```/gm, (block) => block.replaceAll(/^#/gm, '\u0000'))
   return hidden.split(/^(?=#{1,6} )/m).map((section) => section.replaceAll('\u0000', '#'))

@@ -1,4 +1,4 @@
-// What the README promises, and the program that shows it.
+// The guarantees in the README, and the script that verifies them.
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'

@@ -1,5 +1,5 @@
-// What the pages quote from the sources is what stands there. `UPDATE_QUOTES=1` writes what stands there now instead: read whether the text
-// around it is still true.
+// Checks that code quoted in the docs matches the sources. `UPDATE_QUOTES=1` updates the quotes instead; afterwards,
+// check that the surrounding text is still true.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

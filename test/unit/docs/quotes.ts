@@ -1,5 +1,5 @@
-// Source that a page quotes. `<!-- quote: src/core/rules.ts isUpToDate -->` stands in front of a block that holds that function, or that
-// member of a table, as it is in the file, without the comment above it.
+// Source code quoted in a page. A marker such as `<!-- quote: src/core/rules.ts isUpToDate -->` precedes a code block
+// that contains that function or object member verbatim, without its doc comment.
 import { read } from './named-places.js'
 
 const MARKED = /(<!-- quote: (\S+) (\w+) -->\n```ts\n)([^]*?)(```)/g
@@ -14,14 +14,14 @@ export function quotesOf(page: string): readonly Quote[] {
   return [...page.matchAll(MARKED)].map(([, , file = '', name = '', text = '']) => ({ file, name, text }))
 }
 
-/** The page with each quotation as its source is now. */
+/** Returns the page with every quote updated from its source. */
 export function renewed(page: string): string {
   return page.replace(MARKED, (_, head: string, file: string, name: string, _old: string, tail: string) => {
     return `${head}${sourceOf(file, name)}${tail}`
   })
 }
 
-/** A top-level function or constant, or else the last member of that name in a table. */
+/** Returns the source of a top-level function or constant, or else of the last object member with that name. */
 export function sourceOf(file: string, name: string): string {
   const lines = read(file).split('\n')
   const top = new RegExp(`^(?:export )?(?:async )?(?:function\\*?|const) ${name}\\b`)
@@ -37,7 +37,7 @@ export function sourceOf(file: string, name: string): string {
   return `${text.join('\n').replace(/,$/, '')}\n`
 }
 
-/** Whether a line closes what began at `indent`, for good: `): void {` goes on. */
+/** Returns whether the line ends the declaration that began at `indent`. A line such as `): void {` does not. */
 function isEnd(line: string, indent: string): boolean {
   return line.startsWith(indent) && /^[})\]]/.test(line.slice(indent.length)) && !/[{([]$/.test(line)
 }

@@ -1,4 +1,4 @@
-// The page on security promises only what is tested: each promise names files of tests that exist.
+// The security page guarantees only what is tested: each guarantee names test files that exist.
 import { describe, expect, it } from 'vitest'
 import { complaintsIn, read } from './named-places.js'
 

@@ -1,4 +1,5 @@
-// Readers copy whole programs. One that doesn't close at a signal leaves its locks and roles with nobody at each deployment.
+// Readers copy whole programs. A program that doesn't close on a signal leaves its locks and roles orphaned at every
+// deployment.
 import { expect, it } from 'vitest'
 import { read } from './named-places.js'
 import { pages, placeOf } from './pages.js'

@@ -1,4 +1,4 @@
-// The page about spans against the code: each span and each attribute has its place there, and nothing else has.
+// Checks that the tracing page lists exactly the spans and attributes that the code has.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -1,4 +1,4 @@
-// The page on what can go wrong promises only what a test shows: each row names one that exists.
+// The page on failure modes claims only what is tested: each row names an existing test.
 import { describe, expect, it } from 'vitest'
 import { complaintsIn, isOfSimulator, read } from './named-places.js'
 

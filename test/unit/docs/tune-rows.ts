@@ -1,4 +1,4 @@
-// The table of all settings on the page about tuning.
+// Parses the table of all settings in the tuning guide.
 import { read } from './named-places.js'
 
 const page = read('docs/how-to/tune.md')

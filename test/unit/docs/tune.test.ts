@@ -1,4 +1,4 @@
-// The page about tuning against the code: it has each setting, with its default.
+// Checks that the tuning guide lists every setting with its default.
 import { describe, expect, it } from 'vitest'
 import { DEFAULT_LIMITS } from '../../../src/node/options/limits.js'
 import { DEFAULT_TIMINGS, Settings } from '../../../src/node/options/settings.js'

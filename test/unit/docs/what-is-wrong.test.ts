@@ -1,4 +1,4 @@
-// The page for the day when something is wrong: what it sends readers to look at exists, and each symptom leads to findings.
+// Checks the troubleshooting guide: everything that it refers to exists, and each symptom leads to findings.
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 
@@ -9,7 +9,7 @@ const source = read('src/node/diagnosis/finding.ts')
 const union = source.slice(source.indexOf('readonly kind:'), source.indexOf('readonly severity:'))
 const kinds = [...union.matchAll(/\| '(\w+)'/g)].map(([, kind]) => kind ?? '')
 
-/** The cells of each row. */
+/** Returns the cells of each table row. */
 const rowsOf = (part: string): readonly (readonly string[])[] =>
   [...part.matchAll(/^\| (?!`kind`)(.+) \|$/gm)].map(([, row = '']) => row.split(' | '))
 

@@ -1,4 +1,4 @@
-// Playing, stepping and going back in a run, and doing something else from there on.
+// Playing, stepping and rewinding a playground run, and branching from an earlier moment.
 import { describe, expect, it } from 'vitest'
 import { LiveRun } from '../../../playground/src/play/live-run.js'
 import { Player } from '../../../playground/src/play/player.js'
@@ -17,7 +17,7 @@ function playerOf(name: string, isRuleBroken = false): Player {
 
 const saidBy = ({ moment }: Player): string => moment.told.filter(isMajor).at(-1)?.text ?? ''
 
-/** Steps until something is told that begins in this way. */
+/** Steps until the latest major message matches `text`. */
 function stepTo(player: Player, text: RegExp): void {
   for (let steps = 0; !text.test(saidBy(player)); steps++) {
     if (steps > 100) throw new Error(`never said: ${text}`)

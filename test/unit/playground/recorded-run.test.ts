@@ -1,4 +1,5 @@
-// Runs that the simulator recorded, as the playground opens them: with the step that broke a rule, or a sentence that says what is wrong.
+// Opening simulator traces in the playground: it shows the step that violated an invariant, or explains why the file
+// can't be opened.
 import { beforeAll, describe, expect, it } from 'vitest'
 import { OpenError, runOfFile, runOfUrl } from '../../../playground/src/play/fetch-run.js'
 import type { RecordedRun } from '../../../playground/src/play/recorded-run.js'
@@ -18,7 +19,7 @@ async function refusalOf(opening: Promise<RecordedRun>): Promise<string> {
   throw new Error(`no OpenError: ${String(error)}`)
 }
 
-/** The trace of the first seed that finds the bug. */
+/** Returns the trace of the first seed that finds the bug. */
 async function broken(bug: string): Promise<readonly string[]> {
   for (let seed = 1n; seed <= 100n; seed++) {
     const lines: string[] = []

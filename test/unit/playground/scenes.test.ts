@@ -1,4 +1,4 @@
-// The scenes of the playground tell what they promise, whatever the chance.
+// Each playground scene demonstrates what it claims to, for any seed.
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { replay } from '../../../src/testing/flight/replay.js'

@@ -1,5 +1,5 @@
-// The script that lets one command be enough on a clone with nothing installed, run in a tree of its own with an npm
-// and a compiler that only note that they were called.
+// Tests the script that makes a single command work on a fresh clone. It runs in a temporary tree with a fake npm and a
+// fake compiler that only record their calls.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
@@ -22,7 +22,7 @@ const scripts = fileURLToPath(new URL('../../../scripts', import.meta.url))
 const trees: string[] = []
 const children: ChildProcess[] = []
 
-/** Takes a while, so that two installers at once would be seen. */
+/** A fake npm. It is slow on purpose, so that concurrent installs would be detected. */
 const NPM = `#!/usr/bin/env node
 const { appendFileSync, mkdirSync, writeFileSync } = require('node:fs')
 appendFileSync('calls', 'install begins\\n')
@@ -140,7 +140,7 @@ describe('ensure.mjs', () => {
     writeFileSync(join(tree, 'program.cjs'), program)
     const PATH = join(tree, 'programs') + delimiter + process.env['PATH']
     const env = { ...process.env, PATH, npm_lifecycle_event: 'start' }
-    // What follows keeps the shell from becoming the program.
+    // The trailing `; true` keeps the shell from exec'ing the program.
     const script = 'node scripts/ensure.mjs node program.cjs; true'
     const shell = spawn('sh', ['-c', script], { cwd: tree, env, stdio: ['ignore', 'pipe', 'inherit'] })
     children.push(shell)

@@ -1,4 +1,4 @@
-// Someone who asks a command of the README what it does must not start minutes of work, or read a stack trace.
+// Asking a README command for help must not start minutes of work or print a stack trace.
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'

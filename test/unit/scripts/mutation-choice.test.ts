@@ -1,4 +1,4 @@
-// Which mutants `npm run mutation` counts with --since and --sample. A mistake here would change the published score.
+// Mutant selection by `npm run mutation` with --since and --sample. A mistake here would change the published score.
 import { expect, it } from 'vitest'
 
 const { changedLines, isChosen } = await import(new URL('../../mutation/choice.mjs', import.meta.url).href)

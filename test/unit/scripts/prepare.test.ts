@@ -1,5 +1,5 @@
-// What package managers run to build the package from its sources, in a tree of its own with a compiler that only notes its
-// arguments.
+// Tests the script that package managers run to build the package from source. It runs in a temporary tree with a fake
+// compiler that only records its arguments.
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -26,7 +26,7 @@ function plantCompiler(): void {
   writeFileSync(join(tree, 'node_modules/typescript-native/bin/tsc'), program)
 }
 
-/** `project` is the folder in which somebody called npm. */
+/** Runs prepare.mjs. `project` is the folder in which npm was invoked. */
 function prepare(command: string, project: string, more: Readonly<Record<string, string>> = {}) {
   const env = { PATH: process.env['PATH'], npm_command: command, npm_config_local_prefix: project, ...more }
   const { status, stderr } = spawnSync(process.execPath, ['scripts/prepare.mjs'], { cwd: tree, env, encoding: 'utf8' })

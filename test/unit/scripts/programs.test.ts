@@ -1,4 +1,4 @@
-// Scripts name compiled files by their path, which no compiler checks when a file moves.
+// Scripts refer to compiled files by path, which the compiler can't check when a file moves.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 

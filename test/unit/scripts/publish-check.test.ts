@@ -1,4 +1,4 @@
-// What keeps the package from being published without the place of its sources.
+// Tests the check that prevents publishing the package without a repository URL.
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-// Which tests `npm test` and `npm run test:long` run: together all of them, each once.
+// `npm test` and `npm run test:long` together run every test file exactly once.
 import { execFileSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
-/** The files of those projects of vitest.config.ts, from the root on. */
+/** Returns the test files of the matching projects in vitest.config.ts, relative to the root. */
 function filesOf(project: string): readonly string[] {
   const args = ['node_modules/vitest/vitest.mjs', 'list', '--filesOnly', '--json', `--project=${project}`]
   const listed = JSON.parse(execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' })) as { file: string }[]

@@ -1,4 +1,4 @@
-// The picture of a terminal, as those see it for whom nothing moves: all lines, as text.
+// The animated terminal picture must show all its lines as text to viewers who have animations turned off.
 import { expect, it } from 'vitest'
 
 interface Printed {

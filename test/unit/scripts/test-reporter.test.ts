@@ -1,4 +1,4 @@
-// What `npm test` prints and how it ends, on small trees of tests.
+// Output and exit code of `npm test`, on small sample test trees.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

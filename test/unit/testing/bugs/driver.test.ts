@@ -48,7 +48,7 @@ describe('seeded driver bugs', () => {
     const work = { isApplying: false, isFetching: false, isHeld: false, queryCount: 1 }
     const bytes = Uint8Array.of(1)
     const raised = { members: [], votersOutgoing: [], stateVersion: 2 }
-    /** A question to which each wrong rule has another answer than the right one. */
+    /** For each rule, a call on which the buggy version and the correct one give different results. */
     const questions: { readonly [Name in keyof NodeRules]: (rules: NodeRules) => unknown } = {
       keepEncoded: (rules) => rules.keepEncoded(bytes) === bytes,
       isOwnEntry: (rules) => rules.isOwnEntry(1, 2),

@@ -9,10 +9,10 @@ import { READ_BUGS } from '../../../../src/testing/bugs/reads.js'
 import { CORE_OPTIONS } from '../../../support/test-cluster.js'
 import { isReached } from './watched-internals.js'
 
-/** A bug must have made a difference by then, whether anybody noticed or not. */
+/** Number of seeds within which a bug must change behaviour, whether or not a checker detects it. */
 const MOST_SEEDS = 40
 
-/** What they wait for is rare: they are told of it by hand, or have a scenario of their own. */
+/** Bugs with rare triggers. They are triggered manually below, or have a dedicated scenario. */
 const RARE = [
   'round-named-after-request',
   'read-answer-of-earlier-boot',
@@ -20,12 +20,12 @@ const RARE = [
   'forward-taken-in-later-term',
 ]
 
-/** Those that tamper with the core; the others replace a rule of the node, which needs no run to be seen. */
+/** Bugs that wrap the core. The others override a node rule, which can be checked without a run. */
 const tampering = Object.entries({ ...READ_BUGS, ...FORWARD_BUGS }).filter(([name, { internals }]) => {
   return internals.wrapCore !== undefined && !RARE.includes(name)
 })
 
-/** What the core inside is told when the tampered one receives a message. */
+/** Returns the message that the inner core sees when the buggy wrapper receives `message`. */
 function told(bug: string, message: Message, prepare: (state: CoreState) => void): Message | null {
   const restored = { hardState: { currentTerm: 5, votedFor: null }, firstIndex: 1, lastIndex: 0, previousTerm: 0 }
   const options = { ...CORE_OPTIONS, boot: 2 }

@@ -5,10 +5,10 @@ import { tampered } from '../../../../src/testing/bugs/tampered-core.js'
 import { runSeed } from '../../../tools/src/sim/run-seed.js'
 import { isReached, Reached, watched } from './watched-internals.js'
 
-/** A bug must have made a difference by then, whether anybody noticed or not. */
+/** Number of seeds within which a bug must change behaviour, whether or not a checker detects it. */
 const MOST_SEEDS = 16
 
-/** For the bugs that take seconds to look for. A seed that no longer fits only costs time. */
+/** Seed hints for bugs that take seconds to trigger. An outdated hint only costs time. */
 const LIKELY_SEEDS: Readonly<Record<string, readonly number[]>> = {
   'two-votes-a-term': [13],
   'answers-counted-not-voters': [11],

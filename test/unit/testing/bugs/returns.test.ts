@@ -1,4 +1,4 @@
-// What a restart or an installed snapshot must bring back, as the page of seeded bugs lists it.
+// Checks the section of seeded-bugs.md on the state that a restart or an installed snapshot must restore.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { bugNames } from '../../../../src/testing/bugs/index.js'
