@@ -20,8 +20,9 @@ describe('security guarantees', () => {
   })
 
   it('complaintsIn with isExact rejects a partial test title', () => {
-    const cell = '`unit/docs/troubles.test.ts` "leaves no trouble", "leaves no trouble without one"'
-    const complaint = 'unit/docs/troubles.test.ts has no test "leaves no trouble"'
+    const cell =
+      '`unit/docs/troubles.test.ts` "every failure", "every failure in troubles.md names a test or a seeded bug"'
+    const complaint = 'unit/docs/troubles.test.ts has no test "every failure"'
     expect(complaintsIn(cell, () => null, { isExact: true })).toEqual([complaint])
   })
 })

@@ -47,7 +47,7 @@ describe('npm test', () => {
 
   it.each([
     [
-      'a test that fails, with what it printed',
+      'a failing test with its output',
       "test('adds', () => { console.log('said'); process.stderr.write('raw'); expect(1 + 1).toBe(3) })",
       [/✗ paper .* 1 failed/, /a\.test\.js > adds\nsaid/, /stderr of this run:\nraw/, /expected 2 to be 3/],
     ],
