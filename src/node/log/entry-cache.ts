@@ -1,13 +1,13 @@
-// The newest entries, in memory: all that aren't durable yet and so exist nowhere else, and a bounded number of older ones for applying and
-// for followers that keep up. Few entries are kept that nobody needs, because the garbage collector would copy and mark them over and over.
-// Truncation drops entries here as it does in the store.
+// In-memory cache of the newest entries: all that aren't durable yet and so exist nowhere else, plus a bounded number
+// of older ones for applying and for up-to-date followers. Few entries are kept once they are no longer needed, because
+// the garbage collector would repeatedly copy and mark them. Truncation drops entries here as it does in the store.
 import type { CoreView } from '../../core/state.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { Queue } from '../platform/queue.js'
 
-/** Limit for the durable entries that are kept, payload and overhead, bytes. */
+/** Size limit for cached durable entries, including overhead, in bytes. */
 const ENTRY_CACHE_BYTES: number = 16 * 1024 * 1024
-/** The same for entries that are applied here and held by every peer that keeps up, bytes. */
+/** Size limit for settled entries, which are applied locally and replicated to every up-to-date peer, in bytes. */
 const SETTLED_BYTES = 256 * 1024
 /** Approximate memory overhead of an entry, bytes. */
 const ENTRY_COST_BYTES = 128
@@ -15,7 +15,7 @@ const ENTRY_COST_BYTES = 128
 export class EntryCache {
   readonly #limitBytes: number
   readonly #settledBytes: number
-  /** Contiguous. */
+  /** The cached entries, with contiguous indexes. */
   #entries = new Queue<LogEntry>()
   #firstIndex: LogIndex = 1
   #sizeBytes = 0
@@ -25,7 +25,7 @@ export class EntryCache {
     this.#settledBytes = Math.min(settledBytes, limitBytes)
   }
 
-  /** First index that is held; `lastIndex + 1` when none is. */
+  /** Index of the first cached entry; `lastIndex + 1` if the cache is empty. */
   get firstIndex(): LogIndex {
     return this.#firstIndex
   }
@@ -38,12 +38,12 @@ export class EntryCache {
     return this.#sizeBytes
   }
 
-  /** Whether there is nothing to forget: no limit is exceeded. */
+  /** Whether the cache is within its limits, so that there is nothing to evict. */
   get isTrim(): boolean {
     return this.#sizeBytes <= this.#settledBytes
   }
 
-  /** Takes entries when they are handed to the writer. They replace whatever is held from the first of them on. */
+  /** Adds entries as they are passed to the writer. They replace any cached entries from their first index onward. */
   append(entries: readonly LogEntry[]): void {
     const first = entries[0]
     if (first === undefined) return
@@ -59,7 +59,10 @@ export class EntryCache {
     return index < this.#firstIndex ? undefined : this.#entries.at(index - this.#firstIndex)
   }
 
-  /** Entries from `first` to `last`, as many as fit `maxBytes` of payload, but at least one; [] when `first` isn't held. */
+  /**
+   * Returns the entries from `first` to `last`, up to `maxBytes` of payload but at least one; [] if `first` isn't
+   * cached.
+   */
   slice(range: { first: LogIndex; last: LogIndex }, maxBytes: number): readonly LogEntry[] {
     const entries: LogEntry[] = []
     let bytes = 0
@@ -73,12 +76,15 @@ export class EntryCache {
     return entries
   }
 
-  /** The log was replaced by a snapshot of `index`. */
+  /** Clears the cache after a snapshot at `index` has replaced the log. */
   reset(index: LogIndex): void {
     this.#clear(index + 1)
   }
 
-  /** Forgets the oldest durable entries: those beyond the limit; entries up to `settledIndex`, which nobody needs, have a lower limit. */
+  /**
+   * Evicts the oldest durable entries until the cache is within its limit. Entries up to `settledIndex` are no longer
+   * needed, and have a lower limit.
+   */
   trim(persistedIndex: LogIndex, settledIndex: LogIndex): void {
     this.#shrink(this.#settledBytes, Math.min(persistedIndex, settledIndex))
     this.#shrink(this.#limitBytes, persistedIndex)
@@ -103,9 +109,9 @@ function costOf(entry: LogEntry | undefined): number {
 }
 
 /**
- * The last entry that is applied here and, on the leader, held by each peer that gets its entries from memory; 0 while a peer catches up
- * with entries from the store. Such a peer would rarely reach the few settled entries that are kept, so the cache fills up to its limit
- * until it does. A peer that doesn't answer, or is sent a snapshot, is not waited for.
+ * Returns the last index that is applied locally and, on the leader, replicated to every peer served from the cache.
+ * Returns 0 while a peer is catching up from the store: it would rarely reach the few settled entries that are kept, so
+ * the cache grows to its limit until it does. Peers that are unresponsive or receiving a snapshot are ignored.
  */
 export function settledIndex(state: CoreView, appliedIndex: LogIndex, firstCached: LogIndex): LogIndex {
   if (state.role !== 'leader') return appliedIndex
@@ -118,17 +124,23 @@ export function settledIndex(state: CoreView, appliedIndex: LogIndex, firstCache
   return settled
 }
 
-/** Maximum number of entries that `payloadFrom` looks at: a peer may lack a million, and a status is requested often. */
+/**
+ * Maximum number of entries that `payloadFrom` samples. A peer may be a million entries behind, and the status is
+ * requested often.
+ */
 const LOOKS = 128
 
 interface StoredLog {
   readonly firstIndex: LogIndex
   readonly lastIndex: LogIndex
-  /** Null if its store doesn't know. */
+  /** Size of the log on disk; null if the store doesn't report it. */
   readonly sizeBytes: number | null
 }
 
-/** Payload of the entries from `first` on, bytes. Those that aren't in memory are assumed to have the average size of those on disk. */
+/**
+ * Estimates the payload of the entries from `first` onward, in bytes. Uncached entries are assumed to have the average
+ * size of those on disk.
+ */
 export function payloadFrom(first: LogIndex, cache: Pick<EntryCache, 'firstIndex' | 'get'>, log: StoredLog): number {
   const isCached = cache.get(log.lastIndex) !== undefined
   const cached = isCached ? Math.max(first, cache.firstIndex) : log.lastIndex + 1

@@ -1,7 +1,7 @@
-// How fast the log is, in the few numbers that `status()` shows. None of them costs anything per entry.
+// Tracks the log latency figures that `status()` reports. None of them adds per-entry overhead.
 import type { LogIndex } from '../../core/types.js'
 
-/** The slowest write is forgotten after one to two of these, ms. */
+/** Length of a measurement period, in ms. The slowest write is remembered for one to two periods. */
 const PERIOD_MS = 30_000
 
 /** The duration of the slowest write in the last minute: a single number that reveals a slow disk even if you check only occasionally. */
@@ -11,19 +11,19 @@ export class WritePace {
   #slowestMs = 0
   #slowestBeforeMs = 0
 
-  /** A write began. */
+  /** Records the start of a write. */
   began(atMs: number): void {
     this.#beganAt = atMs
   }
 
-  /** It is durable. */
+  /** Records that the write is durable. */
   ended(nowMs: number, tookMs: number): void {
     this.#beganAt = null
     this.#turn(nowMs)
     this.#slowestMs = Math.max(this.#slowestMs, tookMs)
   }
 
-  /** The write in progress counts too, ms. */
+  /** Returns the duration of the slowest recent write, including the one in progress, in ms. */
   slowestMs(nowMs: number): number {
     this.#turn(nowMs)
     const underWayMs = this.#beganAt === null ? 0 : nowMs - this.#beganAt
@@ -40,26 +40,26 @@ export class WritePace {
 
 /** Interval between the starts of two measurements, ms. */
 const MEASURE_EVERY_MS = 50
-/** Older measurements say nothing about the present, ms. */
+/** Maximum age of a measurement before it is ignored as stale, in ms. */
 const WINDOW_MS = 10_000
 const MOST_MEASUREMENTS = 64
 
 /**
  * The time from appending an entry on the leader until a majority has it: a single number that shows write latency even if you check only
- * occasionally. Follows one entry at a time, so that it costs nothing per entry.
+ * occasionally. Tracks one entry at a time, so that it costs nothing per entry.
  */
 export class CommitPace {
   #followed: { readonly index: LogIndex; readonly atMs: number } | null = null
   #samples: { readonly atMs: number; readonly tookMs: number }[] = []
 
-  /** The leader's log has grown up to `index`. */
+  /** Records that the leader has appended up to `index`. */
   appended(index: LogIndex, nowMs: number): void {
     if (this.#followed !== null || nowMs < (this.#samples.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY) + MEASURE_EVERY_MS)
       return
     this.#followed = { index, atMs: nowMs }
   }
 
-  /** Up to `index` everything is committed. */
+  /** Records that the commit index has reached `index`. */
   committed(index: LogIndex, nowMs: number): void {
     if (this.#followed === null || index < this.#followed.index) return
     this.#samples.push({ atMs: nowMs, tookMs: Math.max(0, nowMs - this.#followed.atMs) })
@@ -67,23 +67,23 @@ export class CommitPace {
     this.#followed = null
   }
 
-  /** This node doesn't lead: when an entry is committed, it only finds out later. */
+  /** Discards all measurements. Called on non-leaders, which learn of commits only after a delay. */
   reset(): void {
     if (this.#followed === null && this.#samples.length === 0) return
     this.#followed = null
     this.#samples = []
   }
 
-  /** The median of the last few seconds, ms; null when nothing was committed. */
+  /** Returns the median commit latency of the last few seconds, in ms; null if nothing was committed. */
   typicalMs(nowMs: number): number | null {
     const recent = this.#samples.filter(({ atMs }) => nowMs - atMs < WINDOW_MS).map(({ tookMs }) => tookMs)
     return recent.sort((a, b) => a - b)[Math.floor(recent.length / 2)] ?? null
   }
 }
 
-/** Between two samples, ms. */
+/** Minimum interval between two samples, in ms. */
 const SAMPLE_EVERY_MS = 1_000
-/** When there are more, every other one is dropped, so older times become less precise. */
+/** Maximum number of samples. Beyond it, every other sample is dropped, so older times become less precise. */
 const MOST_SAMPLES = 128
 
 /**
@@ -91,10 +91,10 @@ const MOST_SAMPLES = 128
  * remembers the distant past less precisely, so that it costs nothing per entry and uses little memory.
  */
 export class CommitTimes {
-  /** Up to `index` everything was committed at `atMs`. Both rise. */
+  /** The commit index at various times. Both `index` and `atMs` are increasing. */
   #samples: { readonly index: LogIndex; readonly atMs: number }[] = []
 
-  /** Up to `index` everything is committed. */
+  /** Records that the commit index has reached `index`. */
   committed(index: LogIndex, nowMs: number): void {
     const newest = this.#samples.at(-1)
     if (newest !== undefined && (index <= newest.index || nowMs - newest.atMs < SAMPLE_EVERY_MS)) return

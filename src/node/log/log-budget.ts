@@ -1,12 +1,15 @@
-// How much a node has taken in and not finished yet (H33). Clients may still propose whatever is left of `limits.uncommittedBytes` after
-// the waiting proposals and, on a leader, the entries that aren't applied. What a follower may still receive depends only on the work that
-// it can finish on its own: writing and applying. Entries that are durable but not committed don't count there: committing them may require
-// the very entries that would be refused.
+// Accounts for the bytes that a node has accepted but not finished processing (H33). Clients may propose whatever
+// remains of `limits.uncommittedBytes` after the queued proposals and, on a leader, the unapplied entries. A follower's
+// receive budget counts only work that it can finish on its own: writing and applying. Durable but uncommitted entries
+// are excluded, because committing them may require the very entries that would be rejected.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { ResolvedLimits } from '../options/limits.js'
 import { Queue } from '../platform/queue.js'
 
-/** Limit for the unapplied entries of a leader, whatever their size: each costs memory and disk besides its payload. */
+/**
+ * Maximum number of unapplied entries on a leader, regardless of size, since each costs memory and disk beyond its
+ * payload.
+ */
 export const MAX_UNAPPLIED_ENTRIES = 1_048_576
 
 interface Run {
@@ -15,13 +18,13 @@ interface Run {
   readonly bytes: number
 }
 
-/** The runs that have reached a stage: how many, counted from the first one, and their bytes. */
+/** Number and total size of the leading runs that have reached a stage (persisted or committed). */
 interface Stage {
   count: number
   bytes: number
 }
 
-/** Read each time, because the limit can change. */
+/** The settings are read on every use, because the limit can be reconfigured. */
 interface BudgetSettings {
   readonly limits: Pick<ResolvedLimits, 'uncommittedBytes'>
 }
@@ -30,10 +33,10 @@ export class LogBudget {
   readonly #settings: BudgetSettings
   #waitingBytes = 0
   #logBytes = 0
-  /** Last index appended since the start; 0 for none. */
+  /** Last index appended since startup; 0 if none. */
   #lastIndex: LogIndex = 0
   #appliedIndex: LogIndex = 0
-  /** One run for each append that isn't applied. */
+  /** One run per appended batch that hasn't been applied yet. */
   #runs = new Queue<Run>()
   readonly #persisted: Stage = { count: 0, bytes: 0 }
   readonly #committed: Stage = { count: 0, bytes: 0 }
@@ -47,30 +50,33 @@ export class LogBudget {
     return this.#waitingBytes + (isLeader ? this.#logBytes : 0)
   }
 
-  /** How many entries were appended since the start and aren't applied. */
+  /** Number of entries appended since startup that haven't been applied. */
   get unappliedEntries(): number {
     return Math.max(0, this.#lastIndex - this.#appliedIndex)
   }
 
-  /** Less than half of the limits is in use, so producers may continue. */
+  /** Whether usage is below half of each limit, so that producers may resume. */
   isHalfFree(isLeader: boolean): boolean {
     const isFewEntries = !isLeader || this.unappliedEntries < MAX_UNAPPLIED_ENTRIES / 2
     return isFewEntries && this.usedBytes(isLeader) < this.#settings.limits.uncommittedBytes / 2
   }
 
-  /** Bytes that may still be proposed, in addition to `extraBytes`. When nothing is in progress, a command of any size is taken (H34). */
+  /**
+   * Returns the bytes that may still be proposed, beyond `extraBytes`. When nothing is in progress, a command of any
+   * size is accepted (H34).
+   */
   proposableBytes(isLeader: boolean, extraBytes = 0): number {
     // Negative, so that even an empty command is refused.
     if (isLeader && this.unappliedEntries >= MAX_UNAPPLIED_ENTRIES) return -1
     return this.#remaining(this.usedBytes(isLeader) + extraBytes)
   }
 
-  /** Bytes of entries that may still be received from a leader, in addition to `extraBytes`. */
+  /** Returns the entry bytes that may still be received from a leader, beyond `extraBytes`. */
   receivableBytes(extraBytes = 0): number {
     return this.#remaining(this.#logBytes - this.#persisted.bytes + this.#committed.bytes + extraBytes)
   }
 
-  /** A proposal waits to be appended, or was forwarded to the leader. */
+  /** Counts a proposal that is waiting to be appended, or was forwarded to the leader. */
   addWaiting(bytes: number): void {
     this.#waitingBytes += bytes
   }
@@ -79,7 +85,7 @@ export class LogBudget {
     this.#waitingBytes -= bytes
   }
 
-  /** Entries were appended to the log. They replace whatever it held from the first of them on. */
+  /** Counts entries appended to the log. They replace any existing entries from their first index onward. */
   append(entries: readonly LogEntry[]): void {
     const first = entries[0]
     if (first === undefined) return
@@ -89,21 +95,21 @@ export class LogBudget {
     let bytes = 0
     for (const entry of entries) bytes += entry.data.length
     this.#push({ first: first.index, last: first.index + entries.length - 1, bytes })
-    // The rest of a run that was cut may already be applied, and nobody would report that again.
+    // The remainder of a truncated run may already be applied, and that wouldn't be reported a second time.
     this.applied(this.#appliedIndex)
   }
 
-  /** Everything up to `index` is durable. */
+  /** Records that everything up to `index` is durable. */
   persisted(index: LogIndex): void {
     this.#advance(this.#persisted, index)
   }
 
-  /** Everything up to `index` is committed. */
+  /** Records that everything up to `index` is committed. */
   committed(index: LogIndex): void {
     this.#advance(this.#committed, index)
   }
 
-  /** Everything up to `index` is applied. */
+  /** Records that everything up to `index` is applied. */
   applied(index: LogIndex): void {
     this.#appliedIndex = Math.max(this.#appliedIndex, index)
     this.#advance(this.#persisted, index)
@@ -116,7 +122,7 @@ export class LogBudget {
     }
   }
 
-  /** The log was replaced by a snapshot of `index`, which is applied. */
+  /** Resets the accounting after an applied snapshot at `index` has replaced the log. */
   reset(index: LogIndex): void {
     this.#runs = new Queue()
     this.#logBytes = 0
@@ -146,7 +152,8 @@ export class LogBudget {
   #truncate(index: LogIndex): void {
     for (let tail = this.#runs.last; tail !== undefined && tail.last >= index; tail = this.#runs.last) {
       this.#pop(tail)
-      // Only the size of the whole run is known, so the rest of a cut run counts in full until it is applied.
+      // Only the size of the whole run is known, so the remainder of a truncated run counts in full until it is
+      // applied.
       if (tail.first < index) this.#push({ first: tail.first, last: index - 1, bytes: tail.bytes })
     }
   }

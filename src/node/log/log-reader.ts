@@ -1,6 +1,6 @@
-// Reads old entries from the log store, for every part that needs them, compacts it, and notes what is committed. A store doesn't have to
-// support two of these concurrently, so they run one after another. At most one read of each peer, one of the applier, one compaction and
-// two notes wait.
+// Serializes the log store operations other than writes: reading old entries, compacting, and recording the commit
+// index. A store doesn't have to support these concurrently. The queue holds at most one read per peer, one for the
+// applier, one compaction and two commit index updates.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { LogPosition, LogStore } from '../../interfaces/log-store.js'
@@ -9,7 +9,7 @@ import { LEAVE_OFF } from '../rules/failures.js'
 export class LogReader {
   readonly #store: LogStore
   #last: Promise<unknown> = Promise.resolve()
-  /** Index that the waiting compaction goes up to; 0 when none waits. */
+  /** Target index of the queued compaction; 0 if none is queued. */
   #compactTo: LogIndex = 0
 
   constructor(store: LogStore) {
@@ -17,8 +17,9 @@ export class LogReader {
   }
 
   /**
-   * Entries from `first` to `last`, as many as fit `maxBytes`; [] when the store does not hold `first`.
-   * @throws RaftError RAFT_CORRUPTION when the store returns entries other than those requested; otherwise what the store throws
+   * Reads the entries from `first` to `last`, up to `maxBytes`; [] if the store doesn't have `first`.
+   * @throws RaftError RAFT_CORRUPTION when the store returns entries other than those requested; otherwise what the
+   * store throws
    */
   read(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {
     const reading = this.#last.then(async () => {
@@ -37,7 +38,10 @@ export class LogReader {
     return reading
   }
 
-  /** Forgets entries up to `index`. If a compaction is already waiting, this one is merged into it. @throws what the store throws */
+  /**
+   * Discards the entries up to `index`. If a compaction is already queued, this one is merged into it. @throws what the
+   * store throws
+   */
   async compact(index: LogIndex): Promise<void> {
     const waits = this.#compactTo > 0
     this.#compactTo = Math.max(this.#compactTo, index)
@@ -59,7 +63,7 @@ export class LogReader {
     await noting
   }
 
-  /** Resolves when the last call is over, so that the store may be closed. Never rejects. */
+  /** Resolves when the last operation has finished, so that the store may be closed. Never rejects. */
   async idle(): Promise<void> {
     await this.#last
   }

@@ -1,6 +1,6 @@
-// Writes the log, one write at a time: what is handed over during a write goes into the next one, so that many proposals share one fsync.
-// Enforces the rule that answers are sent only when every write handed over so far is durable, even the answers of an Output that writes
-// nothing (H111). A failed write is never repeated (H78).
+// Writes the log with group commit: one write runs at a time, and whatever is submitted during a write goes into the
+// next one, so that many proposals share one fsync. Responses are sent only once every write submitted so far is
+// durable, even those of an Output that writes nothing (H111). A failed write is never retried (H78).
 import type { Envelope } from '../../core/messages.js'
 import type { Output } from '../../core/output.js'
 import type { HardState, LogEntry } from '../../core/types.js'
@@ -10,14 +10,17 @@ import type { Internals, WriterPosition } from '../rules/internals.js'
 import type { LogRuntime } from '../runtime/runtime.js'
 import type { StorageWatch } from './storage-watch.js'
 
-/** Maximum number of answers that may wait for one write. More are dropped, which Raft tolerates, so that a disk that hangs can't fill the memory. */
+/**
+ * Maximum number of responses that may wait for one write, so that a hung disk can't exhaust memory. Further ones are
+ * dropped, which Raft tolerates.
+ */
 export const MAX_WAITING_ANSWERS = 16_384
 
 type Watch = Pick<StorageWatch, 'began' | 'ended'>
 
 /**
- * A write that has reached this size accepts nothing more, bytes. A node that catches up receives more than that at once. A store that
- * encoded it all in one turn would delay heartbeats (H16), and writing it would delay a vote. A single larger run is not split.
+ * Size at which a batch is closed, in bytes. A node that is catching up receives more than this in a burst. Encoding it
+ * all in one turn would delay heartbeats (H16), and writing it would delay a vote. A single larger run is not split.
  */
 const MAX_BATCH_BYTES = 1024 * 1024
 
@@ -39,7 +42,8 @@ class Batch {
     if (hardState !== undefined) this.hardState = hardState
     if (append === undefined) return
     const first = append.entries[0]?.index ?? 0
-    // A later run replaces what it overlaps: the store drops its own suffix from the first entry of the write on.
+    // Later entries overwrite the ones they overlap. The store truncates its own log from the write's first entry
+    // onward.
     const kept = first - (this.entries[0]?.index ?? first)
     if (kept <= 0) this.entries = append.entries.slice()
     else {
@@ -54,7 +58,7 @@ class Batch {
     return this.#costBytes >= MAX_BATCH_BYTES
   }
 
-  /** The log is replaced: entries that are still to be written belong to the old one. */
+  /** Replaces the log, and drops the unwritten entries, which belong to the old one. */
   reset(position: NonNullable<LogWrite['resetTo']>): void {
     this.resetTo = position
     this.entries = []
@@ -75,11 +79,11 @@ export class LogWriter {
   readonly #watch: Watch
   readonly #answersWait: (position: WriterPosition) => boolean
   #running: Batch | null = null
-  /** Batches that haven't begun, in the order in which they will be written. */
+  /** Queued batches, in write order. */
   #waiting: Batch[] = []
-  /** When the running write began. */
+  /** Start time of the write in progress. */
   #beganAt = 0
-  /** The result of a write is being reported. The next one begins afterwards, so that reports come in order. */
+  /** Set while a write's result is being reported. The next write starts afterwards, to keep the reports in order. */
   #isReporting = false
   #idleWaiters: (() => void)[] = []
   #isClosed = false
@@ -90,7 +94,10 @@ export class LogWriter {
     this.#answersWait = answersWait ?? (({ writes, hasEarlierWrites }) => writes || hasEarlierWrites)
   }
 
-  /** Takes what an Output wants written, and the messages that wait for it. The write begins now unless another is in progress. */
+  /**
+   * Queues an Output's writes and the messages that depend on them. The write starts immediately unless another is in
+   * progress.
+   */
   write(output: Pick<Output, 'append' | 'hardState' | 'messagesAfterPersist'>): void {
     if (this.#isClosed) return
     const writes = output.append !== undefined || output.hardState !== undefined
@@ -108,7 +115,7 @@ export class LogWriter {
     if (this.#waiting.length > 0) this.#beginIfFree()
   }
 
-  /** The store now belongs to a different cluster, or the node made a promise. No answer is sent before that is durable. */
+  /** Persists a changed identity: a new cluster or a lease promise. No response is sent until it is durable. */
   writeIdentity(identity: StoreIdentity): void {
     if (this.#isClosed) return
     this.#open().identity = identity
@@ -116,8 +123,8 @@ export class LogWriter {
   }
 
   /**
-   * Replaces the whole log by a position, after the write in progress. Resolves when that is durable, or when the writer was closed or has
-   * failed. Never rejects.
+   * Resets the whole log to `position`, after the write in progress. Resolves when that is durable, or when the writer
+   * was closed or has failed. Never rejects.
    */
   async reset(position: NonNullable<LogWrite['resetTo']>): Promise<void> {
     if (this.#isClosed) return
@@ -126,19 +133,19 @@ export class LogWriter {
     await this.idle()
   }
 
-  /** Begins no further write and releases nothing more. */
+  /** Stops starting writes and sending held-back responses. */
   close(): void {
     this.#isClosed = true
     this.#waiting = []
   }
 
-  /** Resolves when everything that was handed over is written, or never will be. Never rejects. */
+  /** Resolves when every submitted write has completed or been abandoned. Never rejects. */
   async idle(): Promise<void> {
     if (this.#running === null && this.#waiting.length === 0) return
     await new Promise<void>((resolve) => this.#idleWaiters.push(resolve))
   }
 
-  /** The batch that the next write joins. */
+  /** Returns the batch that new writes are added to. */
   #open(): Batch {
     const last = this.#waiting.at(-1)
     if (last !== undefined && !last.isFull) return last
@@ -151,7 +158,10 @@ export class LogWriter {
     if (this.#running === null && !this.#isReporting) this.#begin()
   }
 
-  /** Writes the next batch, if there is one. Not an async function: each extra promise per write costs more than you would expect. */
+  /**
+   * Writes the next batch, if there is one. Deliberately not async: each extra promise per write has a significant
+   * cost.
+   */
   #begin(): void {
     const batch = this.#waiting.shift()
     if (batch === undefined) {
@@ -202,7 +212,7 @@ export class LogWriter {
     this.#rest()
   }
 
-  /** Nothing is being written, nor will be before the next call. */
+  /** Wakes the `idle` waiters. Called when no write is in progress or queued. */
   #rest(): void {
     const waiters = this.#idleWaiters
     if (waiters.length === 0) return

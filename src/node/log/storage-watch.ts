@@ -7,7 +7,10 @@ import { WritePace } from './latency.js'
 export class StorageWatch {
   readonly #runtime: LogRuntime
   readonly #pace = new WritePace()
-  /** If the process was paused, the timer fires late and lets other events go first: the write may have ended meanwhile. */
+  /**
+   * After a process pause, this timer fires late and yields to other events first, since the write may have finished in
+   * the meantime.
+   */
   readonly #timer: TickTimer
   /** When the write in progress began. Null while nothing is being written, and after a stall was reported. */
   #beganAt: number | null = null
@@ -17,14 +20,14 @@ export class StorageWatch {
     this.#timer = new TickTimer({ clock: runtime.clock, settings: runtime.settings, onTick: () => this.#onLate() })
   }
 
-  /** A write began, at `atMs` of the clock. */
+  /** Starts timing a write that began at clock time `atMs`. */
   began(atMs: number): void {
     this.#beganAt = atMs
     this.#pace.began(atMs)
     this.#timer.arm(atMs + this.#runtime.settings.storageStallMs)
   }
 
-  /** The write is durable. */
+  /** Records that the write is durable. */
   ended(nowMs: number, measuredMs: number): void {
     const tookMs = Math.min(measuredMs, this.#runtime.nodeLogger.awakeMs(nowMs))
     this.#beganAt = null
@@ -54,7 +57,7 @@ export class StorageWatch {
     const nowMs = clock.now()
     const tookMs = nowMs - this.#beganAt
     const awakeMs = nodeLogger.awakeMs(nowMs)
-    // The write was paused along with the process.
+    // The write was paused along with the process, so time it from the moment of resuming.
     if (awakeMs < tookMs && awakeMs < settings.storageStallMs) return this.began(nowMs - awakeMs)
     this.#beganAt = null
     const limitMs = settings.storageStallMs

@@ -1,11 +1,11 @@
-// Member addresses from outside the configuration: those that this node was given at startup, and those where it asks to join.
+// Member addresses that don't come from the configuration: those in the `addresses` option, and the `join` targets.
 import { findMember, isNodeId } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { Transport } from '../../interfaces/transport.js'
 import { refuse, show } from '../../option-checks.js'
 import { checkAddress, checkDialable, isUnspecified } from './member-spec.js'
 
-/** Keyed by id. @throws RaftError RAFT_INVALID_OPTION */
+/** Validates the `addresses` option and returns it keyed by id. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveAddresses(
   given: Readonly<Record<NodeId, string>> | undefined,
   transport: Pick<Transport, 'addressProblem'>,
@@ -36,7 +36,10 @@ export function ownAddressIn(
   return own === null || isUnspecified(own) ? null : own
 }
 
-/** Where to ask to join a running cluster; empty if none is given. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Returns the addresses to contact for joining a running cluster; empty if none is given. @throws RaftError
+ * RAFT_INVALID_OPTION
+ */
 export function resolveJoin(
   join: string | readonly string[] | undefined,
   transport: Pick<Transport, 'addressProblem' | 'whoIsAt'>,

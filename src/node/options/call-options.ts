@@ -48,10 +48,11 @@ export interface SessionOptions extends CallOptions {
    */
   ttlMs?: number | undefined
   /**
-   * For a client that never retries with `sequence`. The session also acknowledges a call that ends with `outcome: 'unknown'`, so the
-   * cluster doesn't keep that answer and all later ones. Its commands run before those of later calls, or never. A retry still never runs
-   * them twice, but may be rejected with RAFT_SESSION_EXPIRED. Applies only to the `Session` object that this call returns. @defaultValue
-   * false
+   * For a client that never retries with `sequence`. The session also acknowledges a call that ends with
+   * `outcome: 'unknown'`, so the cluster doesn't have to keep that result and all later ones. Such a call's commands
+   * run before those of later calls, or never. A retry still never runs them twice, but may be rejected with
+   * RAFT_SESSION_EXPIRED. Applies only to the `Session` object that this call returns.
+   * @defaultValue false
    */
   forgetAbandonedCalls?: boolean | undefined
 }
@@ -67,19 +68,22 @@ export type ReadConsistency = 'linearizable' | 'lease' | 'local'
 
 /** Options of `read`. */
 export interface ReadOptions extends CallOptions {
-  /** Every level works on any node. @defaultValue 'linearizable' */
+  /** Consistency level of the read. Every level works on any node. @defaultValue 'linearizable' */
   consistency?: ReadConsistency | undefined
   /** Waits until this index is applied here. To read your own writes, pass the `index` of your last `propose`. @defaultValue 0 */
   minIndex?: LogIndex | undefined
-  /** Only for `local`, ms: rejects with RAFT_STALE if the state may be older, or its age isn't known. @defaultValue any age */
+  /**
+   * Maximum staleness of a `local` read, in ms. Rejects with RAFT_STALE if the state may be older, or its age is
+   * unknown. @defaultValue any age
+   */
   maxStalenessMs?: number | undefined
 }
 
 /** The position of a command in the log, and what the state machine returned for it. */
 export interface Proposed<Result> {
-  /** Its position in the log. Pass it to `read` as `minIndex` to see the command's effect on another node. */
+  /** The command's log index. Pass it to `read` as `minIndex` to see the command's effect on another node. */
   readonly index: LogIndex
-  /** The term of the leader that appended it. */
+  /** The term of the leader that appended the command. */
   readonly term: Term
   /** What `apply` returned on this node. */
   readonly result: Result
@@ -105,8 +109,9 @@ export interface ResolvedCallOptions {
 /** Options of `stop`. */
 export interface StopOptions {
   /**
-   * How long the node may take to finish its calls and, if it is the leader, hand over, ms; 0 to stop immediately. @defaultValue 2 ×
-   * electionTimeoutMs
+   * How long the node may take to finish its calls and, if it is the leader, transfer leadership, in ms; 0 to stop
+   * immediately.
+   * @defaultValue 2 × electionTimeoutMs
    */
   transferMs?: number | undefined
 }
@@ -163,7 +168,7 @@ export interface ResolvedProposeOptions extends ResolvedCallOptions {
   readonly span?: Span | undefined
 }
 
-/** For a proposal without options. */
+/** Defaults for a proposal without options. */
 const PROPOSE_DEFAULTS: ResolvedProposeOptions = Object.freeze({
   signal: undefined,
   timeoutMs: DEFAULT_CALL_TIMEOUT_MS,
@@ -200,12 +205,12 @@ export function resolveSessionProposeOptions(options: SessionProposeOptions): Re
   return { signal, timeoutMs, ifTerm, sequence }
 }
 
-/** @defaultValue of `ttlMs`: one hour */
+/** Default for `ttlMs`: one hour. */
 const DEFAULT_TTL_MS = 3_600_000
 
 export interface ResolvedSessionOptions extends ResolvedCallOptions {
   readonly id: string | undefined
-  /** 0 to resume any session of that id, or open one. */
+  /** Open index of the session to resume; 0 to resume any session with this id, or open a new one. */
   readonly openedAt: LogIndex
   readonly ttlMs: number
   readonly forgetAbandonedCalls: boolean
@@ -231,13 +236,13 @@ export function resolveSessionOptions(options: SessionOptions): ResolvedSessionO
 export interface ResolvedReadOptions extends ResolvedCallOptions {
   readonly consistency: ReadConsistency
   readonly minIndex: LogIndex
-  /** Infinity if any age will do. */
+  /** Staleness limit in ms; Infinity for none. */
   readonly maxStalenessMs: number
-  /** The node's own read: no client is waiting, so a stop doesn't wait for it either. @defaultValue false */
+  /** Marks an internal read. No client is waiting for it, so a graceful stop doesn't either. @defaultValue false */
   readonly isOfNode?: boolean | undefined
 }
 
-/** For a read without options. */
+/** Defaults for a read without options. */
 const READ_DEFAULTS: ResolvedReadOptions = Object.freeze({
   signal: undefined,
   timeoutMs: DEFAULT_CALL_TIMEOUT_MS,
@@ -261,12 +266,12 @@ export function resolveReadOptions(options: ReadOptions | undefined): ResolvedRe
   if (options.maxStalenessMs !== undefined && consistency !== 'local') {
     refuse(`maxStalenessMs is only for 'local' reads: a '${consistency}' read is never stale`)
   }
-  // Field by field: a copy with `...` would take longer than the rest of this function.
+  // Copy field by field: an object spread would take longer than the rest of this function.
   const { signal, timeoutMs } = resolveCommon(options, DEFAULT_CALL_TIMEOUT_MS)
   return { signal, timeoutMs, consistency, minIndex, maxStalenessMs }
 }
 
-/** Checks that each is a whole number from 0. @throws RaftError RAFT_INVALID_OPTION */
+/** Checks that each value is a non-negative integer. @throws RaftError RAFT_INVALID_OPTION */
 export function checkCounts(counts: Readonly<Record<string, number>>): void {
   for (const [name, value] of Object.entries(counts)) {
     if (!Number.isSafeInteger(value) || value < 0) refuse(`${name} is ${show(value)}: use a whole number from 0`)

@@ -1,13 +1,16 @@
-// What `openCluster` requires of a node whose folder it will set aside if it is damaged (H88). Not part of the public API: a `RaftNode`
-// doesn't heal itself.
+// Internal options that `openCluster` sets on a node whose directory it will quarantine if it is corrupt (H88). Not
+// part of the public API: a plain `RaftNode` doesn't repair itself.
 
 /** Key of `Healing` in the options of a RaftNode. */
 export const HEALING: unique symbol = Symbol.for('helios-raft/healing')
 
 export interface Healing {
-  /** The start reads all entries that the state machine will need. Damage that was only found while running would stop the node after every start. */
+  /**
+   * Whether startup reads all entries that the state machine will need. Corruption found only at runtime would stop the
+   * node after every restart.
+   */
   readonly checksLog: boolean
-  /** A folder was set aside: there is a cluster, even if the store knows none. */
+  /** Whether a directory was quarantined, which means that a cluster exists even if the store knows of none. */
   readonly hasLostData: boolean
 }
 

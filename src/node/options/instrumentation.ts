@@ -1,5 +1,5 @@
-// The option `instrumentation` and its check. The class of the node is a type parameter: RaftNode imports this file, so this
-// file can't import RaftNode.
+// The `instrumentation` option and its validation. The node class is a type parameter, because RaftNode imports this
+// file and importing it back would create a cycle.
 import { refuse, show } from '../../option-checks.js'
 
 /** What `span` returns. */

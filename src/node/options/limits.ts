@@ -40,12 +40,15 @@ export const DEFAULT_LIMITS: ResolvedLimits = Object.freeze({
 /** Every transport accepts an entry of this size: the smallest frame limit is 4 KiB. */
 const LEAST_ENTRY_BYTES: number = 3 * 1024
 
-/** Every member accepts an entry of this size, bytes: a node with these limits refuses a peer whose transport accepts less. */
+/**
+ * Returns the entry size that every member is guaranteed to accept, in bytes. A node with these limits refuses a peer
+ * whose transport accepts less.
+ */
 export function surelyTakenBytes({ commandBytes, snapshotChunkBytes }: ResolvedLimits): number {
   return Math.max(commandBytes, snapshotChunkBytes, LEAST_ENTRY_BYTES)
 }
 
-/** The first limit that needs larger messages, headers included; null if all of them fit. */
+/** Returns the first limit whose messages, including headers, would exceed `maxMessageBytes`; null if all fit. */
 export function excessOf(
   limits: ResolvedLimits,
   maxMessageBytes: number,
@@ -58,8 +61,8 @@ export function excessOf(
 }
 
 /**
- * Checks the limits as a whole.
- * @param base - the limits that aren't in `given`
+ * Validates the limits, individually and against each other.
+ * @param base - fallback values for limits missing from `given`
  */
 export function resolveLimits(
   given: Limits,

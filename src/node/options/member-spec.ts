@@ -42,7 +42,7 @@ export function resolveJoinAs(id: NodeId, given: JoinAs = {}): Pick<Member, 'suf
   return Object.freeze({ suffrage, metadata })
 }
 
-/** A member for which only the id matters. @throws RaftError RAFT_INVALID_OPTION */
+/** Returns a placeholder member for changes that need only the id. @throws RaftError RAFT_INVALID_OPTION */
 export function namedMember(id: NodeId, where: string): Member {
   if (!isNodeId(id)) refuse(`${where}: ${show(id)} is not a node id (1 to 64 of A-Z a-z 0-9 . _ -)`)
   return { id, address: '', suffrage: 'voter' }
@@ -50,16 +50,19 @@ export function namedMember(id: NodeId, where: string): Member {
 
 /** What `updateMember` changes. */
 export interface MemberUpdate {
-  /** The new address that its peers dial. @defaultValue unchanged */
+  /** The new address at which peers dial the member. @defaultValue unchanged */
   address?: string | undefined
   /**
-   * Replaces its metadata. Names that begin with `helios.` belong to the library: they are kept unless you set them to ''. @defaultValue
-   * unchanged
+   * Replaces the member's metadata. Keys that begin with `helios.` belong to the library, and are kept unless you set
+   * them to ''.
+   * @defaultValue unchanged
    */
   metadata?: Readonly<Record<string, string>> | undefined
 }
 
-/** The change, as a member; an empty address means that the address doesn't change. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Converts the update to a member, in which an empty address means "unchanged". @throws RaftError RAFT_INVALID_OPTION
+ */
 export function resolveUpdate(id: NodeId, changes: MemberUpdate): Member {
   const named = namedMember(id, 'updateMember')
   if (typeof changes !== 'object' || changes === null) refuse(`updateMember is given ${show(changes)}: give an object`)
@@ -72,8 +75,9 @@ export function resolveUpdate(id: NodeId, changes: MemberUpdate): Member {
 }
 
 /**
- * Checks that every address can be dialled, as far as the transport can tell, and leads to one member only.
- * @param held - addresses that its members already share are not a mistake: a new one may have taken the address of one that is gone
+ * Checks that every address can be dialled, as far as the transport can tell, and belongs to only one member.
+ * @param held - the current configuration. Addresses already shared in it are allowed, since a new member may have
+ * taken over the address of one that is gone
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function checkDialable(
@@ -98,8 +102,8 @@ export function checkDialable(
 }
 
 /**
- * Whether the address names no machine: a node that listens on all interfaces was given it, or gave it to others. Anyone who dials it
- * reaches their own machine.
+ * Whether the address is a wildcard such as `0.0.0.0:7000`, typically from a node that listens on all interfaces.
+ * Dialling it reaches the caller's own machine.
  */
 export function isUnspecified(address: string): boolean {
   return /^(0\.0\.0\.0|\[::\]|::|\*|):\d+$/.test(address)
@@ -114,7 +118,7 @@ export function checkAddress(address: unknown, what: string): asserts address is
 /** @throws RaftError RAFT_INVALID_OPTION */
 function resolveMetadata(given: MemberSpec['metadata'], what: string): Pick<Member, 'metadata'> {
   if (given === undefined) return {}
-  // Not as `!(typeof given === 'object' && given !== null)`, which the minifier of webpack 5.114 turns into its opposite.
+  // Don't write this as `!(typeof given === 'object' && given !== null)`: the minifier of webpack 5.114 inverts that.
   if (
     typeof given !== 'object' ||
     given === null ||
@@ -128,7 +132,7 @@ function resolveMetadata(given: MemberSpec['metadata'], what: string): Pick<Memb
   return { metadata: Object.freeze({ ...given }) }
 }
 
-/** What follows the last colon. */
+/** Returns the part of the address after the last colon. */
 export function portOf(address: string): string {
   return address.slice(address.lastIndexOf(':') + 1)
 }

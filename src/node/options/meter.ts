@@ -7,19 +7,19 @@ import type { InstrumentFor } from './instrumentation.js'
 
 export interface Meter {
   count(name: string, delta: number, labels?: Readonly<Record<string, string>>): void
-  /** @param value - times are seconds */
+  /** @param value - the measurement; times are in seconds */
   observe(name: string, value: number, labels?: Readonly<Record<string, string>>): void
 }
 
 const METHODS = ['count', 'observe'] as const
 type Method = (typeof METHODS)[number]
 
-/** Null when no instrument counts or observes: then nothing needs to be measured. */
+/** Returns null if no instrument implements `count` or `observe`, so that callers can skip measuring. */
 export function meterOf(
   instrumentation: readonly InstrumentFor<never>[],
   { id, logger }: { readonly id: NodeId; readonly logger: Logger },
 ): Meter | null {
-  // An instrument written before these two methods existed may have a number with that name.
+  // Check the types, because an instrument that predates these methods may have a numeric property of the same name.
   const takers = new Set(instrumentation.filter((each) => METHODS.some((method) => typeof each[method] === 'function')))
   if (takers.size === 0) return null
   const tell = (how: Method, name: string, value: number, labels: object = {}): void => {

@@ -1,4 +1,4 @@
-// The options of a node: their defaults, and the checks of each one and of how they fit together. Nothing is opened here.
+// The options of a node: defaults and validation, both of each option and across options. Nothing is opened here.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import { resultCodecOf } from '../../codec/result-codec.js'
 import { largestConfigurationBytes } from '../../core/configuration-codec.js'
@@ -57,9 +57,11 @@ export interface NodeOptions<Command = AnyCommand, Result = unknown, Node = neve
    */
   addresses?: Readonly<Record<NodeId, string>> | undefined
   /**
-   * One or more addresses of members of a running cluster. A node that doesn't belong to a cluster keeps asking there until it is added. If a host name resolves to several
-   * addresses, all of them are tried. Ignored once the store knows its cluster. With `bootstrap`, the node asks only if the cluster was created without its current store, as when
-   * its old store was lost and its old membership was removed. @defaultValue none
+   * One or more addresses of members of a running cluster. A node that doesn't belong to a cluster keeps sending join
+   * requests there until it is added. If a host name resolves to several addresses, all of them are tried. Ignored once
+   * the store knows its cluster. With `bootstrap`, the node requests to join only if the cluster was created without
+   * its current store, for example after its old store was lost and its old membership was removed.
+   * @defaultValue none
    */
   join?: string | readonly string[] | undefined
   /** The `suffrage` and `metadata` that `join` and `rejoin()` ask for. @defaultValue a voter without metadata */
@@ -79,8 +81,8 @@ export interface NodeOptions<Command = AnyCommand, Result = unknown, Node = neve
    */
   maxClockDriftRatio?: number | undefined
   /**
-   * A follower sends proposals to the leader, and to the next leader if the first one answers that it appended nothing. With `false`, it
-   * rejects them with RAFT_NOT_LEADER. @defaultValue true
+   * Whether a follower forwards proposals to the leader, and to the next leader if the first reports that it appended
+   * nothing. With `false`, it rejects them with RAFT_NOT_LEADER. @defaultValue true
    */
   forwardProposals?: boolean | undefined
   /**
@@ -89,7 +91,7 @@ export interface NodeOptions<Command = AnyCommand, Result = unknown, Node = neve
    * majority may be the side that is wrong. @defaultValue 'report'
    */
   onDivergence?: 'report' | 'stop' | undefined
-  /** For tests. @defaultValue the clocks and timers of the platform */
+  /** The time source; override it in tests. @defaultValue the clocks and timers of the platform */
   clock?: Clock | undefined
   /** Seed for the random election timeouts, an integer. Nodes with the same seed still get different timeouts. @defaultValue random */
   seed?: number | undefined
@@ -111,7 +113,7 @@ export const presets: {
   wan: Object.freeze({ electionTimeoutMs: 1000, heartbeatIntervalMs: 200 }),
 } as const)
 
-/** Values of options that aren't given. */
+/** Default option values. */
 export const DEFAULTS: {
   readonly electionTimeoutMs: number
   readonly heartbeatIntervalMs: number
@@ -137,7 +139,7 @@ export interface ResolvedOptions<Command = unknown, Result = unknown> extends Se
   readonly addresses: ReadonlyMap<NodeId, string>
   /** The address at which other nodes reach this one, as given in its options; null if none was given. */
   readonly ownAddress: string | null
-  /** Where to ask to join a cluster; empty to ask nobody. */
+  /** Addresses to contact for joining a cluster; empty if the node doesn't join on its own. */
   readonly join: readonly string[]
   readonly joinAs: ReturnType<typeof resolveJoinAs>
   readonly healing: Healing
@@ -151,15 +153,15 @@ export interface ResolvedOptions<Command = unknown, Result = unknown> extends Se
   readonly seed: number
   readonly logger: Logger
   readonly instrumentation: readonly InstrumentFor<never>[]
-  /** Reports to the instruments; null if none counts or observes. */
+  /** Forwards metrics to the instruments; null if none accepts them. */
   readonly meter: Meter | null
-  /** Reports to the instruments; null if none accepts spans. */
+  /** Forwards spans to the instruments; null if none accepts them. */
   readonly spans: Spans | null
-  /** Reports to the instruments that want individual messages. */
+  /** Forwards per-message spans to the instruments that want them; null if none does. */
   readonly messageSpans: Spans | null
 }
 
-/** The options that can't change during the life of a node. */
+/** The options that can't change during a node's lifetime. */
 export type FixedOptions = Omit<ResolvedOptions, keyof SettingValues>
 
 const OPTION_KEYS: readonly string[] = [
@@ -260,7 +262,7 @@ export function resolveOptions<Command, Result, Node>(
   })
 }
 
-/** Plug-ins that come with the library. */
+/** Hints for error messages, naming the plug-ins that come with the library. */
 const ADVICE: Readonly<Record<string, string>> = {
   logStore: ', such as ...walStorage({ directory }) from helios-raft/wal or ...memoryStorage()',
   transport: ', such as new TcpTransport({ listen }) from helios-raft/tcp',
@@ -308,7 +310,8 @@ function resolveBootstrap(
   const configuration = bootstrapConfiguration(members)
   const problem = configurationProblem(configuration)
   if (problem !== null) refuse(`bootstrap: ${problem}`)
-  // The largest configuration on the way: the founder, so far the only voter, adds the whole list.
+  // Check the largest intermediate configuration, in which the bootstrapping node, still the only voter, adds the whole
+  // list.
   const first = configuration.members.slice(0, 1)
   const neededBytes = largestConfigurationBytes({ members: configuration.members, votersOutgoing: first })
   const takenBytes = surelyTakenBytes(limits)
@@ -325,7 +328,7 @@ function resolveBootstrap(
   return Object.freeze(configuration)
 }
 
-/** Null if none is given. @throws RaftError RAFT_INVALID_OPTION */
+/** Validates the cluster id; returns null if none is given. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveClusterId(clusterId: string | undefined): string | null {
   if (clusterId === undefined) return null
   if (typeof clusterId === 'string' && CLUSTER_ID_PATTERN.test(clusterId)) return clusterId

@@ -1,4 +1,4 @@
-// The seed of a node's random election timeouts: the same seed and id draw the same timeouts again.
+// The seed for a node's randomized election timeouts. The same seed and id reproduce the same timeouts.
 import type { NodeId } from '../../core/types.js'
 import { refuse, show } from '../../option-checks.js'
 

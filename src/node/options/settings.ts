@@ -5,7 +5,7 @@ import type { ReconfigureEvent } from '../../core/event.js'
 import { type Limits, type ResolvedLimits, resolveLimits, surelyTakenBytes } from './limits.js'
 import { type ResolvedSnapshotPolicy, resolveSnapshotPolicy, type SnapshotPolicy } from './snapshot-policy.js'
 
-// Not an interface, which couldn't be assigned to the Record<string, unknown> of a log line.
+// A type alias, because an interface isn't assignable to the Record<string, unknown> of a log line.
 /** The options that `node.reconfigure` can change. An option that is omitted or undefined keeps its value. */
 export type SettingChanges = {
   /**
@@ -16,8 +16,8 @@ export type SettingChanges = {
   /** How often a leader sends heartbeats, ms. @defaultValue 100 */
   heartbeatIntervalMs?: number | undefined
   /**
-   * If a log write takes longer than this, ms, a leader hands over to a voter with a faster disk, and a follower doesn't
-   * campaign. @defaultValue 2 × electionTimeoutMs
+   * Maximum duration of a log write, in ms. Beyond it, a leader transfers leadership to a voter with a faster disk, and
+   * a follower doesn't campaign. @defaultValue 2 × electionTimeoutMs
    */
   storageStallMs?: number | undefined
   /** When the node takes snapshots of its state, and how much of the log it keeps afterwards. */
@@ -26,7 +26,7 @@ export type SettingChanges = {
   limits?: Limits | undefined
   /**
    * The newest state machine version that the cluster may switch to while this node is a member. Use it to hold back a newer version that
-   * every program already supports. It never reverts a version that is already in force. @defaultValue `stateMachine.version`
+   * every program already supports. It never reverts a version that is already active. @defaultValue `stateMachine.version`
    */
   maxVersion?: number | undefined
 }
@@ -35,7 +35,7 @@ export type SettingChanges = {
 export interface SettingValues {
   readonly electionTimeoutMs: number
   readonly heartbeatIntervalMs: number
-  /** Null if it follows the election timeout: see `Settings.storageStallMs`. */
+  /** Null to derive it from the election timeout; see `Settings.storageStallMs`. */
   readonly storageStallMs: number | null
   readonly snapshot: ResolvedSnapshotPolicy
   readonly limits: ResolvedLimits
@@ -45,10 +45,10 @@ export interface SettingValues {
 
 type Timings = Pick<SettingValues, 'electionTimeoutMs' | 'heartbeatIntervalMs'>
 
-/** Timings that aren't given, ms. */
+/** Default timings, in ms. */
 export const DEFAULT_TIMINGS: Timings = Object.freeze({ electionTimeoutMs: 500, heartbeatIntervalMs: 100 })
 
-/** Longest timing, ms: a timer of the platform can still wait for twice as long (H107). */
+/** Maximum value of a timing, in ms, chosen so that twice the value still fits a platform timer (H107). */
 const MAX_TIMING_MS = 2 ** 30
 
 const SETTING_KEYS: readonly string[] = [
@@ -67,7 +67,7 @@ export class Settings implements SettingValues {
     this.#values = valuesOf(values)
   }
 
-  /** The current values. A change of the settings replaces this object, and never alters it. */
+  /** The current values. Reconfiguring replaces this object rather than mutating it. */
   get values(): SettingValues {
     return this.#values
   }
@@ -111,7 +111,7 @@ export class Settings implements SettingValues {
 }
 
 /**
- * The settings after `changes`, checked as a whole. Changes nothing itself.
+ * Returns the settings with `changes` applied, validated as a whole. Has no side effects.
  * @throws RaftError RAFT_INVALID_OPTION naming the option and the value
  */
 export function changedValues(
@@ -145,7 +145,7 @@ function valuesOf(values: SettingValues): SettingValues {
   return Object.freeze({ electionTimeoutMs, heartbeatIntervalMs, storageStallMs, snapshot, limits, maxVersion })
 }
 
-/** @param base - the timings that aren't given */
+/** @param base - fallback values for timings that aren't given */
 export function resolveTimings(
   given: Pick<SettingChanges, 'electionTimeoutMs' | 'heartbeatIntervalMs'>,
   base: Timings = DEFAULT_TIMINGS,
@@ -178,7 +178,7 @@ export function resolveMaxVersion(maxVersion: number | undefined, base: number =
   refuse(`maxVersion is ${show(maxVersion)}: use a whole number from 1, or Infinity to hold nothing back`)
 }
 
-/** Whether a state machine may have that version: a configuration has 32 bits for it. */
+/** Whether this is a valid state machine version. A configuration stores it in 32 bits. */
 export function isStateVersion(version: unknown): version is number {
   return Number.isInteger(version) && (version as number) >= 1 && (version as number) <= 0xffff_ffff
 }

@@ -14,7 +14,7 @@ export interface SnapshotPolicy {
   everyBytes?: number | undefined
   /**
    * Time since the last snapshot, ms; `Infinity` turns it off. Each wait is drawn from [0.75 t, 1.25 t), so that the nodes don't
-   * all take theirs at once. @defaultValue none
+   * all take theirs at the same time. @defaultValue none
    */
   everyMs?: number | undefined
   /** Entries that the log keeps after a snapshot, for followers that lag a little; `Infinity` keeps all. @defaultValue 10,000 */
@@ -26,7 +26,7 @@ export interface SnapshotPolicy {
   trailingBytes?: number | undefined
 }
 
-/** The numbers of a policy; null for no interval. */
+/** The thresholds of a policy. `everyMs` is null if there is no interval. */
 interface SnapshotThresholds {
   readonly everyEntries: number
   readonly everyBytes: number
@@ -37,14 +37,14 @@ interface SnapshotThresholds {
 
 /** A policy with the defaults filled in. */
 export interface ResolvedSnapshotPolicy extends SnapshotThresholds {
-  /** Whether the option was given; otherwise it is the default. */
+  /** Which options were set explicitly rather than defaulted. */
   readonly isGiven: { readonly everyEntries: boolean; readonly everyBytes: boolean; readonly trailingBytes: boolean }
 }
 
 /** Replaying an entry on restart takes as long as restoring this many bytes of a snapshot, on top of its payload. */
 export const ENTRY_COST_BYTES = 256
 
-/** Thresholds that aren't given. */
+/** Default thresholds. */
 export const SNAPSHOT_DEFAULTS: SnapshotThresholds = Object.freeze({
   everyEntries: 10_000,
   everyBytes: 64 * 1024 * 1024,
@@ -65,7 +65,7 @@ const NOTHING_GIVEN: ResolvedSnapshotPolicy = Object.freeze({
 })
 
 /**
- * @param base - the thresholds that aren't in `given`
+ * @param base - fallback values for thresholds missing from `given`
  * @throws RaftError RAFT_INVALID_OPTION naming the key and the value
  */
 export function resolveSnapshotPolicy(
@@ -100,11 +100,11 @@ interface SinceSnapshot {
   /** Payload of the entries. */
   readonly bytes: number
   readonly snapshotBytes: number
-  /** Time since the snapshot began; Infinity if it is from before this start of the node. */
+  /** Time since the snapshot began; Infinity if it predates the node's last restart. */
   readonly ms: number
 }
 
-/** Whether a threshold that was set is reached: it counts at once, whatever the size of the state. */
+/** Whether an explicitly set threshold is reached. Those apply immediately, regardless of the size of the state. */
 export function isDueAtOnce(
   { everyEntries, everyBytes, isGiven }: ResolvedSnapshotPolicy,
   { entries, bytes }: Pick<SinceSnapshot, 'entries' | 'bytes'>,
@@ -124,7 +124,7 @@ export function isDueBySize(policy: ResolvedSnapshotPolicy, since: SinceSnapshot
   return isWorthIt && (entries >= enough || bytes >= policy.everyBytes)
 }
 
-/** Null if the threshold is off. */
+/** Validates `everyMs`. Returns null if the interval is disabled. */
 function intervalOf(everyMs: number): number | null {
   if (everyMs === Number.POSITIVE_INFINITY) return null
   if (typeof everyMs === 'number' && everyMs >= 1 && everyMs <= MAX_INTERVAL_MS) return everyMs

@@ -10,11 +10,11 @@ type Attributes = Readonly<Record<string, string | number>>
 /** The parent of work that this node starts itself: none, regardless of which client call is being handled. */
 export const NO_PARENT = ''
 
-/** Something that has begun and hasn't ended. */
+/** A span that has started and not yet ended. */
 export interface Span {
   /** Identifies the span to other nodes; undefined if it isn't recorded, so that no child spans are needed. */
   readonly carrier: string | undefined
-  /** With an error when it failed. Later calls do nothing. */
+  /** Ends the span, with an error if the operation failed. Idempotent. */
   end(error?: unknown): void
 }
 
@@ -28,12 +28,12 @@ export interface Spans {
 
 type Taker = InstrumentFor<never> & Required<Pick<InstrumentFor<never>, 'span'>>
 
-/** Null when no instrument takes spans: then none need to be made. */
+/** Returns null if no instrument implements `span`, so that callers can skip tracing. */
 export function spansOf(
   instrumentation: readonly InstrumentFor<never>[],
   { id, logger }: { readonly id: NodeId; readonly logger: Logger },
 ): Spans | null {
-  // An instrument written before spans existed may have something else with that name.
+  // Check the type, because an instrument that predates spans may have an unrelated `span` property.
   const takers = new Set(instrumentation.filter((each): each is Taker => typeof each.span === 'function'))
   if (takers.size === 0) return null
   const drop = (taker: Taker, error: unknown): void => {
@@ -50,7 +50,7 @@ export function spansOf(
   }
 }
 
-/** One span, as held by each of the instruments. */
+/** One logical span, backed by a separate span in each instrument. */
 class SharedSpan implements Span {
   carrier: string | undefined
   readonly #drop: (taker: Taker, error: unknown) => void

@@ -1,5 +1,5 @@
-// Where each member may be. Addresses are hints, and the hello proves who is there: a transport is given every address that may be right,
-// so that a cluster reconnects even if all of its members have moved (H47).
+// Candidate addresses of each member. Addresses are only hints, since the hello proves a peer's identity. The transport
+// gets every plausible address, so that a cluster reconnects even if all of its members have moved (H47).
 import type { Message } from '../../core/messages.js'
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { Destination } from '../../interfaces/transport.js'
@@ -7,24 +7,24 @@ import { isUnspecified, portOf } from '../options/member-spec.js'
 import { isAnswer } from './identity.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
-/** How long the first address is tried without an answer before the next one is listed first, ms. */
+/** How long the first address is tried without a response before rotating to the next, in ms. */
 const TURN_MS = 2_000
 
 interface Entry {
   to: Destination
-  /** When the first message was sent that the peer has not answered; null when there is none. */
+  /** Send time of the first message that the peer hasn't answered; null if there is none. */
   triedSince: number | null
 }
 
 export class AddressBook {
   readonly #runtime: NodeRuntime
-  /** The number of this run of the node, as the core sends it and a leader echoes it. */
+  /** Boot number of this incarnation, which the core sends and a leader echoes. */
   readonly #boot: number
   readonly #entries = new Map<NodeId, Entry>()
-  /** Addresses that were warned about. */
+  /** Addresses that have already triggered a warning. */
   readonly #reported = new Set<string>()
   #configuration: Configuration | null = null
-  /** Some member may have more than one address. */
+  /** Whether any member has more than one candidate address. */
   #hasChoice = false
 
   constructor(runtime: NodeRuntime, boot: number) {
@@ -32,7 +32,7 @@ export class AddressBook {
     this.#boot = boot
   }
 
-  /** Where a message for `id` goes. A non-member is answered on the connection that it used. */
+  /** Returns the destination for a message to `id`. Replies to a non-member use the connection that it opened. */
   destination(id: NodeId): Destination {
     const { configuration } = this.#runtime
     if (configuration !== this.#configuration) this.#read(configuration)
@@ -48,7 +48,8 @@ export class AddressBook {
     const told = [addresses.get(id), bootstrap?.members.find((member) => member.id === id)?.address]
     const all = [...new Set([configured, ...told.filter((address) => address !== undefined)])]
     const named = all.filter((address) => !isUnspecified(address))
-    // If nothing better is known, it may be another node on this machine, but never this node's own port.
+    // With nothing better, try a wildcard address, which may reach another node on this machine. Never dial this node's
+    // own port.
     const places = named.length > 0 ? named : all.filter((address) => portOf(address) !== this.#ownPort)
     const [address, ...otherAddresses] = places
     if (address === undefined) return { id }
@@ -56,8 +57,9 @@ export class AddressBook {
   }
 
   /**
-   * Checks whether the message shows that its sender is reachable at the address being tried. Just hearing from it proves nothing: with one
-   * connection per direction, we hear a member that knows our address while it waits in vain for an answer.
+   * Checks whether the message proves that its sender is reachable at the address being tried. Receiving a message
+   * isn't enough: with one connection per direction, a member that knows our address can reach us while our replies
+   * never reach it.
    */
   heard(peer: NodeId, message: Message): void {
     const entry = this.#entries.get(peer)
@@ -66,13 +68,16 @@ export class AddressBook {
     if (isAnswer(message) || (isEcho && message.echoMs >= entry.triedSince)) entry.triedSince = null
   }
 
-  /** A follower mostly answers messages, and rarely gets answers itself. */
+  /**
+   * Whether this node is following a leader. A follower mostly sends responses and rarely receives any, so silence
+   * means nothing.
+   */
   get #isFollowing(): boolean {
     const { role, leaderId } = this.#runtime.state
     return role === 'follower' && leaderId !== null
   }
 
-  /** A transport that knows only `address` tries each address in turn. */
+  /** Rotates the addresses after a timeout, so that a transport that only reads `address` tries each in turn. */
   #tryNext(entry: Entry): void {
     const { id, address, otherAddresses = [] } = entry.to
     const [next, ...others] = otherAddresses
@@ -88,7 +93,7 @@ export class AddressBook {
     this.#configuration = configuration
     this.#entries.clear()
     const { members, votersOutgoing } = configuration ?? { members: [], votersOutgoing: [] }
-    // A member that is also an outgoing voter is where the new list says.
+    // For a member that is also an outgoing voter, the address in the new list wins.
     for (const member of [...votersOutgoing, ...members]) {
       this.#warnOfUnspecified(member)
       this.#entries.set(member.id, { to: this.placesOf(member), triedSince: null })

@@ -1,8 +1,10 @@
-// A member that has moved requests its new address by asking to be added twice: at the new address and at the old one. A leader that can
-// reach it at the new address, and no longer at the old one, turns this into an ordinary address change. Otherwise the core refuses the
-// request as it stands, and so does a leader of an earlier release: no node can be a member at two addresses, not even one that was removed
-// in the meantime. A node that asks to be added must be reachable at the address that it gives. Otherwise its own connection would carry
-// the log and make it a voter that no other member can find, and losing the leader would cost the cluster its majority.
+// Verifies the addresses in membership requests. A member that has moved requests its new address by asking to be added
+// twice, at the new address and at the old one. A leader that can reach it at the new address, and no longer at the old
+// one, converts this to an ordinary address change. Otherwise the core rejects the request, as does a leader on an
+// earlier release: no node can be a member at two addresses, even if it was removed in the meantime.
+//
+// A joining node must be reachable at the address that it gives. Otherwise its outbound connection would carry the log
+// and make it a voter that no other member can reach, and losing the leader would cost the cluster its quorum.
 import { findMember } from '../../core/configuration.js'
 import type { MembershipRequest, Message } from '../../core/messages.js'
 import type { Member, NodeId } from '../../core/types.js'
@@ -10,14 +12,17 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 
 export class AddressClaims {
   readonly #runtime: NodeRuntime
-  /** The request of each node that is being checked. */
+  /** The request being verified for each node. */
   readonly #open = new Map<NodeId, string>()
 
   constructor(runtime: NodeRuntime) {
     this.#runtime = runtime
   }
 
-  /** Whether the message is such a request. It is passed on once the answer is known. */
+  /**
+   * Intercepts a request whose address needs verifying, and passes it to the core afterwards. Returns false for any
+   * other message.
+   */
   intercepts(from: NodeId, message: Message): boolean {
     const { options, state, configuration } = this.#runtime
     if (message.type !== 'membershipRequest' || state.role !== 'leader' || options.transport.answersAt === undefined)
@@ -43,12 +48,12 @@ export class AddressClaims {
       if (await this.#answersAt(from, asked.address)) this.#runtime.push({ type: 'receive', from, message })
       else this.#answer(from, message, 'unreachable')
     })
-    // The member would mistake a long silence for a dead leader.
+    // Acknowledge a repeated request, or the sender would mistake the long silence for a dead leader.
     if (!isNew) this.#answer(from, message, 'progress')
     return true
   }
 
-  /** Returns false for a duplicate: a request is repeated until it is answered. */
+  /** Starts verifying a request. Returns false for a duplicate, since senders retransmit until they get a response. */
   #begin(from: NodeId, { boot, number }: MembershipRequest, verify: () => Promise<void>): boolean {
     const request = `${boot} ${number}`
     if (this.#open.get(from) === request) return false
@@ -83,7 +88,7 @@ export class AddressClaims {
   }
 }
 
-/** The member itself as it wants to be in the configuration, listed first; null for any other request. */
+/** Returns the sender's desired member entry, which is listed first in an address claim; null for any other request. */
 function claimIn(from: NodeId, { change }: MembershipRequest): Member | null {
   const [asked, known, ...others] = change?.type === 'add' ? change.members : []
   return asked?.id === from && known?.id === from && others.length === 0 ? asked : null

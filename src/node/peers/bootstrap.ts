@@ -1,5 +1,6 @@
-// Waits for a cluster to be created: every listed node says hello to the others until all are there with empty stores. Then one of them,
-// the founder, creates it, and the others wait to be added. Ends when this node has a configuration, from any source.
+// Bootstraps a cluster. Every listed node connects to the others until all are present with empty stores. Then one of
+// them, the bootstrapping node, creates the cluster, and the others wait to be added. Ends when this node has a
+// configuration, from any source.
 import { findMember } from '../../core/configuration.js'
 import { votersOf } from '../../core/membership-change.js'
 import type { Message } from '../../core/messages.js'
@@ -17,9 +18,9 @@ import type { PeersRuntime } from '../runtime/runtime.js'
 
 type Places = Pick<AddressBook, 'placesOf'>
 
-/** Means nothing to the peer that receives it, but makes the transport dial. */
+/** A no-op message whose only purpose is to make the transport dial the peer. */
 const KNOCK: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
-/** Interval between checks of the addresses of `join`, ms. */
+/** Interval between probes of the `join` addresses, in ms. */
 const LOOK_MS = 2_000
 
 const UNDER_WAY =
@@ -32,7 +33,7 @@ export class Bootstrap {
   readonly #connected = new Set<NodeId>()
   #timer: Timer | undefined
   #hasFounded = false
-  /** No cluster is created before the addresses of `join` have had their first chance to answer. */
+  /** Whether this node may create the cluster. False until the `join` addresses have had a first chance to respond. */
   #mayFound = false
   #nextLookAt = Number.NEGATIVE_INFINITY
   #isClosed = true
@@ -69,7 +70,8 @@ export class Bootstrap {
     const { foundedPeers: founded } = this.#identity
     const founder = founderOf({ members: list })
     if (founded.length > 0) {
-      // The founder was connected with this store before it began, so the others were only quicker.
+      // The peers joined the cluster that the bootstrapping node offered while connected to this store, so they were
+      // just added sooner.
       const offered = this.#isPresent(founder) ? this.#identity.heardOf(founder)?.offeredNonce : undefined
       if (founded.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return UNDER_WAY
       const belong = founded.length === 1 ? 'belongs' : 'belong'
@@ -83,7 +85,10 @@ export class Bootstrap {
     return `Waiting for ${waitedFor} to create the cluster (${list.length - missing.length} of ${list.length} members present)`
   }
 
-  /** Slow disks and busy machines can take a while. A lost disk is mentioned only if a member has connected with an empty one. */
+  /**
+   * Explains a bootstrap in progress, which can be slow on a busy machine or disk. Mentions a lost disk only if a
+   * member has connected with an empty one.
+   */
   #explainUnderWay(): string {
     const listed = this.#runtime.options.bootstrap?.members ?? []
     const wiped = listed.find(({ id }) => this.#runtime.refusalOf(id, Number.POSITIVE_INFINITY)?.isEmpty === true)
@@ -91,14 +96,14 @@ export class Bootstrap {
     return `${UNDER_WAY}. Nothing is accepted yet: if '${wiped.id}' lost its disk meanwhile, wipe them all and start again`
   }
 
-  /** This node started with an empty log, and only the membership has been committed so far. */
+  /** Whether this node started with an empty log, and only the membership has been committed so far. */
   get isFirstStart(): boolean {
     return this.#isFirstStart
   }
 
   /**
-   * The founder is alone in the committed configuration. The cluster doesn't match its list yet, so no leader is announced: an operator
-   * might stop it.
+   * Whether the bootstrapping node is still the only voter in the committed configuration. Until the cluster matches
+   * the bootstrap list, no leader is announced, because an operator might stop it.
    */
   get isUnderWay(): boolean {
     const { state } = this.#runtime
@@ -119,7 +124,10 @@ export class Bootstrap {
     return this.isUnderWay || this.#runtime.state.log.configurations.length === 0
   }
 
-  /** The events for listeners: nothing while the leader is hidden, and afterwards everything that they missed. */
+  /**
+   * Filters role and leader events for listeners: suppresses them while the leader is hidden, then reports the
+   * resulting state.
+   */
   newsOf({ roles, leader }: Output): Pick<Output, 'roles' | 'leader'> {
     const { state } = this.#runtime
     const wasHidden = this.#wasHidden
@@ -137,14 +145,14 @@ export class Bootstrap {
     this.#timer?.cancel()
   }
 
-  /** The listed nodes that this one waits for; null when it does not wait. */
+  /** The bootstrap members that this node is waiting for; null if it isn't waiting. */
   get #waitsBy(): readonly Member[] | null {
     const { bootstrap } = this.#runtime.options
     const isMember = this.#runtime.state.log.configurations.length > 0 || this.#identity.isFounded
     return bootstrap === null || isMember ? null : bootstrap.members
   }
 
-  /** Connected, with a store that belongs to no cluster yet. */
+  /** Whether the node is connected and its store doesn't belong to a cluster yet. */
   #isPresent(id: NodeId): boolean {
     if (id === this.#runtime.options.id) return true
     const heard = this.#identity.heardOf(id)
@@ -163,8 +171,9 @@ export class Bootstrap {
   }
 
   /**
-   * The cluster may live on without any listed node, and then nobody dials this node. A hello from an address of `join` shows that. So does
-   * a refusal there: this node is still a member, with the disk that it has lost.
+   * Probes the `join` addresses for an existing cluster. The cluster may have outlived all of its initial members, in
+   * which case no node dials this one. A hello from a `join` address reveals that. So does a refusal, which means that
+   * this node is still a member under the disk that it lost.
    */
   async #lookAround(list: readonly Member[]): Promise<void> {
     const { join, clock, transport } = this.#runtime.options
@@ -193,7 +202,7 @@ export class Bootstrap {
     const list = this.#waitsBy
     if (list === null || this.#hasFounded) return
     const isFounder = founderOf({ members: list }) === own
-    // A node that was added later may be all that is left of the cluster that this node was in.
+    // Consider unlisted peers too: a node added later may be the only survivor of this node's former cluster.
     const isFree = this.#mayFound && identity.foundedPeers.length === 0
     if (isFounder && isFree && list.every(({ id }) => this.#isPresent(id))) {
       this.#hasFounded = true
@@ -207,12 +216,12 @@ export class Bootstrap {
   }
 }
 
-/** Whether `whoIsAt` failed because the node there refuses this one. Strangers are only given the error code. */
+/** Whether `whoIsAt` failed because the remote node refused this one. Unknown peers are only given the error code. */
 export function isRefusal(error: unknown): boolean {
   return textOf(error).includes('RAFT_IDENTITY')
 }
 
-/** What to do about a node that has no data but may still be a member. */
+/** Returns advice for a node that has no data but may still be a member. */
 export function addAgain({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): string {
   if (tagsOf(joinAs) !== null)
     return `If '${id}' was a member with another disk, the leader makes room for it by itself`
@@ -220,8 +229,8 @@ export function addAgain({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): s
 }
 
 /**
- * Whether bootstrap had finished before this start: a configuration after the first was in force, or the only voter had nobody to add. A
- * different list has no effect after that.
+ * Whether bootstrap had finished before this start: a configuration after the first was active, or the only voter had
+ * no other members to add. After that, changing the bootstrap list has no effect.
  */
 function wasOver(id: NodeId, { log, founding }: CoreView): boolean {
   const held = log.configurations.at(-1)

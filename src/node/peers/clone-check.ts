@@ -1,6 +1,7 @@
-// Finds out at the start whether this node is a copy of a running node: it asks who is at its own address in the configuration (H19). A
-// transport refuses a peer with the id of its own node, and doesn't say why. So two runs on one store greet each other under names that no
-// node can have, and nothing sent under those names reaches the node.
+// Detects at startup whether this node is a clone of a running node, by probing its own address in the configuration
+// (H19). A transport refuses a peer with the local node's id without giving a reason. So two processes on the same
+// store handshake under pseudonyms that aren't valid node ids, and messages sent under those names never reach the
+// node.
 import { decodeHello, type Hello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
@@ -15,14 +16,17 @@ type Options = Pick<FixedOptions, 'id' | 'transport' | 'logger'>
 export class CloneCheck {
   readonly #options: Options
   readonly #node: TransportLocal
-  /** The names given to the transport for this run, and for another run on the same store. No id has a space. */
+  /**
+   * Pseudonyms given to the transport for this process and for another process on the same store. Real ids never
+   * contain a space.
+   */
   readonly #itself: NodeId
   readonly #otherRun: NodeId
-  /** `late`: the node is running, and its question is still open. */
+  /** State of the probe. `late` means that the node has started while the probe is still outstanding. */
   #question: 'none' | 'awaited' | 'late' = 'none'
   #lastWarnedOf: string | null = null
 
-  /** @param node - what the transport would be given without the check */
+  /** @param node - the `TransportLocal` to wrap */
   constructor(options: Options, node: TransportLocal) {
     this.#options = options
     this.#node = node
@@ -30,7 +34,7 @@ export class CloneCheck {
     this.#otherRun = `${options.id} (another process)`
   }
 
-  /** What the transport is given. */
+  /** The wrapped `TransportLocal` to pass to the transport. */
   get local(): TransportLocal {
     const node = this.#node
     if (!this.#canAsk) return node
@@ -55,8 +59,8 @@ export class CloneCheck {
   }
 
   /**
-   * Once the transport has started. Resolves with the error that ends this node if it is a copy, else with null; never rejects. Returns
-   * null if there is nobody to ask.
+   * Probes this node's configured address; call it after the transport has started. Resolves with a fatal error if this
+   * node is a clone, otherwise with null, and never rejects. Returns null if there is no address to probe.
    */
   ask(configuration: Configuration | null): Promise<RaftError | null> | null {
     const { id, transport } = this.#options
@@ -73,12 +77,18 @@ export class CloneCheck {
     })
   }
 
-  /** The node continues without the answer. It may dial other addresses now, and must not mistake itself for a member there. */
+  /**
+   * Lets the node start without the probe's result. It may now dial other addresses, and must not mistake itself for a
+   * member there.
+   */
   stopWaiting(): void {
     if (this.#question === 'awaited') this.#question = 'late'
   }
 
-  /** A transport without `answersAt` finds nodes by their ids, or can't tell who is at an address. */
+  /**
+   * Whether the transport can probe an address. One without `answersAt` either routes by node id or can't identify the
+   * node at an address.
+   */
   get #canAsk(): boolean {
     const { transport } = this.#options
     return transport.answersAt !== undefined && transport.whoIsAt !== undefined
@@ -88,7 +98,7 @@ export class CloneCheck {
     try {
       return (await this.#options.transport.whoIsAt?.(address)) ?? null
     } catch {
-      // Nobody is there, or a different node is: this node has moved.
+      // No node is there, or a different one is, so this node has simply moved.
       return null
     }
   }
@@ -100,7 +110,7 @@ export class CloneCheck {
       this.#warnOf(runOf(said))
       return this.#otherRun
     }
-    // Not RAFT_IDENTITY: a program may mistake that for a call from another cluster, and act on it.
+    // Avoid RAFT_IDENTITY, which a program might mistake for a connection from another cluster and act on.
     if (this.#question === 'late')
       throw new RaftError('RAFT_TIMEOUT', 'this node has reached itself, which does no harm')
     return this.#question === 'awaited' ? this.#itself : this.#node.accept(bytes)
@@ -114,12 +124,15 @@ export class CloneCheck {
   }
 }
 
-/** A copy that `recoverCluster` has turned into another cluster is no longer the same member. */
+/**
+ * Whether two hellos come from the same store. A copy that `recoverCluster` has turned into another cluster doesn't
+ * count.
+ */
 function isSameStore(one: Hello, other: Hello): boolean {
   return one.nodeId === other.nodeId && one.storeId === other.storeId && one.nonce === other.nonce
 }
 
-/** Null if it can't be read, which is for the node to judge. */
+/** Decodes a hello. Returns null if it is malformed, leaving the node to reject it. */
 function helloIn(bytes: Uint8Array): Hello | null {
   try {
     return decodeHello(bytes)

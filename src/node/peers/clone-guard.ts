@@ -1,33 +1,38 @@
-// Keeps a member from being pushed out by a copy of its disk: a later run on the same store is refused as long as the earlier one is
-// connected and answers (H19). A restart ends the connections of the earlier run, so it is delayed only if a machine went silent.
+// Keeps a member from being displaced by a clone of its disk. A later incarnation on the same store is refused while
+// the earlier one is connected and responding (H19). A normal restart closes the old connections, so it is delayed only
+// if the machine went silent.
 import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { identityError } from './store-identity.js'
 
-/** One start of a node. */
+/** One incarnation of a node, from a start to the next stop. */
 export interface Run {
   readonly storeId: string
   readonly bootCount: number
-  /** Distinguishes two starts with the same boot count; '' from an older release. */
+  /** Distinguishes two incarnations with the same boot count; '' from an older release. */
   readonly run: string
 }
 
 /**
- * Election timeouts that the earlier run has to answer. The later one dials at growing intervals, so it gets in after about twice that.
+ * Time that the earlier incarnation has to respond, in election timeouts. The later one redials with backoff, so it is
+ * admitted after about twice that.
  */
 const PATIENCE_TIMEOUTS = 0.5
 
 interface Rival extends Run {
-  /** When it was first refused. */
+  /** When this incarnation was first refused. */
   readonly since: number
-  /** Both have run at the same time, so no later silence of the earlier one can mean that this one is its restart. */
+  /**
+   * Whether both incarnations have been alive at the same time. If so, this one is a clone rather than a restart, even
+   * if the earlier one later goes silent.
+   */
   isCopy: boolean
 }
 
 export class CloneGuard {
   readonly #runtime: NodeRuntime
-  /** Keyed by the id that they claim; only members that are connected. */
+  /** Suspected clones of connected members, keyed by the id that they claim. */
   readonly #rivals = new Map<NodeId, Rival>()
   readonly #connected = new Set<NodeId>()
 
@@ -44,13 +49,13 @@ export class CloneGuard {
     }
   }
 
-  /** The run that is connected has shown that it is alive. */
+  /** Records that the connected incarnation of `peer` is alive. */
   heard(peer: NodeId): void {
     const rival = this.#rivals.size === 0 ? undefined : this.#rivals.get(peer)
     if (rival !== undefined) rival.isCopy = true
   }
 
-  /** @throws RaftError RAFT_IDENTITY while the `earlier` run of that peer may still be alive */
+  /** @throws RaftError RAFT_IDENTITY while the peer's `earlier` incarnation may still be alive */
   check(peer: NodeId, { earlier, comes }: { readonly earlier: Run; readonly comes: Run }): void {
     const { configuration, options, clock, settings, rules } = this.#runtime
     if (isSame(earlier, comes)) return this.heard(peer)
@@ -60,7 +65,8 @@ export class CloneGuard {
     if (!canAsk || earlier.storeId !== comes.storeId || !this.#connected.has(peer)) return
     const known = this.#rivals.get(peer)
     const rival = known !== undefined && isSame(known, comes) ? known : this.#challenge(peer, address, comes)
-    // A transport may tell runs apart by their boot counts alone, and would then let both speak.
+    // Require a higher boot count: a transport may distinguish incarnations by boot count alone, and would otherwise
+    // deliver messages from both.
     const isRestart = !rival.isCopy && comes.bootCount > earlier.bootCount
     if (isRestart && clock.now() - rival.since >= PATIENCE_TIMEOUTS * settings.electionTimeoutMs) {
       this.#rivals.delete(peer)
@@ -79,14 +85,17 @@ export class CloneGuard {
     return rival
   }
 
-  /** Followers send each other nothing, so silence alone proves nothing. The hello of any node that answers is passed to `check`. */
+  /**
+   * Probes the peer's address. Followers don't message each other, so silence alone proves nothing. The hello of any
+   * node that responds is passed to `check`.
+   */
   async #ask(peer: NodeId, address: string): Promise<void> {
     // A transport is never called re-entrantly (H99).
     await Promise.resolve()
     try {
       await this.#runtime.options.transport.answersAt?.(peer, address)
     } catch {
-      // The contract forbids exceptions. It counts as no answer.
+      // The transport contract forbids throwing. Treat it as no response.
     }
   }
 }

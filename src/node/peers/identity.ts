@@ -1,5 +1,5 @@
-// This node's identity, and which peers it trusts: the identity that its store holds or starts with, the hello that announces it to others,
-// and the checks on a peer's hello before any message is accepted (H47, H49, H113).
+// This node's identity and its peer authentication: the identity in its store, the hello (handshake) that announces it
+// to others, and the checks that a peer's hello must pass before any message is accepted (H47, H49, H113).
 import { decodeHello, encodeHello, type Hello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Message } from '../../core/messages.js'
@@ -18,22 +18,22 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 /** Versions of the wire format that this version of the library speaks. */
 const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 5 })
 
-/** What a peer's newest hello said. */
+/** The contents of a peer's latest hello. */
 export interface Heard extends Run {
   readonly clusterId: string
-  /** The founding nonce of the cluster that it belongs to; '' for none. */
+  /** The bootstrap nonce of the peer's cluster; '' if it has none. */
   readonly nonce: string
-  /** The nonce of the cluster that it will create; '' if it isn't a founder. */
+  /** The nonce of the cluster that the peer will create; '' unless it is the bootstrapping node. */
   readonly offeredNonce: string
-  /** It was started with a bootstrap list, and belongs to no cluster yet. */
+  /** Whether the peer was started with a bootstrap list and doesn't belong to a cluster yet. */
   readonly hasList: boolean
-  /** The largest message that it accepts. */
+  /** The largest message that the peer accepts. */
   readonly maxMessageBytes: number
-  /** The newest version of the protocol that it speaks. */
+  /** The newest protocol version that the peer supports. */
   readonly maxVersion: number
 }
 
-/** Maximum number of peers remembered; the most recently heard are kept. More than a cluster has members. */
+/** Maximum number of peers tracked; the most recently seen are kept. Exceeds the maximum cluster size. */
 const MAX_REMEMBERED_PEERS = 1_024
 
 /** The hello of a node, and its checks on other nodes' hellos. */
@@ -41,7 +41,7 @@ export class Identity {
   readonly #runtime: NodeRuntime
   readonly #rivals: CloneGuard
   readonly #run: Uint8Array
-  /** The founding nonce that the hello carried when the node started. Connections from that time still use it. */
+  /** The bootstrap nonce in this node's hello at startup. Connections opened at that time still use it. */
   readonly #offeredNonce: string
   #identity: StoreIdentity
   #hello: Uint8Array<ArrayBuffer>
@@ -56,34 +56,37 @@ export class Identity {
     this.#hello = helloOf(runtime.options, identity, this.#run)
   }
 
-  /** Must be told who is connected and who sends messages. */
+  /** The clone guard, which must be notified of connection changes and received messages. */
   get rivals(): Pick<CloneGuard, 'onPeerStatus' | 'heard'> {
     return this.#rivals
   }
 
-  /** This node belongs to a cluster, and can never adopt another one. */
+  /** Whether this node belongs to a cluster, in which case it can never adopt another. */
   get isFounded(): boolean {
     return nonceOf(this.#identity) !== ''
   }
 
-  /** The founding nonce of the cluster that this node belongs to or is creating: a founder keeps its list until that is in force. */
+  /**
+   * The bootstrap nonce of the cluster that this node belongs to or is creating. The bootstrapping node keeps its list
+   * until that configuration is active.
+   */
   get foundingId(): string {
     return this.#runtime.configuration === null ? nonceOf(this.#identity) : this.#identity.nonce
   }
 
-  /** Peers that already belong to a cluster with this id, whether they are listed or not. */
+  /** Peers that already belong to a cluster with this id, whether or not they are in the bootstrap list. */
   get foundedPeers(): readonly NodeId[] {
     const belongs = ({ clusterId, nonce }: Heard): boolean =>
       clusterId === this.#identity.clusterId && !this.#runtime.rules.isEmptyStore(nonce)
     return [...this.#heard].filter(([, each]) => belongs(each)).map(([id]) => id)
   }
 
-  /** What the newest hello of that peer said; null when it never sent one. */
+  /** Returns the peer's latest hello; null if it never sent one. */
   heardOf(peer: NodeId): Heard | null {
     return this.#heard.get(peer) ?? null
   }
 
-  /** The cluster that this node created now has its initial members. Returns the identity to store from now on. */
+  /** Marks the bootstrap as complete, once the new cluster has its initial members. Returns the identity to persist. */
   founded(): StoreIdentity {
     return this.#become({ bootstrapDigest: '' })
   }
@@ -94,8 +97,8 @@ export class Identity {
   }
 
   /**
-   * A node without a cluster joins that of the leader that contacts it. Returns its identity from now on, which must be durable before
-   * anything is acknowledged; null when the leader has not said which cluster that is.
+   * Adopts the cluster of the leader that contacted this node, which has none yet. Returns the new identity, which must
+   * be durable before anything is acknowledged; null if the leader's cluster is unknown.
    */
   adoptFrom(leader: NodeId): StoreIdentity | null {
     const said = this.#heard.get(leader)
@@ -105,8 +108,9 @@ export class Identity {
   }
 
   /**
-   * The founding nonce of a leader that had none when it said hello. If another peer has one, the leader has adopted it since: a founder
-   * that lost its disk offers a nonce that it will never use. Otherwise it is the nonce that the leader offered, or that the founder did.
+   * Infers the bootstrap nonce of a leader whose hello had none. If another peer has one, the leader must have adopted
+   * it since; this takes precedence because a bootstrapping node that lost its disk offers a nonce that it will never
+   * use. Otherwise it is the nonce offered by the leader or by the bootstrapping node.
    */
   #nonceUnderWay({ clusterId, offeredNonce }: Heard): string {
     const made = new Set<string>()
@@ -119,16 +123,18 @@ export class Identity {
   }
 
   /**
-   * Whether a peer that connected before one of us had a cluster belongs to another cluster. A peer that offered its own nonce may have
-   * created that cluster by now: it then leads another cluster of the same name, unless it is the member that we know (H49).
-   * @param counts - its message is a vote or an acknowledgement, or a request to be added
+   * Whether a peer that connected before both sides had a cluster belongs to a different one. A peer that offered its
+   * own nonce may since have created that cluster, and then leads another cluster of the same name, unless it is the
+   * member that we know (H49).
+   * @param counts - whether the peer's message is a vote, an acknowledgement or a join request
    */
   isStranger(peer: NodeId, counts: boolean): boolean {
     const said = this.#heard.get(peer)
     if (said === undefined) return false
     const [own, { clusterId }] = [this.foundingId, this.#identity]
     if (differ(said.clusterId, clusterId) || differ(said.nonce, own)) return true
-    // Only the member itself answers in the session in which it was added, and its answer tells us its store.
+    // Responses are let through: only the member itself responds on the connection over which it was added, and its
+    // response identifies its store.
     return (
       !counts &&
       differ(said.offeredNonce, own) &&
@@ -137,8 +143,9 @@ export class Identity {
   }
 
   /**
-   * Whether the leader accepts only answers from this node: it offered its own nonce, and has since been added to a cluster with a
-   * different one. This happens to the founder of a cluster after it loses its disk. It ends when the configuration names this store.
+   * Whether the leader accepts only responses from this node, because it offered its own nonce and has since been added
+   * to a cluster with a different one. This happens to the bootstrapping node after it loses its disk, and lasts until
+   * the configuration lists this store.
    */
   get isTakenForStranger(): boolean {
     if (!differ(this.#offeredNonce, this.foundingId)) return false
@@ -146,9 +153,9 @@ export class Identity {
   }
 
   /**
-   * Whether the peer has a different store from the member with that id in the configuration in force. This happens when a member was
-   * removed and added again: on a node with an older configuration, or if the member's old store comes back. Such a peer may send messages,
-   * but its votes and acknowledgements don't count as the member's.
+   * Whether the peer's store differs from the one that the active configuration lists for its id. This happens after a
+   * member was removed and added again, either on a node with an older configuration or if the member's old store comes
+   * back. Such a peer may send messages, but its votes and acknowledgements don't count as the member's.
    */
   hasOtherStore(peer: NodeId): boolean {
     const [expected, said] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#heard.get(peer)]
@@ -156,8 +163,8 @@ export class Identity {
   }
 
   /**
-   * Whether the peer is that member without its disk, and was let in anyway: it connected before this node knew the member's store. It is
-   * never refused, and none of its answers counts.
+   * Whether the peer is a member that lost its disk and was admitted anyway, because it connected before this node knew
+   * the member's store. It is never refused, but none of its responses count.
    */
   hasLaterStore(peer: NodeId): boolean {
     const [storeId, said] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#heard.get(peer)]
@@ -173,12 +180,15 @@ export class Identity {
     return this.#identity.storeId
   }
 
-  /** A copy: a transport may modify it. */
+  /** A copy of the encoded hello, since a transport may modify it. */
   get hello(): Uint8Array<ArrayBuffer> {
     return this.#hello.slice()
   }
 
-  /** Returns the id of a peer. @throws RaftError RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION when the peer can't be trusted */
+  /**
+   * Validates a peer's hello and returns its id. @throws RaftError RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION when
+   * the peer can't be trusted
+   */
   accept(bytes: Uint8Array): NodeId {
     const peer = decodeHello(bytes)
     const { id } = this.#runtime.options
@@ -219,7 +229,10 @@ export class Identity {
     return peer.nodeId
   }
 
-  /** While neither node has a cluster their lists must be equal, and afterwards their founding nonces (H113, H120). */
+  /**
+   * Requires matching bootstrap lists while neither node has a cluster, and matching bootstrap nonces afterwards (H113,
+   * H120).
+   */
   #checkFounding(peer: Hello): void {
     const { id } = this.#runtime.options
     const own = this.#identity
@@ -245,7 +258,9 @@ export class Identity {
     }
   }
 
-  /** A member connects with the store that it was added with, or one that replaced it, and never with an earlier one (H19). */
+  /**
+   * Requires a member to connect with the store that it was added with or a replacement, never an earlier one (H19).
+   */
   #checkStore(peer: Hello): void {
     const storeId = findMember(this.#runtime.configuration, peer.nodeId)?.storeId
     const heard = this.#heard.get(peer.nodeId)
@@ -352,7 +367,7 @@ function helloOf(
   })
 }
 
-/** Whether both are known and unequal. */
+/** Whether both values are known and differ. */
 function differ(theirs: string, ours: string): boolean {
   return theirs !== '' && ours !== '' && theirs !== ours
 }

@@ -1,5 +1,5 @@
-// What the transport is given: who this node is, which peers it accepts, and the way into its inbox. Messages that no honest peer
-// could send are dropped here.
+// The node's side of the transport interface: its identity, the acceptance of peers, and the delivery of messages to
+// its inbox. Messages that no correct peer could send are dropped here.
 import type { Message } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
 import type { NodeId, Term } from '../../core/types.js'
@@ -20,10 +20,10 @@ import { nonceOf } from './store-identity.js'
 
 /** How far a peer's term may be ahead of ours: a damaged or hostile peer could otherwise use up all terms permanently. */
 const MAX_TERM_LEAD: number = 2 ** 32
-/** The highest first term of a node without entries, which may have a lot to catch up. */
+/** Highest term accepted by a node with an empty log, which may be very far behind the cluster. */
 const MAX_FIRST_TERM: number = 2 ** 52
 
-/** Maximum number of ids whose last refusal is remembered; the most recent are kept. More than a cluster has members. */
+/** Maximum number of ids whose last refusal is kept; the oldest are evicted. Exceeds the maximum cluster size. */
 const MAX_REMEMBERED_REFUSALS = 128
 
 /** The parts that see a message before the core does. */
@@ -51,12 +51,15 @@ export class Inbound {
     this.#context = context
   }
 
-  /** Why the last peer was refused; null for none. */
+  /** Reason for the most recent peer refusal; null if there was none. */
   get lastRefusal(): string | null {
     return this.#lastRefusal
   }
 
-  /** The last refusal of a node that calls itself `peer`; null when it is older than `withinMs`, or a node with that id was accepted since. */
+  /**
+   * Returns the last refusal of a node claiming the id `peer`; null if it is older than `withinMs`, or a node with that
+   * id was accepted since.
+   */
   refusalOf(peer: NodeId, withinMs: number): RefusedHello | null {
     const refusal = this.#refusals.get(peer)
     return refusal === undefined || this.#runtime.clock.now() - refusal.at > withinMs ? null : refusal
@@ -109,7 +112,7 @@ export class Inbound {
     traced?.received(from, message)
     if (!identity.isFounded && isOfLeader(message) && !this.#isFounding) {
       const adopted = identity.adoptFrom(from)
-      // The leader has not said which cluster it leads: nothing may be acknowledged to it.
+      // The leader's cluster is unknown, so nothing may be acknowledged to it.
       if (adopted === null) return
       nodeLogger.onAdopted(adopted.clusterId, from)
       log.writeIdentity(adopted)
@@ -127,7 +130,7 @@ export class Inbound {
     return joining.intercepts(message) || this.#runtime.intercepts(from, message) || claims.intercepts(from, message)
   }
 
-  /** This node leads by itself, and has its own cluster to offer. */
+  /** Whether this node is bootstrapping a cluster of its own, which it leads alone so far. */
   get #isFounding(): boolean {
     return this.#runtime.state.log.configurations.length > 0
   }
@@ -152,7 +155,7 @@ export class Inbound {
     } catch (error) {
       if (isRaftError(error)) {
         this.#lastRefusal = error.message
-        // Nobody knows who sent damaged bytes.
+        // The sender of a corrupt hello can't be identified.
         if (error.code !== 'RAFT_CORRUPTION') this.#remember(hello, error)
         this.#runtime.nodeLogger.onRefusal(error.code, error.message)
       }
@@ -172,11 +175,15 @@ function isOfLeader({ type }: Message): boolean {
 }
 
 function mostPlausibleTerm({ currentTerm, log }: CoreView): Term {
-  // An empty log is allowed the same lead: at the limit for first terms the cluster could otherwise never elect a leader again.
+  // An empty log gets the same lead too. Otherwise a cluster that reached `MAX_FIRST_TERM` could never elect another
+  // leader.
   return Math.max(currentTerm + MAX_TERM_LEAD, log.lastIndex === 0 ? MAX_FIRST_TERM : 0)
 }
 
-/** A founder that lost its disk offers a nonce that it will never use. Its request to be added must be accepted, or it could never rejoin. */
+/**
+ * Whether the sender is asking to be added. A bootstrapping node that lost its disk offers a nonce that it will never
+ * use, and could never rejoin if this request were dropped.
+ */
 function asksForPlace(from: NodeId, message: Message): boolean {
   const change = message.type === 'membershipRequest' ? message.change : null
   return change?.type === 'add' && change.members.every(({ id }) => id === from)

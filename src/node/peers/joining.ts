@@ -1,7 +1,8 @@
-// Joins a node to a cluster when it knows only an address: finds out who is there, and asks the leader to add it, with the same request
-// that members use to forward a membership change. Every release serves that request; only newer ones tell a non-member who the leader is.
-// The node keeps asking until it has the membership that it wants. A node whose store knows its cluster asks nobody unless the program
-// calls `rejoin`: it may have been removed on purpose.
+// Joins a node to a cluster given only an address. Identifies the node there, then asks the leader to add this one,
+// using the same request with which members forward a membership change. Every release serves that request, but only
+// newer ones redirect a non-member to the leader. The node retries until it has the membership that it wants. A node
+// whose store knows its cluster sends no request unless the program calls `rejoin`, because it may have been removed on
+// purpose.
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { MembershipRequest, MembershipResponse, Message } from '../../core/messages.js'
 import type { Member, NodeId, Term } from '../../core/types.js'
@@ -15,7 +16,7 @@ import type { Identity } from './identity.js'
 
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
-/** A founder adds the others within this time. */
+/** Time within which the bootstrapping node is expected to add the other initial members, in ms. */
 const FOUNDING_MS = 2_000
 /** Election timeouts without an answer after which a request is abandoned. The leader gives up on a silent learner after ten. */
 const PATIENCE_TIMEOUTS = 15
@@ -33,21 +34,27 @@ interface OpenRequest {
 interface JoinFailure {
   readonly address: string
   readonly reason: string
-  /** `nobody`: there was no member. `busy`: the leader will have time in a moment. */
+  /**
+   * Source of the failure. `nobody` means that no member was reached, and `busy` that the leader will be available
+   * shortly.
+   */
   readonly toldBy: 'nobody' | 'member' | 'leader' | 'busy'
 }
 
-/** Null when this node has been added. */
+/** The result of a join attempt; null on success. */
 type Outcome = JoinFailure | null
 
 export class Joining {
   readonly #runtime: NodeRuntime
   readonly #identity: Identity
-  /** The number of this run of the node. */
+  /** Boot number of this incarnation of the node. */
   readonly #boot: number
   readonly #timers = new Set<{ readonly timer: Timer; readonly end: () => void }>()
   #lastNumber = 0
-  /** Set by `rejoin`. The leader ignores a number below one that this node has used as a member. */
+  /**
+   * Source of request numbers, set by `rejoin`. The leader ignores numbers below one that this node has used as a
+   * member.
+   */
   #numberAsMember: (() => number) | null = null
   #open: OpenRequest | null = null
   #isUnderWay = false
@@ -59,7 +66,7 @@ export class Joining {
     this.#boot = boot
   }
 
-  /** A description of the answers that this node is getting; null if it isn't asking, or has become a member. */
+  /** Describes the state of the join attempts; null if this node isn't trying to join, or has become a member. */
   get explanation(): string | null {
     const { state } = this.#runtime
     if (!this.#isUnderWay || state.log.configurations.length > 0 || this.#isAmongFounders) return null
@@ -75,7 +82,9 @@ export class Joining {
     void this.#founding().then(() => this.#run())
   }
 
-  /** Asks although the store knows its cluster, until a leader has added this node or contacts it as a member. */
+  /**
+   * Requests to join even though the store knows its cluster, until a leader adds this node or contacts it as a member.
+   */
   rejoin(nextNumber: () => number): void {
     if (this.#isUnderWay || this.#runtime.isClosed || this.#runtime.configuration === null) return
     this.#numberAsMember = nextNumber
@@ -83,7 +92,7 @@ export class Joining {
     void this.#run()
   }
 
-  /** Whether the message answers a request of this room. */
+  /** Handles the response to the pending join request. Returns false for any other message. */
   intercepts(message: Message): boolean {
     if (message.type !== 'membershipResponse' || message.boot !== this.#boot) return false
     if (this.#open?.number !== message.number) return false
@@ -100,7 +109,10 @@ export class Joining {
     this.#timers.clear()
   }
 
-  /** Whether the log shows that this node came in as a learner, and never voted. One that was deliberately demoted is left as it is. */
+  /**
+   * Whether the log shows an unfinished join: this node was added as a learner and never became a voter. A deliberately
+   * demoted node is left as it is.
+   */
   get #isHalfway(): boolean {
     const { options, state } = this.#runtime
     const parts = state.log.configurations.map(({ configuration }) => findMember(configuration, options.id)?.suffrage)
@@ -112,19 +124,25 @@ export class Joining {
     )
   }
 
-  /** It is a member by its own configuration. It asks only in case that is out of date, so there is nothing to report. */
+  /**
+   * Whether this node is rejoining although its own configuration lists it, in case that is outdated. Failures aren't
+   * worth a warning then.
+   */
   get #isInDoubt(): boolean {
     return this.#numberAsMember !== null && findMember(this.#runtime.configuration, this.#runtime.options.id) !== null
   }
 
-  /** It got a vote although it didn't ask for one, from a founder or after a lost answer. The leader will always refuse that request. */
+  /**
+   * Whether this node became a voter without a successful request, through bootstrap or after a lost response. The
+   * leader will always reject the request then.
+   */
   get #hasGotVote(): boolean {
     const own = findMember(this.#runtime.configuration, this.#runtime.options.id)
     return this.#numberAsMember === null && own?.suffrage === 'voter' && own.storeId === this.#identity.storeId
   }
 
   get #goesOn(): boolean {
-    // A node whose answer was lost may have got its vote, and been elected.
+    // A node whose response was lost may have become a voter, and even been elected.
     return this.#isUnderWay && this.#runtime.state.role !== 'leader' && !(this.#isInDoubt && this.#leader !== null)
   }
 
@@ -139,7 +157,7 @@ export class Joining {
         break
       }
       const { address: member, reason, toldBy } = setback
-      // When many nodes join at once, each waits for the others, which is normal.
+      // Waiting is normal when many nodes join concurrently, since the leader adds them one at a time.
       const isPassing = toldBy === 'busy' && this.#runtime.options.joinAs.suffrage === 'learner'
       const level = isPassing || this.#isInDoubt ? 'debug' : 'warn'
       if (reason !== this.#problem) logger[level]({ node, member, reason }, 'Not added to the cluster yet')
@@ -150,7 +168,7 @@ export class Joining {
     this.#isUnderWay = false
   }
 
-  /** It has a list of founders, and no peer has said that it belongs to a cluster. */
+  /** Whether this node has a bootstrap list and no peer has reported belonging to a cluster. */
   get #isAmongFounders(): boolean {
     return this.#runtime.options.bootstrap !== null && this.#identity.foundedPeers.length === 0
   }
@@ -160,17 +178,22 @@ export class Joining {
     return this.#isAmongFounders && !this.#identity.isFounded
   }
 
-  /** A node that bootstraps its cluster with others is added by the founder, and asks only if that doesn't happen. */
+  /**
+   * Waits for the bootstrapping node to add this initial member. The node requests to join only if that doesn't happen.
+   */
   async #founding(): Promise<void> {
     if (!this.#awaitsFounding()) return
-    // The hellos of the other founders say that they have no cluster for as long as their connections last.
+    // Also watch the configuration: the other initial members' hellos report no cluster for as long as their
+    // connections last.
     while (this.#isUnderWay && this.#awaitsFounding() && this.#runtime.configuration === null)
       await this.#pause(FIRST_PAUSE_MS)
     if (this.#isUnderWay) await this.#pause(FOUNDING_MS)
     if (this.#runtime.state.log.configurations.length > 0) this.#isUnderWay = false
   }
 
-  /** Dials all addresses at once, and asks those that answer, one after the other, until the leader has answered. */
+  /**
+   * Dials all addresses concurrently, then sends the request to each responding node in turn until the leader answers.
+   */
   async #askAround(): Promise<Outcome> {
     const { options, clock, settings } = this.#runtime
     const { id, join } = options
@@ -194,7 +217,8 @@ export class Joining {
       const askedAt = clock.now()
       const outcome = 'id' in found ? await this.#ask(found, own) : found
       if (outcome === null || outcome.toldBy === 'leader' || outcome.toldBy === 'busy') return outcome
-      // The others may have gone meanwhile, and we would wait just as long for each.
+      // After a slow attempt, probe the remaining addresses again: they may have gone down too, and each would cost the
+      // same wait.
       if (clock.now() - askedAt > settings.electionTimeoutMs)
         for (const address of knocks.keys()) knocks.set(address, this.#knock(address))
       if (setback === null || (setback.toldBy === 'nobody' && outcome.toldBy === 'member')) setback = outcome
@@ -224,7 +248,7 @@ export class Joining {
     }
   }
 
-  /** Follows the members to their leader. */
+  /** Sends the join request, following redirects to the leader. */
   async #ask(first: Place, own: string): Promise<Outcome> {
     const setback = (toldBy: JoinFailure['toldBy'], reason: string): JoinFailure => ({
       address: first.address,
@@ -252,14 +276,14 @@ export class Joining {
     return setback('member', 'the leader changes: asking again')
   }
 
-  /** Sends the request until it is answered, and resolves with how it ended; null when nobody answers. */
+  /** Retransmits the request until it is answered, and resolves with the final response; null on timeout. */
   #request({ id, address }: Place, term: Term, own: string): Promise<MembershipResponse | null> {
     const { options, settings, clock } = this.#runtime
     const boot = this.#boot
     this.#lastNumber = this.#numberAsMember?.() ?? this.#lastNumber + 1
     const number = this.#lastNumber
     const { suffrage, metadata: given } = options.joinAs
-    // The request replaces the metadata of a member, so it includes whatever has been set since.
+    // The request replaces a member's metadata, so merge in any keys that were set after it joined.
     const metadata = given && { ...findMember(this.#runtime.configuration, options.id)?.metadata, ...given }
     const member: Member = { id: options.id, address: own, suffrage, ...(metadata && { metadata }) }
     const change: MembershipChange = { type: 'add', members: [member] }
@@ -290,27 +314,27 @@ export class Joining {
     try {
       this.#runtime.options.transport.send(to, message)
     } catch {
-      // The contract forbids exceptions. The request is repeated.
+      // The transport contract forbids throwing. The request is retransmitted anyway.
     }
   }
 
-  /** While the leader is sending to this node, that is how to find it. */
+  /** The leader's id and address, if it has contacted this node within an election timeout; otherwise null. */
   get #leader(): Place | null {
     const { state, clock, settings, configuration } = this.#runtime
     const isHeard = state.role === 'leader' || clock.now() - state.leaderContactAt < settings.electionTimeoutMs
     return state.leaderId === null || !isHeard ? null : findMember(configuration, state.leaderId)
   }
 
-  /** Where the others will reach this node; null when nobody can know. */
+  /** The address at which other nodes can reach this one; null if it can't be determined. */
   get #ownAddress(): string | null {
     const { id, ownAddress, transport } = this.#runtime.options
     if (ownAddress !== null) return ownAddress
     if (typeof transport.address === 'string') return isUnspecified(transport.address) ? null : transport.address
-    // Such a transport finds nodes by their ids.
+    // A transport that doesn't validate addresses routes by node id.
     return transport.addressProblem === undefined ? id : null
   }
 
-  /** Ends early when the node stops. */
+  /** Sleeps for `ms`, or until the node stops. */
   #pause(ms: number): Promise<void> {
     const { clock } = this.#runtime
     return new Promise((resolve) => {

@@ -7,7 +7,10 @@ import { NO_PARENT, type Span, type Spans } from '../options/spans.js'
 /** Maximum number of messages awaiting an answer. The oldest are dropped. */
 const MAX_AWAITED = 1_024
 
-/** Identifies a request by its type and by the fields that an answer echoes. An answer may name where the entries of a message begin, or end. */
+/**
+ * Identifies a request by its type and the fields that its response echoes. A response may refer to either the start or
+ * the end of the request's entries.
+ */
 interface Question {
   readonly type: Message['type']
   readonly from: number
@@ -59,7 +62,7 @@ export class MessageSpans {
   }
 }
 
-/** Null for a message that has no answer. */
+/** Returns the key of a request; null for a message that expects no response. */
 function questionOf(message: Message): Question | null {
   const { type } = message
   switch (type) {
@@ -85,7 +88,7 @@ function questionOf(message: Message): Question | null {
   }
 }
 
-/** Null for a message that isn't an answer. */
+/** Returns the key of the request that `message` answers; null if it isn't a response. */
 function answeredBy(message: Message): Question | null {
   switch (message.type) {
     case 'preVoteResponse':
