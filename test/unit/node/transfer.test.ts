@@ -20,7 +20,7 @@ const loseTimeoutNow = () => {
 }
 
 describe('transferLeadership', () => {
-  test('resolves when the named voter leads, in a few messages and not a timeout', async () => {
+  test('transferLeadership resolves when the target is leader, within a few round trips', async () => {
     const { leader, clock } = await begin()
     await cluster.settled(leader.propose(bytes(1)))
     const [, target] = cluster.followers
@@ -33,20 +33,20 @@ describe('transferLeadership', () => {
     expect(cluster.leader.status().currentTerm).toBe(2)
   })
 
-  test('without a name resolves when any other voter leads', async () => {
+  test('transferLeadership without a target resolves when any other voter is leader', async () => {
     const { leader } = await begin()
     await cluster.settled(leader.transferLeadership())
     expect(leader.isLeader).toBe(false)
     expect(leader.leader?.id).not.toBe(leader.id)
   })
 
-  test('to the leader itself is done already', async () => {
+  test('transferLeadership to the leader itself is a no-op', async () => {
     const { leader } = await begin()
     await cluster.settled(leader.transferLeadership(leader.id))
     expect(leader.isLeader).toBe(true)
   })
 
-  test('is refused in words: not the leader, nobody of that name, wrong options', async () => {
+  test('transferLeadership rejects on a follower, for an unknown target and for invalid options', async () => {
     const { leader } = await begin()
     const [follower] = cluster.followers
     expect(await errorOf(follower!.transferLeadership())).toMatchObject({
@@ -62,7 +62,7 @@ describe('transferLeadership', () => {
     expect(leader.isLeader).toBe(true)
   })
 
-  test('of the only voter is refused', async () => {
+  test('transferLeadership is rejected when the leader is the only voter', async () => {
     const { leader } = await begin({ ids: ['a'] })
     expect(await failure(leader.transferLeadership())).toMatchObject({
       code: 'RAFT_INVALID_OPTION',
@@ -72,7 +72,7 @@ describe('transferLeadership', () => {
     expect(message).toMatch(/there is no other voter, add one first$/)
   })
 
-  test('a second one meanwhile is refused with RAFT_TRANSFERRING, and the first one goes on', async () => {
+  test('a second concurrent transfer fails with RAFT_TRANSFERRING, and the first one completes', async () => {
     const { leader } = await begin()
     const first = leader.transferLeadership('b' === leader.id ? 'c' : 'b')
     const second = leader.transferLeadership()
@@ -80,7 +80,7 @@ describe('transferLeadership', () => {
     await cluster.settled(first)
   })
 
-  test('gives up after an election timeout, says that the target may still win, and leads on', async () => {
+  test("a transfer whose TimeoutNow is lost times out after an election timeout with outcome 'unknown'", async () => {
     const { leader, clock } = await begin()
     loseTimeoutNow()
     const since = clock.now()
@@ -89,7 +89,7 @@ describe('transferLeadership', () => {
     expect(leader.isLeader).toBe(true)
   })
 
-  test('gives up on a target that does not catch up: nothing was done', async () => {
+  test("a transfer to a target that does not catch up times out as 'rejected', without sending TimeoutNow", async () => {
     const { leader, network } = await begin()
     const [behind] = cluster.followers
     network.isLost = ({ to, message }) => to === behind!.id && message.type === 'appendEntries'
@@ -103,7 +103,7 @@ describe('transferLeadership', () => {
     expect(network.sent.filter(({ message }) => message.type === 'timeoutNow')).toEqual([])
   })
 
-  test('ends with its signal and its deadline, and when the node stops at once', async () => {
+  test('transferLeadership rejects on abort, on timeout and when the node stops immediately', async () => {
     const { leader } = await begin()
     loseTimeoutNow()
     const controller = new AbortController()
@@ -123,7 +123,7 @@ describe('transferLeadership', () => {
 })
 
 describe('proposals during a transfer', () => {
-  test('of the leader wait and go to the next one, in their order', async () => {
+  test('proposals made on the leader during a transfer wait and go to the new leader in order', async () => {
     const { leader } = await begin()
     const transfer = leader.transferLeadership()
     await settle()
@@ -134,7 +134,7 @@ describe('proposals during a transfer', () => {
     expect(valuesOf(leader.id)).toEqual([1, 2, 3])
   })
 
-  test('of the leader are taken here when it comes to nothing', async () => {
+  test('proposals made on the leader during a transfer are appended locally if the transfer fails', async () => {
     const { leader } = await begin()
     loseTimeoutNow()
     const transfer = errorOf(leader.transferLeadership())
@@ -146,7 +146,7 @@ describe('proposals during a transfer', () => {
     expect(await transfer).toMatchObject({ code: 'RAFT_TIMEOUT' })
   })
 
-  test('end at their own deadline, as what nobody has seen', async () => {
+  test("a proposal that times out during a transfer has outcome 'rejected' and is never applied", async () => {
     const { leader } = await begin()
     loseTimeoutNow()
     const transfer = errorOf(leader.transferLeadership())
@@ -158,7 +158,7 @@ describe('proposals during a transfer', () => {
     expect(valuesOf(leader.id)).toEqual([2])
   })
 
-  test('of a follower are held back there and passed on again, in their order', async () => {
+  test('a follower retries its proposals in order after a failed transfer', async () => {
     const { leader } = await begin()
     const [follower] = cluster.followers
     loseTimeoutNow()
@@ -175,7 +175,7 @@ describe('proposals during a transfer', () => {
     await transfer
   })
 
-  test('of a follower go to the next leader', async () => {
+  test('a proposal made on a follower during a transfer goes to the new leader', async () => {
     const { leader, network } = await begin()
     const [third, target] = cluster.followers
     loseTimeoutNow()
@@ -189,8 +189,8 @@ describe('proposals during a transfer', () => {
   })
 })
 
-describe('a stop of the leader', () => {
-  test('hands over first: another one leads when it resolves, and what was proposed is kept', async () => {
+describe('stopping the leader', () => {
+  test('stop() on the leader transfers leadership before it resolves, and pending proposals commit', async () => {
     const { leader } = await begin()
     const proposal = leader.propose(bytes(1))
     await cluster.clock.run(0)
@@ -203,7 +203,7 @@ describe('a stop of the leader', () => {
     expect(cluster.followers.concat(cluster.leader).map((node) => valuesOf(node.id))).toEqual([[1], [1]])
   })
 
-  test('asks by itself when a transfer that was under way comes to nothing', async () => {
+  test('stop() starts its own transfer when a transfer in progress fails', async () => {
     const { leader, network } = await begin()
     loseTimeoutNow()
     const transfer = failure(leader.transferLeadership(cluster.followers[0]!.id))
@@ -216,7 +216,7 @@ describe('a stop of the leader', () => {
     expect(cluster.leader.id).not.toBe(leader.id)
   })
 
-  test('waits no longer than transferMs, and not at all for 0', async () => {
+  test('stop() waits at most transferMs for the transfer, and not at all for 0', async () => {
     const { leader, clock } = await begin()
     loseTimeoutNow()
     const since = clock.now()
@@ -228,7 +228,7 @@ describe('a stop of the leader', () => {
     expect(next.status().role).toBe('stopped')
   })
 
-  test('gives up at once where nobody was heard, and where the target was stopped too', async () => {
+  test('stop() on an isolated leader gives up the transfer within two election timeouts', async () => {
     const { leader, clock, network } = await begin()
     network.isolate(leader.id)
     await clock.run(140)
@@ -238,15 +238,18 @@ describe('a stop of the leader', () => {
     expect(leader.status().role).toBe('stopped')
   })
 
-  test.each([-1, Number.NaN, Number.POSITIVE_INFINITY, '5' as never])('refuses transferMs %s', async (transferMs) => {
-    const { leader } = await begin()
-    expect(await errorOf(leader.stop({ transferMs }))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
-    expect(leader.isLeader).toBe(true)
-  })
+  test.each([-1, Number.NaN, Number.POSITIVE_INFINITY, '5' as never])(
+    'stop() rejects transferMs %s',
+    async (transferMs) => {
+      const { leader } = await begin()
+      expect(await errorOf(leader.stop({ transferMs }))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+      expect(leader.isLeader).toBe(true)
+    },
+  )
 })
 
-describe('a stop on a disk that hangs', () => {
-  test('hands over, stops the transport and resolves; the stores are closed when the write ends (H109)', async () => {
+describe('stopping with a hung disk', () => {
+  test('with a hung disk, stop() transfers leadership and resolves; the stores close when the write ends (H109)', async () => {
     const { leader, clock } = await begin()
     const store = cluster.store(leader.id)
     store.isHeld = true

@@ -29,7 +29,7 @@ async function spoiled(logger?: Logger): Promise<TestCluster> {
 }
 
 describe('a node that fails', () => {
-  it('says so on stderr, with the stack, and the process ends with exit code 1', async () => {
+  it('without a listener or logger, a fatal error goes to stderr with its stack and sets exit code 1', async () => {
     const { leader } = await spoiled()
     const error = await errorOf(cluster.settled(leader.propose(bytes(1))))
     expect(said).toHaveLength(2)
@@ -39,7 +39,7 @@ describe('a node that fails', () => {
     expect(error.message).toMatch(/the state machine failed at entry 2 of term 1: no such account/)
   })
 
-  it('is logged with the line that threw', async () => {
+  it('with a logger, a fatal error is logged with its stack and the exit code is not set', async () => {
     const { leader } = await spoiled(consoleLogger('error'))
     await errorOf(cluster.settled(leader.propose(bytes(1))))
     expect(said).toEqual([
@@ -49,14 +49,14 @@ describe('a node that fails', () => {
     expect(process.exitCode).toBeUndefined()
   })
 
-  it('keeps the exit code that the application has set', async () => {
+  it('a fatal error does not overwrite an exit code that the application has set', async () => {
     const { leader } = await spoiled()
     process.exitCode = 0
     await errorOf(cluster.settled(leader.propose(bytes(1))))
     expect([said.length, process.exitCode]).toEqual([2, 0])
   })
 
-  it('leaves it to a listener or a logger, if there is one', async () => {
+  it("a fatal error is not written to stderr if there is a 'fatal' listener or a logger", async () => {
     const failures: string[] = []
     const { leader } = await spoiled()
     leader.on('fatal', ({ code }) => failures.push(code))
@@ -67,8 +67,8 @@ describe('a node that fails', () => {
   })
 })
 
-describe('a function of the application that fails', () => {
-  it('is named on stderr with its stack, whether it is a listener or a leadership task', async () => {
+describe('an application callback that throws', () => {
+  it('an error in a listener or a leadership task goes to stderr with its stack', async () => {
     cluster = new TestCluster({ ids: ['a'] })
     const node = cluster.node('a')
     node.once('role', () => {
@@ -86,8 +86,8 @@ describe('a function of the application that fails', () => {
   })
 })
 
-describe('a member that is removed and is none', () => {
-  it('changes nothing, and a warning names those that there are, with and without a logger', async () => {
+describe('removing an unknown member', () => {
+  it('removeMember with an unknown id changes nothing and warns with the list of members', async () => {
     cluster = await new TestCluster().start()
     const [asked] = cluster.followers
     const { members } = await cluster.settled(asked!.removeMember('bb'))

@@ -50,7 +50,7 @@ function treeOf(spans: readonly ReadableSpan[], parent?: string, depth = 0): str
 }
 
 describe('openTelemetryInstrumentation', () => {
-  test('gives one tree over the nodes for a write that is proposed on a follower', async () => {
+  test('a write proposed on a follower produces one OpenTelemetry trace across the nodes', async () => {
     const { exporter, tracer, nodes, follower, leader } = await traced()
     exporter.reset()
     await tracer.startActiveSpan('request', async (span) => {
@@ -69,7 +69,7 @@ describe('openTelemetryInstrumentation', () => {
     expect(tree).toHaveLength(ofRequest.length)
   })
 
-  test('records an error, with its message', async () => {
+  test("a failed proposal sets the span's error status and records the exception", async () => {
     const { exporter, leader } = await traced()
     exporter.reset()
     const failure = leader.propose('x', { ifTerm: 99 })
@@ -79,7 +79,7 @@ describe('openTelemetryInstrumentation', () => {
     expect(whole?.events[0]?.attributes?.['exception.message']).toMatch(/only in term 99/)
   })
 
-  test('makes one span, unrecorded, for a proposal that the sampler leaves out', async () => {
+  test('an unsampled proposal creates at most one span and exports none', async () => {
     const asked: string[] = []
     const none = new TraceIdRatioBasedSampler(0)
     const { exporter, tracer, follower } = await traced({
@@ -102,7 +102,7 @@ describe('openTelemetryInstrumentation', () => {
     [{ tracer: {} }, /tracer has no method 'startSpan'/],
     [{ perMessage: 1 }, /perMessage is 1: use true or false/],
     [{ sampler: 1 }, /'sampler' is not an option of openTelemetryInstrumentation|sampler/],
-  ])('refuses %j', (options, message) => {
+  ])('openTelemetryInstrumentation rejects the options %j', (options, message) => {
     expect(() => openTelemetryInstrumentation(options as never)).toThrow(message)
   })
 })

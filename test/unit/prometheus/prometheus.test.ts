@@ -22,7 +22,7 @@ async function write(cluster: TestCluster, count: number): Promise<void> {
 }
 
 describe('metrics of three nodes on one registry', () => {
-  test('say who leads, in which term, and what was written', async () => {
+  test("metrics report each node's role, term, elections, and appended and committed entries", async () => {
     const { cluster, register } = await threeNodes()
     const before = await read(register)
     await write(cluster, 5)
@@ -40,7 +40,7 @@ describe('metrics of three nodes on one registry', () => {
     await cluster.stop()
   })
 
-  test('show how far a peer is behind, on the leader alone', async () => {
+  test('only the leader reports per-peer lag, last contact and round-trip time', async () => {
     const { cluster, register } = await threeNodes()
     const leader = cluster.leader.id
     const [lost = '', other = ''] = cluster.followers.map(({ id }) => id)
@@ -66,7 +66,7 @@ describe('metrics of three nodes on one registry', () => {
     await cluster.stop()
   })
 
-  test('say who votes, and on the leader alone how many more voters may fail', async () => {
+  test('every node reports raft_voter, and only the leader reports how many more voters may fail', async () => {
     const { cluster, register } = await threeNodes()
     const named = async (name: string) => [...(await read(register))].filter(([each]) => each.startsWith(`${name}{`))
     expect(await named('raft_losses_borne')).toEqual([['raft_losses_borne{node="a"}', 1]])
@@ -77,7 +77,7 @@ describe('metrics of three nodes on one registry', () => {
     await cluster.stop()
   })
 
-  test('keep nothing of members that have left', async () => {
+  test('the instrumentation keeps no state for removed members', async () => {
     const { cluster, register } = await threeNodes()
     await cluster.settled(cluster.leader.removeMember('c'))
     await cluster.node('c').stop({ transferMs: 0 })
@@ -89,7 +89,7 @@ describe('metrics of three nodes on one registry', () => {
     await cluster.stop()
   })
 
-  test('are gone when the nodes have stopped', async () => {
+  test("a node's metrics are removed from the registry when it stops", async () => {
     const { cluster, register } = await threeNodes()
     await write(cluster, 1)
     const { leader } = cluster
@@ -103,7 +103,7 @@ describe('metrics of three nodes on one registry', () => {
     expect(await samples()).toEqual([])
   })
 
-  test('have a type and a help, and names by the rules of Prometheus', async () => {
+  test('every metric has a type, a help text and a name that follows Prometheus conventions', async () => {
     const { cluster, register } = await threeNodes()
     for (const { name, help, type } of parse(await register.metrics())) {
       expect(name).toMatch(/^raft_[a-z_]+$/)
@@ -115,8 +115,8 @@ describe('metrics of three nodes on one registry', () => {
   })
 })
 
-describe('counters of a node', () => {
-  test('count no entries that came in a snapshot', async () => {
+describe('entry counters', () => {
+  test('the entry and commit counters exclude entries received in a snapshot', async () => {
     const register = new Registry()
     const instrumentation = [prometheusInstrumentation({ register })]
     const perNode = Object.fromEntries(['a', 'b', 'c'].map((id) => [id, memoryStorage()]))
@@ -140,7 +140,7 @@ describe('counters of a node', () => {
     await cluster.stop()
   })
 
-  test('begin at 0 with each start, whatever its log holds', async () => {
+  test('the entry and commit counters restart at 0 on every start, regardless of the existing log', async () => {
     const storage = memoryStorage()
     const bootstrap = [{ id: 'a', address: 'a:1' }]
     const grown: unknown[] = []
@@ -169,7 +169,7 @@ async function runUntilReady(node: TestNode, clock: { run(ms: number): Promise<v
 }
 
 describe('prometheusInstrumentation', () => {
-  test('shows what the transport of each node counts', async () => {
+  test("each node's transport counters are exported as raft_rpc_errors_total", async () => {
     const register = new Registry()
     const instrumentation = [prometheusInstrumentation({ register })]
     const transportOf = (failedDials: number) => {
@@ -187,7 +187,7 @@ describe('prometheusInstrumentation', () => {
     for (const node of nodes) await node.stop()
   })
 
-  test('adds the labels of the user', async () => {
+  test("prometheusInstrumentation adds the user's labels to the metrics", async () => {
     const register = new Registry()
     const labels = { cluster: 'a "b"\\\n' }
     const { node } = single({ instrumentation: [prometheusInstrumentation({ register, labels })] })
@@ -196,7 +196,7 @@ describe('prometheusInstrumentation', () => {
     await node.stop()
   })
 
-  test('uses the global registry unless told otherwise, also after that was cleared', async () => {
+  test('prometheusInstrumentation uses the global registry by default, even after it was cleared', async () => {
     for (let round = 0; round < 2; round += 1) {
       const { node } = single({ instrumentation: [prometheusInstrumentation()] })
       expect((await read(globalRegistry)).get('raft_state{node="a"}')).toBe(-1)
@@ -205,7 +205,7 @@ describe('prometheusInstrumentation', () => {
     }
   })
 
-  test('lets a node take the place of an earlier one of its name', async () => {
+  test('a new node takes over the metrics of an earlier node with the same id', async () => {
     const register = new Registry()
     const instrumentation = [prometheusInstrumentation({ register })]
     const earlier = single({ instrumentation }).node
@@ -215,13 +215,13 @@ describe('prometheusInstrumentation', () => {
     await node.stop()
   })
 
-  test('refuses a registry that has another metric of such a name', () => {
+  test('prometheusInstrumentation rejects a registry that has a foreign metric of the same name', () => {
     const register = new Registry()
     new Gauge({ name: 'raft_state', help: 'another', registers: [register] })
     expect(() => prometheusInstrumentation({ register })).toThrow(/raft_state has already been registered/)
   })
 
-  test('refuses other names of labels on the same registry', () => {
+  test('prometheusInstrumentation rejects different label names on the same registry', () => {
     const register = new Registry()
     prometheusInstrumentation({ register, labels: { zone: 'b', cluster: 'x' } })
     prometheusInstrumentation({ register, labels: { cluster: 'y', zone: 'c' } })
@@ -238,7 +238,7 @@ describe('prometheusInstrumentation', () => {
     [{ labels: { __a: 'x' } }, /^labels has the name '__a'/],
     [{ labels: { peer: 'x' } }, /^labels has 'peer', which the metrics have already/],
     [{ labels: { zone: 5 } }, /^labels.zone is 5: use a string/],
-  ])('refuses %j', (options, message) => {
+  ])('prometheusInstrumentation rejects the options %j', (options, message) => {
     expect(() => prometheusInstrumentation(options as PrometheusOptions)).toThrow(message)
   })
 })

@@ -35,7 +35,7 @@ async function upgraded(node: RaftNode, version: number): Promise<void> {
 }
 
 describe('a combined state machine in a cluster', () => {
-  it('raises one part on all nodes at one entry, when the last member can apply it', async () => {
+  it("a part's version is raised on all nodes at the same entry once the last member supports it", async () => {
     const make = makeCluster()
     const parts = () => ({ total: new Total(), other: new Total() })
     const [a, b, old] = [await make('a', parts()), await make('b', parts()), await make('c', parts())]
@@ -60,7 +60,7 @@ describe('a combined state machine in a cluster', () => {
     }
   })
 
-  it('refuses commands for a new part until every member has it, and the old program lives on', async () => {
+  it('commands for a new part fail with RAFT_VERSION until every member has it, and a rollback still works', async () => {
     const make = makeCluster()
     const [a, b, old] = [
       await make('a', { total: new Total() }),
@@ -84,7 +84,7 @@ describe('a combined state machine in a cluster', () => {
     await (await make('a', { total: new Total() })).ready()
   })
 
-  it('refuses what is for no part before it reaches the log', async () => {
+  it('a command that names no known part is rejected before it reaches the log', async () => {
     const make = makeCluster(['a'])
     const a = await make('a', { total: new Total() })
     await a.ready()
@@ -101,7 +101,7 @@ describe('a combined state machine in a cluster', () => {
     expect(a.node.status().lastIndex - lastIndex).toBeLessThanOrEqual(3)
   })
 
-  it('carries commands of bytes, and those of another codec', async () => {
+  it('a combined state machine supports byte commands and a custom codec', async () => {
     const machine = combine({ blob: new Blob(), total: new Total() })
     const one = [{ id: 'a', address: 'a' }]
     const options = { id: 'a', bootstrap: one, transport: new MemoryNetwork().transport('a') }
@@ -129,7 +129,7 @@ describe('a combined state machine in a cluster', () => {
     expect(plain.parts.total.versions).toEqual([2])
   })
 
-  it('may be a part itself, whose parts have versions of their own', async () => {
+  it('combined state machines can be nested, and the inner parts keep their own versions', async () => {
     const make = makeCluster(['a'])
     const inner = combine({ total: new Total(2), words: new Words() })
     const { node, machine, ready } = await make('a', { inner, other: new Total(3) })
@@ -145,7 +145,7 @@ describe('a combined state machine in a cluster', () => {
     await expect(refused).rejects.toThrow("there is no part 'x': use total or words")
   })
 
-  it('is checked by the compiler: the type of the result follows the part', () => {
+  it("the compiler checks part names and infers each part's command and result types", () => {
     const machine = combine({ total: new Total(), words: new Words() })
     const check = async (node: RaftNode<Parameters<typeof machine.apply>[0], number | boolean>) => {
       const added: number = (await machine.through(node).total.propose({ add: 1 })).result

@@ -42,7 +42,7 @@ describe('a combined state machine', () => {
   const make = () => combine({ total: new Total(), words: new Words(), blob: new Blob() })
   void testStateMachine(make, { command, numRuns: 50 }, test)
 
-  it('passes each command to its part, and the result back', async () => {
+  it('a combined state machine routes each command to its part and returns the result', async () => {
     const { parts, apply } = make()
     expect(apply({ part: 'total', command: { add: 2 } }, context)).toBe(2)
     expect(await apply({ part: 'words', command: { type: 'add', word: 'x' } }, context)).toBe(false)
@@ -50,7 +50,7 @@ describe('a combined state machine', () => {
     expect([parts.total.value, parts.words.words, parts.blob.bytes]).toEqual([2, ['x'], Uint8Array.of(1, 2, 3)])
   })
 
-  it('names the part whose apply throws or rejects', async () => {
+  it('the error from a failing apply names the part', async () => {
     const fail = () => {
       throw new Error('out of stock')
     }
@@ -64,7 +64,7 @@ describe('a combined state machine', () => {
     )
   })
 
-  it('gives the same bytes however a part cuts its chunks, and never holds a part whole', async () => {
+  it('a combined snapshot is the same however a part chunks its data, and never buffers a whole part', async () => {
     const bytes = Uint8Array.from({ length: 2 * BLOCK_BYTES + 5 }, (_, at) => at % 251)
     const cut = (size: number) => {
       let pulled = 0
@@ -94,7 +94,7 @@ describe('a combined state machine', () => {
     expect(Buffer.compare(restored.parts.blob.bytes, bytes)).toBe(0)
   })
 
-  it('lets every part go when a snapshot is given up', async () => {
+  it('abandoning a combined snapshot closes the iterator of every part', async () => {
     const ended: string[] = []
     const leaving = (name: string) =>
       Object.assign(new Total(), {
@@ -113,7 +113,7 @@ describe('a combined state machine', () => {
     expect(ended).toEqual(['a', 'b'])
   })
 
-  it('joins the digests of the parts that were used, by name', () => {
+  it('the combined digest joins the digests of the used parts, by name', () => {
     const machine = combine({ total: new Total(), words: new Words(), other: new Total() })
     void machine.apply({ part: 'total', command: { add: 5 } }, context)
     expect(machine.digest?.({ version: 1 })).toBe('total=5')
@@ -126,7 +126,7 @@ describe('a combined state machine', () => {
     expect(tooLong.digest?.({ version: 1 })).toMatch(/^[0-9a-f]{64}$/)
   })
 
-  it('refuses what it can not combine', () => {
+  it('combine rejects no parts, an invalid name and a part without apply', () => {
     expect(() => combine({})).toThrow('0 parts: give 1 to 255')
     expect(() => combine({ 'a b': new Total() })).toThrow("'a b' can't name a part")
     expect(() => combine({ a: {} as Total })).toThrow("the part 'a' has no method 'apply'")
@@ -135,7 +135,7 @@ describe('a combined state machine', () => {
 })
 
 describe('a snapshot of a combined state machine', () => {
-  it('changes no part when a later one rejects', async () => {
+  it('a combined restore rolls back the earlier parts when a later part rejects', async () => {
     const source = combine({ total: new Total(), words: new Words(), last: new Total() })
     void source.apply({ part: 'total', command: { add: 5 } }, context)
     const bytes = await snapshotOf(source)
@@ -148,7 +148,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(target.apply({ part: 'total', command: { add: 1 } }, context)).toBe(2)
   })
 
-  it('stops a part that can not go back', async () => {
+  it('a part that cannot be rolled back after a failed restore rejects further applies and snapshots', async () => {
     const source = combine({ total: new Total(), last: new Total() })
     const bytes = await snapshotOf(source)
     const total = new Total()
@@ -163,7 +163,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(() => target.snapshot({ index: 1, term: 1, signal })).toThrow('no way back')
   })
 
-  it('finds the next part behind one that does not read to its end', async () => {
+  it('a combined restore finds the next part even if the previous one did not read to its end', async () => {
     const source = combine({ blob: new Blob(), total: new Total() })
     void source.apply({ part: 'blob', command: new Uint8Array(3 * BLOCK_BYTES) }, context)
     void source.apply({ part: 'total', command: { add: 5 } }, context)
@@ -177,7 +177,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(target.parts.total.value).toBe(5)
   })
 
-  it('with a part that this program does not know is refused by its name, unless nothing ever used it', async () => {
+  it("a snapshot with an unknown part is rejected with the part's name, unless the part was never used", async () => {
     const newer = combine({ total: new Total(), words: new Words() })
     void newer.apply({ part: 'total', command: { add: 5 } }, context)
     const older = combine({ total: new Total() })
@@ -192,7 +192,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(older.parts.total.value).toBe(5)
   })
 
-  it('from before a part leaves that part empty', async () => {
+  it('a snapshot that predates a part leaves it empty, and is rejected if the part has state', async () => {
     const older = combine({ total: new Total() })
     void older.apply({ part: 'total', command: { add: 5 } }, context)
     const newer = combine({ words: new Words(), total: new Total() })
@@ -204,13 +204,13 @@ describe('a snapshot of a combined state machine', () => {
     )
   })
 
-  it('of another state machine is refused', async () => {
+  it("a combined restore rejects another state machine's snapshot with RAFT_CORRUPTION", async () => {
     const target = combine({ total: new Total() })
     const bytes = new TextEncoder().encode('{"what":"another state machine"}')
     await expect(target.restore(streamOf(bytes), meta)).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
-  it('is refused with bytes behind its last part, or with too few', async () => {
+  it('a combined restore rejects a snapshot that is truncated or has trailing bytes', async () => {
     const source = combine({ a: new Total(), b: new Total() })
     const bytes = await snapshotOf(source)
     const target = combine({ a: new Total(), b: new Total() })

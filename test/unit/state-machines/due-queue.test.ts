@@ -16,7 +16,7 @@ const MANY = 200_000
 const START = 1_800_000_000_000
 
 describe('DueQueue', () => {
-  it('gives what is due in one order, however it came about and however much is taken at once', () => {
+  it('DueQueue returns due items in the same order, regardless of insertion history and batch size', () => {
     // Few moments and many names: leaves become branches below one millisecond, and stay branches when they are nearly empty.
     const item = fc.record({ name: fc.nat(3_000).map(String), due: fc.integer({ min: 1, max: 3 }) })
     fc.assert(
@@ -48,7 +48,7 @@ describe('DueQueue', () => {
     )
   })
 
-  it('takes plain numbers, the earliest first', () => {
+  it('DueQueue accepts plain numbers as items and returns the earliest first', () => {
     const queue = new DueQueue<number>((due) => due)
     expect([queue.next(), queue.takeFirst(Infinity, 1)]).toEqual([null, []])
     for (const [name, due] of [
@@ -66,7 +66,7 @@ describe('DueQueue', () => {
     expect([queue.next(), queue.size]).toEqual([30, 1])
   })
 
-  it('visits few of many items for what a single entry does', () => {
+  it('DueQueue visits only a fraction of 200,000 items for one add and one takeFirst', () => {
     let visits = 0
     const queue = new DueQueue<Item>(({ due }) => {
       visits += 1

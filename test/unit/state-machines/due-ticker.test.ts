@@ -91,13 +91,13 @@ describe('DueTicker', () => {
     }
   }
 
-  it('proposes nothing while nothing can end', async () => {
+  it('DueTicker proposes nothing while nothing can expire', async () => {
     board.write()
     await pass(5_000)
     expect([board.ticks, timers]).toEqual([0, 0])
   })
 
-  it('proposes one tick when something is due, not before', async () => {
+  it('DueTicker proposes one tick when an item is due, and not earlier', async () => {
     board.write('a', 500)
     await pass(495)
     expect(board.ticks).toBe(0)
@@ -107,7 +107,7 @@ describe('DueTicker', () => {
     expect(board.ticks).toBe(1)
   })
 
-  it('looks for the next thing after each end, and at an earlier one that comes in between', async () => {
+  it('DueTicker reschedules after each expiry and when an earlier item is added', async () => {
     board.write('late', 1_000)
     board.write('early', 200)
     await pass(300)
@@ -116,7 +116,7 @@ describe('DueTicker', () => {
     expect([board.ticks, board.ends.size]).toEqual([2, 0])
   })
 
-  it('is in time also when something else was written meanwhile', async () => {
+  it('DueTicker ticks on time even if another entry was written in the meantime', async () => {
     board.write('a', 60_500)
     await pass(100)
     board.write('b', 3_600_000)
@@ -124,7 +124,7 @@ describe('DueTicker', () => {
     expect([...board.ends.keys()]).toEqual(['b'])
   })
 
-  it('proposes nothing on a follower, and goes on where it becomes the leader', async () => {
+  it('DueTicker proposes nothing on a follower, and starts when the node becomes leader', async () => {
     board.isLeader = false
     board.write('a', 100)
     await pass(1_000)
@@ -135,7 +135,7 @@ describe('DueTicker', () => {
     expect([board.ticks, board.ends.size]).toEqual([1, 0])
   })
 
-  it('brings log time up to date when a leader begins, and stops where another one follows', async () => {
+  it('DueTicker ticks when the node becomes leader, and cancels its timer when it steps down', async () => {
     board.write('a', 10_000)
     board.emit('role', {})
     await pass(1)
@@ -145,7 +145,7 @@ describe('DueTicker', () => {
     expect(timers).toBe(0)
   })
 
-  it('goes by log time where the wall clock is an hour ahead, and only looks whether a sleep explains that', async () => {
+  it('DueTicker follows log time when the wall clock jumps an hour ahead, with a few ticks to check for a suspend', async () => {
     board.write('a', 100_000)
     const { logTime } = board
     wallOffset = 3_600_000
@@ -164,7 +164,7 @@ describe('DueTicker', () => {
     expect(board.logTime - logTime).toBeLessThan(100_200)
   })
 
-  it('does not flood the log when a tick ends nothing because the clock of the leader went back', async () => {
+  it("DueTicker throttles ticks that expire nothing because the leader's clock went backwards", async () => {
     board.write('a', 100)
     wallOffset = -3_600_000
     await pass(1_000)
@@ -173,7 +173,7 @@ describe('DueTicker', () => {
     expect(board.ticks).toBeLessThanOrEqual(1_000 / 50)
   })
 
-  it('outlives failed proposals', async () => {
+  it('DueTicker retries after failed proposals', async () => {
     board.write('a', 100)
     board.error = new Error('no leader')
     await pass(300)
@@ -185,7 +185,7 @@ describe('DueTicker', () => {
 })
 
 describe('LogClock', () => {
-  it('goes on from the last entry, whatever the wall clock says', () => {
+  it("LogClock extrapolates from the last entry's timestamp, independent of the wall clock", () => {
     let logTime = 5_000
     let now = 100.5
     const clock = new LogClock({ logTime: () => logTime, now: () => now })

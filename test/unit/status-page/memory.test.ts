@@ -4,7 +4,7 @@ import { StatusPoller } from '../../../src/status-page/status-poller.js'
 import { Series, SECONDS } from '../../../src/status-page/series.js'
 import { Timeline } from '../../../src/status-page/timeline.js'
 
-test('a series has a number for each of the last seconds, without the one under way', () => {
+test('Series returns one value for each recent second, excluding the current one', () => {
   const series = new Series()
   series.add(10_000, 2)
   series.add(10_900, 3)
@@ -18,7 +18,7 @@ test('a series has a number for each of the last seconds, without the one under 
   expect(series.last(1e9 + 1_000).filter((value) => value !== null)).toEqual([4])
 })
 
-test('the timeline keeps the order of time, joins what repeats, and forgets the oldest', () => {
+test('Timeline orders events by time, merges repeats and evicts the oldest', () => {
   const timeline = new Timeline()
   const add = (atMs: number, text: string, topic: string | null = null): void =>
     timeline.add({ atMs, kind: 'election', text, topic })
@@ -35,7 +35,7 @@ test('the timeline keeps the order of time, joins what repeats, and forgets the 
   expect(timeline.events[0]?.text).toBe('999')
 })
 
-test('nobody is asked again while hundreds of questions have no end', async () => {
+test('StatusPoller stops polling while hundreds of earlier requests are still pending', async () => {
   let calls = 0
   const others = (): readonly unknown[] => {
     calls += 1

@@ -33,8 +33,8 @@ function timeOf({ body }: Answer, text: string): number {
   return Date.parse(/datetime="([^"]+)"/.exec(item)?.[1] ?? '')
 }
 
-describe('an event has the time at which it happened', () => {
-  test('on the leader, even if nobody looked at the page during the outage', async () => {
+describe('event times on the status page', () => {
+  test("the leader's page shows when an outage began and ended, even if it was not viewed during the outage", async () => {
     const cluster = await begin()
     const page = pageOf(cluster, 'a')
     await cluster.clock.run(2_000)
@@ -49,16 +49,19 @@ describe('an event has the time at which it happened', () => {
     expect(Math.abs(timeOf(answer, "'b' is back") - healedAt)).toBeLessThanOrEqual(1_000)
   })
 
-  test.each(['b', 'c'])('on %s, when the leader died long before the first look', async (id) => {
-    const cluster = await begin()
-    const page = pageOf(cluster, id)
-    const diedAt = cluster.clock.wallTime()
-    await cluster.node('a').stop({ transferMs: 0 })
-    await cluster.clock.run(10_000)
-    expect(Math.abs(timeOf(await page(), "'a' did not answer the new leader") - diedAt)).toBeLessThan(1_000)
-  })
+  test.each(['b', 'c'])(
+    'the page on %s shows when the leader stopped, even if it is first viewed much later',
+    async (id) => {
+      const cluster = await begin()
+      const page = pageOf(cluster, id)
+      const diedAt = cluster.clock.wallTime()
+      await cluster.node('a').stop({ transferMs: 0 })
+      await cluster.clock.run(10_000)
+      expect(Math.abs(timeOf(await page(), "'a' did not answer the new leader") - diedAt)).toBeLessThan(1_000)
+    },
+  )
 
-  test('or a span of time, when a follower can only compare two looks', async () => {
+  test("a follower's page shows a time range for an event that it can only infer from two views", async () => {
     const cluster = await begin()
     const page = pageOf(cluster, 'c')
     cluster.network.isolate('b')
@@ -73,7 +76,7 @@ describe('an event has the time at which it happened', () => {
     )
   })
 
-  test('and a node that has stopped samples no more', async () => {
+  test('the status page stops sampling when the node stops', async () => {
     const cluster = await begin()
     pageOf(cluster, 'a')
     await cluster.stop()
@@ -106,7 +109,7 @@ describe('a missing member', () => {
   test.each([
     ['its request hangs', frozen],
     ['its request fails for another reason', () => Promise.reject(new Error('HTTP 502'))],
-  ])('is silent, not down, when %s', async (_, request) => {
+  ])('the page shows a missing member as silent, not down, when %s', async (_, request) => {
     const cluster = await without('b')
     const { words } = await look(cluster.node('a'), { others: () => [...running(cluster), request()], timeoutMs: 1 })
     expect(words).toMatch(/Warning: 'b' is silent: the leader has not heard from it for 2\.\d s\. It may be frozen, /)
@@ -114,41 +117,41 @@ describe('a missing member', () => {
     expect(words).not.toMatch(/\bdown\b/i)
   })
 
-  test('is down when nothing listens at its address', async () => {
+  test('the page shows a missing member as down when the connection to it is refused', async () => {
     const [cluster, error] = [await without('b'), await refusal()]
     const { words } = await look(cluster.node('a'), { others: () => [...running(cluster), Promise.reject(error)] })
     expect(words).toMatch(/ b b:1 State Down voter /)
     expect(words).not.toMatch(/silent/i)
   })
 
-  test("is silent when the refusal could be another member's", async () => {
+  test("the page shows missing members as silent when a refused connection could be either member's", async () => {
     const [cluster, error] = [await without('a', 'b'), await refusal()]
     const { words } = await look(cluster.node('c'), { others: () => [Promise.reject(error), frozen()], timeoutMs: 1 })
     expect(words).toContain("There is no leader, because 'a' and 'b' are silent")
     expect(words).not.toContain('State Down')
   })
 
-  test('is named in Logs, with the last entry that it acknowledged', async () => {
+  test('the Logs section lists a missing member with the last entry that it acknowledged', async () => {
     const cluster = await without('b')
     const { lastIndex } = cluster.leader.status()
     const { words } = await look(cluster.node('c'), { others: () => running(cluster) })
     expect(/ Logs .* Recent events /.exec(words)?.[0]).toContain(` b Silent. It has acknowledged entry ${lastIndex}. `)
   })
 
-  test('that reports its own stop has no log of zeros', async () => {
+  test("the Logs section shows a member that reports its own stop as 'Stopped', not with zero indexes", async () => {
     const cluster = await without('b')
     const { words } = await look(cluster.node('a'), { others: () => [cluster.node('b').status()] })
     expect(/ Logs .* Recent events /.exec(words)?.[0]).toMatch(/ b Stopped\. .* c No answer\. /)
   })
 
-  test("is not hidden behind 'healthy' by a follower that asks nobody", async () => {
+  test("a follower that polls no other member shows the cluster as 'working', not 'healthy'", async () => {
     const { words } = await look((await without('b')).node('c'))
     expect(words).toContain('The cluster is working ')
     expect(words).not.toContain('healthy')
   })
 })
 
-test('the queues are marked as out of date while there is no leader', async () => {
+test('the page marks queues as out of date while there is no leader', async () => {
   const cluster = await begin()
   const counts = { waiting: 0, delayed: 0, running: 3, done: 0, failed: 0 }
   const source = { node: cluster.node('c'), queues: () => [{ name: 'mails', counts, room: 3, isPaused: false }] }
@@ -158,7 +161,7 @@ test('the queues are marked as out of date while there is no leader', async () =
   expect((await ask(statusPage(source))).words).toContain('Queues, as last known')
 })
 
-test('trouble that is over is marked as past, and only then', async () => {
+test("the page marks an outage's events as past only once it is over", async () => {
   const cluster = await begin()
   const page = pageOf(cluster, 'a')
   expect((await page()).words).toContain('None yet. Elections, membership changes, snapshots and outages will be')

@@ -15,8 +15,8 @@ const othersIn = (cluster: TestCluster, self: string) => (): readonly RaftStatus
 /** The page of a node that can ask the others. */
 const pageOf = (cluster: TestCluster, id: string) => look(cluster.node(id), { others: othersIn(cluster, id) })
 
-describe('the page says', () => {
-  test('that all is well, who leads, and who follows', async () => {
+describe('status page content', () => {
+  test('the page shows a healthy cluster with its leader and followers', async () => {
     const cluster = await begin()
     await cluster.settled(cluster.leader.propose(bytes(1)))
     await cluster.clock.run(100)
@@ -33,7 +33,7 @@ describe('the page says', () => {
     }
   })
 
-  test('whose knowledge it is, when it can ask nobody', async () => {
+  test("without `others`, the page states that it shows only this node's view", async () => {
     const cluster = await begin()
     const { words } = await look(cluster.node('b'))
     expect(words).toContain("This is only what 'b' knows: the other members were not asked. Only the leader knows")
@@ -41,7 +41,7 @@ describe('the page says', () => {
     expect(words).toMatch(/ c c:1 State Not asked voter /)
   })
 
-  test('that a member is silent, and that one more must not fail', async () => {
+  test('the page shows a silent member and that no further voter may fail', async () => {
     const cluster = await begin()
     await cluster.node('b').stop({ transferMs: 0 })
     await cluster.clock.run(1_000)
@@ -55,7 +55,7 @@ describe('the page says', () => {
     expect(words).toContain("'b' stopped answering")
   })
 
-  test('that there is no leader', async () => {
+  test('the page shows that there is no leader, and why', async () => {
     const cluster = await begin()
     for (const id of ['a', 'b']) await cluster.node(id).stop({ transferMs: 0 })
     await cluster.clock.run(2_000)
@@ -66,7 +66,7 @@ describe('the page says', () => {
     expect(words).toMatch(/ c c:1 State Candidate voter /)
   })
 
-  test('what holds in its own cluster, when others answer that belong elsewhere', async () => {
+  test('the page ignores a status from another cluster and reports the mismatch', async () => {
     const cluster = await begin({ options: { clusterId: 'shop' } })
     const stray = await begin({ ids: ['c'], options: { clusterId: 'test' } })
     const told = { ...stray.node('c').status(), currentTerm: 99 }
@@ -76,7 +76,7 @@ describe('the page says', () => {
     expect(words).toMatch(/ c c:1 State No answer voter /)
   })
 
-  test('how far a member is behind', async () => {
+  test('the page shows how far a member is lagging', async () => {
     const cluster = await begin()
     cluster.network.isLost = ({ to, message }) => to === 'b' && message.type === 'appendEntries'
     for (let i = 0; i < 3; i += 1) await cluster.settled(cluster.leader.propose(bytes(i)))
@@ -87,10 +87,10 @@ describe('the page says', () => {
   })
 })
 
-describe('text of others stays text', () => {
+describe('escaping untrusted text', () => {
   const EVIL = `<script>alert(1)</script><img src=x onerror='alert("2")'>\u202e&amp;`
 
-  test('in ids, addresses, metadata and explanations', async () => {
+  test('the page escapes HTML in ids, addresses, metadata and explanations', async () => {
     const cluster = await begin()
     const status = cluster.node('a').status()
     const members = status.configuration.members.map((member) => ({
@@ -117,8 +117,8 @@ describe('text of others stays text', () => {
   })
 })
 
-describe('the other members', () => {
-  test('are left out where they answer nonsense, too late, or not at all', async () => {
+describe('polling the other members', () => {
+  test('the page ignores member responses that are malformed, late or failed', async () => {
     const cluster = await begin()
     const answers = [
       new Promise(() => undefined),
@@ -132,7 +132,7 @@ describe('the other members', () => {
     expect(words).toMatch(/ c c:1 State Follower voter Follows a Term – /)
   })
 
-  test('never break the page, whatever they say', async () => {
+  test("the page renders correctly when any field of a member's status has the wrong type", async () => {
     const cluster = await begin()
     await cluster.settled(cluster.leader.propose(bytes(1)))
     const node = cluster.node('b')
@@ -149,7 +149,7 @@ describe('the other members', () => {
     }
   })
 
-  test('are left out with more members than a cluster has: the node would be at work on them for a minute', async () => {
+  test('the page ignores a status with too many members, which would take a minute to process', async () => {
     const cluster = await begin()
     const { configuration, ...status } = cluster.node('c').status()
     const members = Array.from({ length: 300 }, (_, at) => ({ id: `m${at}`, address: 'm:1', suffrage: 'voter' }))
@@ -158,7 +158,7 @@ describe('the other members', () => {
     expect(words).not.toContain('m299')
   })
 
-  test('leave nothing behind that breaks later pages, when one names a time that no calendar has', async () => {
+  test("an out-of-range time in a member's status does not break the page", async () => {
     const cluster = await begin()
     const status = cluster.leader.status()
     const peers = status.peers.map((peer) => ({ ...peer, silent: true, lastContactMs: 1e16 }))
@@ -177,14 +177,14 @@ describe('the other members', () => {
     ['rejects', () => Promise.reject(new Error('no route')), 'no route'],
     ['never answers', () => new Promise<never>(() => undefined), 'they did not answer within 1 ms'],
     ['gives no list', () => ({}) as never, 'others did not return an array'],
-  ])('the page is there when `others` %s', async (_, others, reason) => {
+  ])('the page still renders when `others` %s', async (_, others, reason) => {
     const cluster = await begin()
     const { status, words } = await look(cluster.node('a'), { others, timeoutMs: 1 })
     expect(status).toBe(200)
     expect(words).toContain(`The other members could not be asked: ${reason}`)
   })
 
-  test('are told whom to ask, and when nobody waits any more', async () => {
+  test('`others` receives the members to poll and a signal that aborts when the page stops waiting', async () => {
     const cluster = await begin()
     const asked: { ids: readonly string[]; signal: AbortSignal }[] = []
     await look(cluster.node('a'), {
@@ -197,7 +197,7 @@ describe('the other members', () => {
     expect(asked[0]?.signal.aborted).toBe(true)
   })
 
-  test('are asked once for all viewers', async () => {
+  test('concurrent page requests share one call to `others`', async () => {
     const cluster = await begin()
     let calls = 0
     const others = (): readonly unknown[] => {
@@ -211,7 +211,7 @@ describe('the other members', () => {
   })
 })
 
-test('the page of a cluster shows its queues, with their names as text, and says why jobs wait', async () => {
+test('the page lists queues with escaped names and explains why jobs are waiting', async () => {
   const node = (await begin()).node('a')
   const counts = { waiting: 1_200, delayed: 2, running: 0, done: 4, failed: 5 }
   const queues = () => [
@@ -226,8 +226,8 @@ test('the page of a cluster shows its queues, with their names as text, and says
   expect((await look(node)).words).not.toContain('Queues')
 })
 
-describe('a request', () => {
-  test('for JSON gets what the node says of itself, which another page can use', async () => {
+describe('HTTP requests', () => {
+  test("a JSON request returns the node's status, which another node's page can consume", async () => {
     const cluster = await begin()
     const json = { headers: { accept: 'application/json' } }
     const { headers, body } = await ask(statusPage(cluster.node('a')), json)
@@ -238,14 +238,14 @@ describe('a request', () => {
     expect(words).toMatch(/ c c:1 State Follower /)
   })
 
-  test('with HEAD gets no body, and with POST a refusal', async () => {
+  test('the page responds to HEAD without a body and to POST with 405', async () => {
     const handler = statusPage((await begin()).node('a'))
     expect(await ask(handler, { ...asBrowser, method: 'HEAD' })).toMatchObject({ status: 200, body: '' })
     const refused = await ask(handler, { ...asBrowser, method: 'POST' })
     expect([refused.status, refused.headers['allow'], refused.body]).toEqual([405, 'GET, HEAD', ''])
   })
 
-  test('gets a page that runs and loads nothing but what is in it', async () => {
+  test('the page is self-contained, and its CSP allows only its own script and style', async () => {
     const { headers, body } = await look((await begin()).node('a'))
     const policy = headers['content-security-policy'] ?? ''
     expect(policy).toMatch(/^default-src 'none'; /)
@@ -261,7 +261,7 @@ describe('a request', () => {
   })
 })
 
-test('a page that is made for each request adds no listeners, and never keeps an error from whoever should see it', async () => {
+test("creating a handler per request leaks no listeners and does not swallow 'fatal' events", async () => {
   const { leader } = await begin()
   statusPage(leader)
   const before = leader.listenerCount('applied')
@@ -270,7 +270,7 @@ test('a page that is made for each request adds no listeners, and never keeps an
   expect(leader.listenerCount('fatal')).toBe(0)
 })
 
-test("a leader's page keeps its timer away from a test's fake ones", async () => {
+test("the status page's timer is not captured by a test's fake timers", async () => {
   const { leader } = await begin()
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
@@ -278,7 +278,7 @@ test("a leader's page keeps its timer away from a test's fake ones", async () =>
   expect(vi.getTimerCount()).toBe(0)
 })
 
-test('wrong arguments are refused', () => {
+test('statusPage rejects invalid arguments', () => {
   expect(() => statusPage({} as never)).toThrow(/has no method 'status'/)
   expect(() => statusPage({ status: () => 0, on: () => 0 } as never, { other: () => [] } as never)).toThrow(
     /unknown option .*'other'/,

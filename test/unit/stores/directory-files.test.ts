@@ -22,23 +22,26 @@ async function loadedOn(platform: string): Promise<typeof import('../../../src/s
 test.each([
   { platform: 'linux', flag: constants.O_DSYNC, syncs: 0 },
   { platform: 'darwin', flag: 0, syncs: 1 },
-])('on $platform each write is durable when it resolves, and changes no size', async ({ platform, flag, syncs }) => {
-  const open = vi.spyOn(fs, 'open')
-  const fdatasync = vi.spyOn(fs, 'fdatasync')
-  syncBuiltinESMExports()
-  const { DirectoryFiles } = await loadedOn(platform)
-  const directory = await mkdtemp(join(tmpdir(), 'helios-files-'))
-  try {
-    const files = new DirectoryFiles(directory)
-    await files.create('a', 4096)
-    const file = await files.open('a')
-    expect(open.mock.calls.at(-1)?.[1]).toBe(constants.O_RDWR | flag)
-    await file.write(100, Uint8Array.of(1, 2, 3))
-    expect(fdatasync).toHaveBeenCalledTimes(syncs)
-    await file.close()
-    expect((await readFile(join(directory, 'a'))).subarray(99, 104)).toEqual(Buffer.of(0, 1, 2, 3, 0))
-    expect((await stat(join(directory, 'a'))).size).toBe(4096)
-  } finally {
-    await rm(directory, { recursive: true, force: true })
-  }
-})
+])(
+  'on $platform, a WAL write is durable when it resolves and does not change the file size',
+  async ({ platform, flag, syncs }) => {
+    const open = vi.spyOn(fs, 'open')
+    const fdatasync = vi.spyOn(fs, 'fdatasync')
+    syncBuiltinESMExports()
+    const { DirectoryFiles } = await loadedOn(platform)
+    const directory = await mkdtemp(join(tmpdir(), 'helios-files-'))
+    try {
+      const files = new DirectoryFiles(directory)
+      await files.create('a', 4096)
+      const file = await files.open('a')
+      expect(open.mock.calls.at(-1)?.[1]).toBe(constants.O_RDWR | flag)
+      await file.write(100, Uint8Array.of(1, 2, 3))
+      expect(fdatasync).toHaveBeenCalledTimes(syncs)
+      await file.close()
+      expect((await readFile(join(directory, 'a'))).subarray(99, 104)).toEqual(Buffer.of(0, 1, 2, 3, 0))
+      expect((await stat(join(directory, 'a'))).size).toBe(4096)
+    } finally {
+      await rm(directory, { recursive: true, force: true })
+    }
+  },
+)
