@@ -1,4 +1,4 @@
-// transferLeadership and a stop that hands over, on whole nodes (H20, H109).
+// transferLeadership, and the leadership transfer in stop(), on full nodes (H20, H109).
 import { afterEach, describe, expect, test } from 'vitest'
 import type { RaftError } from 'helios-raft'
 import { bytes, errorOf, settle, TestCluster, type TestClusterOptions } from '../../support/test-cluster.js'
@@ -10,11 +10,11 @@ const begin = (settings: TestClusterOptions = {}): Promise<TestCluster> => {
 }
 afterEach(() => cluster.stop())
 
-/** Lets time pass until the promise settles, and gives its error. */
+/** Advances the clock until the promise settles, and returns its error. */
 const failure = (promise: Promise<unknown>): Promise<RaftError> =>
   errorOf(cluster.settled(promise)) as Promise<unknown> as Promise<RaftError>
 const valuesOf = (id: string) => cluster.machine(id).calls.map(({ value }) => value)
-/** Nothing of the hand-over arrives. */
+/** Drops every TimeoutNow message, so that no transfer completes. */
 const loseTimeoutNow = () => {
   cluster.network.isLost = ({ message }) => message.type === 'timeoutNow'
 }
@@ -258,7 +258,7 @@ describe('stopping with a hung disk', () => {
     await clock.run(5)
     const since = clock.now()
     await cluster.settled(leader.stop())
-    // At most 2 × 150 ms for the hand-over, and as much for the write.
+    // At most 2 × 150 ms for the leadership transfer, and the same for the write.
     expect(clock.now() - since).toBeLessThanOrEqual(620)
     expect(cluster.leader.id).not.toBe(leader.id)
     expect(leader.status().role).toBe('stopped')

@@ -1,4 +1,4 @@
-// What an application hears of its own mistakes when it neither listens nor logs.
+// How application errors are surfaced when there is neither a listener nor a logger.
 import { consoleLogger, type Logger } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
@@ -19,7 +19,7 @@ afterEach(async () => {
   await cluster.stop()
 })
 
-/** A cluster of one whose `apply` throws. */
+/** Starts a single-node cluster whose `apply` throws. */
 async function spoiled(logger?: Logger): Promise<TestCluster> {
   cluster = await new TestCluster({ ids: ['a'], options: logger === undefined ? {} : { logger } }).start()
   cluster.machine('a').onApply = () => {

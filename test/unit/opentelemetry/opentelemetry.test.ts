@@ -1,4 +1,4 @@
-// Spans as the SDK of OpenTelemetry has them.
+// Spans as the OpenTelemetry SDK records them.
 import { context, trace } from '@opentelemetry/api'
 import {
   InMemorySpanExporter,
@@ -12,7 +12,7 @@ import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 
-// Carries the active span through promises, and has no exporter.
+// Propagates the active span across promises. It has no exporter.
 const contexts = new NodeTracerProvider()
 beforeAll(() => contexts.register())
 afterAll(() => {
@@ -40,7 +40,7 @@ async function traced(sampler?: Sampler) {
   return { exporter, tracer, nodes, follower, leader }
 }
 
-/** Names and nodes of the spans, each below its parent. */
+/** Formats the spans as an indented tree of names and node ids. */
 function treeOf(spans: readonly ReadableSpan[], parent?: string, depth = 0): string[] {
   const below = spans.filter(({ parentSpanContext }) => parentSpanContext?.spanId === parent)
   return below.flatMap((span) => {

@@ -61,7 +61,7 @@ describe('metrics of three nodes on one registry', () => {
     expect(ofPeer('last_contact_seconds', lost)).toBeGreaterThan(0.15)
     expect(ofPeer('behind_seconds', lost)).toBeGreaterThan(1)
     expect(ofPeer('behind_seconds', other)).toBe(0)
-    // A millisecond there, and one back.
+    // 1 ms in each direction.
     expect(ofPeer('round_trip_seconds', other)).toBe(0.002)
     await cluster.stop()
   })
@@ -94,7 +94,7 @@ describe('metrics of three nodes on one registry', () => {
     await write(cluster, 1)
     const { leader } = cluster
     await expect(leader.propose(new Uint8Array(2 ** 24))).rejects.toThrow()
-    // The parser leaves the labels of histograms out.
+    // The parser omits the labels of histograms.
     const samples = async () => (await register.metrics()).split('\n').filter((line) => /^[^#]/.test(line))
     const before = await samples()
     expect(before).toContain(`raft_proposals_failed_total{node="${leader.id}",code="RAFT_TOO_LARGE"} 1`)
@@ -158,7 +158,7 @@ describe('entry counters', () => {
       grown.push(samples.get('raft_log_entries_total{node="a"}'), samples.get('raft_commits_total{node="a"}'))
       await node.stop()
     }
-    // The first configuration, and an entry of each new leader.
+    // The counts include the initial configuration and each new leader's no-op.
     expect(grown).toEqual([22, 22, 4, 4])
   })
 })

@@ -1,5 +1,4 @@
-// A cluster of combined state machines while a newer program takes over, node by node: which rules each part applies, and when a new
-// part can be used.
+// Combined state machines during a rolling upgrade: which version each part applies, and when a new part can be used.
 import { describe, expect, it, onTestFinished } from 'vitest'
 import {
   combine,
@@ -27,10 +26,10 @@ function makeCluster(ids = ['a', 'b', 'c']) {
   }
 }
 
-/** All members run one program, and the cluster knows. */
+/** Waits until the cluster has switched to `version` and `node` has applied the switch. */
 async function upgraded(node: RaftNode, version: number): Promise<void> {
   await node.waitFor(({ configuration }) => configuration.stateVersion === version, patience)
-  // What is applied here lags behind what is in the log.
+  // The applied state lags behind the log.
   await node.read(() => null, patience)
 }
 
@@ -78,7 +77,7 @@ describe('a combined state machine in a cluster', () => {
     await expect(early).rejects.toMatchObject({ code: 'RAFT_VERSION', outcome: 'rejected', retryable: true })
     await expect(early).rejects.toThrow("not every member knows the part 'words' yet")
     expect((await total.propose({ add: 1 })).result).toBe(2)
-    // An older program can restore what the newer one has stored.
+    // The older program can restore the newer one's snapshot.
     await newA.node.takeSnapshot()
     await newA.node.stop()
     await (await make('a', { total: new Total() })).ready()
@@ -97,7 +96,7 @@ describe('a combined state machine in a cluster', () => {
     const session = await a.node.openSession()
     await expect(session.propose({ part: 'x', command: null } as never)).rejects.toThrow("no part 'x'")
     expect((await session.propose({ part: 'total', command: { add: 3 } })).result).toBe(3)
-    // The session was opened, and the command ran. A version may have come between them.
+    // One entry opened the session and one ran the command. A version entry may have come between them.
     expect(a.node.status().lastIndex - lastIndex).toBeLessThanOrEqual(3)
   })
 

@@ -1,4 +1,5 @@
-// One state machine out of several: the contract as a whole, what each part is told, and what happens when one of them fails.
+// `combine` builds one state machine from several: the overall contract, what each part receives, and what happens when
+// a part fails.
 import fc from 'fast-check'
 import { describe, expect, it, test } from 'vitest'
 import { combine, type SnapshotMeta, type StateMachine } from '../../../src/index.js'

@@ -1,4 +1,5 @@
-// Items leave in the order of their times, the same on every node, a few at each entry or all at once.
+// DueQueue returns items in order of due time, identically on every node, whether a few are taken per entry or all
+// together.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { DueQueue } from '../../../src/index.js'
@@ -17,7 +18,8 @@ const START = 1_800_000_000_000
 
 describe('DueQueue', () => {
   it('DueQueue returns due items in the same order, regardless of insertion history and batch size', () => {
-    // Few moments and many names: leaves become branches below one millisecond, and stay branches when they are nearly empty.
+    // Few due times and many names: leaves split into branches within one millisecond, and remain branches when nearly
+    // empty.
     const item = fc.record({ name: fc.nat(3_000).map(String), due: fc.integer({ min: 1, max: 3 }) })
     fc.assert(
       fc.property(

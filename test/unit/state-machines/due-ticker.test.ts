@@ -1,14 +1,14 @@
-// How log time passes while nobody writes, and how the time that something still has is shown.
+// How log time advances while there are no writes, and how remaining time is reported.
 import { EventEmitter } from 'node:events'
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { type Clock, DueTicker, LogClock } from '../../../src/index.js'
 import { ManualClock } from '../../../src/testing/index.js'
 
 const START = 1_000_000
-/** Of the clock, in one step. */
+/** How far the clock advances in one step. */
 const STEP_MS = 5
 
-/** Things that end by log time, and a node that applies at once. */
+/** A fake node that applies immediately, and holds items that expire by log time. */
 class Board extends EventEmitter {
   isLeader = true
   logTime = 0
@@ -22,7 +22,7 @@ class Board extends EventEmitter {
     this.#wallTime = wallTime
   }
 
-  /** An entry, with or without something that ends. */
+  /** Applies an entry. With `name`, it also adds an item that expires after `inMs`. */
   write(name?: string, inMs = 0): void {
     this.logTime = Math.max(this.logTime, this.#wallTime())
     for (const [each, at] of this.ends) if (at <= this.logTime) this.ends.delete(each)
@@ -86,7 +86,7 @@ describe('DueTicker', () => {
   async function pass(ms: number): Promise<void> {
     for (let left = ms; left > 0; left -= STEP_MS) {
       manual.advance(Math.min(STEP_MS, left))
-      // What a tick does behind its promise.
+      // Let the promise chain of a tick run.
       for (let turn = 0; turn < 4; turn++) await Promise.resolve()
     }
   }
@@ -149,7 +149,7 @@ describe('DueTicker', () => {
     board.write('a', 100_000)
     const { logTime } = board
     wallOffset = 3_600_000
-    // The log doesn't believe that clock.
+    // Log time ignores the jump.
     const write = board.write.bind(board)
     board.write = () => {
       wallOffset = 0

@@ -1,4 +1,4 @@
-// State machines to be combined. Each keeps its contract in another way: at once or by promises, in one chunk or in many.
+// Sample state machines for `combine`. They cover the variants of the contract: sync or async, one chunk or many.
 import type { StateMachine } from '../../../src/index.js'
 
 async function textOf(chunks: AsyncIterable<Uint8Array>): Promise<string> {
@@ -7,11 +7,11 @@ async function textOf(chunks: AsyncIterable<Uint8Array>): Promise<string> {
   return Buffer.concat(parts).toString()
 }
 
-/** Adds numbers. Refuses a snapshot that it can't read. */
+/** Sums numbers. Rejects a snapshot that it can't parse. */
 export class Total implements StateMachine<{ readonly add: number }, number> {
   readonly version: number | undefined
   value = 0
-  /** Version by which each command was applied. */
+  /** The version under which each command was applied. */
   readonly versions: number[] = []
 
   constructor(version?: number) {
@@ -38,7 +38,7 @@ export class Total implements StateMachine<{ readonly add: number }, number> {
 
 export type WordCommand = { readonly type: 'add' | 'remove'; readonly word: string }
 
-/** Keeps words in order, answers with a promise, and gives a chunk for each. */
+/** Keeps an ordered list of words. `apply` is async, and the snapshot has one chunk per word. */
 export class Words implements StateMachine<WordCommand, boolean> {
   words: readonly string[] = []
 

@@ -1,4 +1,4 @@
-// What the page remembers: enough for its curves and its list of events, however long a node runs.
+// The status page's history stays bounded however long a node runs, and is enough for its charts and event list.
 import { expect, test } from 'vitest'
 import { StatusPoller } from '../../../src/status-page/status-poller.js'
 import { Series, SECONDS } from '../../../src/status-page/series.js'

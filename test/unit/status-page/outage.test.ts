@@ -19,7 +19,7 @@ const MINUTE_MS = 60_000
 const running = (cluster: TestCluster): readonly RaftStatus[] =>
   [...cluster.nodes.values()].map((node) => node.status()).filter(({ role }) => role !== 'stopped')
 
-/** The page of a node, on the clock of the cluster. */
+/** Builds the status page of a node, on the cluster's clock. */
 function pageOf(cluster: TestCluster, id: string): () => Promise<Answer> {
   const [node, clock] = [cluster.node(id), cluster.clock]
   const inquiry = new StatusPoller(() => running(cluster), 1)
@@ -27,7 +27,7 @@ function pageOf(cluster: TestCluster, id: string): () => Promise<Answer> {
   return () => ask((request, response) => handler.answer(request, response))
 }
 
-/** The time that the page gives for an event, ms since 1970. */
+/** Returns the time that the page shows for an event, in ms since the epoch. */
 function timeOf({ body }: Answer, text: string): number {
   const item = body.split('<li>').find((each) => each.replaceAll('&#39;', "'").includes(text)) ?? ''
   return Date.parse(/datetime="([^"]+)"/.exec(item)?.[1] ?? '')
@@ -88,7 +88,7 @@ describe('event times on the status page', () => {
 describe('a missing member', () => {
   const frozen = (): Promise<never> => new Promise(() => undefined)
 
-  /** A real request to a port on which nothing listens any more. */
+  /** Returns the error of a real request to a closed port. */
   async function refusal(): Promise<unknown> {
     const server = createServer().listen(0, '127.0.0.1')
     await once(server, 'listening')

@@ -1,11 +1,11 @@
-// Reads a page as people do: asks for it, and gives its words.
+// Helpers that request the status page and extract its visible text.
 import { type PageNode, type PageRequest, statusPage, type StatusPageOptions } from 'helios-raft/status-page'
 
 export interface Answer {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
   readonly body: string
-  /** Without tags, styles and scripts, on one line. */
+  /** The visible text on one line, without tags, styles and scripts. */
   readonly words: string
 }
 
@@ -23,7 +23,7 @@ export async function ask(handler: ReturnType<typeof statusPage>, request: PageR
   return { status: response.statusCode, headers, body, words: wordsOf(body) }
 }
 
-/** A page that nobody has asked for before. */
+/** Requests the page from a newly created handler. */
 export function look(node: PageNode, options: StatusPageOptions = {}): Promise<Answer> {
   return ask(statusPage(node, options))
 }

@@ -1,4 +1,4 @@
-// What the page says of clusters that a test brings into trouble, and how it answers requests.
+// What the status page shows for clusters with injected faults, and how it responds to HTTP requests.
 import { createHash } from 'node:crypto'
 import type { RaftStatus } from 'helios-raft'
 import { type PageNode, statusPage } from 'helios-raft/status-page'
@@ -12,7 +12,7 @@ afterEach(endAll)
 const othersIn = (cluster: TestCluster, self: string) => (): readonly RaftStatus[] =>
   [...cluster.nodes.values()].map((node) => node.status()).filter(({ id, role }) => id !== self && role !== 'stopped')
 
-/** The page of a node that can ask the others. */
+/** Requests the page of a node that can poll the other members. */
 const pageOf = (cluster: TestCluster, id: string) => look(cluster.node(id), { others: othersIn(cluster, id) })
 
 describe('status page content', () => {
@@ -112,7 +112,7 @@ describe('escaping untrusted text', () => {
     expect(body).not.toMatch(/<img/)
     expect(body).not.toContain('\u202e')
     expect(body).toContain('\\u202e&amp;amp;')
-    // In places that a browser reads as text, and in attributes.
+    // Both in text nodes and in attributes.
     expect(body.split('&lt;script&gt;alert(1)&lt;/script&gt;').length).toBeGreaterThan(10)
   })
 })
@@ -290,7 +290,7 @@ test('statusPage rejects invalid arguments', () => {
 
 type Path = readonly string[]
 
-/** Of each part of a value. */
+/** Returns the path of every nested property of `value`. */
 function pathsOf(value: unknown): readonly Path[] {
   if (typeof value !== 'object' || value === null) return []
   return Object.entries(value).flatMap(([name, part]) => [[name], ...pathsOf(part).map((path) => [name, ...path])])

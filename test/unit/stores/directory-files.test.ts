@@ -1,4 +1,4 @@
-// How a write of the append-only log becomes durable on each system: by the flag of the file, or by a sync of its own (H79).
+// How a WAL write is made durable on each platform: with O_DSYNC, or with an explicit fdatasync (H79).
 import fs, { constants } from 'node:fs'
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
@@ -12,7 +12,7 @@ afterEach(() => {
   syncBuiltinESMExports()
 })
 
-/** The module as it is on that system: it looks at the platform once, when it is loaded. */
+/** Loads the module as if on `platform`. It reads the platform once, at load time. */
 async function loadedOn(platform: string): Promise<typeof import('../../../src/stores/wal/directory-files.js')> {
   vi.stubGlobal('process', Object.create(process, { platform: { value: platform } }))
   const { href } = new URL(`../../../src/stores/wal/directory-files.ts?on=${platform}`, import.meta.url)
