@@ -1,6 +1,6 @@
-// `openCluster`: creates this process's node and the layer on top of it, and reports what it waits for. Resolves when
-// the node runs, which is before there is a leader: the processes of a new cluster wait for each other, and a
-// supervisor may start them one by one.
+// `openCluster`: creates this process's node and the cluster layer on top of it, and logs what startup is waiting for.
+// It resolves once the node is running, before there is a leader, because the processes of a new cluster wait for each
+// other and a supervisor may start them one at a time.
 import { isRaftError, RaftError } from '../errors.js'
 import { combine, consoleLogger, RaftNode } from '../index.js'
 import type { Logger } from '../interfaces/logger.js'
@@ -24,16 +24,16 @@ import { ClusterState } from './state/cluster-state.js'
 import type { Cluster } from './types.js'
 import { StartupLogger } from './startup/startup-logger.js'
 
-/** The state of the layer, alongside the application's states. */
+/** Name of the cluster layer's state machine, which is combined with the application's states. */
 const PART = 'cluster'
 /** Set by queues/thread-program.ts. */
 const IN_JOB_THREAD = Symbol.for('helios-raft/job thread')
 
 /**
  * Makes this process part of a cluster. Resolves once the node is running and listening. Later calls wait, up to their
- * deadline, until the cluster answers. If the node fails permanently, for instance because its disk is full, everything
+ * deadline, until the cluster responds. If the node fails permanently, for instance because its disk is full, everything
  * this process holds is aborted, and the error is thrown as an uncaught exception unless `node` has a `fatal` listener.
- * @throws RaftError RAFT_INVALID_OPTION; RAFT_LOCKED if this process has the folder open already, or another one keeps it for `aliveMs`; and
+ * @throws RaftError RAFT_INVALID_OPTION; RAFT_LOCKED if this process already has the folder open, or another process keeps it for `aliveMs`; and
  *   as `start` of a RaftNode
  * @example
  * import { MemoryNetwork, memoryStorage } from 'helios-raft'
@@ -59,7 +59,7 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
   try {
     return await begin(resolved, logger, waits)
   } catch (error) {
-    // It may listen already, and only a node that has started closes it.
+    // The transport may already be listening, and only a started node would close it.
     await resolved.transport.stop()
     throw error
   }
@@ -94,7 +94,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: St
     if (disk === null || !isRaftError(error, 'RAFT_CORRUPTION')) throw error
     const aside = await disk.setAside(error, place)
     if (wasRestored() && Object.keys(states).length > 0) throw startAgain(error, aside)
-    // Stores are opened before the transport is started, so that one is still unused.
+    // The stores are opened before the transport starts, so the transport is still unused and can be reused.
     return begin({ ...resolved, storage: walStorage({ directory: disk.folder }) }, logger, waits)
   }
   await disk?.afterStart(node, place, logger)
@@ -111,7 +111,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: St
   return cluster
 }
 
-/** What the node needs to find its cluster, or to create one. */
+/** Returns the node options for joining or bootstrapping the cluster. */
 export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<RaftNodeOptions>> {
   const { id, entrance, tags, storage, transport, node } = options
   // Every process joins without a vote. The leader decides who gets one.
@@ -119,7 +119,7 @@ export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<
   const common = { id, ...storage, transport, joinAs }
   if (typeof entrance === 'object' && 'members' in entrance) {
     const bootstrap = Object.entries(entrance.members).map(([member, address]) => {
-      // So that founders with default settings need no entry for them.
+      // Preset the default tags, so that initial members with default settings need no log entry to set them.
       return {
         id: member,
         address,
@@ -127,7 +127,7 @@ export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<
       }
     })
     const others = [...bootstrap.flatMap((member) => (member.id === id ? [] : member.address)), ...options.join]
-    // Asked if the disk of this process was lost after the cluster was created, or if it was forgotten.
+    // These addresses are used to rejoin if this process lost its disk after bootstrap, or was removed while offline.
     const join = transport.whoIsAt === undefined || others.length === 0 ? undefined : others
     return { ...common, bootstrap, join }
   }
@@ -136,7 +136,7 @@ export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<
   return { ...common, join: entrance.join, addresses: { ...node.addresses, [id]: address } }
 }
 
-/** Where the others reach this process, if not configured: where it listens. */
+/** Returns the address to advertise when none is configured: the listen address. */
 async function ownAddress({ id, transport }: ResolvedClusterOptions): Promise<string> {
   // Other transports may find nodes by their ids.
   if (!isTcp(transport)) return typeof transport.address === 'string' ? transport.address : id
@@ -146,12 +146,18 @@ async function ownAddress({ id, transport }: ResolvedClusterOptions): Promise<st
   return refuse(`this process listens on ${address}, and the others have to know where that is: give ${example}`)
 }
 
-/** By its shape, since it may come from another copy of the library. A transport of the application may have a `listen` that means something else. */
+/**
+ * Detects a TCP transport by duck typing, since it may come from another copy of the library. Checks several
+ * properties, because a custom transport may have an unrelated `listen`.
+ */
 function isTcp(transport: Transport): transport is TcpTransport {
   return 'listen' in transport && 'isInsecure' in transport && 'counters' in transport
 }
 
-/** Others may join a process that is alone: they need its address, and it tolerates no failure until then. */
+/**
+ * Logs the address of a single-process cluster: other processes need it to join, and until they do, no failure is
+ * tolerated.
+ */
 function sayWhere(node: RaftNode, logger: Logger): void {
   const { configuration, address } = node.status()
   if (configuration.members.length > 1) return
@@ -162,7 +168,10 @@ function sayWhere(node: RaftNode, logger: Logger): void {
   )
 }
 
-/** Like an error event without a listener: a process that keeps running without its cluster does harm silently. */
+/**
+ * Throws like an `error` event without a listener, because a process that keeps running without its cluster fails
+ * silently.
+ */
 function throwUncaught(error: RaftError): void {
   queueMicrotask(() => {
     throw error

@@ -14,14 +14,14 @@ export interface ClusterOptions {
    */
   id?: string | undefined
   /**
-   * The processes that create the cluster, as ids with their addresses. Use the same list on all of them. An existing
+   * The initial members that bootstrap the cluster, as ids with their addresses. Use the same list on all of them. An existing
    * cluster keeps its own list; only the addresses are still used.
    * @defaultValue this process alone, and others join it later
    */
   members?: Readonly<Record<string, string>> | undefined
   /**
-   * The address of any member of a running cluster, or several addresses. A process that is not in `members` asks there
-   * to be added. A host name is tried at all its addresses.
+   * The address of any member of a running cluster, or several addresses. A process that is not in `members` contacts
+   * them to join. A host name is tried at all of its addresses.
    */
   join?: string | readonly string[] | undefined
   /**
@@ -29,9 +29,9 @@ export interface ClusterOptions {
    * the data in memory and never votes.
    */
   directory?: string | undefined
-  /** Replaces `directory`, such as `memoryStorage()` in a test. */
+  /** Custom storage to use instead of `directory`, such as `memoryStorage()` in a test. */
   storage?: RaftStorage | undefined
-  /** Replaces TCP, such as `new MemoryNetwork().transport(id)` in a test. */
+  /** Custom transport to use instead of TCP, such as `new MemoryNetwork().transport(id)` in a test. */
   transport?: Transport | undefined
   /**
    * `host:port` to listen on. Given a host name, it listens on all interfaces, and the others reach it by that name.
@@ -43,7 +43,7 @@ export interface ClusterOptions {
   /** Certificates for both ends of each connection. @defaultValue none */
   tls?: TcpTlsOptions | undefined
   /**
-   * A secret that all processes share and nobody else knows: at least 16 characters. Any address other than loopback
+   * A secret shared by all processes, at least 16 characters long. Any address other than loopback
    * requires this or `tls`.
    * @defaultValue none
    */
@@ -63,7 +63,8 @@ export interface ClusterOptions {
    */
   zone?: string | undefined
   /**
-   * A leader hands over to a voter set to `rather`, and a leader set to `seldom` hands over to any other voter.
+   * Leadership preference. A leader transfers leadership to a voter set to `prefer`, and a leader set to `avoid`
+   * transfers it to any other voter.
    * @defaultValue no preference
    */
   leads?: 'rather' | 'seldom' | undefined
@@ -78,7 +79,8 @@ export interface ClusterOptions {
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- each has commands and results of its own
   states?: Readonly<Record<string, StateMachine<any, any>>> | undefined
   /**
-   * How long a process may be silent before what it holds is released, ms. Use the same value on every process.
+   * How long a process may miss its heartbeats before its locks, roles and jobs are released, ms. Use the same value on
+   * every process.
    * @defaultValue 10,000
    */
   aliveMs?: number | undefined

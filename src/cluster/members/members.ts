@@ -1,5 +1,5 @@
-// The entry point of this folder: the members of a cluster manage their own membership. `RaftNode` alone changes
-// nobody's vote, because there an operator may know more.
+// Entry point of this folder, which lets the members of a cluster manage their own membership. A plain `RaftNode` never
+// changes votes by itself, because there an operator may know better.
 import { RaftError } from '../../errors.js'
 import type { Engine } from '../engine/engine.js'
 import type { Health } from '../types.js'
@@ -10,21 +10,21 @@ import { MemberMonitor } from './monitor.js'
 import { SelfRegistration } from './self-registration.js'
 import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 
-/** Create it before the node starts, so that it sees every entry. */
+/** Create this before the node starts, so that it sees every entry. */
 export class Members {
   readonly #monitor: MemberMonitor
   readonly #place: SelfRegistration
   #hasBeenSafe = false
 
-  /** @param founders - how many the option `members` has */
+  /** @param founders - the number of initial members in the `members` option */
   constructor(engine: Engine, tags: MemberTags = { votes: 'may' }, founders = 0) {
     this.#monitor = new MemberMonitor(engine, tags, founders)
     this.#place = new SelfRegistration(this.#monitor)
   }
 
   /**
-   * Call after the node has started. Management continues while the process closes: it may have to give its own vote
-   * away.
+   * Starts membership management. Call it after the node has started. It keeps running while the process closes,
+   * because the process may have to give up its own vote.
    */
   begin(): void {
     this.#monitor.engine.node.onLeadership(({ signal }) => new Autopilot(this.#monitor, signal).run())
@@ -37,14 +37,15 @@ export class Members {
     const { status, wanted } = look
     const isInside = presence.isAlive(status.id)
     const health = healthOf(look, isInside)
-    // It stays so. If readiness fell with each loss, one dead process would take all the others out of their service.
+    // Readiness latches once reached. If it dropped with each failure, one dead process would take all the others out
+    // of service.
     const isSafe = health.bears > 0 || health.voters < 3 || tags.votes !== 'may'
     this.#hasBeenSafe ||= status.ready && status.quorumOk && isInside && isSafe
-    // By its signs of life, which outlast a change of the leader.
+    // Use the lease, which is based on heartbeats and survives a leader change.
     return { ...health, wanted, ready: this.#hasBeenSafe && engine.liveness.lease.isValid }
   }
 
-  /** @throws RaftError if the others could not continue without this process */
+  /** @throws RaftError if the cluster could not continue without this process */
   checkLeave(): void {
     const { status, seen } = this.#monitor.view()
     const others = seen.filter(({ id }) => id !== status.id)
@@ -62,7 +63,11 @@ export class Members {
     throw new RaftError('RAFT_INVALID_CONFIGURATION', text)
   }
 
-  /** After the engine has closed, and before the node stops. @throws RaftError if this process was to leave, and is still a member */
+  /**
+   * Hands over this process's vote, or leaves the cluster. Call it after the engine has closed and before the node
+   * stops.
+   * @throws RaftError if this process was supposed to leave and is still a member
+   */
   close(leaves: boolean): Promise<void> {
     return leaves ? this.#place.leave() : this.#place.sayGoodbye()
   }

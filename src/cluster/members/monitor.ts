@@ -1,5 +1,5 @@
-// What the modules of this folder share: the members as this process sees them, how many should vote, and a way to wait
-// for news of them.
+// State shared by the modules of this folder: this process's view of the members, the target number of voters, and a
+// way to wait for membership events.
 import type { Configuration } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { RaftStatus } from '../../node/driver/status.js'
@@ -9,23 +9,23 @@ import { type MemberTags, tagsOf } from '../../node/rules/member-tags.js'
 import { Presence } from './presence.js'
 import { type MemberHealth, seenBy, votersIn } from './member-health.js'
 
-/** With three, a cluster that was scaled to five would tolerate one failure instead of two. */
+/** Five, because with three voters a cluster scaled to five would tolerate one failure instead of two. */
 const DEFAULT_VOTERS = 5
-/** Time alone also changes the view: number of checks per `aliveMs`. */
+/** Number of polls per `aliveMs`. Polling is needed because the view also changes as time passes. */
 const LOOKS = 10
 
 export interface MembersView {
   readonly status: RaftStatus
   readonly seen: readonly MemberHealth[]
-  /** While votes move, the voters from before: they need a majority too. Else empty. */
+  /** During joint consensus, the old voters, who also need a quorum. Otherwise empty. */
   readonly outgoing: readonly MemberHealth[]
-  /** How many votes there should be, by the options of the leader. */
+  /** Target number of voters, according to the leader's options. */
   readonly wanted: number
 }
 
 export class MemberMonitor {
   readonly engine: Engine
-  /** Those of this process. */
+  /** This process's member tags. */
   readonly tags: MemberTags
   readonly presence: Presence
   readonly #founders: number
@@ -34,7 +34,7 @@ export class MemberMonitor {
   #leadsSince = 0
   #committed: Configuration | null = null
 
-  /** @param founders - how many the option `members` has */
+  /** @param founders - the number of initial members in the `members` option */
   constructor(engine: Engine, tags: MemberTags, founders: number) {
     const { node, state, clock } = engine
     this.engine = engine
@@ -52,7 +52,10 @@ export class MemberMonitor {
     })
   }
 
-  /** @param by - `log` on a leader, too: one that was elected a moment ago has not heard how far its peers are */
+  /**
+   * @param by - `log` uses only the heartbeats in the log, even on a leader: a newly elected leader doesn't know its
+   * peers' progress yet
+   */
   view(by: 'peers' | 'log' = 'peers'): MembersView {
     const { node, clock, aliveMs } = this.engine
     const status = node.status()
@@ -61,19 +64,25 @@ export class MemberMonitor {
     const { members, votersOutgoing } = status.configuration
     const [seen, outgoing] = [seenBy(members, sight), seenBy(votersOutgoing, sight)]
     const given = node.isLeader || status.leader === null ? this.tags.voters : tagsOf(status.leader)?.voters
-    // Unless somebody names a number, no voter loses its vote to it.
+    // Without an explicit `voters` option, the default never demotes an existing voter.
     const usual = Math.max(DEFAULT_VOTERS, this.#founders, seen.filter(({ votes }) => votes).length)
     return { status, seen, outgoing, wanted: given ?? usual + 1 - (usual % 2) }
   }
 
-  /** Until the last entry of a change is committed, others may lack it, and need a majority of the old voters to elect a leader. */
+  /**
+   * Returns whether a change of voters is in progress. Until its last entry is committed, other members may lack that
+   * entry and need a quorum of the old voters to elect a leader.
+   */
   areVotesMoving({ configuration }: RaftStatus): boolean {
     const committed = this.#committed ?? configuration
     const isJoint = [configuration, committed].some(({ votersOutgoing }) => votersOutgoing.length > 0)
     return isJoint || votersIn(configuration).join() !== votersIn(committed).join()
   }
 
-  /** Resolves when a process has come or closed, or members or leader have changed; else after a while, or when the signal aborts. */
+  /**
+   * Resolves when a process registers or closes, when the members or the leader change, after the poll interval, or
+   * when the signal aborts.
+   */
   async nextChange(signal: AbortSignal): Promise<void> {
     const before = this.#changes
     const wait = { what: 'news of the members', timeoutMs: this.engine.aliveMs / LOOKS, signal }
@@ -86,7 +95,7 @@ export class MemberMonitor {
   }
 }
 
-/** Whether a change was refused only because the leader is busy with another one, or with a hand-over. */
+/** Returns whether a change was rejected only because another change or a leadership transfer is in progress. */
 export function isBusy(error: unknown): boolean {
   return isRaftError(error, 'RAFT_CONFIGURATION_PENDING') || isRaftError(error, 'RAFT_TRANSFERRING')
 }

@@ -1,21 +1,21 @@
-// When each process was last heard, and whether it has closed, as this node has seen it in the log. Every node knows
-// that, so a new leader doesn't start from scratch, and a follower can tell who is there. Nothing of it is replicated,
-// and safety never depends on it.
+// Tracks each process's last heartbeat and whether it has closed, as observed in the log by this node. Every node
+// tracks this, so a new leader doesn't start from scratch and a follower knows which processes are alive. None of it is
+// replicated, and safety never depends on it.
 import type { Clock } from '../../interfaces/clock.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import type { ClusterState } from '../state/cluster-state.js'
 
-/** Far more than a cluster has members. */
+/** Maximum number of ids tracked; far more than any cluster has members. */
 const MAX_REMEMBERED = 1_024
 
 export class Presence {
   readonly #state: ClusterState
   readonly #clock: Clock
   readonly #last = new BoundedMap<string, { readonly at: number; readonly hasClosed: boolean }>(MAX_REMEMBERED)
-  /** What came before is not known. */
+  /** Time at which tracking began. Nothing is known about earlier heartbeats. */
   #since: number
 
-  /** @param onChange - a process has come or closed */
+  /** @param onChange - called when a process registers or closes */
   constructor(state: ClusterState, clock: Clock, onChange: () => void) {
     this.#state = state
     this.#clock = clock
@@ -36,7 +36,10 @@ export class Presence {
     })
   }
 
-  /** It has said hello, which it does when it has caught up, and has neither closed nor been declared dead. */
+  /**
+   * Returns whether the process is registered (it sends `hello` once it has caught up) and has neither closed nor been
+   * declared dead.
+   */
   isAlive(id: string): boolean {
     return this.#state.processes.of(id) !== undefined
   }
@@ -45,7 +48,7 @@ export class Presence {
     return this.#last.get(id)?.hasClosed ?? false
   }
 
-  /** At least this long, ms. */
+  /** Returns a lower bound on the time since the process's last heartbeat, in ms. */
   silentMs(id: string): number {
     return this.#clock.now() - (this.#last.get(id)?.at ?? this.#since)
   }

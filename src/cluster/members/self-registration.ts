@@ -1,5 +1,5 @@
-// Maintains a process's own membership: rejoins if it was forgotten, keeps its marks current, and hands over its vote
-// before it ends.
+// Maintains a process's own membership: rejoins if it was removed while offline, keeps its member tags current, and
+// hands over its vote before it exits.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { lastWordOf } from './health.js'
@@ -7,18 +7,24 @@ import { hasTags, tagsOf, withTags } from '../../node/rules/member-tags.js'
 import { isBusy, type MembersView, type MemberMonitor } from './monitor.js'
 import type { MemberHealth } from './member-health.js'
 
-/** How long a process that closes waits for others to take its vote, ms: a machine that goes down can't be held up. */
+/**
+ * How long a closing process waits for another to take over its vote, in ms. Kept short, because a machine shutdown
+ * can't be delayed.
+ */
 const GOODBYE_MS = 2_000
-/** The same for one that leaves for good, and wants to know that it is out. */
+/** How long a process that leaves permanently waits for its removal to be confirmed, in ms. */
 const LEAVE_MS = 5_000
-/** How long the other voters have to show that they run, in `aliveMs`. */
+/** How long the other voters have to prove that they are running, as a fraction of `aliveMs`. */
 const COUNT = 0.05
 
 export class SelfRegistration {
   readonly #monitor: MemberMonitor
-  /** Removed deliberately, not because it was silent. It then stays out until its next start. */
+  /**
+   * Whether this process was removed deliberately rather than for being silent. It then doesn't rejoin until its next
+   * start.
+   */
   #wasRemoved = false
-  /** It had no vote when it began to close. */
+  /** Whether this process was a non-voter when it began to close. */
   #wasSpare = false
   #lastHeardLeaderAt: number
 
@@ -29,7 +35,7 @@ export class SelfRegistration {
     liveness.closeSignal.addEventListener('abort', () => (this.#wasSpare = node.status().suffrage !== 'voter'))
   }
 
-  /** Until the life of this process is over. */
+  /** Keeps this process's membership up to date until it closes. */
   async keep(): Promise<void> {
     const { node, liveness, logger, aliveMs } = this.#monitor.engine
     while (!liveness.isClosed) {
@@ -43,11 +49,11 @@ export class SelfRegistration {
     }
   }
 
-  /** After the others were told that this process has closed. Never rejects. */
+  /** Hands over this process's vote. Call it after the `bye` command was sent. Never rejects. */
   async sayGoodbye(): Promise<void> {
     const { tags, engine, presence } = this.#monitor
     const { node, logger } = engine
-    // The others could not be told, so they won't hear any more either.
+    // The `bye` command didn't get through, so further commands won't either.
     if (!presence.hasClosed(node.id)) return
     await this.#within(GOODBYE_MS, async (signal) => {
       if (tags.votes === 'diskless') await this.#remove(signal)
@@ -58,7 +64,11 @@ export class SelfRegistration {
     if (lastWord !== null) logger.warn({ node: node.id }, lastWord)
   }
 
-  /** In place of the goodbye. Without a spare the vote goes, too. @throws RaftError if this process is still a member */
+  /**
+   * Leaves the cluster permanently; used instead of a normal close. If there is no spare, the cluster ends up with one
+   * voter fewer.
+   * @throws RaftError if this process is still a member
+   */
   async leave(): Promise<void> {
     await this.#within(GOODBYE_MS, (signal) => this.#passVoteOn(signal)).catch(() => {})
     await this.#within(LEAVE_MS, (signal) => this.#remove(signal)).catch((error: unknown) => {
@@ -74,32 +84,32 @@ export class SelfRegistration {
     const { node, clock, liveness, aliveMs } = engine
     if (status.configuration.members.length === 0) return
     const own = status.configuration.members.find(({ id }) => id === node.id)
-    // The leader forgets only those that hold nothing any more.
+    // The autopilot removes only members whose lease has expired, so a removal during a valid lease was deliberate.
     this.#wasRemoved = own === undefined && (this.#wasRemoved || liveness.lease.isValid)
     if (status.quorumOk) this.#lastHeardLeaderAt = clock.now()
-    // Nobody tells a process that it was forgotten while it was away. Asking is harmless if it is still a member.
+    // A process isn't notified if it was removed while offline. Asking to rejoin is harmless if it is still a member.
     const mayBeForgotten = own === undefined || clock.now() - this.#lastHeardLeaderAt >= aliveMs / 10
     if (mayBeForgotten && !this.#wasRemoved) node.rejoin()
     if (own === undefined || !status.ready) return
     if (!hasTags(own, tags)) await node.updateMember(node.id, { metadata: withTags(tags, own.metadata) }, call)
     else if (own.suffrage === 'voter' && tags.votes !== 'may') await node.demote(node.id, call)
     else if (own.suffrage === 'learner' && tags.votes === 'may' && !isCaredFor(status)) {
-      // An older release gives a vote only to a process that asks for one.
+      // A leader on an older release promotes a process only if the process asks.
       if (seen.filter(({ votes }) => votes).length < wanted) await node.promote(node.id, call)
     }
   }
 
-  /** Waits as long as this process votes and the leader has a better set of voters to go to. */
+  /** Waits while this process is a voter and the leader has a better set of voters to switch to. */
   async #passVoteOn(signal: AbortSignal): Promise<void> {
     const { engine, tags, presence } = this.#monitor
     const { rules } = engine
     const { status: first } = this.#monitor.view()
-    // While a leader is elected no sign of life gets into the log, and a spare only seems to fall silent.
+    // During an election no heartbeat reaches the log, so a healthy spare would wrongly appear silent.
     const fit = new Set(this.#monitor.view('log').seen.flatMap(({ id, isHealthy }) => (isHealthy ? id : [])))
     const hopeful = (one: MemberHealth): MemberHealth =>
       fit.has(one.id) && presence.isAlive(one.id) ? { ...one, isResponsive: true, isHealthy: true } : one
     if (tags.votes !== 'may' || (first.leader !== null && !isCaredFor(first))) return
-    // The leader may have given this spare a vote just before it heard of the close. That change precedes this entry in
+    // The leader may have promoted this spare just before it learned of the close. That change precedes this tick in
     // the log.
     if (first.suffrage === 'learner') await engine.tick({ signal })
     while (!signal.aborted) {
@@ -110,7 +120,10 @@ export class SelfRegistration {
     }
   }
 
-  /** A process that was alone may have given this one a vote just before it heard of the close, and could write nothing without it. */
+  /**
+   * Demotes this process if it is one of two voters. A sole voter may have promoted it just before learning of the
+   * close, and couldn't commit anything without it.
+   */
   async #giveSecondVoteBack(signal: AbortSignal): Promise<void> {
     const { node } = this.#monitor.engine
     const isOneOfTwo = (): boolean => {
@@ -126,7 +139,10 @@ export class SelfRegistration {
     await this.#change(isMember, () => node.removeMember(node.id, { signal }), signal)
   }
 
-  /** The members, or none without a majority. A follower would notice a killed voter too late, so it asks how many have its last entry. */
+  /**
+   * Returns the members' health, or an empty list without a quorum. A follower would notice a killed voter too late, so
+   * this counts the replicas of its last applied entry.
+   */
   async #countVoters(): Promise<readonly MemberHealth[]> {
     const { engine, presence } = this.#monitor
     const { node, aliveMs } = engine
@@ -144,7 +160,10 @@ export class SelfRegistration {
     return seen.map((one) => (down.includes(one) ? { ...one, isResponsive: false } : one))
   }
 
-  /** Many processes may go at once, and the cluster makes one change at a time. */
+  /**
+   * Requests a membership change and retries while the leader is busy: many processes may leave concurrently, but the
+   * cluster makes one change at a time.
+   */
   async #change(isDue: () => boolean, ask: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
     while (isDue()) {
       try {

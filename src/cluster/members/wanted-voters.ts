@@ -1,19 +1,22 @@
-// Who should vote, as a pure function. It tries every set that differs from the present one by at most two voters out and two in, or by
-// all that are gone, and takes the best by one order.
-// Nothing changes unless a set is better, so votes can't move in a circle.
+// Chooses the voters, as a pure function. It scores every set that differs from the current one by at most two removals
+// and two additions, or by replacing all voters that are gone, and picks the best. Only a strictly better set causes a
+// change, so the choice can't oscillate.
 import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
 
 type Some = readonly MemberHealth[]
 
-/** More spares than this add no better set, only work. */
+/** Maximum number of spares considered. More would add work without producing a better set. */
 const MOST_SPARES = 9
-/** The cluster never shrinks below this by itself: the last voter's machine may not return, and two whole copies would be worthless. */
+/**
+ * The cluster never shrinks below this many voters automatically: the last voter's machine might not return, and the
+ * two intact replicas would then be useless.
+ */
 const FEWEST_VOTERS = 3
 
 /**
- * The ids of those who should vote; null if all stays as it is.
- * @param wanted - how many votes there should be: an odd number
+ * Returns the ids of the members that should vote, or null if nothing should change.
+ * @param wanted - the target number of voters, an odd number
  */
 export function wantedVoters(seen: readonly MemberHealth[], wanted: number): readonly string[] | null {
   const voters = seen.filter(({ votes }) => votes)
@@ -27,8 +30,8 @@ export function wantedVoters(seen: readonly MemberHealth[], wanted: number): rea
 }
 
 /**
- * The voters to remove and to add. When a whole deployment closes at once, nothing less than all of them may leave a
- * majority.
+ * Returns the candidate changes, as voters to remove and spares to add. When a whole deployment closes together, only
+ * replacing all of its voters may preserve a quorum.
  */
 function exchangesOf(
   voters: readonly MemberHealth[],
@@ -40,7 +43,10 @@ function exchangesOf(
   return [...small, [gone, spares.slice(0, gone.length)]]
 }
 
-/** The youngest first, because a deployment stops the old ones next; but one of each zone before a second of any. */
+/**
+ * Returns the eligible spares, newest first, because a deployment stops the old ones next. One spare from each zone
+ * precedes a second from any zone.
+ */
 function sparesAmong(seen: readonly MemberHealth[]): readonly MemberHealth[] {
   const spares = seen.filter(
     ({ votes, tags, isHealthy, isGone }) => !votes && tags?.votes === 'may' && isHealthy && !isGone,
@@ -51,14 +57,17 @@ function sparesAmong(seen: readonly MemberHealth[]): readonly MemberHealth[] {
   return youngestFirst.toSorted((one, other) => placeInZone(one) - placeInZone(other)).slice(0, MOST_SPARES)
 }
 
-/** Compared number by number; more is better. A voter that is silent and not gone yet counts: it probably restarts. */
+/**
+ * Scores a set of voters. Scores compare lexicographically, and higher is better. A voter that is silent but not yet
+ * gone still counts, because it is probably restarting.
+ */
 function scoreOf(set: readonly MemberHealth[], wanted: number): readonly number[] {
   const staying = set.filter(stays)
   const inOneZone = Math.max(0, ...staying.map((one) => staying.filter((other) => isNear(one, other)).length))
   const hasZones = staying.some((voter) => zoneOf(voter) !== undefined)
   return [
     Math.min(failureTolerance(set, stays), mostLosses(wanted)),
-    // What is acknowledged should be on two disks.
+    // Acknowledged writes should be on at least two disks.
     Math.min(staying.length, wanted, 2),
     Number(set.length < FEWEST_VOTERS || set.length % 2 === 1),
     -Math.max(0, set.length - wanted),
@@ -76,13 +85,13 @@ interface Exchange {
 }
 
 function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
-  // By those who answer now, too: it may be the healthy ones that would go.
+  // Also check against the members that respond right now, because the change might remove the healthy ones.
   const bearsNow = (some: readonly MemberHealth[]): number => failureTolerance(some, ({ isResponsive }) => isResponsive)
   if (bearsNow(set) < Math.max(0, Math.min(bearsNow(voters), mostLosses(wanted)))) return false
   const lost = voters.length - set.length
   if (lost <= 0) return lost === 0 || set.length <= wanted
-  // Votes that nobody takes over: those beyond the number that is wanted, or of voters without whom the cluster
-  // tolerates more failures.
+  // Voters may be removed without replacement only if they exceed the target, or if removing them improves fault
+  // tolerance.
   if (set.length >= wanted) return true
   const bearsMore = failureTolerance(set, stays) > failureTolerance(voters, stays)
   return bearsMore && set.length >= FEWEST_VOTERS && out.filter(({ isLongGone }) => isLongGone).length >= lost
@@ -100,7 +109,7 @@ function zoneOf({ tags }: MemberHealth): string | undefined {
   return tags?.zone
 }
 
-/** A process without a zone fails alone. */
+/** Returns whether two members share a failure domain. A process without a zone is its own failure domain. */
 function isNear(one: MemberHealth, other: MemberHealth): boolean {
   return one === other || (zoneOf(one) !== undefined && zoneOf(one) === zoneOf(other))
 }

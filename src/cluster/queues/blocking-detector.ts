@@ -1,4 +1,5 @@
-// Notices a job that blocks the event loop. Its process sends no sign of life meanwhile, so it loses all that it holds.
+// Detects a job that blocks the event loop. A blocked process sends no heartbeats, so it loses its locks, roles and
+// jobs.
 import type { Timer } from '../../interfaces/clock.js'
 import { LogThrottle } from '../../node/platform/logger.js'
 import type { Engine } from '../engine/engine.js'
@@ -26,8 +27,8 @@ export class BlockingDetector {
   }
 
   /**
-   * The same function, watched. A job that returns or ends right after the loop was blocked is the culprit; otherwise
-   * all running jobs are named.
+   * Wraps a job function with blocking detection. A job that returns or finishes right after a block is named as the
+   * culprit; otherwise all running jobs are named.
    */
   around(queue: string, work: RunJob<unknown, unknown>): RunJob<unknown, unknown> {
     return async (job) => {
@@ -61,7 +62,7 @@ export class BlockingDetector {
     const now = clock.now()
     const blockedMs = Math.round(now - this.#lookedAt)
     this.#lookedAt = now
-    // No timer checks after a close.
+    // After a close the timer no longer runs, so a long gap doesn't indicate blocking.
     if (blockedMs < aliveMs * TOO_LONG || liveness.isClosed) return
     const all = [...suspects]
     const [first] = all

@@ -1,4 +1,4 @@
-// Validates the arguments of queue calls, turns them into commands, and reports exceeded bounds.
+// Validates the arguments of queue calls, turns them into commands, and reports exceeded limits.
 import { encodePlain } from '../../codec/msgpack.js'
 import { RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
@@ -20,7 +20,7 @@ import type { AddOptions, JobOptions, ScheduleRule, WorkOptions } from './types.
 
 const JOB_OPTIONS = ['attempts', 'retryMs', 'timeoutMs', 'priority', 'group']
 const ADD_OPTIONS = ['id', 'inMs', ...JOB_OPTIONS]
-/** What other queues call it. */
+/** Maps option names from other queue libraries to their equivalents here. */
 const INSTEAD: ReadonlyMap<string, string> = new Map([
   ['delay', 'inMs'],
   ['jobId', 'id'],
@@ -30,7 +30,11 @@ const INSTEAD: ReadonlyMap<string, string> = new Map([
 ])
 const NOTHING = new Uint8Array(0)
 
-/** Empty for undefined. @param what - for errors. @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
+/**
+ * Encodes a value; undefined becomes zero bytes.
+ * @param what - description of the value, for error messages
+ * @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE
+ */
 export function bytesOf(what: string, value: unknown, most: number = QUEUE_LIMITS.valueBytes): Uint8Array {
   if (value === undefined) return NOTHING
   const wayOut = 'use a number, a text or an object literal in its place'
@@ -47,7 +51,7 @@ export function addCommandOf(
   options: AddOptions,
   ...more: readonly unknown[]
 ): AddCommand {
-  // `add(name, data)`, as other queues have it, would mistake the data for options.
+  // Reject the `add(name, data)` signature of other queue libraries, whose data would be mistaken for options.
   const isNamed =
     typeof data === 'string' && isOptions(options) && Object.keys(options).some((key) => !ADD_OPTIONS.includes(key))
   if (isNamed || more[0] !== undefined) {
@@ -77,7 +81,10 @@ function templateIn(queue: string, data: unknown, options: JobOptions): JobTempl
   return { data: bytesOf(`the data of a job of queue '${queue}'`, data), attempts, priority, group, ...times }
 }
 
-/** The interval in whole ms; undefined for a rule with `next`. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Returns the interval in whole ms, or undefined for a rule with `next`.
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
 export function intervalOf(rule: ScheduleRule): number | undefined {
   const use =
     "{ everyMs }, or for a cron pattern { next: (after) => new Cron('0 9 * * 1').nextRun(after) } with the package croner"
@@ -111,7 +118,10 @@ export function checkResultOptions(options: CallOptions): void {
   if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
 }
 
-/** The same call succeeds only when jobs have ended, or something was removed. */
+/**
+ * Returns the error for an exceeded queue limit. It isn't retryable, because the call can only succeed after jobs
+ * finish or something is removed.
+ */
 export function fullError(limit: FullQueues): RaftError {
   const { queues, schedules, openJobs, openBytes } = QUEUE_LIMITS
   const texts: Readonly<Record<FullQueues, string>> = {

@@ -1,4 +1,4 @@
-// What the queues of one process have in common: the link to the cluster, the workers, and those that wait for news.
+// State shared by all queues of one process: the link to the cluster, the workers and the job event listeners.
 import { availableParallelism } from 'node:os'
 import { checkFunction } from '../../option-checks.js'
 import type { Engine } from '../engine/engine.js'
@@ -14,7 +14,7 @@ import type { AddedJob, QueueSummary, RunJob, Working, WorkOptions } from './typ
 import { QueueWorker } from './worker.js'
 
 const AT_ONCE = 10
-/** Docker ends a process ten seconds after its SIGTERM. */
+/** Default of `closeMs`. Docker kills a process ten seconds after sending SIGTERM. */
 const CLOSE_MS = 5_000
 
 export class ClusterQueues {
@@ -38,7 +38,7 @@ export class ClusterQueues {
     events.on('restored', () => {
       for (const worker of this.#workers.values()) worker.lookAgain()
     })
-    // The node has failed, and nobody may call `close`.
+    // Clean up if the node fails, because the application may never call `close`.
     engine.liveness.closeSignal.addEventListener('abort', () => this.#isClosing || queueMicrotask(() => this.leave()))
   }
 
@@ -70,7 +70,7 @@ export class ClusterQueues {
     const threads = isUrl(run) ? new Threads(run, engine.clock) : null
     const { atOnceInAll, atOncePerGroup, closeMs = CLOSE_MS } = options
     const { atOnce = threads === null ? AT_ONCE : Math.max(1, availableParallelism() - 1) } = options
-    // Like a role requested after the close, it never starts.
+    // A worker created after the close never starts, like a role requested after the close.
     if (this.#isClosing || engine.liveness.isClosed) return workingOf(() => Promise.resolve())
     this.#lastWorker += 1
     const number = this.#lastWorker
@@ -85,21 +85,24 @@ export class ClusterQueues {
     return workingOf(() => worker.stop())
   }
 
-  /** The first step of a close: no job begins any more, and those that run get their time. Null if there is nothing to wait for. */
+  /**
+   * Stops starting jobs and gives running jobs time to finish. This is the first step of closing. Returns null if there
+   * is nothing to wait for.
+   */
   drain(): Promise<unknown> | null {
     this.#isClosing = true
     const all = [...this.#workers.values()]
     return all.some(({ isBusy }) => isBusy) ? Promise.all(all.map((worker) => worker.drain())) : null
   }
 
-  /** The last step: ends the threads. */
+  /** Terminates the worker threads. This is the last step of closing. */
   leave(): void {
     for (const worker of this.#workers.values()) worker.leave()
     this.#workers.clear()
   }
 }
 
-/** Its own process can't say so any more. */
+/** Logs a job that failed after too many stalls. The leader does this, because the job's own process no longer can. */
 function sayPutAside({ node, logger }: Engine, { queue, id, error }: Job): void {
   if (node.isLeader) logger.warn({ node: node.id, queue, job: id, reason: error?.message }, 'A job has failed')
 }
@@ -108,7 +111,7 @@ function workingOf(stop: () => Promise<void>): Working {
   return { stop, [Symbol.asyncDispose]: stop }
 }
 
-/** Also one of another realm, as in Jest. */
+/** Also accepts a URL from another realm, as in Jest. */
 function isUrl(value: unknown): value is URL {
   return typeof value === 'object' && typeof (value as Partial<URL> | null)?.href === 'string'
 }

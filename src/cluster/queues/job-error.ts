@@ -1,4 +1,4 @@
-// What a job throws, and what of it is kept.
+// The error class for jobs, and the conversion of a thrown value into a stored failure.
 import { toWellFormed } from '../../codec/plain-value.js'
 import type { RunEnd } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
@@ -25,7 +25,10 @@ export class JobError extends Error {
 
 const MESSAGE_CHARACTERS = 1_024
 
-/** By fields, because the error may come from another thread, or from another copy of this package. */
+/**
+ * Converts a thrown value to a failure. It reads fields instead of using `instanceof`, because the error may come from
+ * another thread or another copy of this package.
+ */
 export function failureOf(thrown: unknown): RunEnd & { readonly how: 'failed' } {
   try {
     const { stack, retry, message } = Object(thrown) as { stack?: unknown; retry?: unknown; message?: unknown }
@@ -36,12 +39,13 @@ export function failureOf(thrown: unknown): RunEnd & { readonly how: 'failed' } 
       isFinal: retry === false,
     }
   } catch {
-    // Such as an object without a prototype. Nobody would catch this error, and the job would run forever.
+    // For example, an object without a prototype can't be stringified. That error would go uncaught, and the job would
+    // stay running forever.
     return { how: 'failed', error: 'what it threw has no text', stack: '', isFinal: false }
   }
 }
 
-/** Half a character can't be stored, and cutting may leave one. */
+/** Truncates text and replaces any lone surrogate left by the cut, since those can't be stored. */
 function cut(text: string, characters: number): string {
   return toWellFormed(text.slice(0, characters))
 }

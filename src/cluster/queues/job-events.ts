@@ -1,4 +1,4 @@
-// Jobs as callers see them, and those in this process that wait to hear of one: `result` and `watch`.
+// Converts jobs to their public form, and notifies the local callers of `result` and `watch` of job changes.
 import { RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
@@ -8,7 +8,7 @@ import { type Job, sizeOf } from '../state/queues/job.js'
 import { checkResultOptions } from './checks.js'
 import type { JobInfo } from './types.js'
 
-/** What one watcher may leave unread. */
+/** Limits on the changes that one watcher may leave unread. */
 const UNREAD_CHANGES = 100_000
 const UNREAD_BYTES = 64 * 1024 * 1024
 
@@ -28,7 +28,10 @@ export function valueOf(kept: KeptBytes): unknown {
 
 export class JobEvents {
   readonly #engine: Engine
-  /** By the number of a job: how it ended, once it has, for each call of `result`. An ended job may be forgotten or replaced at once. */
+  /**
+   * Pending `result` calls, by job number. Each captures the final job itself, because a finished job may be evicted or
+   * replaced immediately.
+   */
   readonly #awaited = new Map<number, Set<{ end: Job | null | undefined }>>()
   readonly #watchers = new Map<string, Set<Watcher>>()
 
@@ -54,7 +57,7 @@ export class JobEvents {
     }
   }
 
-  /** @throws RaftError as `result` of an added job */
+  /** @throws RaftError, the same as `AddedJob.result` */
   async resultOf(name: JobName, options: CallOptions): Promise<unknown> {
     checkResultOptions(options)
     const what = `job '${name.id}' of queue '${name.queue}'`
@@ -75,7 +78,7 @@ export class JobEvents {
     throw new RaftError('RAFT_JOB_FAILED', `${what} has failed: ${message}`, { cause })
   }
 
-  /** It collects changes from this call on, not from its first `next`. */
+  /** Watches a queue. Changes are buffered from this call onward, not from the first `next`. */
   watch(queue: string, signal: AbortSignal | undefined): AsyncIterable<Info> {
     const { closeSignal } = this.#engine.liveness
     const watcher: Watcher = { unread: [], bytes: 0, isBehind: false, wake: () => {} }
@@ -92,7 +95,7 @@ export class JobEvents {
     for (const each of signals) watchAbort(each, end)
     if (signals.some(({ aborted }) => aborted)) end()
     const changes = this.#changesOf(watcher, { queue, isOver, end })
-    // A generator would make `return` wait for the next change.
+    // End the watcher first: a generator's own `return` would wait for the next change.
     const stop = (): Promise<IteratorResult<Info>> => {
       end()
       return changes.return(undefined)
@@ -117,7 +120,7 @@ export class JobEvents {
       }
       if (unread.length === 0) await new Promise<void>((resolve) => (watcher.wake = resolve))
     }
-    // The node of this process has failed.
+    // Throw if the iteration ended because this process's node failed.
     const reason = this.#engine.liveness.closeSignal.reason as RaftError | undefined
     if (reason?.cause !== undefined) throw reason
   }
@@ -133,7 +136,7 @@ export class JobEvents {
         : ', which is waiting'
   }
 
-  /** Null if it is gone; undefined while it hasn't ended. */
+  /** Returns the finished job, null if it no longer exists, or undefined if it hasn't finished. */
   #endOf({ queue, id, number }: JobName): Job | null | undefined {
     const job = this.#engine.state.parts.queues.table(queue)?.jobs.get(id)
     if (job?.number !== number || job.run?.recall === 'cancelled') return null

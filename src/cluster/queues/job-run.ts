@@ -1,5 +1,6 @@
-// One run of a job in this process: what its function is given, why its signal aborts, and how the run ended. The first reason to
-// abort decides the end, whatever the function does after it: one that returns early because it was told to has not done the job.
+// One run of a job in this process: the argument of the job function, its abort signal, and its outcome. The first
+// abort reason determines the outcome, whatever the function does afterwards, because a function that returns early on
+// abort has not done the job.
 import { RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Engine } from '../engine/engine.js'
@@ -11,7 +12,10 @@ import { failureOf } from './job-error.js'
 import { valueOf } from './job-events.js'
 import type { RunJob, RunningJob } from './types.js'
 
-/** A function that ignores its signal for this long isn't waited for any more, and a thread is ended, ms. */
+/**
+ * How long a job function may ignore its aborted signal before it is abandoned and its thread, if any, is terminated,
+ * in ms.
+ */
 export const IGNORED_MS = 5_000
 /** Minimum interval between two progress entries, ms. */
 const PROGRESS_MS = 200
@@ -20,7 +24,7 @@ export class JobRun {
   readonly job: Job
   readonly #run: Run
   readonly #engine: Engine
-  /** Made when the function asks for its signal, which costs more than all the rest of a run. */
+  /** Created lazily, when the job function reads its signal: it costs more than the rest of a run combined. */
   #controller: AbortController | null = null
   #aborted: { readonly reason: RaftError; readonly end: RunEnd } | null = null
   #until = Number.POSITIVE_INFINITY
@@ -35,7 +39,7 @@ export class JobRun {
     this.#run = run
   }
 
-  /** Call it while the lease is valid. Never rejects. */
+  /** Runs the job function and resolves with the outcome. Call this only while the lease is valid. Never rejects. */
   async perform(work: RunJob<unknown, unknown>): Promise<RunEnd> {
     const { liveness, clock } = this.#engine
     const forget = liveness.lease.hold((reason) =>
@@ -65,7 +69,7 @@ export class JobRun {
     this.#timer = liveness.isClosed ? null : clock.schedule(clock.now() + IGNORED_MS, () => this.#settle?.(end))
   }
 
-  /** The cluster is closed: nothing of this run keeps the program alive. */
+  /** Abandons the run after the cluster has closed, so that it doesn't keep the program alive. */
   leave(): void {
     this.#settle?.({ how: 'returned' })
   }
@@ -81,7 +85,7 @@ export class JobRun {
     try {
       return { how: 'done', result: result === undefined ? undefined : bytesOf('what the job returned', result) }
     } catch (error) {
-      // Its work is done: another attempt would do it twice, and fail alike.
+      // Don't retry: the work is done, so another attempt would repeat it and fail the same way.
       return { ...failureOf(error), isFinal: true }
     }
   }
@@ -130,7 +134,7 @@ export class JobRun {
     if (progress === null) return
     const { queue, id } = this.job
     const { process, token } = this.#run
-    // The next one, or the end of the run, tells more.
+    // Ignore errors: the next progress update or the run's outcome supersedes this one.
     this.#engine.proposeIn(process, 'queues', { type: 'progress', queue, id, token, progress }).catch(() => {})
   }
 }

@@ -1,5 +1,5 @@
-// How the queues of a process reach the cluster: not before every member can apply their commands, and again in each new life of the
-// process.
+// The queues' connection to the cluster. It holds commands back until every member can apply them, and repeats
+// registrations in each new incarnation of the process.
 import { isRaftError } from '../../errors.js'
 import type { Engine } from '../engine/engine.js'
 import { type AnswerOf, type CommandOf, QUEUES_WANTED } from '../state/cluster-state.js'
@@ -7,7 +7,7 @@ import type { Incarnation } from '../state/part.js'
 import { QUEUES_VERSION } from '../state/queues/limits.js'
 import { VersionGate } from '../engine/version-gate.js'
 
-/** The pause after a failure, ms. */
+/** Delay before retrying after a failure, in ms. */
 const RETRY_MS = 250
 const FOREVER = { timeoutMs: Number.POSITIVE_INFINITY }
 
@@ -20,14 +20,20 @@ export class QueueLink {
     this.#gate = new VersionGate(engine, { version: QUEUES_VERSION, wanted: QUEUES_WANTED, what: 'queues' })
   }
 
-  /** Applied once. @throws RaftError RAFT_VERSION, and as `propose` of the engine */
+  /**
+   * Proposes a command, which is applied only once.
+   * @throws RaftError RAFT_VERSION, and the errors of `Engine.propose`
+   */
   propose<Name extends 'queues' | 'writes'>(part: Name, command: CommandOf<Name>): Promise<AnswerOf<Name>> {
     if (this.#gate.isOpen) return this.engine.propose(part, command)
     const left = this.engine.deadline({})
     return this.#gate.opened(left).then(() => this.engine.propose(part, command, left()))
   }
 
-  /** Calls `begin` once in each life of this process, and again if it rejects, until the signal aborts or the cluster is closed. */
+  /**
+   * Calls `begin` once per incarnation of this process, and retries if it rejects, until the signal aborts or the
+   * cluster closes.
+   */
   async inEachLife(begin: (life: Incarnation) => Promise<unknown>, signal?: AbortSignal): Promise<void> {
     const { liveness, state, logger, node } = this.engine
     let isSaid = false

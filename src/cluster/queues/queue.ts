@@ -1,4 +1,4 @@
-// `cluster.queue(name)`: reads the state of its own node at once, and writes through the cluster.
+// `cluster.queue(name)`. Reads are synchronous and served from the local node's state; writes go through the log.
 import { checkCount, checkGivenKeys, checkMethods, oneOf, refuse, show } from '../../option-checks.js'
 import { withCallContext } from '../engine/call-errors.js'
 import { checkName } from '../engine/check-name.js'
@@ -10,7 +10,7 @@ import type { ClusterQueues } from './cluster-queues.js'
 import { dateAfter } from './schedule-rules.js'
 import type * as Public from './types.js'
 
-/** Leaves room for the time in the ids of its jobs. */
+/** Maximum length of a schedule's name. Leaves space for the due time in its job ids. */
 const SCHEDULE_NAME_LENGTH = 1_000
 const EMPTY = new QueueTable('')
 
@@ -74,7 +74,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     const declare = () => this.#propose({ type: 'schedule', queue: this.name, name, everyMs, ...template })
     if (everyMs !== undefined || !('next' in rule)) return void (await declare())
     const next = (after: Date) => rule.next(after)
-    // An invalid rule is reported here, not later in a log.
+    // Call the rule once now, so that an invalid rule throws here instead of being logged later.
     dateAfter(next, Math.floor(this.#queues.link.engine.clock.wallTime()))
     await this.#queues.rules.give({ queue: this.name, name }, next, declare)
   }

@@ -1,4 +1,5 @@
-// The rules with `next` that this process has given to schedules. The cluster asks one process for each date, and this answers.
+// The `next` rules of the schedules that this process has declared. The cluster asks one process for each due date, and
+// this module responds.
 import { reportError } from '../../node/platform/fallback-logger.js'
 import { refuse, show } from '../../option-checks.js'
 import { isDate } from '../../values.js'
@@ -6,7 +7,7 @@ import { MAX_SPAN_MS } from '../state/command-schema.js'
 import type { Schedule } from '../state/queues/queue-table.js'
 import type { QueueLink } from './queue-link.js'
 
-/** A rule that has thrown is asked again after that time, ms. */
+/** Delay before a rule that threw is called again, in ms. */
 const AGAIN_MS = 60_000
 
 type Next = (after: Date) => Date | null
@@ -14,11 +15,17 @@ type ScheduleName = Pick<Schedule, 'queue' | 'name'>
 
 interface Rule extends ScheduleName {
   readonly next: Next
-  /** The cluster has heard of it. Until then, the end of a schedule of its name is that of an earlier one. */
+  /**
+   * Whether the declaration has been applied. Until then, a removal of a schedule with this name refers to an earlier
+   * declaration.
+   */
   isHeard: boolean
 }
 
-/** Ms since 1970; undefined for no more runs. @throws what the rule throws, RaftError RAFT_INVALID_OPTION */
+/**
+ * Returns the rule's next date in ms since the epoch, or undefined if there are no more runs.
+ * @throws the rule's own errors, RaftError RAFT_INVALID_OPTION
+ */
 export function dateAfter(next: Next, after: number): number | undefined {
   const date: unknown = next(new Date(after))
   if (date === null) return undefined
@@ -37,7 +44,7 @@ export class ScheduleRules {
   constructor(link: QueueLink) {
     this.#link = link
     const { events } = link.engine.state
-    // Not inside of `apply`.
+    // Defer, so that the application's rule doesn't run inside `apply`.
     events.on('undated', (schedule) => queueMicrotask(() => void this.#answer(schedule)))
     events.on('unruled', (schedule) => {
       if (this.#rules.get(keyOf(schedule))?.isHeard) this.#rules.delete(keyOf(schedule))
@@ -47,7 +54,7 @@ export class ScheduleRules {
     })
   }
 
-  /** Keeps the rule for as long as the cluster may ask for it, which begins before `declare` has resolved. */
+  /** Registers the rule, then declares the schedule. The cluster may ask for a date before `declare` resolves. */
   async give(name: ScheduleName, next: Next, declare: () => Promise<unknown>): Promise<void> {
     const rule: Rule = { ...name, next, isHeard: false }
     this.#rules.set(keyOf(name), rule)

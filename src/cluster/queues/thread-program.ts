@@ -1,5 +1,6 @@
-// What a worker thread runs: it loads the module of the jobs, and runs one job at a time. It is text and no file, so that bundlers
-// can't leave it out, and it runs both as a module and as a script, since a thread inherits that choice.
+// The program of a worker thread: it loads the job module and runs one job at a time. It is a string rather than a file
+// so that bundlers can't drop it, and it works both as an ES module and as a script, because a thread inherits that
+// mode from its parent.
 
 export type ToThread =
   | {
@@ -25,13 +26,13 @@ export type FromThread =
 
 export interface ThreadData {
   readonly url: string
-  /** 1 once the signal of the run has aborted: a thread that computes reads no messages. */
+  /** Shared flag, set to 1 when the run's signal aborts. Needed because a CPU-bound thread doesn't read messages. */
   readonly aborted: Int32Array
 }
 
 /**
- * At most this many progress messages in that time, with the last one sent later: a tight loop would send more than the
- * event loop can read.
+ * Progress throttle: at most `messages` per `ms`, with the latest value sent afterwards. A tight loop would otherwise
+ * send more than the main event loop can read.
  */
 const PROGRESS = { messages: 20, ms: 100 }
 

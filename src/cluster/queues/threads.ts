@@ -1,6 +1,6 @@
-// Runs jobs in worker threads, one at a time in each, so that the node keeps running while they compute. Threads are
-// started as they are needed and then kept. One that fails, or ignores its signal, is ended, and the next job gets a
-// new one.
+// Runs jobs in worker threads, one job per thread at a time, so that CPU-bound jobs don't block the node. Threads are
+// started on demand and reused. A thread that fails or ignores its signal is terminated, and the next job gets a new
+// one.
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
@@ -17,7 +17,7 @@ export class Threads {
   readonly #all = new Set<Thread>()
   #idle: Thread[] = []
 
-  /** @throws RaftError RAFT_INVALID_OPTION: there is no such file */
+  /** @throws RaftError RAFT_INVALID_OPTION if the file doesn't exist */
   constructor(url: URL, clock: Clock) {
     if (url.protocol === 'file:' && !existsSync(fileURLToPath(url.href))) {
       refuse(
@@ -29,7 +29,8 @@ export class Threads {
   }
 
   /**
-   * Before any job is taken: a module that can't be loaded would use up the attempts of all. Rejects with the reason.
+   * Starts the first thread, and rejects if the module can't be loaded. Call it before taking jobs, because a broken
+   * module would use up every job's attempts.
    */
   async open(): Promise<void> {
     this.#idle.push(await this.#start())
@@ -46,7 +47,9 @@ export class Threads {
     }
   }
 
-  /** Doesn't wait: a thread inside a native call ends only when that returns. */
+  /**
+   * Terminates all threads without waiting, because a thread inside a native call only exits when that call returns.
+   */
   close(): void {
     for (const thread of this.#all) thread.end(new Error('its worker has stopped'))
   }
@@ -80,7 +83,7 @@ class Thread {
     this.#worker.on('exit', (code) => this.end(new Error(`its thread ended with exit code ${code}`)))
   }
 
-  /** The thread's next message about its startup or its job. */
+  /** Waits for the thread's next message about its startup or its job. */
   answer(): Promise<unknown> {
     return new Promise((resolve, reject) => (this.#waiting = { resolve, reject }))
   }
@@ -126,7 +129,7 @@ class Thread {
       try {
         this.#job.progress(told.value)
       } catch (error) {
-        // On the event loop this would have been thrown into the job.
+        // On the main thread, this error would have been thrown inside the job.
         this.end(error)
       }
     }
