@@ -44,7 +44,7 @@ function logsOf({ directory }: Run): string {
     .join('')
 }
 
-test('reads of followers that pass for linearizable are found, and the histories kept', SLOW, async () => {
+test('the chaos run detects local follower reads served as linearizable, and keeps the histories', SLOW, async () => {
   const { code, output, directory } = await run('--seed=6 --fault=partition --break=local-reads')
   expect(output).toMatch(/is not linearizable/)
   expect(output).toMatch(/^availability=.* linearizable=no,\d+ /m)
@@ -59,7 +59,7 @@ test.each([
   ['add-node', /^maintenance added=[1-9]/m],
   ['remove-node', /^maintenance added=\d+ removed=[1-9]/m],
   ['replace-node', /^maintenance added=0 removed=0 wiped=[1-9]/m],
-])('%s changes the members under load', SLOW, async (kind, steps) => {
+])('the %s fault changes the membership under load', SLOW, async (kind, steps) => {
   const ended = await run(`--seed=9 --seconds=5 --keep --fault=${kind}`)
   expect(ended.output).toMatch(PASSED)
   expect(ended.output).toMatch(steps)
@@ -67,13 +67,13 @@ test.each([
   expect(logsOf(ended)).toContain('Asking to join')
 })
 
-test.skipIf(!hasRevision(FIXED_VOTES_RELEASE))('an upgrade raises the version of the state', SLOW, async () => {
+test.skipIf(!hasRevision(FIXED_VOTES_RELEASE))('the upgrade fault raises the state version', SLOW, async () => {
   const { output } = await run('--seed=2 --seconds=1 --fault=upgrade')
   expect(output).toMatch(PASSED)
   expect(output).toMatch(/ upgraded=4 rolledBack=1 renewed=0 stateVersions=3,\d+$/m)
 })
 
-test('without git there is no upgrade, but still TLS and scripts', SLOW, async () => {
+test('without git, the chaos run skips the upgrade fault but still uses TLS and scripts', SLOW, async () => {
   const args = '--seed=10 --seconds=5 --keep --proxies --fault=upgrade --fault=certificate'
   const ended = await run(args, { GIT_DIR: join(ROOT, 'no-such-repository') })
   expect(ended.output).toMatch(/^no rolling upgrade: .*git fetch --unshallow/m)

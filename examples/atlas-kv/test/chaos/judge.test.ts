@@ -35,23 +35,23 @@ const swap = {
   ],
 } as const
 
-test('takes a history that has an order, with what the nodes hold in the end', () => {
+test("the checker accepts a linearizable history that matches the nodes' final state", () => {
   const history = [done(set, 'OK'), done(get, 'v'), unknown(add), done(add, 1), done(swap, ['OK', null])]
   for (const n of ['1', '2']) expect(judge(history, [inTheEnd({ k: 'v', n, a: 'x' })])).toMatchObject(NONE)
 })
 
-test('finds a stale read', () => {
+test('the checker detects a stale read', () => {
   const verdict = judge([done(set, 'OK'), done(get, null)], [])
   expect(verdict).toMatchObject({ ...NONE, illegal: 1 })
   expect(verdict.failures[0]).toContain('get k')
 })
 
-test('finds an acknowledged write that a node lacks in the end, and one that was done twice', () => {
+test('the checker detects acknowledged writes missing from the final state, and a write applied twice', () => {
   const history = [done(set, 'OK'), unknown(add), done(add, 1), done(swap, ['OK', null])]
   expect(judge(history, [inTheEnd({ n: '3' })])).toMatchObject({ ...NONE, lost: 3 })
 })
 
-test('finds a transaction that ran though a key held something else, and one that ran by half', () => {
+test('the checker detects a transaction that ignored its precondition, and one that was not atomic', () => {
   expect(judge([done(swap, ['OK', null]), done(swap, ['OK', null])], [])).toMatchObject({ ...NONE, illegal: 1 })
   expect(judge([done(swap, null)], [])).toMatchObject({ ...NONE, illegal: 1 })
   const look = { ...swap, expects: {}, steps: [{ op: 'get', key: 'a' }] } as const

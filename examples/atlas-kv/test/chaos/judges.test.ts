@@ -6,7 +6,7 @@ import { type Decision, ourDecision } from './src/judges/both-judges.js'
 import { type Calls, CHANGES, changed, SCRIPT_CHANGE } from './src/judges/changes.js'
 import { Comparison } from './src/judges/comparison.js'
 
-test.each(CHANGES.filter(({ isIllegal }) => isIllegal))('one $name makes a good history illegal', (change) => {
+test.each(CHANGES.filter(({ isIllegal }) => isIllegal))('a single $name makes a valid history illegal', (change) => {
   for (let seed = 1n; seed <= 10n; seed++) {
     const random = new SimulationRandom(seed)
     const good = correctHistory(random, { operationCount: 80, keyCount: 2, clientCount: 4, unknownRatio: 0.03 })
@@ -16,7 +16,7 @@ test.each(CHANGES.filter(({ isIllegal }) => isIllegal))('one $name makes a good 
   }
 })
 
-test('one lost script makes a good history illegal', () => {
+test('a single lost script makes a valid history illegal', () => {
   const input = {
     op: 'transaction',
     group: 'g',
@@ -41,11 +41,14 @@ test.each([
   ['ok', 'illegal', null, false, 'agreed=0 disagreed=1 undecided=0 wrong=0'],
   ['ok', 'ok', 'illegal', false, 'agreed=1 disagreed=0 undecided=0 wrong=1'],
   ['undecided', 'undecided', 'ok', false, 'agreed=0 disagreed=0 undecided=1 wrong=0'],
-] as const)('%s and %s, where %s is expected, holds: %s', (ours, porcupine, expected, holds, counts) => {
-  const comparison = new Comparison()
-  const decision = (verdict: Decision['verdict']): Decision => ({ verdict, ms: 1 })
-  const decisions = { ours: decision(ours), porcupine: decision(porcupine) }
-  expect(comparison.add({ origin: '', kind: '', history: [], expected }, decisions)).toBe(holds)
-  expect(comparison.holds).toBe(holds)
-  expect(comparison.report).toContain(counts)
-})
+] as const)(
+  'with verdicts %s (ours) and %s (Porcupine) and expected verdict %s, Comparison.holds is %s',
+  (ours, porcupine, expected, holds, counts) => {
+    const comparison = new Comparison()
+    const decision = (verdict: Decision['verdict']): Decision => ({ verdict, ms: 1 })
+    const decisions = { ours: decision(ours), porcupine: decision(porcupine) }
+    expect(comparison.add({ origin: '', kind: '', history: [], expected }, decisions)).toBe(holds)
+    expect(comparison.holds).toBe(holds)
+    expect(comparison.report).toContain(counts)
+  },
+)

@@ -4,14 +4,14 @@ import { parseChaosArguments } from './src/chaos-arguments.js'
 import { FAULT_KINDS, planRound } from './src/faults/plan.js'
 import { Pauses } from './src/load/pauses.js'
 
-test('a seed repeats the faults of a round, each kind once', () => {
+test("a round's fault plan is determined by the seed and contains each fault kind once", () => {
   const plan = planRound(new SimulationRandom(7n), FAULT_KINDS)
   expect(planRound(new SimulationRandom(7n), FAULT_KINDS)).toEqual(plan)
   expect(planRound(new SimulationRandom(8n), FAULT_KINDS)).not.toEqual(plan)
   expect(plan.map(({ kind }) => kind).sort()).toEqual([...FAULT_KINDS].sort())
 })
 
-test('a round begins with the upgrade, and adds a node before it removes one', () => {
+test('a round starts with the upgrade, and adds a node before it removes one', () => {
   for (let seed = 1n; seed <= 20n; seed++) {
     const kinds = planRound(new SimulationRandom(seed), FAULT_KINDS).map(({ kind }) => kind)
     expect(kinds[0]).toBe('upgrade')
@@ -19,7 +19,7 @@ test('a round begins with the upgrade, and adds a node before it removes one', (
   }
 })
 
-test('the command line chooses the kinds and the duration', () => {
+test('command-line flags select the fault kinds and the duration', () => {
   const parse = (line: string): unknown => parseChaosArguments(line.split(' '))
   expect(parse('--minutes 30')).toMatchObject({ forMs: 1_800_000, kinds: FAULT_KINDS })
   expect(parse('--seconds 5 --fault kill --fault stop --without stop')).toMatchObject({ forMs: 5_000, kinds: ['kill'] })
@@ -28,7 +28,7 @@ test('the command line chooses the kinds and the duration', () => {
   expect(() => parse('--minutes 1 --seconds 5')).toThrow(/use one of them/)
 })
 
-test('a pause counts for each fault that it touches, and as alone only if it touches no other', () => {
+test("a pause is attributed to every overlapping fault, and counts as 'alone' only if just one overlaps", () => {
   const pauses = new Pauses()
   const endKill = pauses.begin('kill')
   pauses.record(700)

@@ -54,7 +54,7 @@ const CASES: readonly (readonly [verdict: string, name: string, ...Step[]])[] = 
   ['illegal', 'a script that runs twice', [{ ...script, expects: {} }, UNKNOWN], [look, ['a', '2']]],
 ]
 
-describe.skipIf(spawnSync('go', ['version']).error !== undefined)('Porcupine, where Go is installed', () => {
+describe.skipIf(spawnSync('go', ['version']).error !== undefined)('Porcupine (requires Go)', () => {
   let directory: string
   let porcupine: ReturnType<typeof buildPorcupine>
   beforeAll(() => {
@@ -70,12 +70,12 @@ describe.skipIf(spawnSync('go', ['version']).error !== undefined)('Porcupine, wh
   }
 
   for (const [verdict, name, ...steps] of CASES) {
-    test(`says ${verdict} to ${name}, as our checker does`, () => {
+    test(`Porcupine and our checker both return '${verdict}' for ${name}`, () => {
       expect([verdictOf(inTurn(steps)), ourDecision(inTurn(steps)).verdict]).toEqual([verdict, verdict])
     })
   }
 
-  test('refuses an operation that it has no model for', () => {
+  test('Porcupine rejects an operation that has no model', () => {
     expect(() => verdictOf(inTurn([[{ op: 'append', key } as never, null]]))).toThrow(/operation 1: op is "append"/)
   })
 })

@@ -29,7 +29,7 @@ async function ask(port: number, ...words: readonly string[]): Promise<unknown> 
   return await client.call(...words).finally(() => client.close())
 }
 
-it('joins another cluster by --raft-join after a time alone in which nobody wrote to it', {
+it('a standalone server that was never written to can join another cluster with --raft-join', {
   timeout: 180_000,
 }, async () => {
   const first = await alone('node-1')
@@ -77,8 +77,8 @@ async function expectOneCluster(nodes: readonly Listed[], servers: readonly Atla
   for (const [i, { resp }] of nodes.entries()) expect(await ask(resp, 'INCR', 'n')).toBe(i + 1)
 }
 
-describe('peers that are given after a first start', { timeout: 180_000 }, () => {
-  it('make one cluster of three that nobody has written to', async () => {
+describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, () => {
+  it('three unused standalone servers form one cluster when restarted with --raft-peers', async () => {
     const nodes = await threeNodes()
     for (const server of nodes.map((node) => node.alone())) {
       await server.says(/is the LEADER/)
@@ -93,7 +93,7 @@ describe('peers that are given after a first start', { timeout: 180_000 }, () =>
     expect([(await status.exited).code, status.stdout]).toEqual([0, expect.stringContaining('healthy: all 3 members')])
   })
 
-  it('leave a node its data, and found nothing without it', async () => {
+  it('a standalone server with data keeps it when given --raft-peers, and its peers do not bootstrap without it', async () => {
     const [first, ...others] = await threeNodes()
     const before = first.alone()
     await before.says(/is the LEADER/)
@@ -106,7 +106,7 @@ describe('peers that are given after a first start', { timeout: 180_000 }, () =>
     expect([await ask(first.resp, 'GET', 'k'), first.setAside()]).toEqual(['v', 0])
   })
 
-  it('to the others only: all logs give the same advice, and it works', async () => {
+  it('when one node lacks --raft-peers, all logs give the same advice, and following it forms the cluster', async () => {
     const nodes = await threeNodes()
     const [first, ...others] = nodes
     const called = first.alone()
@@ -121,7 +121,7 @@ describe('peers that are given after a first start', { timeout: 180_000 }, () =>
   })
 })
 
-it('is taken in by RAFT ADD while it runs, if nobody has written to it', { timeout: 180_000 }, async () => {
+it('RAFT ADD adds a running standalone server only if it was never written to', { timeout: 180_000 }, async () => {
   const first = await alone('node-1', '--election-timeout=2s')
   expect(await ask(first.resp, 'SET', 'k', 'v')).toBe('OK')
   const [unused, used] = [await alone('node-2'), await alone('node-3')]

@@ -11,7 +11,7 @@ async function atlasctl(line: string): Promise<{ code: number | null; text: stri
 }
 
 describe('atlasctl on a running cluster', () => {
-  it('shows it, changes it, and exits 1 when something is wrong', async () => {
+  it('atlasctl shows status, transfers leadership, changes members, and exits with 1 on a problem', async () => {
     const cluster = await AtlasCluster.start()
     const addr = `--addr 127.0.0.1:${cluster.node('node-1').http}`
     // All have told where they are.
@@ -45,7 +45,7 @@ describe('atlasctl on a running cluster', () => {
     expect(gone.text).toMatch(/^atlasctl: no answer from 127\.0\.0\.1:\d+: .*; name another node with --addr\n$/)
   })
 
-  it('says by doctor what is wrong, what to do about it, and exits 1', async () => {
+  it('atlasctl doctor reports a node that is down, suggests a fix, and exits with 1', async () => {
     const cluster = await AtlasCluster.start()
     const leader = await cluster.leader()
     const addr = `--addr 127.0.0.1:${cluster.node(leader).http}`
@@ -68,7 +68,7 @@ describe('atlasctl on a running cluster', () => {
     )
   }, 180_000)
 
-  it('reads and writes a key, drills a restore, and measures', async () => {
+  it('atlasctl put, get, del, drill and bench work against a running cluster', async () => {
     const cluster = await AtlasCluster.start()
     const { http, resp } = cluster.node('node-2')
     const addr = `--addr 127.0.0.1:${http}`

@@ -62,8 +62,8 @@ async function refusal(bytes: Uint8Array): Promise<string | null> {
   }
 }
 
-describe('a cluster that is lost', () => {
-  it('begins again from a backup, with all that was acknowledged before it', async () => {
+describe('disaster recovery', () => {
+  it('a lost cluster is restored from a backup with every write acknowledged before the backup', async () => {
     const cluster = await AtlasCluster.start()
     const leader = await cluster.leader()
     const follower = cluster.nodes.find(({ id }) => id !== leader) ?? cluster.node(leader)
@@ -140,14 +140,14 @@ async function everyDamageIsRefused(bytes: Uint8Array): Promise<void> {
 }
 
 describe('atlasctl', () => {
-  it('leaves no file behind when nobody answers, and says so in one line', async () => {
+  it('atlasctl backup prints a one-line error and leaves no file when no node responds', async () => {
     const [port] = await freePorts(1)
     const { code, stderr } = await atlasctl('backup', 'state.backup', `--addr=127.0.0.1:${port}`)
     expect([code, readdirSync(directory)]).toEqual([1, []])
     expect(stderr).toMatch(/^atlasctl: no node answers at 127\.0\.0\.1:\d+ \(--addr\): .*\n$/)
   })
 
-  it('says what it needs', async () => {
+  it('atlasctl reports a missing argument or backup file, and prints its usage for --help', async () => {
     expect(await atlasctl('backup')).toMatchObject({
       code: 2,
       stderr: expect.stringMatching(/^atlasctl: backup needs a file/),

@@ -40,24 +40,24 @@ async function fails(server: AtlasProcess, code: number, ...texts: (string | Reg
 }
 
 describe('helios-atlasd', () => {
-  it('ends when its parent is gone before it could notice', async () => {
+  it('helios-atlasd exits if its parent disconnects during startup', async () => {
     const server = new AtlasProcess('helios-atlasd.js', [`--data-dir=${temporaryDirectory()}`, '--listen=127.0.0.1:0'])
     server.child.disconnect()
     expect(await server.exited).toEqual({ code: 0, signal: null })
   })
 
-  it('refuses a flag that it does not know', async () => {
+  it('helios-atlasd rejects an unknown flag and suggests the closest one', async () => {
     await fails(new AtlasProcess('helios-atlasd.js', ['--raft-pers=x']), 2, /did you mean --raft-peers\?/)
   })
 
-  it('refuses peers that it can not read, also from the environment', async () => {
+  it('helios-atlasd rejects a malformed peer list in HELIOS_RAFT_PEERS', async () => {
     const server = new AtlasProcess('helios-atlasd.js', ['-raft-node-id', 'n1'], {
       env: { HELIOS_RAFT_PEERS: 'node-2' },
     })
     await fails(server, 2, /HELIOS_RAFT_PEERS holds "node-2"/)
   })
 
-  it('prints version and help', async () => {
+  it('helios-atlasd prints its version and help', async () => {
     for (const [flag, text] of [
       ['-version', /^helios-atlasd \d+\.\d+\.\d+\n$/],
       ['--help', /--raft-peers LIST/],
@@ -72,24 +72,27 @@ describe('helios-atlasd', () => {
     ['listen', 'RESP'],
     ['raft-addr', 'Raft'],
     ['http', 'HTTP'],
-  ])('says that the port of --%s is taken', async (flag, what) => {
+  ])('helios-atlasd exits with 1 when the port of --%s is in use', async (flag, what) => {
     const port = await takenPort()
     const server = await single(temporaryDirectory(), `--${flag}=127.0.0.1:${port}`)
     await fails(server, 1, `cannot listen for ${what} on 127.0.0.1:${port} (--${flag})`, /the port is taken/)
   })
 
-  it('says that a directory can not be made', async () => {
+  it('helios-atlasd exits with 1 when a data directory cannot be created', async () => {
     const file = join(temporaryDirectory(), 'file')
     writeFileSync(file, '')
     await fails(await single(join(file, 'data')), 1, /cannot use directory ".*" \(--data-dir\)/)
     await fails(await single(temporaryDirectory(), `--raft-data-dir=${file}`), 1, /\(--raft-data-dir\)/)
   })
 
-  it.runIf(process.platform === 'linux')('ends where the system makes no directories, as in /proc', async () => {
-    await fails(await single('/proc/x/data'), 1, /cannot use directory "\/proc\/x\/data" \(--data-dir\)/)
-  })
+  it.runIf(process.platform === 'linux')(
+    'helios-atlasd exits with 1 when the data directory is under /proc, where mkdir always fails',
+    async () => {
+      await fails(await single('/proc/x/data'), 1, /cannot use directory "\/proc\/x\/data" \(--data-dir\)/)
+    },
+  )
 
-  it('refuses a directory that another process uses, and the first goes on', async () => {
+  it('helios-atlasd refuses a directory locked by another process, which keeps running', async () => {
     const directory = temporaryDirectory()
     const first = await single(directory)
     await first.says('Serving clients')
@@ -97,7 +100,7 @@ describe('helios-atlasd', () => {
     expect(await first.kill('SIGTERM')).toEqual({ code: 0, signal: null })
   })
 
-  it('refuses the directory of another node, and loses nothing by it', async () => {
+  it("helios-atlasd refuses another node's directory and leaves it intact", async () => {
     const directory = temporaryDirectory()
     const first = await single(directory)
     await first.says('no peers configured: running as a single-node cluster')
@@ -111,7 +114,7 @@ describe('helios-atlasd', () => {
     await again.says(/is the LEADER/)
   })
 
-  it('goes on with the members that a directory knows, whatever the flags say, and says so', async () => {
+  it('helios-atlasd keeps the stored membership when --raft-peers differs, and logs that the flag is ignored', async () => {
     const directory = temporaryDirectory()
     const [port = 0, peer] = await freePorts(2)
     const first = await single(directory, `--listen=127.0.0.1:${port}`)
@@ -128,7 +131,7 @@ describe('helios-atlasd', () => {
   })
 
   it.each(['--raft-join=127.0.0.1:1', '--raft-peers=node-2:127.0.0.1:1'])(
-    'warns that a directory which once ran alone, and was written to, stays a cluster of one: %s',
+    'a standalone server with data warns that it stays a single-node cluster despite %s',
     async (flag) => {
       const directory = temporaryDirectory()
       const [port = 0] = await freePorts(1)
@@ -148,7 +151,7 @@ describe('helios-atlasd', () => {
     },
   )
 
-  it('does not talk to a node whose list of members is another', async () => {
+  it('nodes with different initial member lists refuse each other and elect no leader', async () => {
     const [one, two, three, http] = await freePorts(4)
     const directory = temporaryDirectory()
     const first = await single(
@@ -169,14 +172,14 @@ describe('helios-atlasd', () => {
     expect(first.stdout + second.stdout).not.toMatch(/is the LEADER/)
   })
 
-  it('ends when the process that holds its channel ends', async () => {
+  it("helios-atlasd exits when its parent's IPC channel closes", async () => {
     const server = await single(temporaryDirectory())
     await server.says('Serving clients')
     server.child.disconnect()
     expect(await server.exited).toEqual({ code: 0, signal: null })
   })
 
-  it('ends at once at a second signal, though a client still waits for a quorum', async () => {
+  it('a second signal makes helios-atlasd exit immediately, even with a client waiting for a quorum', async () => {
     const [resp, one, two] = await freePorts(3)
     const server = await single(
       temporaryDirectory(),
@@ -194,7 +197,7 @@ describe('helios-atlasd', () => {
     expect(await answer).toBeInstanceOf(Error)
   })
 
-  it('warns when it listens on all interfaces', async () => {
+  it('helios-atlasd warns when it listens on all interfaces', async () => {
     const [resp] = await freePorts(1)
     const server = await single(temporaryDirectory(), `--listen=:${resp}`)
     await server.says(`[WARN] atlas: --listen :${resp} is open to all interfaces`)
@@ -202,7 +205,7 @@ describe('helios-atlasd', () => {
 })
 
 describe('raft-example', () => {
-  it('wants one of its three nodes', async () => {
+  it('raft-example exits with 2 unless it is given one of its three node ids', async () => {
     await fails(new AtlasProcess('raft-example.js', []), 2, /usage: raft-example node-1/)
     await fails(new AtlasProcess('raft-example.js', ['node-4']), 2, /there is no node "node-4"/)
   })

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest'
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
 const LIBRARIES = ['redlock', 'redis-semaphore', 'rate-limit', 'connect-redis', 'keyv']
 
-it('locks, limits and sessions of client libraries work', { timeout: 600_000 }, async () => {
+it('third-party lock, rate limit and session libraries work against Atlas KV', { timeout: 600_000 }, async () => {
   const run = promisify(execFile)('npm', ['run', '--silent', 'clients', '--', ...LIBRARIES], { cwd: ROOT })
   const { stdout } = await run.catch((error: unknown) => error as Awaited<typeof run>)
   expect(stdout).toMatch(/\n[1-9]\d* tried, 0 failed\n$/)

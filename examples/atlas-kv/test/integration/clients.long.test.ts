@@ -24,7 +24,7 @@ afterEach(async () => {
 })
 
 describe('a cluster of three processes', () => {
-  it('gives ioredis and node-redis on every node what was just written on another', async () => {
+  it('ioredis and node-redis read on every node what was just written on another', async () => {
     const cluster = await AtlasCluster.start()
     const all = cluster.nodes.map(({ id }) => connect(cluster, id))
     for (let i = 0; i < 300; i++) {
@@ -46,7 +46,7 @@ describe('a cluster of three processes', () => {
     expect(binary?.equals(Buffer.of(0, 13, 10, 255))).toBe(true)
   })
 
-  it('answers a pipeline in order, its reads with its own writes, on a follower too', async () => {
+  it('pipelined commands are answered in order and read their own writes, also on a follower', async () => {
     const cluster = await AtlasCluster.start()
     for (const { id } of cluster.nodes) {
       const pipeline = connect(cluster, id).pipeline()
@@ -66,7 +66,7 @@ describe('a cluster of three processes', () => {
     expect(await connect(cluster, 'node-1').get('n')).toBe('150')
   })
 
-  it('expires a key on all nodes, though nobody writes', async () => {
+  it('a key expires on all nodes without any further write', async () => {
     const cluster = await AtlasCluster.start()
     const all = cluster.nodes.map(({ id }) => connect(cluster, id))
     await all[0]?.set('short', 'v', 'PX', 200)
@@ -75,7 +75,7 @@ describe('a cluster of three processes', () => {
     expect(await all[2]?.ttl('short')).toBe(-2)
   })
 
-  it('answers HTTP on every node, and says what it can not do without a quorum', async () => {
+  it('every node serves HTTP, and responds with 503 when the quorum is lost', async () => {
     const cluster = await AtlasCluster.start()
     const [one, two, three] = cluster.nodes.map(({ http }) => `http://127.0.0.1:${http}`)
     const put = await fetch(`${one}/kv/k`, { method: 'PUT', body: '{"value":"v","ttl":"5m"}' })
@@ -94,7 +94,7 @@ describe('a cluster of three processes', () => {
     expect((await fetch(`${three}/healthz`)).status).toBe(200)
   })
 
-  it('SIGTERM ends each node with status 0, and the answers under way arrive', async () => {
+  it('SIGTERM shuts down each node cleanly with exit code 0', async () => {
     const cluster = await AtlasCluster.start()
     const client = connect(cluster, 'node-1')
     await client.set('a', '1')
@@ -106,7 +106,7 @@ describe('a cluster of three processes', () => {
     }
   })
 
-  it('SIGTERM ends a node that waits for its quorum, and tells the client so', async () => {
+  it('SIGTERM shuts down a node that has no quorum, and its waiting client gets an error', async () => {
     const cluster = await AtlasCluster.start()
     await cluster.kill('node-1')
     await cluster.kill('node-2')
@@ -125,7 +125,7 @@ describe('a cluster of three processes', () => {
     )
   })
 
-  it('redirects or refuses writes on followers when told to', async () => {
+  it('with --follower-writes=moved, a follower redirects writes with MOVED and still serves reads', async () => {
     const cluster = await AtlasCluster.start(['--follower-writes=moved'])
     const leader = await cluster.leader()
     const follower = cluster.nodes.find(({ id }) => id !== leader)?.id ?? ''
@@ -140,7 +140,7 @@ describe('a cluster of three processes', () => {
     expect(await client.get('foo')).toBe('1')
   })
 
-  it('leads clients of a Redis Cluster to the new leader by MOVED', async () => {
+  it('Redis Cluster clients follow MOVED to the new leader', async () => {
     const cluster = await AtlasCluster.start(['--follower-writes=moved', ...CALM])
     const ports = cluster.nodes.map(({ resp }) => resp)
     const one = new Cluster(ports.map((port) => ({ host: '127.0.0.1', port })))
@@ -157,7 +157,7 @@ describe('a cluster of three processes', () => {
     other.destroy()
   })
 
-  it.skipIf(!hasRedisTools)('serves redis-cli and redis-benchmark on every node', async () => {
+  it.skipIf(!hasRedisTools)('redis-cli and redis-benchmark work against every node', async () => {
     const cluster = await AtlasCluster.start()
     for (const { resp } of cluster.nodes) {
       const port = ['-p', String(resp)]

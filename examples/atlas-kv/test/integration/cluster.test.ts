@@ -11,7 +11,7 @@ afterEach(async () => {
 })
 
 describe('a cluster of three processes', () => {
-  it('keeps every acknowledged write when all three are killed at once', async () => {
+  it('every acknowledged write survives killing all three nodes at the same time', async () => {
     const cluster = await AtlasCluster.start()
     const acknowledged = new Map<string, string>()
     const writers = cluster.nodes.map(async ({ id }, n) => {
@@ -45,7 +45,7 @@ describe('a cluster of three processes', () => {
     }
   })
 
-  it('goes on when the leader is killed, loses and doubles no acknowledged INCR, and takes the node back', async () => {
+  it('after the leader is killed, no acknowledged INCR is lost or duplicated, and the node catches up on restart', async () => {
     const cluster = await AtlasCluster.start()
     const leader = await cluster.leader()
     const survivor = cluster.nodes.find(({ id }) => id !== leader)?.id ?? ''

@@ -28,7 +28,7 @@ service:
 `
 
 test.runIf(isWanted)(
-  'a collector takes the trace of a write on a follower',
+  'an OpenTelemetry collector receives the trace of a write sent to a follower',
   async () => {
     const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-collector-')))
     const program = join(directory, 'collector')

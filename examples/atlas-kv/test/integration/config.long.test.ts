@@ -46,7 +46,7 @@ async function expectCluster(cwd: string, nodes: readonly (readonly [resp: numbe
   return processes
 }
 
-it('default.yaml starts a node alone', async () => {
+it('default.yaml starts a standalone node without warnings', async () => {
   const { cwd, portOf } = await configsWithFreePorts()
   const [process] = await expectCluster(cwd, [[portOf(6379), '--config', 'configs/default.yaml']])
   expect(process?.stdout).not.toContain('[WARN]')
@@ -72,7 +72,7 @@ it('raft.yaml starts each node of its cluster', async () => {
   expect(readdirSync(join(cwd, 'wal')).sort()).toEqual(['node1', 'node2', 'node3'])
 })
 
-it('raft.yaml gives raft-example its addresses, too', async () => {
+it('raft-example also reads its addresses from raft.yaml', async () => {
   const { cwd, portOf } = await configsWithFreePorts()
   const flags = ['--config', 'configs/raft.yaml']
   const nodes = ['node1', 'node2', 'node3'].map(
@@ -83,23 +83,26 @@ it('raft.yaml gives raft-example its addresses, too', async () => {
   await nodes[1]?.says(`Node node2 started on localhost:${portOf(8082)}`)
 })
 
-it.skipIf(process.platform === 'win32')('goes on after SIGHUP, whatever has become of the file', async () => {
-  const { cwd, portOf } = await configsWithFreePorts()
-  const file = join(cwd, 'configs/default.yaml')
-  const [server] = await expectCluster(cwd, [[portOf(6379), '--config', file]])
-  const good = readFileSync(file, 'utf8')
-  writeFileSync(file, good.replace('"info"', '"debug"').replace('./data/single', './elsewhere'))
-  server?.child.kill('SIGHUP')
-  await server?.says('New value setting=log-level value=debug')
-  await server?.says(/atlas\.data_dir \(.*\) has changed, but needs a restart/)
-  writeFileSync(file, good.replace('  data_dir', '\tdata_dir'))
-  server?.child.kill('SIGHUP')
-  await server?.says(/The settings stay as they were: .*default\.yaml:\d+:1: a tab/)
-  expect(await ask(portOf(6379), 'GET', 'k')).toBe('v')
-  expect(await server?.kill('SIGTERM')).toEqual({ code: 0, signal: null })
-})
+it.skipIf(process.platform === 'win32')(
+  'SIGHUP reloads the config file, and the server keeps running if the file is invalid',
+  async () => {
+    const { cwd, portOf } = await configsWithFreePorts()
+    const file = join(cwd, 'configs/default.yaml')
+    const [server] = await expectCluster(cwd, [[portOf(6379), '--config', file]])
+    const good = readFileSync(file, 'utf8')
+    writeFileSync(file, good.replace('"info"', '"debug"').replace('./data/single', './elsewhere'))
+    server?.child.kill('SIGHUP')
+    await server?.says('New value setting=log-level value=debug')
+    await server?.says(/atlas\.data_dir \(.*\) has changed, but needs a restart/)
+    writeFileSync(file, good.replace('  data_dir', '\tdata_dir'))
+    server?.child.kill('SIGHUP')
+    await server?.says(/The settings stay as they were: .*default\.yaml:\d+:1: a tab/)
+    expect(await ask(portOf(6379), 'GET', 'k')).toBe('v')
+    expect(await server?.kill('SIGTERM')).toEqual({ code: 0, signal: null })
+  },
+)
 
-it.skipIf(process.platform === 'win32')('goes on after SIGHUP without a file', async () => {
+it.skipIf(process.platform === 'win32')('SIGHUP changes nothing on a server without a config file', async () => {
   const [port = 0, raft = 0] = await freePorts(2)
   const flags = ['--raft=false', `--listen=127.0.0.1:${port}`, `--raft-addr=127.0.0.1:${raft}`]
   const [server] = await expectCluster(temporaryDirectory(), [[port, ...flags]])

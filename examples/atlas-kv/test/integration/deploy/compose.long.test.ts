@@ -49,7 +49,7 @@ afterAll(async () => {
 })
 
 it.runIf(hasMachines)(
-  'founds a cluster that goes on without any one of its nodes',
+  'docker-compose.yml bootstraps a cluster that tolerates the loss of any one node',
   async () => {
     const started = Object.entries(services).filter(([, { profiles }]) => profiles === undefined)
     const { secret, ...nodes } = Object.fromEntries(started)
@@ -94,7 +94,7 @@ it.runIf(hasMachines)(
 )
 
 it.runIf(hasMachines)(
-  'runs the image alone, too',
+  "the image's default command runs a standalone server",
   async () => {
     const machine = new Machine({
       network,
@@ -109,7 +109,7 @@ it.runIf(hasMachines)(
   180_000,
 )
 
-it('packs a file that installs elsewhere without a registry, with the programs where the units look for them', async () => {
+it('the packed tarball installs offline and puts the programs where the systemd units expect them', async () => {
   const packed = join(network.directory, 'image/packed')
   const prefix = join(network.directory, 'usr/local')
   const [file = ''] = readdirSync(packed)

@@ -28,7 +28,7 @@ function commandsWith(text: string): string {
 }
 
 it.runIf(hasMachines && hasRedisCli)(
-  'starts three machines, and goes on without the leader',
+  "the setup guide's commands start a three-machine cluster that survives losing its leader",
   async () => {
     const network = new Network(temporaryDirectory())
     const machines = [1, 2, 3].map((number) => {

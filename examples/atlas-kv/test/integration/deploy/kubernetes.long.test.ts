@@ -137,14 +137,14 @@ afterEach(async () => {
   await cleanUp()
 })
 
-it('lets the pods find each other before they are ready', () => {
+it('the manifest lets pods resolve each other before they are ready', () => {
   expect(service.spec).toMatchObject({ clusterIP: 'None', publishNotReadyAddresses: true })
   expect(set.podManagementPolicy).toBe('Parallel')
   for (const { name, port } of service.spec.ports) expect(container.ports).toContainEqual({ name, containerPort: port })
 })
 
 it.runIf(hasMachines)(
-  'founds a cluster that outlives its pods, and takes another',
+  'the StatefulSet bootstraps a cluster that survives pod restarts and accepts a fourth pod',
   async () => {
     const names = Array.from({ length: set.replicas }, (_, at) => `${metadata.name}-${at}`)
     const pods = new Map(names.map((name) => [name, pod(name)]))
@@ -177,7 +177,7 @@ it.runIf(hasMachines)(
 )
 
 it.runIf(hasMachines)(
-  'with TLS and a password as the guide adds them, gets ready and refuses strangers',
+  "with the guide's TLS and password patch, pods become ready and refuse unauthenticated clients",
   async () => {
     const guide = readFileSync(join(root, 'docs/how-to/secure-a-cluster.md'), 'utf8').split('**Kubernetes**')[1] ?? ''
     const patch: unknown = parse(/```yaml\n(.*?)```/s.exec(guide)?.[1] ?? '')

@@ -28,7 +28,7 @@ afterAll(async () => {
 })
 
 it.runIf(hasMachines)(
-  'start, show and stop the nodes, and start only those that are missing',
+  'the cluster scripts start, report on and stop the nodes, and start only those that are not running',
   async () => {
     machine = machineWithProject()
     expect((await machine.run(script('status'))).code).toBe(1)
@@ -55,7 +55,7 @@ it.runIf(hasMachines)(
   270_000,
 )
 
-it('are there for both shells', () => {
+it('each cluster script has a .sh and a .bat version', () => {
   const files = ACTIONS.flatMap((action) => [`${action}-cluster.bat`, `${action}-cluster.sh`])
   const forShells = readdirSync(join(ATLAS, 'scripts')).filter((name) => !name.endsWith('.mjs'))
   expect(forShells.toSorted()).toEqual(files.toSorted())
@@ -65,7 +65,7 @@ it('are there for both shells', () => {
   }
 })
 
-it('call one npm script for each target of the Makefile', () => {
+it('each Makefile target calls one existing npm script', () => {
   const makefile = readFileSync(join(ATLAS, 'Makefile'), 'utf8')
   const { scripts } = JSON.parse(readFileSync(join(ATLAS, '../../package.json'), 'utf8')) as {
     readonly scripts: Readonly<Record<string, string>>

@@ -57,7 +57,7 @@ function machine(name: string): Machine {
   return new Machine({ network, name, folders, environment: environmentOf('helios-backup.service') })
 }
 
-it.runIf(hasSystemd)('are units that systemd takes, and keep the programs from most of the machine', async () => {
+it.runIf(hasSystemd)('the systemd units pass systemd-analyze verify and its security threshold', async () => {
   const copies = join(network.directory, 'units')
   mkdirSync(copies)
   for (const name of readdirSync(FOLDER).filter((file) => /\.(service|timer)$/.test(file))) {
@@ -72,7 +72,7 @@ it.runIf(hasSystemd)('are units that systemd takes, and keep the programs from m
 })
 
 it.runIf(hasMachines)(
-  'start the smallest cluster, a node for each instance',
+  'helios-raft@.service starts the example cluster, one node per instance',
   async () => {
     const here = machine('small')
     const ids = ['node-1', 'node-2', 'node-3']
@@ -87,7 +87,7 @@ it.runIf(hasMachines)(
 )
 
 it.runIf(hasMachines)(
-  'start three machines by one file of settings, and back them up',
+  'the systemd units start three machines from one settings file, and take a backup',
   async () => {
     const machines = ['atlas-1', 'atlas-2', 'atlas-3'].map((id) => ({ id, here: machine(id) }))
     for (const { id, here } of machines) {
