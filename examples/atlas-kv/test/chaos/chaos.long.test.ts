@@ -1,4 +1,4 @@
-// `npm run chaos` really does what it counts, and finds a cluster that is wrong on purpose.
+// `npm run chaos` really injects the faults that it reports, and detects a deliberately broken cluster.
 import { execFile } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ const PASSED = /^availability=.* linearizable=ok lost=0 .* problems=0$/m
 interface Run {
   readonly code: number
   readonly output: string
-  /** With histories, logs and data, if the run kept them. */
+  /** Holds the histories, logs and data, if the run kept them. */
   readonly directory: string
 }
 
@@ -54,7 +54,7 @@ test('the chaos run detects local follower reads served as linearizable, and kee
   expect(readdirSync(join(directory, 'data/node-1'))).toContain('raft')
 })
 
-// With seeds 9 and 10 the first fault begins after 1.2 seconds. One that has begun is finished, however long it takes.
+// With seeds 9 and 10, the first fault starts after 1.2 seconds. A fault that has started always runs to completion.
 test.each([
   ['add-node', /^maintenance added=[1-9]/m],
   ['remove-node', /^maintenance added=\d+ removed=[1-9]/m],

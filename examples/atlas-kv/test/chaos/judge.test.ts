@@ -1,4 +1,4 @@
-// The judge of `npm run chaos` on histories whose verdict is known.
+// Tests the history checker of `npm run chaos` on histories with known verdicts.
 import { expect, test } from 'vitest'
 import { type FinalData, judge } from './src/judge/judge.js'
 import type { ChaosInput, ChaosOperation, ChaosOutput } from './src/judge/operations.js'
@@ -7,7 +7,7 @@ const NONE = { illegal: 0, lost: 0, undecided: 0 }
 
 let clock = 0
 
-/** One that ends before the next one begins. */
+/** Returns a successful operation that completes before the next one starts. */
 function done(input: ChaosInput, output: ChaosOutput): ChaosOperation {
   const invokedMs = clock++
   return { client: 1, node: 'node-1', input, invokedMs, returnedMs: clock++, outcome: 'ok', output }

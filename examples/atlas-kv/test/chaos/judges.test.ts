@@ -1,4 +1,4 @@
-// What `npm run judges` does without Go: it plants faults, and counts verdicts.
+// Tests the parts of `npm run judges` that don't need Go: injecting faults into histories, and counting verdicts.
 import { expect, test } from 'vitest'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { correctHistory } from '../../../../test/tools/src/linearizability/bench-history.js'

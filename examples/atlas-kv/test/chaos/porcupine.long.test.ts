@@ -1,4 +1,5 @@
-// The Go models on small histories whose verdict follows from the meaning of the operations. Skipped without Go.
+// Tests the Go models on small histories whose verdicts follow from the semantics of the operations. Skipped without
+// Go.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,7 +14,10 @@ type Step = readonly [input: ChaosInput, told: ChaosOutput | typeof UNKNOWN | ty
 const UNKNOWN = Symbol()
 const REJECTED = Symbol()
 
-/** Each call ends a millionth of a millisecond before the next begins, so a judge that rounds times takes them for concurrent. */
+/**
+ * Builds a sequential history. Calls are a millionth of a millisecond apart, so a checker that rounds times would treat
+ * them as concurrent.
+ */
 function inTurn(steps: readonly Step[]): Calls {
   return steps.map(([input, told], at) => {
     const call = { client: at, input, invokedMs: 2e-6 * at, returnedMs: 2e-6 * at + 1e-6 }

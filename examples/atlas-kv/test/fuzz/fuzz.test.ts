@@ -1,4 +1,4 @@
-// The parsers of Atlas KV, with damaged inputs.
+// Fuzzes the parsers of Atlas KV with corrupt inputs.
 import { describeTargets } from '../../../../test/fuzz/short-run.js'
 import { TARGETS } from './src/targets.js'
 

@@ -1,4 +1,4 @@
-// Servers that were started without peers, as nodes of a cluster to be: they are taken in as long as nobody has written to them.
+// Servers first started without peers can still join a cluster later, as long as no client has written to them.
 import { readdirSync } from 'node:fs'
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
@@ -6,7 +6,7 @@ import { AtlasProcess, cleanUp, freePorts, poll, temporaryDirectory } from './at
 
 afterEach(cleanUp)
 
-/** A server that knows of no other. */
+/** Starts a standalone server. */
 async function alone(id: string, ...flags: readonly string[]) {
   const [resp = 0, raft = 0] = await freePorts(2)
   const directory = temporaryDirectory()
@@ -41,12 +41,12 @@ it('a standalone server that was never written to can join another cluster with 
   expect(await ask(second.resp, 'GET', 'k')).toBe('v')
   expect(readdirSync(second.directory).filter((name) => name.startsWith('raft.unused-'))).toHaveLength(1)
   await joined.kill()
-  // It is a member from now on, whatever the flags say.
+  // From now on it is a member, regardless of its flags.
   await second.start().says(/Leader is node-/)
   expect(await ask(second.resp, 'GET', 'k')).toBe('v')
 })
 
-/** Three nodes by lines that name no peers, unless those are asked for. */
+/** Prepares three nodes that can each be started with or without peers. */
 async function threeNodes() {
   const ports = await freePorts(6)
   const nodes = [1, 2, 3].map((n) => ({ id: `node-${n}`, resp: ports[n - 1] ?? 0, raft: ports[n + 2] ?? 0 }))
@@ -131,7 +131,7 @@ it('RAFT ADD adds a running standalone server only if it was never written to', 
   expect(await ask(unused.resp, 'GET', 'k')).toBe('v')
   void ask(first.resp, 'RAFT', 'ADD', 'node-3', `127.0.0.1:${used.raft}`).catch(() => {})
   await used.server.says('Peer refused node=node-3 code=RAFT_IDENTITY')
-  // Not even its connections notice.
+  // Its client connections are unaffected.
   expect(await client.call('GET', 'mine')).toBe('1')
   client.close()
 })

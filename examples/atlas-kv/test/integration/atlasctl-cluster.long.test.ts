@@ -1,4 +1,4 @@
-// atlasctl against a cluster of real processes: what it prints, what it changes, how it exits.
+// Runs atlasctl against a cluster of real processes, and checks its output, effects and exit codes.
 import { afterEach, describe, expect, it } from 'vitest'
 import { AtlasCluster, AtlasProcess, cleanUp, poll } from './atlas-process.js'
 
@@ -14,7 +14,7 @@ describe('atlasctl on a running cluster', () => {
   it('atlasctl shows status, transfers leadership, changes members, and exits with 1 on a problem', async () => {
     const cluster = await AtlasCluster.start()
     const addr = `--addr 127.0.0.1:${cluster.node('node-1').http}`
-    // All have told where they are.
+    // Wait until all nodes have announced their addresses.
     await poll(async () => (await atlasctl(`status ${addr}`)).code === 0)
     const { text } = await atlasctl(`status ${addr}`)
     expect(text).toMatch(/^node +address +state +voter +term +commit +applied +lag +last contact +round trip\n/)
@@ -49,13 +49,16 @@ describe('atlasctl on a running cluster', () => {
     const cluster = await AtlasCluster.start()
     const leader = await cluster.leader()
     const addr = `--addr 127.0.0.1:${cluster.node(leader).http}`
-    /** Of the cluster: the machine that runs this may have a slow or full disk, or be so busy that answers take long. */
+    /**
+     * Returns only cluster findings, because the test machine may have a slow or full disk, or be too busy to respond
+     * quickly.
+     */
     const findings = async (): Promise<readonly { kind: string; severity: string; members: readonly string[] }[]> => {
       const { text } = await atlasctl(`doctor ${addr} -o json`)
       const answer = JSON.parse(text) as { findings: Awaited<ReturnType<typeof findings>> }
       return answer.findings.filter(({ kind, severity }) => !kind.endsWith('Disk') && severity !== 'advice')
     }
-    // All have told where they are.
+    // Wait until all nodes have announced their addresses.
     await poll(async () => (await findings()).length === 0)
     const [gone = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
     await cluster.kill(gone)

@@ -1,4 +1,4 @@
-// The drill: a cluster that takes writes is backed up from a follower, is lost, and begins again from the file.
+// Disaster recovery drill: a cluster under writes is backed up from a follower, lost, and restored from the file.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isRaftError, memoryStorage, restoreBackup } from 'helios-raft'
@@ -11,14 +11,14 @@ beforeEach(() => {
 })
 afterEach(cleanUp)
 
-/** Runs atlasctl to its end. */
+/** Runs atlasctl until it exits. */
 async function atlasctl(...args: string[]): Promise<{ code: number | null; stdout: string; stderr: string }> {
   const process = new AtlasProcess('atlasctl.js', args, { cwd: directory })
   const { code } = await process.exited
   return { code, stdout: process.stdout, stderr: process.stderr }
 }
 
-/** One writer: key after key, each when the one before was acknowledged, until it is told to stop. */
+/** Writes keys sequentially, each after the previous one was acknowledged, until it is stopped. */
 class Writer {
   acknowledged = 0
   readonly #http: number
@@ -51,7 +51,7 @@ async function* pieces(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += 4_096) yield bytes.subarray(at, at + 4_096)
 }
 
-/** Why the library refuses it; null when it takes it. */
+/** Returns the error message with which `restoreBackup` rejects the bytes, or null if it accepts them. */
 async function refusal(bytes: Uint8Array): Promise<string | null> {
   try {
     await restoreBackup({ ...memoryStorage(), member: { id: 'n', address: 'n:1' }, backup: pieces(bytes) })
@@ -113,7 +113,10 @@ describe('disaster recovery', () => {
   }, 360_000)
 })
 
-/** A flipped byte and a cut, anywhere; and one of each by the program, into a directory that stays good for another try. */
+/**
+ * Checks that a bit flip or truncation at any position is rejected. One of each also goes through atlasctl, whose
+ * target directory must stay usable for a retry.
+ */
 async function everyDamageIsRefused(bytes: Uint8Array): Promise<void> {
   expect(await refusal(bytes)).toBeNull()
   for (let at = 0; at < bytes.length; at++) {

@@ -1,5 +1,5 @@
-// What a server says when it can't start, or is told to end: one line, what and where and what to do; 2 for wrong usage,
-// 1 for the rest.
+// What a server prints when it can't start or is asked to stop: one line with the problem, its location and the fix.
+// The exit code is 2 for usage errors and 1 otherwise.
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { join } from 'node:path'
@@ -21,7 +21,7 @@ async function takenPort(): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-/** A server of one, on ports that are its own. */
+/** Starts a single-node server on free ports. */
 async function single(directory: string, ...args: string[]): Promise<AtlasProcess> {
   const [resp, raft] = await freePorts(2)
   const given = (name: string): boolean => args.some((arg) => arg.startsWith(`--${name}`))
@@ -105,7 +105,7 @@ describe('helios-atlasd', () => {
     const first = await single(directory)
     await first.says('no peers configured: running as a single-node cluster')
     await first.says(/is the LEADER/)
-    // The founding record gives the member list, which says nothing about another node.
+    // Wait for the bootstrap record: it supplies the member list, which says nothing about another node.
     await poll(async () => existsSync(join(directory, 'founding.json')))
     await first.kill('SIGTERM')
     const other = ['--raft-node-id=node-9', '--raft-peers=node-2:127.0.0.1:1']
@@ -119,7 +119,7 @@ describe('helios-atlasd', () => {
     const [port = 0, peer] = await freePorts(2)
     const first = await single(directory, `--listen=127.0.0.1:${port}`)
     await first.says(/is the LEADER/)
-    // Without a write it would give up its own cluster and create one with the peers.
+    // Without a write, it would discard its own cluster and bootstrap a new one with the peers.
     const client = await RespClient.connect(port)
     expect(await client.call('SET', 'k', 'v')).toBe('OK')
     client.close()

@@ -1,4 +1,4 @@
-// A part of `npm run clients`: libraries that are made of scripts and of expiry. `.ci/run --long` tries all.
+// A subset of `npm run clients`: the libraries that rely on scripts and expiry. `.ci/run --long` runs all of them.
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'

@@ -1,4 +1,4 @@
-// Three real processes, real clients, real disks: what a user does with them.
+// Typical usage, with three real processes, real clients and real disks.
 import { spawn, spawnSync } from 'node:child_process'
 import { Cluster } from 'ioredis'
 import { createClient, createCluster } from 'redis'
@@ -131,7 +131,7 @@ describe('a cluster of three processes', () => {
     const follower = cluster.nodes.find(({ id }) => id !== leader)?.id ?? ''
     const client = connect(cluster, follower)
     const moved = new RegExp(`^MOVED 12182 127\\.0\\.0\\.1:${cluster.node(leader).resp}$`)
-    // Until the leader's address has arrived it says that it doesn't know it.
+    // The follower returns a different error until it has learned the leader's address.
     await poll(async () => {
       const error = await client.set('foo', '1').catch((reason: Error) => reason)
       return error instanceof Error && moved.test(error.message)

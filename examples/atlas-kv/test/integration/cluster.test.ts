@@ -1,5 +1,5 @@
-// Three real processes, real clients, real disks, and what is left when they are killed. More of what users do with such a
-// cluster is in the long tests in this folder.
+// Crash recovery with three real processes, real clients and real disks. The long tests in this folder cover more of
+// the typical usage.
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { AtlasCluster, cleanUp, poll } from './atlas-process.js'
@@ -17,7 +17,7 @@ describe('a cluster of three processes', () => {
     const writers = cluster.nodes.map(async ({ id }, n) => {
       const client = await RespClient.connect(cluster.node(id).resp)
       for (let i = 0; ; i++) {
-        // A lost connection ends this writer: its last write is in doubt.
+        // A lost connection stops this writer; the outcome of its last write is unknown.
         const reply = await client.call('SET', `key-${n}-${i}`, `value-${i}`).catch(() => null)
         if (reply !== 'OK') return
         acknowledged.set(`key-${n}-${i}`, `value-${i}`)

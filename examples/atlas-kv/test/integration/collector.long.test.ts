@@ -1,4 +1,5 @@
-// The traces of Atlas KV in a real collector of OpenTelemetry. To build it takes Go and some minutes, so it waits for WITH_COLLECTOR=1.
+// Sends Atlas KV's traces to a real OpenTelemetry collector. Building it needs Go and several minutes, so this runs
+// only with WITH_COLLECTOR=1.
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,7 +19,7 @@ afterEach(async () => {
   await removeAll()
 })
 
-/** Prints each span that it gets. */
+/** Returns a collector configuration that prints every span it receives. */
 const configurationFor = (port: number): string => `
 receivers: { otlp: { protocols: { http: { endpoint: '127.0.0.1:${port}' } } } }
 exporters: { debug: { verbosity: detailed } }
@@ -59,7 +60,7 @@ test.runIf(isWanted)(
     })
     expect(answer.status).toBeLessThan(300)
     await answer.arrayBuffer()
-    // A server sends the rest when it ends, and so does the collector.
+    // Both the servers and the collector flush their remaining spans on exit.
     await Promise.all(cluster.nodes.map(({ id }) => cluster.kill(id, 'SIGTERM')))
     collector.removeAllListeners('exit')
     const ended = new Promise((resolve) => collector.once('close', resolve))

@@ -1,4 +1,5 @@
-// The files of examples/atlas-kv/configs start real servers, which SIGHUP never ends. Only their ports are others, free ones.
+// Starts real servers from the files in examples/atlas-kv/configs, changing only the ports to free ones. SIGHUP never
+// terminates a server.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
@@ -9,7 +10,7 @@ const CONFIGS = new URL('../../configs/', import.meta.url)
 
 afterEach(cleanUp)
 
-/** A copy of the folder in a new directory. The same port stays the same in all files. */
+/** Copies the configs to a new directory. Each port is mapped to the same free port in all files. */
 async function configsWithFreePorts(): Promise<{ readonly cwd: string; portOf(port: number): number }> {
   const cwd = temporaryDirectory()
   mkdirSync(join(cwd, 'configs'))
@@ -37,7 +38,7 @@ async function ask(port: number, ...command: string[]): Promise<unknown> {
   }
 }
 
-/** Each with its flags, and the port of its clients. Writes on the first one, reads on the last. */
+/** Starts the nodes, each given by its client port and flags, then writes on the first and reads on the last. */
 async function expectCluster(cwd: string, nodes: readonly (readonly [resp: number, ...flags: string[]])[]) {
   const processes = nodes.map(([, ...flags]) => new AtlasProcess('helios-atlasd.js', flags, { cwd }))
   await Promise.all(processes.map((process) => process.says(/is the LEADER|is a FOLLOWER/)))
@@ -62,7 +63,7 @@ it('cluster-node1.yaml to cluster-node3.yaml start a cluster', async () => {
 it('raft.yaml starts each node of its cluster', async () => {
   const { cwd } = await configsWithFreePorts()
   const ports = await freePorts(3)
-  // The ports of clients are not in the file, but follow from it.
+  // The client ports are derived from the file rather than listed in it.
   const nodes = ports.map((port, at) => {
     const own = [`--raft-node-id=node${at + 1}`, `--listen=127.0.0.1:${port}`, '--http=off']
     return [port, '--config=configs/raft.yaml', ...own] as const

@@ -1,4 +1,4 @@
-// The Dockerfile and docker-compose.yml, by their own command lines.
+// Tests the Dockerfile and docker-compose.yml by running their command lines.
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -69,7 +69,7 @@ it.runIf(hasMachines)(
     for (const { name, service, machine } of machines) {
       expect(service.depends_on).toEqual({ secret: { condition: 'service_completed_successfully' } })
       machine.start(wordsOf(service))
-      // Its name is found only when it runs.
+      // A container's name resolves only once it is running.
       network.publish(name, machine.address)
     }
     for (const { machine } of machines) await machine.ready()

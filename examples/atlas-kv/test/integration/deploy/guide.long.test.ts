@@ -1,4 +1,4 @@
-// The commands of the guide to a cluster on three machines, typed as they stand there.
+// Runs the commands of the guide to a three-machine cluster exactly as written.
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ afterAll(async () => {
   await cleanUp()
 })
 
-/** The commands of a page that contain a text. */
+/** Returns the page's only command block that contains `text`. */
 function commandsWith(text: string): string {
   const blocks = [...readFileSync(PAGE, 'utf8').matchAll(/```sh\n([^]*?)```/g)].map(([, block = '']) => block)
   const found = blocks.filter((block) => block.includes(text))
@@ -39,7 +39,10 @@ it.runIf(hasMachines && hasRedisCli)(
     })
     const folder = join(network.directory, 'terminal')
     const terminal = new Machine({ network, name: 'terminal', folders: { '/home': folder } })
-    /** redis-cli knows nothing of these machines, so it gets the addresses that they have on this one. */
+    /**
+     * Runs commands in the terminal. redis-cli doesn't know the simulated machines, so their addresses are replaced
+     * with the local ones.
+     */
     const type = async (commands: string): Promise<string> => {
       const here = commands.replaceAll(/10\.0\.0\.(\d+)/g, (_, number: string) => machines[Number(number) - 1]!.address)
       const { code, output } = await terminal.run(['sh', '-ec', `cd /home; ${here}`])

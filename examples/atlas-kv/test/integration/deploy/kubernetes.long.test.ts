@@ -1,5 +1,5 @@
-// The manifests for Kubernetes: pods as the StatefulSet makes them, by its command line, and the commands of its comments. The same
-// with what the guide to securing a cluster adds.
+// Tests the Kubernetes manifests: runs simulated pods with the StatefulSet's command line, and the commands in its
+// comments. Then repeats this with the additions from the guide to securing a cluster.
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { get as getPlain } from 'node:http'
@@ -56,13 +56,13 @@ const service = manifests.find(({ kind, metadata: { name } }) => kind === 'Servi
 
 let network: Network
 
-/** The command that a comment says, after this beginning. */
+/** Returns the command that follows this prefix in a comment of the manifest. */
 function commandOf(beginning: string): readonly string[] {
   const line = text.split('\n').find((each) => each.includes(beginning))!
   return line.slice(line.indexOf(beginning) + beginning.length).split(' ')
 }
 
-/** As Kubernetes merges a patch: fields by their names, lists of objects by `name`. Other lists are replaced. */
+/** Merges a patch as Kubernetes does: fields by key, and lists of objects by `name`. Other lists are replaced. */
 function merged(base: unknown, patch: unknown): unknown {
   if (typeof base !== 'object' || base === null || typeof patch !== 'object' || patch === null) return patch
   if (!Array.isArray(base) || !Array.isArray(patch)) {
@@ -81,7 +81,7 @@ function environmentOf(name: string, { env }: Container): Readonly<Record<string
   )
 }
 
-/** The kubelet puts `args` after `command`, and variables in the place of `$(NAME)`. */
+/** Like the kubelet, appends `args` to `command` and expands `$(NAME)`. */
 function lineOf(name: string, spec: Container): readonly string[] {
   const environment = environmentOf(name, spec)
   const words = [...spec.command, ...(spec.args ?? [])]
@@ -97,7 +97,7 @@ function pod(name: string, spec: Container = container): Machine {
   return new Machine({ network, name, folders, environment: environmentOf(name, spec) })
 }
 
-/** By the first command of the comments. */
+/** Creates the secret as the first command in the manifest's comments does. */
 function createSecret(): void {
   const [, literal = ''] = /--from-literal=(\w+)=/.exec(text) ?? []
   writeFileSync(join(network.directory, 'shared/secret', literal), 'a secret of the nodes, for a test\n', {
@@ -105,7 +105,7 @@ function createSecret(): void {
   })
 }
 
-/** The status of the answer. The kubelet has no password, and believes every certificate. */
+/** Sends a probe and returns the HTTP status. Like the kubelet, it sends no password and accepts any certificate. */
 function probe(
   { address: host }: Machine,
   { httpGet: { path, port: name, scheme } }: Probe,
@@ -118,7 +118,10 @@ function probe(
   })
 }
 
-/** The headless service names a pod when it runs, if it needn't be ready, and some time after that. */
+/**
+ * Publishes a pod's DNS name. The headless service does so some time after the pod starts, provided it doesn't require
+ * readiness.
+ */
 function publish(name: string, { address }: Machine): void {
   if (service.spec.publishNotReadyAddresses === true) network.publish(`${name}.${service.metadata.name}`, address)
 }

@@ -1,4 +1,4 @@
-// The scripts that start, stop and show three nodes in the background, and the Makefile.
+// Tests the scripts that start, stop and show the status of three background nodes, and the Makefile.
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
@@ -14,7 +14,7 @@ const script = (action: string): readonly string[] => [`/project/examples/atlas-
 function machineWithProject(): Machine {
   const network = new Network(temporaryDirectory())
   const project = join(network.directory, 'project')
-  // The scripts keep the data in the project that they lie in, which must not be this one.
+  // The scripts store data in the project that contains them, so run them from a copy.
   mkdirSync(join(project, 'examples/atlas-kv'), { recursive: true })
   cpSync(join(ATLAS, 'scripts'), join(project, 'examples/atlas-kv/scripts'), { recursive: true })
   symlinkSync(programFolder, join(project, 'examples/atlas-kv/bin'))

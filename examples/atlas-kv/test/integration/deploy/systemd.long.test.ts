@@ -1,4 +1,4 @@
-// The units of systemd: what systemd says of them, and their command lines.
+// Checks the systemd units with systemd-analyze, and runs their command lines.
 import { execFile } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -25,7 +25,7 @@ afterAll(async () => {
   await cleanUp()
 })
 
-/** What it says of the environment; `STATE_DIRECTORY` is made by systemd. */
+/** Returns a unit's environment, including the `STATE_DIRECTORY` that systemd sets. */
 function environmentOf(unit: string): Readonly<Record<string, string>> {
   const text = readText(`systemd/${unit}`)
   const [, state = ''] = /^StateDirectory=(.*)$/m.exec(text) ?? []
@@ -63,7 +63,7 @@ it.runIf(hasSystemd)('the systemd units pass systemd-analyze verify and its secu
   for (const name of readdirSync(FOLDER).filter((file) => /\.(service|timer)$/.test(file))) {
     const text = readFileSync(join(FOLDER, name), 'utf8').replaceAll('/usr/local/bin', programFolder)
     writeFileSync(join(copies, name), text)
-    // It prints what is wrong, whatever its exit code.
+    // It prints any problems, regardless of its exit code.
     const { stdout, stderr } = await execute('systemd-analyze', ['verify', '--man=no', join(copies, name)])
     expect(`${stdout}${stderr}`, name).toBe('')
     if (name.endsWith('.timer')) continue
