@@ -1,30 +1,31 @@
-// An abstract-level database on a simulated disk, for the real LevelLogStore. A batch is atomic. A batch without `sync` may be
-// gone after a crash, and a record may be damaged (H79, H80). It has only the methods that LevelLogStore uses.
+// An abstract-level database on a simulated disk, for the real LevelLogStore. Batches are atomic. A batch without
+// `sync` may be lost in a crash, and a record may be corrupted (H79, H80). Implements only the methods that
+// LevelLogStore uses.
 import type { LevelBatch, LevelDatabase, LevelIterator, LevelRange } from '../../stores/level/database.js'
 
-/** One change of one key; a null value deletes. */
+/** A change to one key; a null value deletes the key. */
 export interface LevelChange {
   readonly key: string
   readonly value: Uint8Array | null
 }
 
-/** How a database of one incarnation reaches the disk that it is stored on. */
+/** The disk access available to the database of one incarnation. */
 interface LevelAccess {
-  /** Settles in its own time, or never if the process is dead by then. */
+  /** Settles after a delay, or never if the process dies first. */
   later<T>(answer: () => T): Promise<T>
-  /** Writes a batch. With `sync` it is durable when this resolves. */
+  /** Writes a batch. With `sync`, the batch is durable when the promise resolves. */
   write(changes: readonly LevelChange[], sync: boolean): Promise<void>
 }
 
-/** The records; they survive the crashes of the process. */
+/** The stored records, which survive process crashes. */
 export class VirtualLevel {
   readonly #values: Map<string, Uint8Array>
-  /** Sorted. Entries of a log nearly always go to the end. */
+  /** The keys in sorted order. Log entries are nearly always inserted at the end. */
   readonly #keys: string[]
-  /** How to undo each batch that no sync has made durable yet. */
+  /** Undo records for the batches that have not been synced yet. */
   #unsynced: (readonly LevelChange[])[] = []
 
-  /** Empty, or as `origin` is now. */
+  /** Creates an empty database, or a copy of `origin`. */
   constructor(origin?: VirtualLevel) {
     this.#values = new Map(origin === undefined ? [] : origin.#values)
     this.#keys = origin === undefined ? [] : origin.#keys.slice()
@@ -38,7 +39,7 @@ export class VirtualLevel {
     else this.#unsynced.push(undo.reverse())
   }
 
-  /** The machine stopped. The last `lostCount` of the batches without sync are gone. */
+  /** Simulates a machine crash, which loses the last `lostCount` unsynced batches. */
   crash(lostCount: (unsynced: number) => number): void {
     for (let left = lostCount(this.#unsynced.length); left > 0; left--) {
       for (const change of this.#unsynced.pop() ?? []) this.#set(change)
@@ -50,7 +51,7 @@ export class VirtualLevel {
     return this.#values.get(key)?.slice()
   }
 
-  /** Flips a bit of the record, where there is one. */
+  /** Flips one bit of the record, if it exists. */
   rot(key: string): void {
     const value = this.#values.get(key)
     if (value === undefined || value.length === 0) return
@@ -60,7 +61,7 @@ export class VirtualLevel {
     this.#values.set(key, damaged)
   }
 
-  /** The records of a range as they are now. */
+  /** Returns a copy of the records in a range. */
   range({ gt, gte, lt, limit = Number.POSITIVE_INFINITY }: LevelRange): [Uint8Array, Uint8Array][] {
     const from = gte !== undefined ? this.#position(keyText(gte)) : gt !== undefined ? this.#after(keyText(gt)) : 0
     const end = lt === undefined ? this.#keys.length : this.#position(keyText(lt))
@@ -80,7 +81,7 @@ export class VirtualLevel {
     }
   }
 
-  /** Position of the first key that is not below `key`. */
+  /** Returns the position of the first key that is greater than or equal to `key`. */
   #position(key: string): number {
     let low = 0
     let high = this.#keys.length
@@ -99,7 +100,7 @@ export class VirtualLevel {
   }
 }
 
-/** A key as a string that sorts in the same order as the bytes. */
+/** Converts a key to a string that sorts in the same order as its bytes. */
 export function keyText(key: Uint8Array): string {
   return String.fromCharCode(...key)
 }
@@ -108,7 +109,7 @@ function keyBytes(key: string): Uint8Array {
   return Uint8Array.from(key, (character) => character.charCodeAt(0))
 }
 
-/** The database as one incarnation of a process opens it. */
+/** The database handle of one incarnation of a process. */
 export class VirtualLevelDatabase implements LevelDatabase {
   readonly location = 'a simulated disk'
   readonly supports: { readonly implicitSnapshots: boolean } = Object.freeze({ implicitSnapshots: true })

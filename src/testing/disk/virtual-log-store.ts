@@ -1,11 +1,12 @@
-// The log store of one incarnation on a disk that holds plain entries. All its promises settle by the timeline of the disk.
+// The log store of one incarnation, on a disk that holds plain entries. All its promises settle on the simulated
+// timeline.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { RaftError } from '../../errors.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 
-/** What the store needs of its disk. */
+/** The parts of the disk that the store needs. */
 interface EntriesDisk {
   readonly lastIndex: LogIndex
   committed: LogPosition | undefined
@@ -31,7 +32,7 @@ export class VirtualLogStore implements LogStore {
 
   open(): Promise<RestoredLog> {
     return this.#later(() => {
-      // When a store opens, it looks at both ends of the log and at a sample, not at everything.
+      // On open, a real store checks only both ends of the log and a sample, so it may miss the corruption.
       const damage = this.#random.chance(0.5) ? this.#disk.damageIn(1, this.#disk.lastIndex) : null
       if (damage !== null) throw this.#damaged(damage, 'open')
       const { committed } = this.#disk
@@ -65,14 +66,14 @@ export class VirtualLogStore implements LogStore {
     })
   }
 
-  /** Forgets the entries at once, or some time later if no crash comes first. */
+  /** Discards the entries either immediately or later, unless a crash comes first. */
   compact(index: LogIndex): Promise<void> {
     this.#gate.effect()
     if (this.#gate.isDead) return new Promise(() => {})
     return this.#later(() => this.#disk.compact(index, this.#random.chance(0.5)))
   }
 
-  /** Takes no time. A crash that loses it is one that comes before it. */
+  /** Completes instantly. Losing the write in a crash is equivalent to crashing just before the call. */
   async noteCommitted(position: LogPosition): Promise<void> {
     if (!this.#gate.isDead) this.#disk.committed = position
   }

@@ -1,5 +1,5 @@
-// The snapshot store of one incarnation on a simulated disk. Each call takes time and is subject to the faults of the disk, and
-// a dead process gets no answer. Keeps nothing itself.
+// The snapshot store of one incarnation on a simulated disk. Each call takes time and is subject to disk faults, and
+// never settles for a dead process. The store itself holds no data.
 import { isRaftError } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
@@ -8,7 +8,7 @@ import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { VirtualSnapshots } from './virtual-snapshots.js'
 
-/** How one incarnation reaches its disk. */
+/** The disk access available to one incarnation. */
 interface Access {
   readonly disk: {
     readonly snapshots: VirtualSnapshots
@@ -39,11 +39,11 @@ export class VirtualSnapshotStore implements SnapshotStore {
 
   async latest(): Promise<StoredSnapshot | null> {
     const { disk, gate } = this.#access
-    // A directory without a snapshot is known at once.
+    // An empty snapshot directory is detected without a delay.
     if (disk.snapshots.latestIndex === 0) return null
     const latest = await disk.later(gate, () => disk.snapshots.medium.latest())
     if (latest === null) return null
-    // The damage is either in the header, and found now, or after it, and found when reading.
+    // The corruption is either in the header and detected now, or in the body and detected on read.
     const damage = disk.random.chance(0.5) ? disk.snapshots.damageOf(latest) : null
     if (damage !== null) throw damage
     return new VirtualStoredSnapshot(this.#access, latest)
@@ -79,7 +79,7 @@ class VirtualSink implements SnapshotSink {
     const { medium } = disk.snapshots
     const act = async (): Promise<StoredSnapshot> => {
       const stored = await this.#inner.commit()
-      // If the disk was wiped meanwhile, the snapshot went with it.
+      // If the disk was wiped in the meantime, the snapshot was lost with it.
       if (medium === disk.snapshots.medium) disk.snapshots.committed(stored)
       return stored
     }
@@ -113,7 +113,7 @@ class VirtualStoredSnapshot implements StoredSnapshot {
     return this.#chunks(this.#inner.read(fromOffset))
   }
 
-  /** Damage is noticed at the end, when the digest of all chunks is wrong. */
+  /** Yields the chunks. Corruption is detected only at the end, when the digest does not match. */
   async *#chunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     const { disk, gate } = this.#access
     const damage = disk.snapshots.damageOf(this.#inner)

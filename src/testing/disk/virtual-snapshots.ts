@@ -1,6 +1,6 @@
-// The snapshots on one simulated disk, and how the disk fails them (H53, H60). A crash loses what is not committed, and
-// a commit under way may or may not have happened. The same goes for a commit that failed. A committed snapshot may be
-// damaged later. The store of each incarnation does the reading and writing.
+// The snapshots on one simulated disk, and the faults that affect them (H53, H60). A crash loses uncommitted data, and
+// an in-flight or failed commit may or may not take effect. A committed snapshot may be corrupted later. Reads and
+// writes go through the store of each incarnation.
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -10,7 +10,7 @@ import type { DiskWatch } from './disk-watch.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { Timeline } from '../world/timeline.js'
 
-/** What the snapshots need of their disk. */
+/** The parts of the disk that the snapshots need. */
 interface SnapshotsDisk {
   readonly speed: { readonly writeMs: readonly [min: number, max: number] }
   fateOfWrite(): 'done' | 'hung' | 'failed' | 'full'
@@ -23,14 +23,14 @@ interface SnapshotsOptions {
 }
 
 interface Change {
-  /** Makes the change, within the call. */
+  /** Applies the change before it returns. */
   readonly act: () => Promise<unknown>
-  /** Whether the change may happen although a crash or a failure came first. */
+  /** Whether the change may still take effect after a crash or a failed write. */
   readonly mayLand: boolean
   readonly settle: (end: Promise<unknown>) => void
 }
 
-/** Survives the crashes of its node. */
+/** The snapshots of one disk, which survive crashes of its node. */
 export class VirtualSnapshots {
   #medium: MemorySnapshotStore = new MemorySnapshotStore()
   readonly #disk: SnapshotsDisk
@@ -60,23 +60,23 @@ export class VirtualSnapshots {
     return this.#latest?.meta.lastIncludedIndex ?? 0
   }
 
-  /** The newest snapshot is damaged. */
+  /** Whether the newest snapshot is corrupt. */
   get isRotten(): boolean {
     return this.#rotten !== null
   }
 
-  /** A store noticed that the newest snapshot is damaged. */
+  /** Whether a store has detected that the newest snapshot is corrupt. */
   get isDamageFound(): boolean {
     return this.isRotten && this.#isDamageFound
   }
 
-  /** Damages the newest snapshot, until there is a newer one. Returns false if there is none. */
+  /** Corrupts the newest snapshot, until a newer one replaces it. Returns false if there is no snapshot. */
   rot(): boolean {
     this.#rotten = this.#latest
     return this.isRotten
   }
 
-  /** @internal Why `snapshot` can't be read; null when it can. */
+  /** @internal Returns the error for reading `snapshot`, or null if it is intact. */
   damageOf(snapshot: StoredSnapshot): RaftError | null {
     if (snapshot !== this.#rotten) return null
     this.#isDamageFound = true
@@ -86,7 +86,7 @@ export class VirtualSnapshots {
     return new RaftError('RAFT_CORRUPTION', message, { outcome: 'unknown' })
   }
 
-  /** @internal Changes a file in the time that a write takes. */
+  /** @internal Applies a file change after the write latency. */
   change<T>(gate: ProcessGate, act: () => Promise<T>, mayLand: boolean): Promise<T> {
     gate.effect()
     if (gate.isDead) return new Promise(() => {})
@@ -98,7 +98,7 @@ export class VirtualSnapshots {
     })
   }
 
-  /** @internal A commit succeeded. */
+  /** @internal Records a successful commit. */
   committed(snapshot: StoredSnapshot): void {
     if (snapshot.meta.lastIncludedIndex >= this.latestIndex) {
       this.#latest = snapshot
@@ -113,14 +113,14 @@ export class VirtualSnapshots {
     for (const change of this.#changes) this.#finishInTime(change)
   }
 
-  /** @internal The machine stopped. */
+  /** @internal Simulates a machine crash. */
   crash(): void {
     for (const change of this.#changes) this.#maybeLand(change)
     this.#changes.clear()
     void this.medium.close()
   }
 
-  /** Loses all snapshots, and holds `snapshot` instead if there is one. */
+  /** Discards all snapshots, and replaces them with `snapshot` unless it is null. */
   replaceBy(snapshot: StoredSnapshot | null): void {
     this.#changes.clear()
     this.#medium = snapshot === null ? new MemorySnapshotStore() : new PutBackSnapshots(snapshot)
@@ -153,7 +153,7 @@ export class VirtualSnapshots {
   }
 }
 
-/** A store that begins with a snapshot. */
+/** A snapshot store that starts with an existing snapshot. */
 class PutBackSnapshots extends MemorySnapshotStore {
   readonly #first: StoredSnapshot
 
@@ -168,7 +168,7 @@ class PutBackSnapshots extends MemorySnapshotStore {
   }
 }
 
-/** Its process may be dead by the time it rejects. */
+/** Marks a promise as handled, because its process may be dead by the time it rejects. */
 function handled<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {})
   return promise

@@ -1,5 +1,5 @@
-// The shipped WalLogStore in files on a simulated disk, byte for byte. A write that a crash interrupts may leave any of its
-// sectors. Other changes of files happen, or don't, independently of it (H80, H81, H86, H123).
+// Runs the built-in WalLogStore on simulated files, byte for byte. A write interrupted by a crash may leave any subset
+// of its sectors. Other file changes are kept or lost independently of it (H80, H81, H86, H123).
 import type { LogStore } from '../../interfaces/log-store.js'
 import { isRaftError } from '../../errors.js'
 import { equalBytes } from '../../stores/snapshot-rules.js'
@@ -20,14 +20,17 @@ import {
   VirtualFiles,
 } from './virtual-files.js'
 
-/** Small, so that each run fills several segments and reuses old ones. */
+/** Segment size. Kept small, so that each run fills several segments and reuses old ones. */
 const SEGMENT_BYTES = 8 * 1024
 
-/** A turned bit. */
+/** The location of a flipped bit. */
 interface Rot {
   readonly name: string
   readonly position: number
-  /** Header of the segment at that time. When it differs, the file was reused and the damage is gone. */
+  /**
+   * The segment's header when the bit was flipped. If the header changes, the file was reused and the corruption is
+   * gone.
+   */
   readonly header: Uint8Array
 }
 
@@ -54,7 +57,7 @@ export class WalMedium implements LogMedium {
 
   store(reach: MediumReach): LogStore {
     const access: FileAccess = {
-      // The system has headers and names in memory.
+      // Headers and file names are served from the OS cache.
       look: (answer, sizeBytes = 0) => (sizeBytes > SECTOR_BYTES ? reach.later(answer) : reach.now(answer)),
       change: (change) => this.#change(change, reach),
       inAWhile: (work) => void reach.later(work),
@@ -86,7 +89,7 @@ export class WalMedium implements LogMedium {
     return rot.header.every((byte, at) => byte === this.#files.bytesOf(rot.name)[at])
   }
 
-  /** Damages any batch but the last, because damage there looks like a torn write. */
+  /** Corrupts a random batch other than the last, where corruption would look like a torn write. */
   rot(): boolean {
     const random = this.#random
     const places = this.#files.names
@@ -129,8 +132,9 @@ export class WalMedium implements LogMedium {
   }
 
   /**
-   * Writes any of the sectors, but never all. Nor the very ones that an earlier torn write lacks: that would be harmless, because
-   * nothing was acknowledged since, but the disk has told the judges that the write is lost.
+   * Writes a random proper subset of the sectors. It never completes an earlier torn write either: that would be
+   * harmless, since nothing was acknowledged in between, but the disk has already reported that write to the checkers
+   * as lost.
    */
   #tear(change: FileWrite): void {
     const old = this.#files.under(change)

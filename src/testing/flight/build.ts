@@ -7,13 +7,13 @@ import { fileURLToPath } from 'node:url'
 
 let digest: string | undefined
 
-/** 16 hexadecimal digits; the same for the same files. */
+/** Returns the build id: 16 hexadecimal digits that depend only on the core's files. */
 export function coreBuild(): string {
   digest ??= digestOf(fileURLToPath(new URL('../../core/', import.meta.url)))
   return digest
 }
 
-/** Digest of the modules in a directory. Other files are ignored. */
+/** Returns a digest of the modules in a directory. Other files are ignored. */
 function digestOf(directory: string): string {
   const hash = createHash('sha256')
   const names = readdirSync(directory).filter((name) => /(?<!\.d)\.[jt]s$/.test(name))

@@ -1,6 +1,6 @@
-// A recording in two files, FILE and the older FILE.1, each of at most half the size. When FILE is full, it becomes
-// FILE.1. The files are written in the background, one write at a time, and never synced: what was written survives a
-// process crash, but not a machine crash. A disk error is reported once and ends the recording.
+// Stores a recording in two files, FILE and the older FILE.1, each limited to half of `maxBytes`. When FILE is full, it
+// is rotated to FILE.1. Writes happen in the background, one at a time, and are never fsynced, so written data survives
+// a process crash but not a machine crash. A disk error is reported once and ends the recording.
 import {
   closeSync,
   fstatSync,
@@ -18,9 +18,9 @@ import { coreBuild } from './build.js'
 import { FRAME, FRAME_HEADER_BYTES, type FlightHeader, MAX_FRAME_BYTES } from './flight-format.js'
 import { type FlightSink, HEAD_SHARE } from './flight-sink.js'
 
-/** When a file is this full, it is rotated at the next opportunity. */
+/** Fill ratio at which a file is rotated at the next opportunity. */
 const FULL_SHARE = 0.75
-/** Longest first line of a segment. */
+/** Maximum length of a segment's header line. */
 const MAX_HEADER_LENGTH = 4_096
 
 type Write = { readonly bytes: Uint8Array; readonly position: number } | 'rotate'
@@ -32,11 +32,11 @@ export class FlightFile implements FlightSink {
   #descriptor: number | null = null
   /** Size of FILE, including pending writes. */
   #bytes = 0
-  /** How much of it is written. */
+  /** Number of bytes actually written to FILE. */
   #writtenBytes = 0
   #queue: Write[] = []
   #queuedBytes = 0
-  /** Descriptor of the write that is under way. */
+  /** File descriptor of the in-flight write. */
   #writing: number | null = null
   constructor({ file, maxBytes }: { file: string; maxBytes: number }, onTrouble: (error: unknown) => void) {
     this.#file = file
@@ -69,8 +69,8 @@ export class FlightFile implements FlightSink {
   }
 
   /**
-   * Writes everything before it returns, so that `process.exit` may follow. A write in progress is repeated at the same
-   * offset.
+   * Flushes all pending data synchronously, so that `process.exit` may follow. An in-flight write is repeated at the
+   * same offset.
    */
   close(): void {
     if (this.#descriptor === null) return
@@ -95,7 +95,7 @@ export class FlightFile implements FlightSink {
     return `${this.#file}.1`
   }
 
-  /** Continues the file of an earlier run, dropping a truncated last frame. */
+  /** Opens the file and appends to an earlier run's recording, dropping a truncated last frame. */
   #open(): void {
     mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 })
     this.#descriptor = openSync(this.#file, 'a+', 0o600)
@@ -156,7 +156,7 @@ export class FlightFile implements FlightSink {
     }
   }
 
-  /** Rare, and moves no data, so it isn't worth another thread. */
+  /** Rotates synchronously. Rotation is rare and moves no data, so it isn't worth using the thread pool. */
   #rotateNow(): void {
     try {
       this.#release()
@@ -175,7 +175,7 @@ export class FlightFile implements FlightSink {
     this.#onTrouble(error)
   }
 
-  /** If a write still uses the descriptor, it is closed when that write ends. */
+  /** Closes the descriptor, or leaves that to the in-flight write that still uses it. */
   #release(): void {
     const descriptor = this.#descriptor
     this.#descriptor = null
@@ -185,13 +185,13 @@ export class FlightFile implements FlightSink {
 
 interface Walked {
   readonly sizeBytes: number
-  /** Where the last whole frame ends. */
+  /** End offset of the last complete frame. */
   readonly wholeBytes: number
-  /** Whether the file can be continued: all frames are of this build, and at most the last one is cut off. */
+  /** Whether the file can be appended to: all frames are from this build, and at most the last one is truncated. */
   readonly isReadable: boolean
 }
 
-/** Finds each frame by the length of the one before. */
+/** Scans the frames of a file by following their lengths. */
 function walk(descriptor: number): Walked {
   const sizeBytes = fstatSync(descriptor).size
   const header = Buffer.alloc(FRAME_HEADER_BYTES)
@@ -208,7 +208,10 @@ function walk(descriptor: number): Walked {
   return { sizeBytes, wholeBytes: at, isReadable }
 }
 
-/** Neither build could replay a recording that mixes the two. */
+/**
+ * Returns whether this build wrote the segment at `at`. A recording that mixes two builds could not be replayed by
+ * either.
+ */
 function isOfThisBuild(descriptor: number, at: number): boolean {
   const text = Buffer.alloc(MAX_HEADER_LENGTH)
   const count = readSync(descriptor, text, 0, text.length, at + FRAME_HEADER_BYTES)

@@ -1,5 +1,5 @@
-// The format of a recording (docs/how-to/record-an-incident.md): frames with their length and CRC. The first frame of each
-// segment says who wrote it. A segment can be read alone, because nothing in it refers to an earlier one.
+// The format of a recording (docs/how-to/record-an-incident.md): frames with a length and a CRC. The first frame of
+// each segment identifies the writer. Segments are self-contained and never refer to earlier ones.
 import { crc32 } from '../../codec/crc32.js'
 import type { CoreEvent, CoreOptions, CoreView, NodeId } from '../../core/index.js'
 import type { CoreStart } from '../../node/rules/internals.js'
@@ -10,11 +10,11 @@ export const FLIGHT_FORMAT = 'helios-raft-flight'
 /** Incremented for every change that an older reader would misread. */
 export const FLIGHT_VERSION = 1
 
-/** First byte of a frame that begins a segment, or continues it. No trace begins with one of them. */
+/** First byte of a frame that starts or continues a segment. A trace never starts with either byte. */
 export const FRAME: { readonly segment: 0x53; readonly records: 0x52 } = Object.freeze({ segment: 0x53, records: 0x52 })
-/** Kind, length and CRC of what follows, big-endian. */
+/** Size of a frame header: the kind, then the big-endian length and CRC of the payload. */
 export const FRAME_HEADER_BYTES = 9
-/** Longest frame that a reader accepts: more than any message and any state. */
+/** Maximum frame size that a reader accepts, which exceeds the size of any message or state. */
 export const MAX_FRAME_BYTES: number = 256 * 1024 * 1024
 
 /** Content of the first line of a segment. It is JSON, so that any version can read it. */
@@ -24,18 +24,20 @@ export interface FlightHeader {
   readonly library: string
   readonly build: string
   readonly node: NodeId
-  /** Wall clock when the segment began, ISO 8601. */
+  /** Wall time at which the segment started, in ISO 8601. */
   readonly at: string
 }
 
-/** Where a segment begins: at the start of a life of the node, or in the middle of one, with the whole state. */
+/**
+ * The starting point of a segment: either the start of an incarnation, or a full copy of the state partway through one.
+ */
 export interface FlightOrigin {
   readonly options: CoreOptions
-  /** Null if the segment begins in the middle of a life. */
+  /** The core's startup arguments; null if the segment starts partway through an incarnation. */
   readonly start: Omit<CoreStart, 'options'> | null
-  /** Null if the segment begins with the life. */
+  /** The core's full state; null if the segment starts with the incarnation. */
   readonly state: CoreView | null
-  /** Number of earlier steps of this life. */
+  /** Number of steps in this incarnation before the segment. */
   readonly steps: number
 }
 
@@ -61,23 +63,23 @@ function isFields(value: unknown): boolean {
 /** First byte of a record. */
 export const RECORD: {
   readonly step: 0
-  /** A step whose effects were added to the Output of the one before. */
+  /** A step whose effects were merged into the previous step's Output. */
   readonly joiningStep: 1
-  /** An assertion in the core failed at that event. */
+  /** An event on which an assertion in the core failed. */
   readonly failed: 2
   readonly joiningFailed: 3
   /** A hash over the whole state. */
   readonly check: 4
 } = Object.freeze({ step: 0, joiningStep: 1, failed: 2, joiningFailed: 3, check: 4 })
 
-/** The options of a core after an event. They are the only part of a core that isn't in its state. */
+/** Returns the core's options after an event. The options are the only part of a core that is not in its state. */
 export function optionsAfter<Options extends CoreOptions | null>(options: Options, event: CoreEvent): Options {
   if (event.type !== 'reconfigure' || options === null) return options
   const { type: _type, now: _now, ...changed } = event
   return { ...options, ...changed }
 }
 
-/** The first line of a segment of this build. */
+/** Returns the header line for a segment written by this build. */
 export function flightHeader(node: NodeId): FlightHeader {
   return {
     format: FLIGHT_FORMAT,
@@ -89,7 +91,7 @@ export function flightHeader(node: NodeId): FlightHeader {
   }
 }
 
-/** A frame around the parts. */
+/** Concatenates the parts into one frame. */
 export function frameOf(kind: number, ...parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const length = parts.reduce((sum, part) => sum + part.length, 0)
   const frame = new Uint8Array(FRAME_HEADER_BYTES + length)

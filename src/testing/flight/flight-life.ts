@@ -1,5 +1,5 @@
-// Records one life of a node: the inputs of its core, in order, in segments that each begin with the whole state. A segment begins
-// only between two batches, because an Output isn't plain data.
+// Records one incarnation of a node: the inputs of its core, in order, in segments that each start with the full state.
+// A segment can start only between two batches, because an Output isn't plain data.
 import type { CoreEvent, CoreOptions, CoreView, NodeId, Output } from '../../core/index.js'
 import { textOf } from '../../errors.js'
 import type { CoreObserver, CoreStart } from '../../node/rules/internals.js'
@@ -9,9 +9,9 @@ import type { FlightSink } from './flight-sink.js'
 import { PlainWriter } from './plain-writer.js'
 import { stepMark } from './step-mark.js'
 
-/** Steps from one hash over the whole state to the next. */
+/** Number of steps between full-state hashes. */
 const CHECK_STEPS = 4_096
-/** A frame ends at this size, or after this time. A process that is killed loses at most the open frame. */
+/** A frame is flushed at this size, or after `FLUSH_MS`. A killed process loses at most the open frame. */
 const MAX_FRAME_BYTES = 64 * 1024
 const FLUSH_MS = 10
 
@@ -32,10 +32,10 @@ export class FlightLife {
   readonly #writer: PlainWriter
   #core: CoreOptions | null = null
   #state: CoreView | null = null
-  /** Output of the last event, as long as another event may be added to it. */
+  /** Output of the last event, while further events may still be merged into it. */
   #output: Output | null = null
   #steps = 0
-  /** A segment is under way. */
+  /** Whether a segment is open. */
   #isOpen = false
   #isOver = false
   #timer: NodeJS.Timeout | null = null
@@ -62,7 +62,7 @@ export class FlightLife {
     this.#isOpen = this.#sink.append(frameOf(FRAME.records, this.#writer.take()))
   }
 
-  /** The node has stopped, or another life of it begins. */
+  /** Ends the recording of this incarnation, when the node stops or a new incarnation starts. */
   close(): void {
     if (this.#isOver) return
     this.#guarded(() => {
@@ -135,7 +135,7 @@ export class FlightLife {
       this.#timer ??= setTimeout(() => this.#guarded(() => this.flush()), FLUSH_MS).unref()
   }
 
-  /** The state can't be trusted any more, so nothing follows. */
+  /** Records a failed assertion. The state can no longer be trusted, so nothing is recorded after it. */
   #failed(event: CoreEvent, output: Output): void {
     this.#state = null
     if (!this.#isOpen) return

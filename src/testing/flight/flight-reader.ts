@@ -1,6 +1,6 @@
-// Reads a recording frame by frame, from chunks of bytes of any size. A recording that ends within a frame was cut off
-// when its process ended, which is fine. Any other damage is rejected with its offset. The replay decides what a record
-// means.
+// Reads a recording frame by frame, from byte chunks of any size. A truncated last frame is accepted, because the
+// process may have exited mid-write. Any other corruption is rejected with its offset. Records are interpreted by the
+// replay.
 import { crc32 } from '../../codec/crc32.js'
 import { RaftError } from '../../errors.js'
 import { LIBRARY_VERSION } from '../trace/library-version.js'
@@ -16,17 +16,17 @@ import {
 
 export interface FlightFrame {
   readonly kind: number
-  /** Where it begins in the recording. */
+  /** Byte offset of the frame in the recording. */
   readonly offset: number
   readonly payload: Uint8Array
 }
 
-/** Whether these are the first bytes of a recording, and not of a trace. */
+/** Returns whether the bytes start a flight recording rather than a trace. */
 export function beginsFlight(bytes: Uint8Array): boolean {
   return bytes[0] === FRAME.segment
 }
 
-/** @throws RaftError RAFT_CORRUPTION naming the byte, while they are read */
+/** Yields the frames of a recording. @throws RaftError RAFT_CORRUPTION during iteration, with the byte offset */
 export async function* framesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<FlightFrame> {
   const held: Uint8Array[] = []
   let heldBytes = 0
@@ -50,12 +50,12 @@ export async function* framesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
   if (offset === 0) throw damagedAt(0, 'it ends before its first whole piece')
 }
 
-/** The error for damage at that offset. */
+/** Returns the error for corruption at `offset`. */
 export function damagedAt(offset: number, problem: string, cause?: unknown): RaftError {
   return new RaftError('RAFT_CORRUPTION', `the recording is damaged at byte ${offset}: ${problem}`, { cause })
 }
 
-/** The first line of a segment, and the rest. @throws RaftError RAFT_VERSION for another build */
+/** Splits a segment frame into its header line and the rest. @throws RaftError RAFT_VERSION for another build */
 export function splitSegment({ payload, offset }: FlightFrame): { header: FlightHeader; rest: Uint8Array } {
   const feed = payload.indexOf(0x0a)
   let header: Partial<FlightHeader>
@@ -82,7 +82,7 @@ export function splitSegment({ payload, offset }: FlightFrame): { header: Flight
   return { header: header as FlightHeader, rest: payload.subarray(feed + 1) }
 }
 
-/** Length of the frame that begins here, as far as it is known. */
+/** Returns the length of the frame that starts here, or the header size if the header is still incomplete. */
 function frameBytes(bytes: Uint8Array, offset: number): number {
   const [kind] = bytes
   if (kind === undefined) return FRAME_HEADER_BYTES

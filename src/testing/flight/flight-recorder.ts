@@ -14,15 +14,15 @@ import { MemoryRing } from './memory-ring.js'
 
 /** Options of `flightRecorder`. */
 export interface FlightRecorderOptions {
-  /** Keeps the recording in this file, and an older part in a file with `.1` after the name. @defaultValue in memory */
+  /** Path of the recording file. Older data is rotated to the same path with `.1` appended. @defaultValue in memory */
   file?: string | undefined
   /** Size of the whole recording, in memory or in both files: 64 KiB to 1 GiB. @defaultValue 16 MiB */
   maxBytes?: number | undefined
-  /** Keeps only the length of commands and snapshot chunks, not their content. @defaultValue false */
+  /** Whether to record only the length of commands and snapshot chunks, not their content. @defaultValue false */
   redactPayloads?: boolean | undefined
 }
 
-/** An Instrumentation that records. */
+/** An Instrumentation that records the inputs of a node's core. */
 export interface FlightRecorder extends Instrumentation {
   /** Returns a copy of the current recording, for `replay`. @throws Error from the file system, with `file` */
   dump(): Uint8Array
@@ -33,9 +33,9 @@ const [SMALLEST_BYTES, LARGEST_BYTES] = [64 * 1024, 1024 * 1024 * 1024] as const
 
 /**
  * Records the inputs of one node's core, for `replay` by the same build. Add it to that node's `instrumentation`. A
- * recorder belongs to one node, even across restarts. At `maxBytes` the oldest part is dropped: an eighth in memory,
- * the older file on disk. The rest can still be replayed. If the disk falls behind by half of `maxBytes`, steps are
- * skipped until it has caught up, and the recording resumes from the state at that point. If the disk fails, the
+ * recorder belongs to one node, even across restarts. At `maxBytes` the oldest data is dropped (an eighth in memory,
+ * the older file on disk), and the rest can still be replayed. If the disk falls behind by half of `maxBytes`, steps
+ * are skipped until it has caught up, and the recording resumes from the state at that point. If the disk fails, the
  * recording ends, with one warning to the node's logger.
  * @throws RaftError RAFT_INVALID_OPTION
  */
@@ -48,7 +48,7 @@ export function flightRecorder(options: FlightRecorderOptions = {}): FlightRecor
     refuse(`maxBytes is ${show(maxBytes)}: use a whole number from ${SMALLEST_BYTES} to ${LARGEST_BYTES}`)
   }
   checkBoolean('redactPayloads', redactPayloads)
-  // Reads the files of the core, so do it now and not while a node starts.
+  // This reads the core's files, so do it now rather than during node startup.
   coreBuild()
   return new Recorder({ file: file === undefined ? null : resolve(file), maxBytes, redactPayloads })
 }
@@ -65,7 +65,7 @@ class Recorder implements FlightRecorder {
   readonly #sink: FlightSink
   #id: NodeId | null = null
   #logger: Logger | null = null
-  /** Id of the node. */
+  /** The recorder of the node's current incarnation. */
   #life: FlightLife | null = null
 
   constructor(options: ResolvedOptions) {

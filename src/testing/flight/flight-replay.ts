@@ -1,6 +1,6 @@
-// Feeds the events of a recording into the same core again, and compares its output after each event with the recorded
-// one. If a segment follows the one before without a gap, its whole state is compared too. Otherwise the replay
-// continues from that state.
+// Replays the events of a recording into the same core, and compares its output after each event with the recorded
+// output. If a segment follows the previous one without a gap, the full state is compared too. Otherwise the replay
+// resumes from the segment's state.
 import { type CoreEvent, type CoreOptions, type CoreState, type NodeId, Output, RaftCore } from '../../core/index.js'
 import { hashOf } from '../trace/hash.js'
 import { type ReplayOptions, type ReplayResult, statusOf } from './replayed-status.js'
@@ -27,13 +27,13 @@ interface ReplayedLife {
   core: RaftCore | null
   /** Output of the last event; null between two batches. */
   output: Output | null
-  /** Events since the node began. */
+  /** Number of events since the node started. */
   steps: number
 }
 
 class FlightReplay {
   steps = 0
-  /** Number of the last record. The beginning of a segment counts too. */
+  /** Number of the last record read. The start of a segment counts as a record. */
   number = 0
   readonly #options: ReplayOptions
   #reader = new PlainReader()
@@ -43,7 +43,7 @@ class FlightReplay {
     this.#options = options
   }
 
-  /** Returns whether the core reproduces all of it. */
+  /** Replays one frame, and returns whether the core reproduced all of its records. */
   take(frame: FlightFrame): boolean {
     if (frame.kind === FRAME.segment) return this.#segment(frame)
     this.#reader.open(frame.payload)
@@ -78,7 +78,7 @@ class FlightReplay {
     try {
       if (start !== null) life.core = new RaftCore(options, start.restored, start.now)
     } catch {
-      // If the core could not start in the recording either, nothing follows.
+      // If the core failed to start in the recorded run too, no records follow.
     }
     this.#tell(offset, { type: 'init', options, ...start })
     return true
@@ -124,13 +124,13 @@ class FlightReplay {
     return stepMark(core.state, life.output) === mark
   }
 
-  /** The core of this life was created, or continues from a recorded state. */
+  /** Reports that this incarnation's core was created, or resumed from a recorded state. */
   #tell(offset: number, event: unknown): void {
     this.steps += 1
     if (this.#life !== null) this.#say(offset, this.#life, event)
   }
 
-  /** Errors from `onStep` reach the caller unchanged. */
+  /** Invokes `onStep`. Its errors propagate to the caller unchanged. */
   #say(offset: number, { node, options, core }: ReplayedLife, event: unknown): void {
     const { onStep } = this.#options
     if (onStep === undefined || core === null) return

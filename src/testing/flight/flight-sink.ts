@@ -1,19 +1,23 @@
-// Where the frames of a recording go: a ring in memory, or two files. Each drops its oldest segments when it is full.
+// The destination of a recording's frames: an in-memory ring buffer, or two files. Both drop their oldest segments when
+// full.
 
 export interface FlightSink {
-  /** The current segment is large enough, and another one should begin soon. */
+  /** Whether the current segment is large enough that a new one should start soon. */
   readonly isFull: boolean
-  /** A segment may begin. False while too much data is waiting to be written. */
+  /** Whether a new segment may start. False while too much data is waiting to be written. */
   readonly isReady: boolean
-  /** Begins a segment. Returns false if its first frame is too large, now and later. */
+  /** Starts a segment. Returns false if its first frame is too large to ever fit. */
   begin(head: Uint8Array<ArrayBuffer>): boolean
-  /** Continues the segment. Returns false if there is no room: this frame and all later ones are lost until the next segment. */
+  /**
+   * Appends to the segment. Returns false if it is out of space; this frame and all later ones are then lost until the
+   * next segment.
+   */
   append(frame: Uint8Array<ArrayBuffer>): boolean
-  /** The node has stopped. `begin` may follow for its next life. */
+  /** Called when the node stops. `begin` may follow for its next incarnation. */
   close(): void
-  /** The whole recording, oldest part first. */
+  /** Returns the whole recording, oldest part first. */
   read(): readonly Uint8Array[]
 }
 
-/** Largest share of a segment that its first frame may take. */
+/** Maximum fraction of a segment that its first frame may occupy. */
 export const HEAD_SHARE = 0.5

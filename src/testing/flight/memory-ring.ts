@@ -1,4 +1,4 @@
-// A recording in memory. Each segment takes an eighth of the room, and the oldest is dropped for the newest.
+// An in-memory recording. Each segment takes an eighth of the capacity, and the oldest is evicted to make space.
 import { type FlightSink, HEAD_SHARE } from './flight-sink.js'
 
 const SEGMENTS = 8
@@ -21,8 +21,8 @@ export class MemoryRing implements FlightSink {
   get isFull(): boolean {
     const newest = this.#segments.at(-1)
     if (newest === undefined) return false
-    // After a large first frame, the segment continues for as many bytes again. Otherwise first frames would make up
-    // nearly all the output.
+    // Let a segment grow to twice the size of a large first frame. Otherwise first frames would make up nearly all the
+    // output.
     return newest.bytes >= Math.max(this.#maxBytes / SEGMENTS, 2 * (newest.frames[0]?.length ?? 0))
   }
 

@@ -1,10 +1,12 @@
-// Reads what a PlainWriter wrote since its `reset`, in any number of pieces. Every length is checked against the bytes
-// that are left before memory is allocated for it, except for redacted bytes.
+// Decodes what a PlainWriter wrote since its last `reset`, from any number of chunks. Every length is checked against
+// the remaining bytes before memory is allocated, except for redacted bytes.
 import { FIRST_SMALL, MAX_DEPTH, MAX_KNOWN, TAG } from './plain-tags.js'
 
-/** Maximum length of redacted bytes; the same as that of the longest frame. */
+/** Maximum length of a redacted byte array; the same as the maximum frame size. */
 const MOST_ZEROS = 256 * 1024 * 1024
-/** They share one buffer, because their length is unrelated to the size of the recording. It is never written to. */
+/**
+ * Read-only buffer shared by all redacted byte arrays, because the size of the recording does not bound their lengths.
+ */
 let shared = new Uint8Array(0)
 
 function zeros(count: number): Uint8Array {
@@ -20,7 +22,7 @@ export class PlainReader {
   #at = 0
   #depth = 0
 
-  /** Continues with the next piece. */
+  /** Continues reading from the next chunk. */
   open(bytes: Uint8Array): void {
     this.#bytes = bytes
     this.#at = 0
@@ -71,7 +73,7 @@ export class PlainReader {
     }
   }
 
-  /** A copy. */
+  /** Reads `length` bytes and returns a copy. */
   #blob(length: number): Uint8Array {
     const from = this.#at
     return this.#bytes.slice(from, this.#skip(length))
@@ -107,7 +109,9 @@ export class PlainReader {
     }
   }
 
-  /** Defines the field instead of setting it, because users choose some names (H103). */
+  /**
+   * Reads an object. `__proto__` is defined rather than assigned, because some field names are user-controlled (H103).
+   */
   #object(names: readonly string[]): object {
     const object: Record<string, unknown> = {}
     for (const name of names) {
@@ -163,14 +167,14 @@ export class PlainReader {
     throw new TypeError('a number that does not end')
   }
 
-  /** Number of values that follow. Each takes at least one byte. */
+  /** Reads the number of values that follow. Each takes at least one byte. */
   #count(): number {
     const count = this.#varint()
     this.#need(count)
     return count
   }
 
-  /** Returns the offset after it. */
+  /** Skips `count` bytes and returns the new offset. */
   #skip(count: number): number {
     this.#need(count)
     this.#at += count

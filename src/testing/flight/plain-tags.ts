@@ -1,5 +1,5 @@
-// The first byte of each value in a recording: its kind, or a small whole number itself. Writer and reader share it. A change needs
-// a new `FLIGHT_VERSION`.
+// The tag byte that starts each value in a recording: either its type or, for a small integer, the value itself. Shared
+// by the writer and the reader. Any change requires a new `FLIGHT_VERSION`.
 
 export const TAG: {
   readonly undefined: 0
@@ -9,7 +9,7 @@ export const TAG: {
   /** A varint. */
   readonly integer: 4
   readonly float: 5
-  /** A string seen for the first time. It gets the next number. */
+  /** A string seen for the first time, which is interned under the next id. */
   readonly newText: 6
   readonly knownText: 7
   readonly longText: 8
@@ -19,7 +19,7 @@ export const TAG: {
   readonly list: 11
   readonly map: 12
   readonly set: 13
-  /** An object with a new list of names. The list gets the next number. */
+  /** An object with a new list of field names, which is interned under the next id. */
   readonly newShape: 14
   readonly knownShape: 15
   readonly looseObject: 16
@@ -43,14 +43,14 @@ export const TAG: {
   looseObject: 16,
 })
 
-/** From here on the byte is the number. */
+/** Tags from this value upward encode a small integer directly. */
 export const FIRST_SMALL = 32
 export const LARGEST_SMALL: number = 255 - FIRST_SMALL
 export const LARGEST_VARINT = 0x7fff_ffff
 
-/** Maximum number of strings and shapes numbered in one segment. Later ones are written out each time. */
+/** Maximum number of strings and shapes interned in one segment. Further ones are written in full each time. */
 export const MAX_KNOWN = 4_096
-/** Longer strings are written out each time. */
+/** Maximum length of an interned string. Longer strings are written in full each time. */
 export const MAX_KNOWN_LENGTH = 64
-/** Deepest nesting. It also stops a cycle. */
+/** Maximum nesting depth, which also guards against cycles. */
 export const MAX_DEPTH = 32

@@ -1,6 +1,6 @@
-// Writes plain data as bytes: numbers, strings, bytes, lists, maps, sets and objects with any fields, in their order
-// and with `undefined`. Field names and short strings are written once and become numbers, so a reader has to begin at
-// the last `reset`. It keeps no reference to the data.
+// Serializes plain data: numbers, strings, bytes, arrays, maps, sets and objects, preserving field order and
+// `undefined`. Field names and short strings are interned, so a reader must start at the last `reset`. The writer keeps
+// no reference to the data.
 import {
   FIRST_SMALL,
   LARGEST_SMALL,
@@ -12,15 +12,15 @@ import {
 } from './plain-tags.js'
 import { isBytes, isMap, isSet, kindOf } from '../../values.js'
 
-/** A tree of field names. Each node has the number of the shape that ends there, or -1. */
+/** A trie of field names. Each node holds the id of the shape that ends there, or -1. */
 interface Shapes {
   readonly next: Map<string, Shapes>
   number: number
 }
 
-/** Memory that is reused. */
+/** Maximum size of the buffer that is kept for reuse. */
 const KEPT_BYTES = 256 * 1024
-/** Extra room that any value may need. */
+/** Extra capacity that any value may need. */
 const SLACK_BYTES = 16
 
 export class PlainWriter {
@@ -33,11 +33,14 @@ export class PlainWriter {
   #shapeCount = 0
   #bytes = new Uint8Array(KEPT_BYTES / 4)
   #length = 0
-  /** Writes bytes with their content, also when redacting. */
+  /** Whether byte arrays are currently written with their content, even when redacting. */
   #isClear: boolean
   #depth = 0
 
-  /** @param isRedacting - only the number of bytes is kept, except for digests and configurations, which the core reads */
+  /**
+   * @param isRedacting - record only the length of byte arrays, except in digests and configurations, which the core
+   * reads
+   */
   constructor(isRedacting: boolean) {
     this.#isRedacting = isRedacting
     this.#isClear = !isRedacting
@@ -47,7 +50,7 @@ export class PlainWriter {
     return this.#length
   }
 
-  /** Forgets all numbers, so that a reader may begin here. */
+  /** Clears the interned strings and shapes, so that a reader can start here. */
   reset(): void {
     this.#texts.clear()
     this.#shapes = { next: new Map(), number: -1 }
@@ -106,7 +109,7 @@ export class PlainWriter {
     for (let at = 0; at < 8; at++) this.#bytes[this.#length++] = this.#floatBytes[at] as number
   }
 
-  /** 0 to `LARGEST_VARINT`; the caller made room. */
+  /** Writes a value from 0 to `LARGEST_VARINT`. The caller must have reserved the capacity. */
   #varint(value: number): void {
     let rest = value
     while (rest > 0x7f) {
@@ -132,7 +135,7 @@ export class PlainWriter {
     this.#writtenOut(TAG.newText, text)
   }
 
-  /** In UTF-16, so that every string is preserved exactly. */
+  /** Writes a string in full. Non-ASCII text is written as UTF-16, so that every string is preserved exactly. */
   #writtenOut(tag: number, text: string): void {
     const isNarrow = !/[^\0-\x7f]/.test(text)
     this.#counted(tag, 2 * text.length + (isNarrow ? 1 : 0))
@@ -197,7 +200,7 @@ export class PlainWriter {
     const held = shape.next.get(name)
     if (held !== undefined) return held
     const next: Shapes = { next: new Map(), number: -1 }
-    // Users choose some names, such as those of metadata, so their number must be limited.
+    // Some field names, such as metadata keys, are user-controlled, so their number must be bounded.
     if (this.#shapeCount < MAX_KNOWN) shape.next.set(name, next)
     return next
   }

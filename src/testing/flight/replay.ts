@@ -1,4 +1,4 @@
-// Feeds recorded events into the same core again: those of a trace, or of a flight recorder.
+// Replays recorded events, from a trace or a flight recorder, into the same core.
 import { isBytes } from '../../values.js'
 import { openTrace } from '../trace/trace-lines.js'
 import { beginsFlight } from './flight-reader.js'
@@ -7,10 +7,10 @@ import type { ReplayOptions, ReplayResult } from './replayed-status.js'
 import { TraceReplay } from './trace-replay.js'
 
 /**
- * Replays recorded events on the same core. They come from a trace of `simulate` or of `npm run sim -- --trace FILE`,
- * or from a `flightRecorder`: its `dump()`, or its files, the older one first. `onStep` is called after each event. In
- * its `status`, `ready` means that a leader is known and everything that is known to be committed is applied.
- * `clusterId`, `pendingProposals` and `uncommittedBytes` belong to the driver, so they are empty and 0.
+ * Replays recorded events on the same core. The input is a trace from `simulate` or `npm run sim -- --trace FILE`, or a
+ * recording from a `flightRecorder`: its `dump()`, or its files, the older one first. `onStep` is called after each
+ * event. In its `status`, `ready` means that a leader is known and every entry known to be committed is applied.
+ * `clusterId`, `pendingProposals` and `uncommittedBytes` belong to the driver, so they are empty or 0.
  * @throws RaftError RAFT_VERSION for a trace from another format or library version, and for a recording from another
  * build; RAFT_CORRUPTION, which names the damaged line or byte, or where a trace was truncated. A truncated recording
  * is accepted

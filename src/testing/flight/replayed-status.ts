@@ -1,18 +1,18 @@
-// The status of a node in a replay, as far as its core alone knows it. The driver's fields are empty or 0.
+// The status of a node during a replay, limited to what the core knows. The driver's fields are empty or 0.
 import type { CoreOptions, CoreView, NodeId } from '../../core/index.js'
 import { type RaftStatus, runningStatus } from '../../node/driver/status.js'
 
 /** One event of one core. */
 export interface ReplayedStep {
-  /** Line of the trace, where the header is line 1; or number of the record, from 1. */
+  /** Line number in the trace (the header is line 1), or 1-based record number in a recording. */
   readonly number: number
   readonly node: NodeId
   /**
-   * A `CoreEvent`, or the start of a core: `{ type: 'init', options, restored, now }`. In a recording also
-   * `{ type: 'resume', options, steps, now }`, if the first `steps` events of that life are missing.
+   * A `CoreEvent`, or the start of a core: `{ type: 'init', options, restored, now }`. In a recording it can also be
+   * `{ type: 'resume', options, steps, now }`, if the first `steps` events of that incarnation are missing.
    */
   readonly event: unknown
-  /** Only what the core itself knows; see `replay`. */
+  /** The node's status, limited to what the core knows; see `replay`. */
   readonly status: RaftStatus
 }
 
@@ -22,7 +22,7 @@ export interface ReplayOptions {
   readonly onStep?: ((step: ReplayedStep) => void) | undefined
 }
 
-/** What `replay` resolves with. */
+/** The result of `replay`. */
 export interface ReplayResult {
   /** Number of events fed to the cores, including their starts. */
   readonly steps: number
@@ -33,7 +33,10 @@ export interface ReplayResult {
   readonly divergedAt: number | null
 }
 
-/** `ready` means that a leader is known and all that is known to be committed is applied. */
+/**
+ * Builds a status from the core's state. `ready` means that a leader is known and every entry known to be committed is
+ * applied.
+ */
 export function statusOf(
   { id, electionTimeoutMs }: Pick<CoreOptions, 'id' | 'electionTimeoutMs'>,
   state: CoreView,

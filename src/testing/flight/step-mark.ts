@@ -1,20 +1,20 @@
-// A 32-bit fingerprint for a core after a step, made of every plain field of its state and of the Output, and of the
-// size and last item of each collection. It is cheap enough for each step. If two cores diverge, their marks differ at
-// once or within a few steps. `hashOf` compares the whole state from time to time. New fields are included
-// automatically.
+// A 32-bit fingerprint of a core after a step. It covers every primitive field of the state and the Output, plus the
+// size and last item of each collection, and is cheap enough to compute on every step. If two cores diverge, their
+// fingerprints differ immediately or within a few steps. `hashOf` compares the full state periodically. New fields are
+// included automatically.
 import type { CoreView, Output } from '../../core/index.js'
 import { isBytes, isMap, isSet } from '../../values.js'
 
 /** Collections up to this size are included item by item, most importantly the progress of the peers. */
 const SMALL_SIZE = 8
 
-/** Strings that are hashed once. */
+/** Maximum number of strings whose hash is cached. */
 const MAX_KNOWN_TEXTS = 1_024
 const knownTexts = new Map<string, number>()
 const float = new Float64Array(1)
 const words = new Uint32Array(float.buffer)
 
-/** The mark of a state and of the Output of its last event, which may be null. */
+/** Returns the fingerprint of a state and of its last event's Output, which may be null. */
 export function stepMark(state: CoreView, output: Output | null): number {
   const hash = mixFields(0x811c9dc5, state, 2)
   return (output === null ? hash : mixFields(hash, output, 3)) >>> 0

@@ -1,5 +1,5 @@
-// Feeds the events of a trace into the same core again, and compares each line with what the core does now. A core is pure, so a
-// line that differs means that the core, or the trace, has changed.
+// Replays the events of a trace into the same core, and compares each line with the core's current behaviour. The core
+// is pure, so a mismatch means that either the core or the trace has changed.
 import { type CoreEvent, type CoreView, type NodeId, Output, RaftCore, RULES } from '../../core/index.js'
 import type { SteppedCore } from '../../node/rules/internals.js'
 import { BUGS } from '../bugs/index.js'
@@ -9,7 +9,7 @@ import { StepDescriber } from '../trace/step-describer.js'
 import { damaged, type TraceLine } from '../trace/trace-lines.js'
 import { type ReplayOptions, statusOf } from './replayed-status.js'
 
-/** Lines that follow from the event before them. */
+/** Kinds of trace lines that are caused by the preceding event. */
 const CONSEQUENCES: ReadonlySet<string> = new Set([
   'becomeFollower',
   'becomePreCandidate',
@@ -29,7 +29,7 @@ interface ReplayedCore {
   output: Output
 }
 
-/** One trace. */
+/** Replays one trace. */
 export class TraceReplay {
   steps = 0
   readonly #header: TraceHeader
@@ -43,12 +43,12 @@ export class TraceReplay {
     this.#options = options
   }
 
-  /** The state of a node's core as it is after the last line; null if it has none. */
+  /** Returns the state of a node's core after the last line, or null if the node has no core. */
   stateOf(node: NodeId): CoreView | null {
     return this.#cores.get(node)?.core.state ?? null
   }
 
-  /** Returns whether the cores still behave the same. */
+  /** Replays one line, and returns whether the cores still match the trace. */
   take(line: TraceLine): boolean {
     const { node, body } = line
     if (CONSEQUENCES.has(body.step)) {
@@ -103,7 +103,8 @@ export class TraceReplay {
   }
 
   /**
-   * Feeds the line's event to the core. If the core stops itself, that is a divergence: it didn't in the original run.
+   * Feeds the line's event to the core. A failed assertion counts as a divergence, because the original run had none
+   * here.
    */
   #compare({ node, number, body }: TraceLine, event: unknown, take: () => readonly StepBody[]): boolean {
     this.steps += 1

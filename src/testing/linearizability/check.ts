@@ -1,5 +1,5 @@
-// Runs one search for the history of each key. The searches take turns, with growing time slices, so that one endless
-// search doesn't hide another key that is easily found illegal. Only this file reads a clock.
+// Runs one search per key. The searches run round-robin with growing time slices, so that an endless search doesn't
+// hide another key that is quickly found illegal. This is the only file of the checker that reads a clock.
 import { RaftError } from '../../errors.js'
 import { checkArray, checkMethods, refuse } from '../../option-checks.js'
 import type { Operation } from './operation.js'
@@ -11,11 +11,11 @@ import { ListMemory } from './pending-list.js'
 import { Search } from './search.js'
 import { failureOf } from './smallest-window.js'
 
-/** @defaultValue of `timeoutMs` */
+/** Default for `timeoutMs`. */
 const TIMEOUT_MS = 60_000
 /** Steps between two clock checks. */
 const CLOCK_STEPS = 4_096
-/** Steps of the first slice: enough for any key without much concurrency. */
+/** Number of steps in the first slice, which is enough for any key with little concurrency. */
 const FIRST_SLICE_STEPS = 16_384
 const FIRST_SLICE_STEPS_PER_OPERATION = 64
 const SLICE_GROWTH = 4
@@ -84,13 +84,13 @@ function search<State, Input, Output>(
   return { result: { verdict: 'ok', failure: null }, hasVoid: hasVoid() }
 }
 
-/** The search of one key, made when its first slice begins. */
+/** The search for one key, created lazily when its first slice starts. */
 class Trial<State, Input, Output> {
   readonly #model: LinearizabilityModel<State, Input, Output>
   readonly #partition: Partition<Input, Output>
   readonly #shared: { readonly budget: MemoBudget; readonly memory: ListMemory }
   #search: Search<State, Input, Output> | null = null
-  /** Whether the model returned undefined or false for a state. */
+  /** Whether the model returned undefined or false as a state. */
   hasVoid = false
 
   constructor(
@@ -126,7 +126,7 @@ class Trial<State, Input, Output> {
     this.#search = null
   }
 
-  /** Set once the history is found illegal. */
+  /** Returns the failure details. Call only after the history has been found illegal. */
   failure(deadlineMs: number): LinearizabilityResult<Input, Output>['failure'] {
     if (this.#search === null) return null
     const { furthest } = this.#search

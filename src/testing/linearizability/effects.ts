@@ -6,12 +6,12 @@ const DEPENDS = 0
 export const NONE = 1
 export const OVERWRITES = 2
 
-/** The output for the model; undefined if there was no answer. */
+/** Returns the output to pass to the model; undefined if there was no response. */
 export function outputOf<Output>(operation: Operation<unknown, Output>): Output | undefined {
   return operation.outcome === 'ok' ? operation.output : undefined
 }
 
-/** One of the constants above for each operation. */
+/** Returns the effect constant of each operation. */
 export function effectsOf<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
   operations: readonly Operation<Input, Output>[],

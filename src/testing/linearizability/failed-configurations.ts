@@ -1,7 +1,8 @@
-// The memo of the search: configurations that were searched completely and failed. A configuration is the set of placed operations
-// and the state. It is compared exactly, never only by its hash. The set is stored in two parts. One is the operations that are still
-// pending among those that may be placed next, which is enough because the order of returns is known. The other is how many of each
-// class of optional operations are placed. If a configuration failed with fewer of them and is equal otherwise, this one fails too.
+// The memo of the search: configurations that were fully explored and failed. A configuration is the set of placed
+// operations plus the state, and is compared exactly, never by hash alone. The set is stored in two parts: the
+// still-pending operations among those that may be placed next (sufficient because the return order is known), and the
+// number of placed operations in each optional class. A configuration fails if an otherwise equal one failed with fewer
+// optional operations placed.
 import { mix32, structuralHash } from './structural.js'
 import type { LinearizabilityModel } from './model.js'
 import type { OptionalOperations } from './optional-operations.js'
@@ -9,14 +10,15 @@ import type { PendingList } from './pending-list.js'
 import { areSame } from './unseen-write.js'
 
 /**
- * Maximum number of 32-bit words in all memos of one check, without the states. Arrays grow to at most twice as much.
+ * Maximum number of 32-bit words across all memos of one check, excluding states. The arrays may grow to twice this
+ * size.
  */
 const MEMO_WORDS = 16 * 1024 * 1024
-/** Words that each configuration takes in addition to its sets. */
+/** Overhead per configuration, in words, in addition to its sets. */
 const ENTRY_WORDS = 8
 const FIRST_ENTRIES = 64
 
-/** Shared by the searches of one check. */
+/** The memory budget shared by the searches of one check. */
 export class MemoBudget {
   wordsLeft: number
 
@@ -28,7 +30,7 @@ export class MemoBudget {
 /** The current position of the search. */
 export interface Configuration<State> {
   readonly state: State
-  /** Of the set of answered operations that are placed. */
+  /** Hash of the set of completed operations that are placed. */
   readonly setHash: number
   readonly optional: Pick<OptionalOperations<unknown, unknown>, 'used' | 'placed' | 'placedCount'>
 }
@@ -37,7 +39,10 @@ export class FailedConfigurations<State> {
   readonly #model: LinearizabilityModel<State, never, never>
   readonly #pending: PendingList
   readonly #budget: MemoBudget
-  /** Grouped by the operation that returns first. Most groups stay empty and need no hash. */
+  /**
+   * For each operation, whether any configuration failed while it was the first to return. Most have none and need no
+   * hashing.
+   */
   readonly #hasAny: Uint8Array
   #heads = new Int32Array(0)
   #next = new Int32Array(0)
@@ -54,7 +59,10 @@ export class FailedConfigurations<State> {
     this.#hasAny = new Uint8Array(pending.length + 1)
   }
 
-  /** Whether any failed while `target` was the first to return. Check this first, because usually none did. */
+  /**
+   * Returns whether any configuration failed while `target` was the first to return. A fast pre-check, since usually
+   * none did.
+   */
   hasAny(target: number): boolean {
     return this.#hasAny[target] === 1
   }
@@ -70,7 +78,10 @@ export class FailedConfigurations<State> {
     return false
   }
 
-  /** Forgets the others if there is no room. That makes the search slower, but never wrong. */
+  /**
+   * Memoizes a failed configuration. Clears the memo if the budget is exhausted, which slows the search but keeps it
+   * correct.
+   */
   add(configuration: Configuration<State>): void {
     const words = this.#wordsOf(configuration) + ENTRY_WORDS
     if (words > this.#budget.wordsLeft) this.clear()
@@ -115,7 +126,10 @@ export class FailedConfigurations<State> {
     return words
   }
 
-  /** The number of pending operations and their positions, then the number of classes with placed members and a pair for each. */
+  /**
+   * Stores the number of pending operations and their positions, then the number of used classes and a (class, count)
+   * pair for each.
+   */
   #store({ optional }: Configuration<State>, words: number): void {
     if (this.#wordCount + words > this.#words.length) {
       this.#words = copyOf(this.#words, Math.max(4 * FIRST_ENTRIES, 2 * (this.#wordCount + words)))
@@ -134,7 +148,7 @@ export class FailedConfigurations<State> {
     this.#wordCount = end
   }
 
-  /** The same pending operations and the same state, and no more of any class. */
+  /** Returns whether the entry has the same pending operations and state, and uses no more operations of any class. */
   #covers(entry: number, { optional, state }: Configuration<State>): boolean {
     const limit = this.#pending.callLimit[this.#pending.firstReturn] as number
     let offset = this.#offsets[entry] as number

@@ -1,4 +1,4 @@
-// A window as readable lines: client, times, operation and output.
+// Formats a failure window as readable lines: client, times, operation and output.
 import { inspect } from 'node:util'
 import type { Operation } from './operation.js'
 import { outputOf } from './effects.js'
@@ -9,15 +9,18 @@ const MAX_LINES = 60
 
 interface IllegalWindow<Input, Output> {
   readonly key: string
-  /** By invocation. */
+  /** The operations of the window, sorted by invocation time. */
   readonly window: readonly Operation<Input, Output>[]
-  /** The first operation to return that no order explains. */
+  /** The earliest-returning operation that no ordering can explain. */
   readonly culprit: Operation<Input, Output>
-  /** Answered operations of the key. */
+  /** Number of completed operations on the key. */
   readonly total: number
 }
 
-/** One line that says what is wrong, and one for each operation: client, invoked-returned, operation and output. */
+/**
+ * Returns a summary line, followed by one line per operation: client, invocation and return times, operation and
+ * output.
+ */
 export function failureText<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
   { key, window, culprit, total }: IllegalWindow<Input, Output>,

@@ -1,9 +1,9 @@
-// Refuses operations that a model doesn't know. Otherwise a mistyped `op` would count as an operation without an effect.
+// Rejects operations that a model doesn't know. Otherwise a mistyped `op` would be treated as a no-op.
 import type { LinearizabilityModel } from './model.js'
 
 /**
- * The same function, but its models throw a TypeError for an `op` that isn't in `operations`. Checked once for each
- * operation of a history, when its effect is requested.
+ * Wraps a model factory so that its models throw a TypeError for an `op` that isn't in `operations`. The check runs
+ * once per operation of a history, when its effect is requested.
  */
 export function knowingOnly<Options extends readonly unknown[], State, Input extends { readonly op: string }, Output>(
   operations: readonly Input['op'][],

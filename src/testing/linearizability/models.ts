@@ -1,4 +1,4 @@
-// The models that come with the checker, by name.
+// The built-in models, by name.
 import { knowingOnly } from './known-operations.js'
 import { cas } from './models/cas.js'
 import { counter } from './models/counter.js'

@@ -8,10 +8,10 @@ export interface Operation<Input, Output> {
   readonly input: Input
   /** When the call began, in ms. */
   readonly invokedMs: number
-  /** Infinity when unknown. */
+  /** When the call returned, in ms; Infinity if unknown. */
   readonly returnedMs: number
-  /** `rejected`: it had no effect. `unknown`: it may have had one, at any time since. */
+  /** `rejected`: the call had no effect. `unknown`: it may have taken effect at any time after its invocation. */
   readonly outcome: 'ok' | 'rejected' | 'unknown'
-  /** Present when `ok`. */
+  /** The response. Present when the outcome is `ok`. */
   readonly output?: Output
 }

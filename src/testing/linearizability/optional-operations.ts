@@ -1,5 +1,5 @@
-// The operations of one partition that may be placed or left out. Operations with the same input and output form a class. Once two of
-// them were invoked, they are interchangeable, so only the oldest unused one is tried.
+// The operations of one partition that may be either placed or skipped. Operations with the same input and output form
+// a class. Once invoked, members of a class are interchangeable, so only the oldest unused one is tried.
 import type { Operation } from './operation.js'
 import { effectsOf, NONE, OVERWRITES, outputOf } from './effects.js'
 import type { LinearizabilityModel } from './model.js'
@@ -7,7 +7,7 @@ import { structuralHash, structurallyEqual } from './structural.js'
 
 interface OptionalClass<Input, Output> {
   readonly first: Operation<Input, Output>
-  /** Positions in the order of invocations. */
+  /** Positions of the class's members in invocation order. */
   readonly members: number[]
 }
 
@@ -15,16 +15,16 @@ export class OptionalOperations<Input, Output> {
   /** How many members of each class are placed. */
   readonly used: Int32Array
   readonly effects: Uint8Array
-  /** The classes with a placed member, the latest last. Only the first `placedCount` items count. */
+  /** Stack of the classes that have a placed member. Only the first `placedCount` items are valid. */
   readonly placed: Int32Array
   #placedCount = 0
-  /** The classes that may change a state in a way that depends on it. */
+  /** The classes whose effect depends on the state. */
   readonly dependent: readonly number[]
-  /** For each class, the next one that isn't left out. The last item is the first class. */
+  /** Linked list of the classes that are not skipped: the successor of each class. The last item is the list head. */
   readonly #next: Int32Array
   readonly #classes: readonly OptionalClass<Input, Output>[]
 
-  /** @param operations - by invocation; operations without an effect are left out at once */
+  /** @param operations - sorted by invocation time; operations without an effect are dropped immediately */
   constructor(model: LinearizabilityModel<unknown, Input, Output>, operations: readonly Operation<Input, Output>[]) {
     this.#classes = classesOf(operations, effectsOf(model, operations))
     this.used = new Int32Array(this.#classes.length)
@@ -38,7 +38,7 @@ export class OptionalOperations<Input, Output> {
     this.#next = Int32Array.from([...numbers.map((number) => number + 1), 0])
   }
 
-  /** How many classes, in the order of their first invocations. */
+  /** Number of classes. They are numbered in order of first invocation. */
   get length(): number {
     return this.#classes.length
   }
@@ -58,28 +58,28 @@ export class OptionalOperations<Input, Output> {
     if (this.used[number] === 0) this.#placedCount -= 1
   }
 
-  /** The next class, or `length`; the first one after -1. */
+  /** Returns the next class, or `length` at the end. Pass -1 to get the first class. */
   after(number: number): number {
     return this.#next.at(number) as number
   }
 
-  /** Leaves out the class after `number` from now on. */
+  /** Permanently skips the class that follows `number`. */
   leaveOutAfter(number: number): void {
     const index = number === -1 ? this.length : number
     this.#next[index] = this.#next[this.#next[index] as number] as number
   }
 
-  /** The member of that class that was invoked first. */
+  /** Returns the earliest-invoked member of a class. */
   first(number: number): Operation<Input, Output> {
     return (this.#classes[number] as OptionalClass<Input, Output>).first
   }
 
-  /** Whether no member of this class, or of a later one, is among the first `limit` operations. */
+  /** Returns whether the first `limit` operations contain no member of this class or of any later class. */
   isBeyond(number: number, limit: number): boolean {
     return ((this.#classes[number] as OptionalClass<Input, Output>).members[0] as number) >= limit
   }
 
-  /** Whether a member that isn't placed yet is among the first `limit` operations. */
+  /** Returns whether the first `limit` operations contain an unplaced member of this class. */
   isAvailable(number: number, limit: number): boolean {
     const { members } = this.#classes[number] as OptionalClass<Input, Output>
     const next = this.used[number] as number

@@ -1,6 +1,6 @@
-// Inspects a model before the history is checked against it. A model that breaks the rules would get the history
-// blamed, or let anything pass. A model that mutates its state gets copies from then on. Any other defect is rejected
-// with a specific error.
+// Validates a model before a history is checked against it. A broken model could reject a valid history, or accept any
+// history. A model that mutates its state is given copies from then on. Any other defect is rejected with a specific
+// error.
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { refuse } from '../../option-checks.js'
 import { isPromise } from '../../values.js'
@@ -20,8 +20,8 @@ const NULL_STATE =
   'use another value for an empty state, such as undefined or { value: null }'
 
 /**
- * The same model, or one that gives copies to a `step` that mutates its state.
- * @throws RaftError RAFT_INVALID_OPTION: it returns promises, or isn't deterministic
+ * Returns the model, wrapped to copy the state if its `step` mutates it.
+ * @throws RaftError RAFT_INVALID_OPTION if the model returns promises or isn't deterministic
  */
 export function usableModel<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
@@ -41,14 +41,14 @@ function changesItsState<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
   operations: Partition<Input, Output>['required'],
 ): boolean {
-  // A copy, because init may return one object for all.
+  // Copy the state, because `init` may return the same object every time.
   let state = faithfulCopy(model.init())
   if (isPromise(state)) refuse('init of the model returned a promise: leave async out')
   for (const operation of operations) {
     const [before, output] = [copyOf(state), outputOf(operation)]
     const next = model.step(state, operation.input, output)
     if (isPromise(next)) refuse('step of the model returned a promise: leave async out')
-    // What can't be copied, such as functions, can't be compared either.
+    // A state that can't be copied, such as one with functions, can't be compared either.
     if (before === null) return false
     if (!isDeepStrictEqual(before, copyOf(state))) return true
     const again = model.step(state, operation.input, output)
@@ -62,13 +62,13 @@ function changesItsState<State, Input, Output>(
   return false
 }
 
-/** The state itself if it is more than plain data. */
+/** Returns an exact copy of the state, or the state itself if it is not plain data. */
 function faithfulCopy<State>(state: State): State {
   const copied = copyOf(state)
   return copied !== null && isDeepStrictEqual(copied.copy, state) ? copied.copy : state
 }
 
-/** Null if it can't be copied. */
+/** Returns a structured clone of the state, or null if it can't be cloned. */
 function copyOf<State>(state: State): { readonly copy: State } | null {
   try {
     return { copy: structuredClone(state) }
@@ -89,14 +89,15 @@ function withCopies<State, Input, Output>(
   return withStep(model, step)
 }
 
-/** How to interpret the results of `step` where they are ambiguous. */
+/** An alternative interpretation of ambiguous `step` results, and the advice to give if it changes the verdict. */
 interface Doubt<State, Input, Output> {
   readonly otherwise: LinearizabilityModel<State, Input, Output>
   readonly advice: string
 }
 
 /**
- * The alternative interpretation of the results of `step`, if any. A verdict that depends on it is worthless.
+ * Returns the alternative interpretation of the results of `step`, if any. A verdict that depends on the interpretation
+ * is unreliable.
  * @param hasVoid - whether `step` returned undefined or false
  */
 export function doubtOf<State, Input, Output>(
@@ -111,7 +112,7 @@ export function doubtOf<State, Input, Output>(
   const step = (state: State, input: Input, output: Output | undefined): State | null => {
     const next: unknown = model.step(state, input, output)
     if ((next !== undefined && next !== false) || next === state) return next as State | null
-    // A state that the operation leads to, if it does so whatever the answer was.
+    // Treat the result as a real state only if the operation yields it for every output.
     const others = [undefined, state as unknown as Output, ...outputs.slice(0, TRIED_OUTPUTS)]
     return others.every((other) => model.step(state, input, other) === next) ? (next as State) : null
   }
@@ -120,7 +121,7 @@ export function doubtOf<State, Input, Output>(
   return { otherwise: withStep(model, step), advice }
 }
 
-/** Null stays null where the operation leads nowhere else: then it may have been possible. */
+/** Returns a model that treats null as a valid state when an operation on the null state can only yield null. */
 function whereNullStays<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
 ): LinearizabilityModel<State, Input, Output> {

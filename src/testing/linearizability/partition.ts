@@ -5,16 +5,19 @@ import { refuse, show } from '../../option-checks.js'
 import type { Operation } from './operation.js'
 import type { LinearizabilityModel } from './model.js'
 
-/** The operations of one key, by invocation. */
+/** The operations on one key, sorted by invocation time. */
 export interface Partition<Input, Output> {
   readonly key: string
-  /** Answered: each must be placed between its invocation and its return. */
+  /** Completed operations. Each must be placed between its invocation and its return. */
   readonly required: readonly Operation<Input, Output>[]
-  /** Of unknown outcome: each may be placed anywhere after its invocation, or left out. */
+  /** Operations with an unknown outcome. Each may be placed anywhere after its invocation, or skipped. */
   readonly optional: readonly Operation<Input, Output>[]
 }
 
-/** In the order in which the keys appear. @throws RaftError RAFT_INVALID_OPTION for invalid times and outcomes */
+/**
+ * Returns one partition per key, in order of first appearance. @throws RaftError RAFT_INVALID_OPTION for invalid times
+ * and outcomes
+ */
 export function partitionByKey<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
   history: readonly Operation<Input, Output>[],
@@ -31,7 +34,7 @@ export function partitionByKey<State, Input, Output>(
     }
     checkTimes(operation)
     const key = model.key === undefined ? '' : model.key(operation.input)
-    // Each object would be a key of its own, and every history of single operations is legal.
+    // Every object would be a distinct key, and a history with a single operation per key would trivially pass.
     if (typeof key === 'object' || typeof key === 'function')
       refuse(`key of the model returned ${show(key)}: use a string`)
     let partition = found.get(key)
@@ -55,7 +58,7 @@ function checkTimes({ invokedMs, returnedMs, outcome }: Operation<unknown, unkno
   )
 }
 
-/** Histories mostly come sorted, or nearly so. */
+/** Sorts only if necessary, because most histories are already sorted or nearly so. */
 function sortByInvocation(operations: Operation<unknown, unknown>[]): void {
   let previousMs = Number.NEGATIVE_INFINITY
   for (const { invokedMs } of operations) {

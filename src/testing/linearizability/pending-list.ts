@@ -1,14 +1,15 @@
-// The answered operations of one partition that aren't placed yet, as two linked lists: by invocation and by return. Lift takes an
-// operation out of both, unlift puts the last one back (Wing and Gong; Lowe), each in constant time. An operation is represented by
-// its position in the order of invocations, and the end of both lists by `length`.
+// The completed operations of one partition that aren't placed yet, as two linked lists: by invocation and by return.
+// `lift` removes an operation from both and `unlift` restores the last one removed (Wing and Gong; Lowe), each in
+// constant time. An operation is represented by its position in invocation order, and `length` marks the end of both
+// lists.
 import type { Operation } from './operation.js'
 
-/** Bytes for each operation: nine lists of 32 bits, two of them the search's, and the times. */
+/** Bytes per operation: nine 32-bit arrays, two of which belong to the search, plus the return time. */
 const BYTES_PER_OPERATION = 44
-/** Free buffers for the next list. */
+/** Maximum number of buffers kept for reuse. */
 const MAX_SPARE_BUFFERS = 4
 
-/** Passes the memory of a finished list on to the next, because a big history has many keys that are decided one after the other. */
+/** A buffer pool for the lists, because a large history has many keys that are checked one after another. */
 export class ListMemory {
   readonly #spare: ArrayBuffer[] = []
 
@@ -26,13 +27,14 @@ export class ListMemory {
 
 export class PendingList {
   readonly length: number
-  /** Position in the order of returns, of each operation. */
+  /** The position of each operation in return order. */
   readonly returnRank: Int32Array
   /** The operations in the order of their returns. */
   readonly byReturn: Int32Array
   /**
-   * For each operation, how many were invoked no later than it returned. As long as it is the first to return, only operations before
-   * this limit may be placed next. A return and an invocation at the same time are concurrent.
+   * For each operation, the number of operations invoked no later than its return. While it is the first to return,
+   * only operations before this limit may be placed next. A return and an invocation at the same time count as
+   * concurrent.
    */
   readonly callLimit: Int32Array
   readonly #nextCall: Int32Array
@@ -46,7 +48,7 @@ export class PendingList {
 
   #usedBytes: number
 
-  /** @param operations - by invocation */
+  /** @param operations - sorted by invocation time */
   constructor(operations: readonly Operation<unknown, unknown>[], memory: ListMemory) {
     const length = operations.length
     this.length = length
@@ -68,12 +70,12 @@ export class PendingList {
     this.#link()
   }
 
-  /** Gives its memory to another list. It must not be used afterwards. */
+  /** Returns the list's memory to the pool. The list must not be used afterwards. */
   release(): void {
     this.#memory.give(this.#buffer)
   }
 
-  /** Numbers of any value, in the memory of this list as long as there is some. */
+  /** Allocates an uninitialized array, from this list's buffer while it has space. */
   list(size: number): Int32Array {
     const sizeBytes = size * Int32Array.BYTES_PER_ELEMENT
     if (this.#usedBytes + sizeBytes > this.#buffer.byteLength) return new Int32Array(size)
@@ -109,12 +111,15 @@ export class PendingList {
     return this.#nextReturn[this.length] as number
   }
 
-  /** The next operation by invocation, or `length`. */
+  /** Returns the next operation in invocation order, or `length`. */
   callAfter(operation: number): number {
     return this.#nextCall[operation] as number
   }
 
-  /** How many of `called`, which are by invocation, were invoked no later than each operation of this list returned. */
+  /**
+   * Returns, for each operation in this list, how many of `called` (sorted by invocation time) were invoked no later
+   * than its return.
+   */
   limitsOf(called: readonly Operation<unknown, unknown>[]): Int32Array {
     const limits = this.list(this.length)
     let limit = 0

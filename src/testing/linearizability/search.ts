@@ -1,15 +1,15 @@
 // The search of Wing and Gong with Lowe's memo over one partition. It places a pending operation that may come next and
-// whose answer the model allows, and continues from there. If nothing can be placed, it backtracks. It keeps its own
+// whose output the model allows, and continues from there. If nothing can be placed, it backtracks. It keeps its own
 // stack, so a long history needs no recursion, and the search can stop after any number of steps and resume later.
 //
-// The order of attempts makes it fast; the pruning rules are what must be correct:
-//   1. an operation that changes nothing in any state where it's possible is placed at once, and nothing else is tried:
+// The order of attempts affects only speed. Correctness depends on the pruning rules:
+//   1. an operation that is a no-op wherever it is possible is placed immediately, and nothing else is tried:
 //      any legal order from here stays legal when that operation moves to its front;
-//   2. an optional operation isn't placed if it leads to the state that was there already, now or before one of the
-//      optional ones placed just before: without them the rest is just as legal;
-//   3. what would lead to the same state without the optional operation placed just before is not placed after it;
-//   4. unseen writes (unseen-write.ts) and configurations that failed (failed-configurations.ts) are left out.
-// Among the legal orders of a history there is one with the fewest operations, and none of these rules cuts it off.
+//   2. an optional operation isn't placed if it leads to the current state, or to the state before one of the
+//      optional operations placed just before it: the rest is equally legal without them;
+//   3. an operation isn't placed right after an optional one if it leads to the same state without the optional one;
+//   4. unseen writes (unseen-write.ts) and configurations that failed (failed-configurations.ts) are skipped.
+// Among the legal orders of a history there is one with the fewest operations, and none of these rules prunes it.
 import type { Operation } from './operation.js'
 import { effectsOf, NONE, outputOf, OVERWRITES } from './effects.js'
 import { type Configuration, FailedConfigurations, type MemoBudget } from './failed-configurations.js'
@@ -19,27 +19,27 @@ import { ListMemory, PendingList } from './pending-list.js'
 import { mix32 } from './structural.js'
 import { areSame, isUnseenWrite } from './unseen-write.js'
 
-/** What is tried at a configuration, in order. `target` is the operation that returns first. */
+/** The phases of the search at a configuration, in order. The target is the operation that returns first. */
 const READS = 0
 const TARGET = 1
 const HELPERS_OF_TARGET = 2
 const OPTIONAL_HELPERS = 3
 const OTHERS = 4
 const OPTIONAL_OTHERS = 5
-/** Everything was tried: it failed. */
+/** All candidates were tried, and the configuration failed. */
 const DONE = 6
-/** The memo knows that it failed. */
+/** The memo already records this configuration as failed. */
 const KNOWN_TO_FAIL = 7
 
-/** After this many attempts at a write it is worth searching all operations for one that may have seen it. */
+/** Number of attempts to place a write after which it pays to scan all operations for one that may have observed it. */
 const TRIES_BEFORE_LOOK = 16
-/** Replaces the number of tries afterwards. */
+/** Sentinel that replaces the attempt count once that scan is done. */
 const LOOKED_AT = 255
 
 interface SearchInput<Input, Output> {
-  /** By invocation. */
+  /** Completed operations, sorted by invocation time. */
   readonly required: readonly Operation<Input, Output>[]
-  /** By invocation. */
+  /** Operations with an unknown outcome, sorted by invocation time. */
   readonly optional: readonly Operation<Input, Output>[]
 }
 
@@ -51,24 +51,27 @@ export class Search<State, Input, Output> {
   readonly #optional: OptionalOperations<Input, Output>
   /** How many optional operations were invoked before each required one returned. */
   readonly #optionalLimit: Int32Array
-  /** Attempts for each class of optional operations, or LOOKED_AT in the end. */
+  /**
+   * Number of attempts for each class of optional operations, or a sentinel once the class has been scanned for
+   * observers.
+   */
   readonly #tries: Uint8Array
-  /** The required operations that may have seen a write; filtered when the first one asks. */
+  /** The required operations that may have observed a write. Computed lazily. */
   #observers: readonly Operation<Input, Output>[] | null = null
   readonly #failed: FailedConfigurations<State>
   readonly #hasEffects: boolean
-  /** What was placed at each depth: a required operation, or a class of optional ones plus `#pending.length`. */
+  /** The item placed at each depth: a required operation, or an optional class offset by `#pending.length`. */
   readonly #placed: Int32Array
   readonly #phases: Uint8Array
   readonly #states: State[]
   #depth = 0
   #phase = READS
-  /** The operation or class to try next in this phase; -1: the first. */
+  /** Position among the operations or classes of the current phase; -1 before the first. */
   #cursor = -1
   #setHash = 0
   #steps = 0
   #furthest = 0
-  /** Whether the model returned undefined or false for a state. */
+  /** Whether the model returned undefined or false as a state. */
   hasVoid = false
 
   constructor(
@@ -91,12 +94,15 @@ export class Search<State, Input, Output> {
     this.#states = [model.init()]
   }
 
-  /** Roughly how often the model was asked. */
+  /** Approximate number of calls to the model. */
   get steps(): number {
     return this.#steps
   }
 
-  /** Once illegal: the required operations that returned before this one can be placed, those up to this one can't. */
+  /**
+   * For an illegal history, the earliest-returning required operation that can't be placed together with all that
+   * returned before it.
+   */
   get furthest(): number {
     return this.#pending.byReturn[this.#furthest] as number
   }
@@ -114,13 +120,13 @@ export class Search<State, Input, Output> {
     return 'ok'
   }
 
-  /** Gives its memory to the next search. It must not be used afterwards. */
+  /** Releases the search's memory for reuse. The search must not be used afterwards. */
   release(): void {
     this.#failed.clear()
     this.#pending.release()
   }
 
-  /** Places the next operation that is worth trying here; false if there is none left. */
+  /** Places the next operation worth trying at this configuration. Returns false if none is left. */
   #advance(): boolean {
     for (; this.#phase < DONE; this.#phase += 1, this.#cursor = -1) {
       if (this.#tryPhase()) return true
@@ -145,14 +151,14 @@ export class Search<State, Input, Output> {
     }
   }
 
-  /** Operations that leave the state as it is. */
+  /** Tries the operations that leave the state unchanged. */
   #tryReads(): boolean {
     const limit = this.#pending.callLimit[this.#pending.firstReturn] as number
     for (let at = this.#firstOrAfterCursor(); at < limit; at = this.#pending.callAfter(at)) {
       if (this.#hasEffects && this.#effects[at] !== NONE) continue
       const next = this.#stateAfter(at)
       if (next === null || !(this.#hasEffects || Object.is(next, this.#state))) continue
-      // Rule 1: a known read is the only thing to try.
+      // Rule 1: after a known read, no alternative needs to be tried.
       this.#place(at, next, this.#hasEffects ? DONE : READS)
       return true
     }
@@ -167,7 +173,7 @@ export class Search<State, Input, Output> {
     return true
   }
 
-  /** First operations after which the target is possible, then the others. */
+  /** Tries the other required operations: first those that make the target possible, then the rest. */
   #tryRequired(): boolean {
     const target = this.#pending.firstReturn
     const limit = this.#pending.callLimit[target] as number
@@ -215,7 +221,9 @@ export class Search<State, Input, Output> {
     return this.#cursor === -1 ? this.#pending.firstCall : this.#pending.callAfter(this.#cursor)
   }
 
-  /** What the read phase hasn't tried already; null if it can't be placed here. */
+  /**
+   * Returns the state after the operation, or null if it can't be placed here or the read phase has already tried it.
+   */
   #changedStateAfter(at: number): State | null {
     if (this.#effects[at] === NONE) return null
     const next = this.#stateAfter(at)
@@ -251,7 +259,10 @@ export class Search<State, Input, Output> {
     return without !== null && areSame(this.#model, without, next) ? null : next
   }
 
-  /** Whether to leave it out from now on. One that is placed right now stays: its place in the list is a cursor. */
+  /**
+   * Returns whether to skip this class from now on. A class that is currently placed is kept, because its list position
+   * serves as a cursor.
+   */
   #isUnseen(number: number): boolean {
     this.#steps += 1
     const tries = this.#tries[number] as number

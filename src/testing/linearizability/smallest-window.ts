@@ -1,7 +1,7 @@
-// The smallest window of an illegal history: operations that have no legal order even if each of the others may or may
-// not have happened. It starts with the shortest illegal prefix by return time, and makes operations optional as long
-// as the rest is illegal, large pieces first. Removing a write would be wrong: the read that saw it would become
-// illegal and prove nothing. Reads can be removed, because no operation depends on them.
+// Finds the smallest window of an illegal history: operations that have no legal order even if each of the others may
+// or may not have happened. Starts from the shortest illegal prefix by return time, and makes operations optional, in
+// large chunks first, while the rest stays illegal. Removing a write would be wrong, because the read that observed it
+// would become illegal and prove nothing. Reads can be removed, because no operation depends on them.
 import type { Operation } from './operation.js'
 import { effectsOf, NONE } from './effects.js'
 import { MemoBudget } from './failed-configurations.js'
@@ -11,17 +11,18 @@ import type { Partition } from './partition.js'
 import { ListMemory } from './pending-list.js'
 import { Search } from './search.js'
 
-/** Step limits for all searches for a smaller window together, and for each one. */
+/** Step limits for shrinking the window: in total, and per search. */
 const WINDOW_STEPS = 20_000_000
 const TRIAL_STEPS = 1_000_000
-/** Cost of setting up a search, in steps for each operation. */
+/** Cost of setting up a search, in steps per operation. */
 const SETUP_STEPS = 4
-/** Words of the memo of each of those searches. */
+/** Memo size of each shrinking search, in words. */
 const TRIAL_MEMO_WORDS = 2 * 1024 * 1024
 
 /**
- * @param furthest - position in `required` of the first to return that no order explains
- * @param isLate - once it is true, the window stops shrinking
+ * Builds the failure report for an illegal partition.
+ * @param furthest - position in `required` of the earliest-returning operation that no ordering can explain
+ * @param isLate - stops the shrinking once it returns true
  */
 export function failureOf<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
@@ -38,9 +39,12 @@ export function failureOf<State, Input, Output>(
 class WindowSearch<State, Input, Output> {
   readonly #model: LinearizabilityModel<State, Input, Output>
   readonly #culprit: Operation<Input, Output>
-  /** Pending at the culprit's return, or unknown: optional from the start. */
+  /**
+   * Operations that are optional from the start: those still pending at the culprit's return, or with an unknown
+   * outcome.
+   */
   readonly #optional: readonly Operation<Input, Output>[]
-  /** All that returned before the culprit, by return. */
+  /** Operations that returned before the culprit, in return order. */
   readonly #returned: readonly Operation<Input, Output>[]
   readonly #reads: ReadonlySet<Operation<Input, Output>>
   readonly #memory = new ListMemory()
@@ -69,7 +73,7 @@ class WindowSearch<State, Input, Output> {
     this.#reads = new Set(required.filter((_, at) => effects[at] === NONE))
   }
 
-  /** By invocation. */
+  /** Returns the smallest window found, sorted by invocation time. */
   smallest(): readonly Operation<Input, Output>[] {
     let kept = this.#withoutReads(this.#returned)
     kept = this.#shortestSuffix(kept)
@@ -92,7 +96,7 @@ class WindowSearch<State, Input, Output> {
     return kept
   }
 
-  /** Goes through `kept`, oldest first, and leaves out each piece that isn't needed. */
+  /** Scans `kept` from oldest to newest, and drops each chunk that isn't needed. */
   #withoutPieces(kept: readonly Operation<Input, Output>[], size: number): readonly Operation<Input, Output>[] {
     let rest = kept
     for (let at = 0; at < rest.length; ) {
@@ -103,7 +107,7 @@ class WindowSearch<State, Input, Output> {
     return rest
   }
 
-  /** True only if these certainly have no legal order although all others are optional. */
+  /** Returns true only if `kept` is proven to have no legal order, even with all other operations optional. */
   #isIllegal(kept: readonly Operation<Input, Output>[]): boolean {
     const setupSteps = SETUP_STEPS * (this.#returned.length + this.#optional.length)
     if (this.#stepsLeft <= setupSteps || this.#isLate()) return false

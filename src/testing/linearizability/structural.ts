@@ -1,21 +1,21 @@
-// Equality and hashes of plain data. Equality is exact. A hash only reads a limited part of the value, because it only has to be the
-// same for equal values.
+// Equality and hashing of plain data. Equality is exact. The hash reads only a bounded part of the value, because it
+// only has to match for equal values.
 import { isDeepStrictEqual } from 'node:util'
 import { isMap, isSet } from '../../values.js'
 
-/** Maximum number of items of each array or object, counted from both ends, that a hash looks at. */
+/** Maximum number of items that a hash reads from each end of an array or object. */
 const HASHED_ITEMS = 8
-/** How deep a hash looks. */
+/** Maximum nesting depth that a hash reads. */
 const HASHED_DEPTH = 3
 
-/** Same structure and same values; -0 is not 0, and NaN is NaN. */
+/** Returns whether two values are deeply equal. -0 differs from 0, and NaN equals NaN. */
 export function structurallyEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
   return isDeepStrictEqual(a, b)
 }
 
-/** 32 bits, the same for structurally equal values. */
+/** Returns a 32-bit hash that is the same for structurally equal values. */
 export function structuralHash(value: unknown, depth = 0): number {
   switch (typeof value) {
     case 'string':
@@ -31,7 +31,7 @@ export function structuralHash(value: unknown, depth = 0): number {
   }
 }
 
-/** Spreads 32 bits: a bijection. */
+/** Mixes 32 bits bijectively. */
 export function mix32(value: number): number {
   let mixed = Math.imul(value ^ (value >>> 16), 0x21f0aaad)
   mixed = Math.imul(mixed ^ (mixed >>> 15), 0x735a2d97)

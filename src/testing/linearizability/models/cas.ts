@@ -8,9 +8,9 @@ export type CasInput =
   | { readonly op: 'cas'; readonly from: string | null; readonly to: string }
 
 /**
- * A read's output is the value, or null if nothing was written yet. A cas answers true if the value was `from` and is
- * `to` now, false if it was something else; `from: null` means that the register was empty. Other outputs are ignored.
- * A write of unknown outcome may or may not have happened. The same goes for an unknown cas, which may also have found
+ * A read's output is the value, or null if nothing was written yet. A cas returns true if the value was `from` and is
+ * now `to`, and false otherwise; `from: null` means that the register was empty. Other outputs are ignored. A write
+ * with an unknown outcome may or may not have happened. The same applies to an unknown cas, which may also have found
  * another value.
  */
 export function cas(): LinearizabilityModel<unknown, CasInput, string | boolean | null> {

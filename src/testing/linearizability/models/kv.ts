@@ -15,18 +15,16 @@ export type KvOutput = string | number | boolean | null
 type Value = string | undefined
 
 /**
- * | operation | outputs that are checked | others |
+ * | operation | checked outputs | other outputs |
  * |---|---|---|
- * | `get` | the value as a string or, if it is a whole number, as a number; null: no such key | impossible |
+ * | `get` | the value as a string or, if it is an integer, as a number; null: no such key | impossible |
  * | `set` | none | ignored |
- * | `del` | true or a number above 0: it was there; false or 0: it wasn't | ignored |
- * | `cas` | true or 1: the value was `from` (null: no such key) and is `to` now; false or 0: it was another one |
- * ignored |
- * | `add` | the sum, as a number or a string; a missing key counts as 0. null or false: the value is not an integer,
- * nothing changed | impossible |
+ * | `del` | true or a number above 0: the key existed; false or 0: it did not | ignored |
+ * | `cas` | true or 1: the value was `from` (null: no such key) and is now `to`; false or 0: it differed | ignored |
+ * | `add` | the sum, as a number or string (a missing key is 0); null or false: not an integer, unchanged | impossible |
  *
- * An operation of unknown outcome, or whose output is ignored, had its normal effect on the value that it found. A
- * `cas` may have found another value, and an `add` something that isn't a whole number; then they changed nothing.
+ * An operation with an unknown outcome or an ignored output had its normal effect on the value that it found. A `cas`
+ * may have found another value, and an `add` a non-integer; in those cases nothing changed.
  */
 export function kv(): LinearizabilityModel<unknown, KvInput, KvOutput> {
   const model: LinearizabilityModel<Value, KvInput, KvOutput> = {
@@ -85,7 +83,7 @@ function stepAdd(value: Value, by: number, output: KvOutput | undefined): Value 
   return output === undefined || (output !== null && String(output) === sum) ? sum : null
 }
 
-/** The whole number that a value is, as `add` sees it. */
+/** Parses a value as an integer, as `add` does. Returns undefined if it is not one. */
 function numberIn(value: string): number | undefined {
   const number = Number(value)
   return Number.isSafeInteger(number) && String(number) === value ? number : undefined

@@ -1,6 +1,6 @@
-// Lists that only grow: `append` and `read` of the whole list, each on one key; keys are independent. Initially empty.
-// It finds more bugs than a register with the same number of operations, because a read shows the order of all appends
-// before it.
+// Append-only lists: `append`, and `read` of the whole list, each on one key. Keys are independent and initially empty.
+// This model finds more bugs than a register for the same number of operations, because a read reveals the order of all
+// earlier appends.
 import type { LinearizabilityModel } from '../model.js'
 import { mix32, structuralHash } from '../structural.js'
 
@@ -8,7 +8,7 @@ import { mix32, structuralHash } from '../structural.js'
 export interface ListAppendInput {
   /** `read` returns the whole list. */
   readonly op: 'append' | 'read'
-  /** Names the list. */
+  /** The name of the list. */
   readonly key: string
   /** The item to append. @defaultValue the empty string */
   readonly value?: string

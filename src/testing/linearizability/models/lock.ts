@@ -5,7 +5,7 @@ import type { LinearizabilityModel } from '../model.js'
 export interface LockInput {
   /** Whether the lock is acquired or released. */
   readonly op: 'acquire' | 'release'
-  /** Who acquires or releases it. */
+  /** The client that acquires or releases the lock. */
   readonly owner: string
 }
 
@@ -21,12 +21,15 @@ interface LockState {
   readonly holder: string | null
   /** The greatest token that is known to have been issued. */
   readonly token: number
-  /** An acquire of unknown outcome took the lock: nobody has seen its token, which is greater than `token`. */
+  /**
+   * Whether an acquire with an unknown outcome took the lock. Its token is greater than `token`, but has not been
+   * observed.
+   */
   readonly isTokenUnseen: boolean
 }
 
 /**
- * | operation | when the lock is | must answer |
+ * | operation | when the lock is | required result |
  * |---|---|---|
  * | `acquire` | free | ok, with a token greater than all earlier ones |
  * | `acquire` | already held by this owner | ok, with its existing token |

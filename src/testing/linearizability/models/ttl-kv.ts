@@ -1,6 +1,6 @@
-// A map of strings whose keys may expire by log time, the only clock that a replicated state machine reads: it never
-// goes back along the log, and a key is gone when log time reaches its expiry time. The keys are independent. Initially
-// empty.
+// A map of strings whose keys may expire by log time, the only clock available to a replicated state machine. Log time
+// never decreases along the log, and a key is removed when log time reaches its expiry time. Keys are independent, and
+// the map is initially empty.
 import type { LinearizabilityModel } from '../model.js'
 
 /** Input of `models.ttlKv`: keys that can expire. */
@@ -9,22 +9,23 @@ export type TtlKvInput = (
   | {
       readonly op: 'set'
       readonly key: string
-      readonly value: string /** null: forever. */
+      readonly value: string /** Time to live, in ms; null for no expiry. */
       readonly ttlMs: number | null
     }
 ) & {
   /**
-   * Log time at which it was applied, in ms: the `timestamp` that `apply` was given. Fill it in from the response when
-   * you build the history. If omitted, the time is unknown, and only what is true for every possible time is checked.
+   * Log time at which the operation was applied, in ms: the `timestamp` passed to `apply`. Fill it in from the response
+   * when you build the history. If omitted, the time is unknown, and only properties that hold for every possible time
+   * are checked.
    */
   readonly nowMs?: number | undefined
 }
 
 interface TtlState {
   readonly value: string | null
-  /** Infinity: never. NaN: unknown, because the time of the set isn't known. */
+  /** Expiry time. Infinity means never, and NaN means that it is unknown because the time of the set is unknown. */
   readonly expiresAtMs: number
-  /** Log time is at least this. */
+  /** Lower bound on the current log time. */
   readonly nowMs: number
 }
 
@@ -74,7 +75,7 @@ function stepSet({ nowMs }: TtlState, value: string, expiresAtMs: number): TtlSt
   return { value, expiresAtMs, nowMs }
 }
 
-/** The state if the value may still exist, otherwise null. `readMs` is the log time, if known. */
+/** Returns the state if the value may still exist, otherwise null. `readMs` is the log time, if known. */
 function withValue(state: TtlState, readMs: number | undefined): TtlState | null {
   const { value, expiresAtMs, nowMs } = state
   // If the time is unknown, log time may not have advanced, so only the lower bound can prove that the value has
@@ -82,7 +83,7 @@ function withValue(state: TtlState, readMs: number | undefined): TtlState | null
   return value === null || expiresAtMs <= (readMs ?? nowMs) ? null : state
 }
 
-/** The state without the value if it may be gone, otherwise null. */
+/** Returns the state without the value if the value may have expired, otherwise null. */
 function withoutValue(state: TtlState, readMs: number | undefined): TtlState | null {
   const { value, expiresAtMs, nowMs } = state
   if (value === null) return state
