@@ -3,8 +3,8 @@ import { describe, it } from 'vitest'
 import { changesRulesTogether, survivesFaults } from './combined-runs.js'
 
 describe('a combined state machine', () => {
-  it('is the same on all nodes, whatever happens to them', () => survivesFaults(2))
+  it('a combined state machine stays identical on all nodes under faults', () => survivesFaults(2))
 
-  it('changes the rules of a part at one entry while nodes are restarted with a newer program', () =>
+  it('all nodes switch a part of a combined state machine to its new version at the same entry in a rolling upgrade', () =>
     changesRulesTogether(1))
 })

@@ -34,12 +34,12 @@ async function runTo(afterEffects: number, voters: number): Promise<boolean> {
   return (report.coverage['point.crashedAtEffect'] ?? 0) > 0
 }
 
-describe('a process that dies between two effects', () => {
+describe('a process that crashes between two effects', () => {
   it.each([
     [1, 4],
     [3, 20],
   ])(
-    'of %d voters, at each of them, leaves no promise broken',
+    'a cluster of %d voters stays consistent when a node crashes at any message or write',
     async (voters, least) => {
       let effects = 0
       while (await runTo(effects, voters)) effects += 1
@@ -50,7 +50,7 @@ describe('a process that dies between two effects', () => {
   )
 
   it.each([1, 3])(
-    'of %d voters that save snapshots and compact their logs, comes back with all that was acknowledged',
+    'a cluster of %d voters keeps all acknowledged writes when a node crashes at any step of snapshotting or compaction',
     async (voters) => {
       const often = { ...options, snapshot: { everyEntries: 2, trailingEntries: 0 } }
       const counts: Record<string, number> = {}
@@ -79,7 +79,7 @@ describe('a process that dies between two effects', () => {
   )
 
   it.each([1, 3])(
-    'of %d voters that are being founded, leaves a cluster that is founded all the same',
+    'a cluster of %d voters completes its bootstrap when the first node crashes at any message or write',
     async (voters) => {
       let effects = 0
       for (; ; effects += 1) {

@@ -5,14 +5,17 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 const SEEDS = 300
 const IN_A_TEST = 25
 
-describe('the profile of deployments', () => {
+describe('the deployments profile', () => {
   const firstSeeds = Array.from({ length: SEEDS / IN_A_TEST }, (_, at) => 1 + at * IN_A_TEST)
 
-  it.each(firstSeeds)(`finds nothing wrong in ${IN_A_TEST} seeds from %i on`, async (first) => {
-    for (let seed = BigInt(first); seed < first + IN_A_TEST; seed++) {
-      expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
-    }
-  })
+  it.each(firstSeeds)(
+    `the deployments profile finds no violation in ${IN_A_TEST} seeds starting at %i`,
+    async (first) => {
+      for (let seed = BigInt(first); seed < first + IN_A_TEST; seed++) {
+        expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
+      }
+    },
+  )
 
   it.each([
     [1_157n, 'a wiped member that connected before the leader knew its store comes in again'],
@@ -20,7 +23,7 @@ describe('the profile of deployments', () => {
     [2_228n, 'a process that joins does not wait for each address that has gone meanwhile'],
     [8_040n, 'voters that close during an election wait for the spares to take their votes'],
     [6_510n, 'a paused process takes a member back whose machine lost its power'],
-  ])('holds in seed %i: %s', async (seed) => {
+  ])('deployments seed %i: %s', async (seed) => {
     expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
   })
 })

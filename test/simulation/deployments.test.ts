@@ -7,8 +7,8 @@ import { drawDeployments } from '../tools/src/deployments/settings.js'
 import { VotesChecker } from '../tools/src/deployments/votes-checker.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
-describe('the profile of deployments', () => {
-  it('replaces processes, finds nothing wrong, and goes the same way twice', async () => {
+describe('the deployments profile', () => {
+  it('the deployments profile replaces processes, finds no violation, and is deterministic', async () => {
     let result = await runSeed(1n, { profile: 'deployments' })
     const hasAll = (): boolean =>
       ['done', 'votersChanged', 'write.ok'].every((name) => `deployments.${name}` in result.coverage)
@@ -23,14 +23,14 @@ describe('the profile of deployments', () => {
     ['close-does-not-wait-for-spare', 'vote-handed-over'],
     ['damaged-disks-found-anew', 'log-matching'],
     ['copy-speaks-first', 'copy-stays-out'],
-  ] as const)('finds the seeded bug %s', async (bug, expected) => {
+  ] as const)('the deployments profile finds the seeded bug %s', async (bug, expected) => {
     let check = null
     for (let seed = 1n; seed <= 150n && check !== expected; seed++)
       check = (await runSeed(seed, { profile: 'deployments', bug })).check
     expect(check).toBe(expected)
   })
 
-  it('hands the vote over although a task delays the close for longer than aliveMs', async () => {
+  it('a closing process hands over its vote even if a task delays the close for longer than aliveMs', async () => {
     const random = new SimulationRandom(1n)
     const shape = { voters: 3, options: { electionTimeoutMs: 500, heartbeatIntervalMs: 100 } }
     const settings = { ...drawDeployments(random), shape, voters: 3, aliveMs: 1_000, zones: [undefined] }
@@ -47,7 +47,7 @@ describe('the profile of deployments', () => {
     expect([fleet.votes(pod), fleet.cluster.invariants.violation]).toEqual([false, null])
   })
 
-  it('counts a voter without its disk as lost when it is removed, although its process was heard', async () => {
+  it('VotesChecker accepts the removal of a voter with a wiped disk, even if its process was heard from recently', async () => {
     const random = new SimulationRandom(1n)
     const drawn = drawDeployments(random)
     const settings = { ...drawn, voters: 3, shape: { ...drawn.shape, voters: 3 } }

@@ -4,8 +4,8 @@ import { PlanRecorder } from '../tools/src/plan/plan-recorder.js'
 import { parseScript, printScript } from '../tools/src/plan/script.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
-describe('the profile descriptors', () => {
-  it('fails opens at the start and later, finds nothing wrong, and keeps the fault in a script', async () => {
+describe('the descriptors profile', () => {
+  it('the descriptors profile fails file opens at startup and later without a violation, and records that in its script', async () => {
     const recorder = new PlanRecorder()
     const { violation, coverage } = await runSeed(1n, { profile: 'descriptors', recorder })
     expect(violation).toBeNull()

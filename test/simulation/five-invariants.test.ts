@@ -36,7 +36,7 @@ describe('the five invariants', () => {
     ],
     ['leaderCompleteness', 'any-log-may-lead', /^n\d leads term \d+ without entry \d+, committed in term \d+$/],
     ['stateMachineSafety', 'commit-follows-leader', /^n\d and n\d applied different entries at \d+$/],
-  ] as const)('%s is broken by the bug %s', async (name, bug, problem) => {
+  ] as const)('the %s invariant catches the seeded bug %s', async (name, bug, problem) => {
     const internals = BUGS[bug]?.internals
     expect(internals).toBeDefined()
     let found: string | null = null
@@ -46,7 +46,7 @@ describe('the five invariants', () => {
     expect(found).toMatch(problem)
   })
 
-  it('hold in the library as it is', async () => {
+  it('all five invariants hold without seeded bugs', async () => {
     for (const [seed, voters] of sized({ quick: [4], long: [4, 5, 5] }).entries()) {
       const moments = await play(seed + 1, { voters })
       expect(moments.length).toBeGreaterThan(100)

@@ -4,13 +4,13 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 
 const SEED = 1n
 
-describe('late copies of an old read and of the answers that confirmed it', () => {
-  it('confirm no read on a leader that was replaced while it stood still', async () => {
+describe('delayed duplicates of an old read request and its confirmations', () => {
+  it('delayed duplicates of old confirmations do not confirm a read on a leader that was deposed while paused', async () => {
     const { violation, coverage } = await runSeed(SEED, { profile: 'staleReads' })
     expect([violation, coverage['point.lateReadCopies']]).toEqual([null, 1])
   }, 120_000)
 
-  it('would, if a round were known by the request that began it', async () => {
+  it('the staleReads profile finds a stale read if heartbeat rounds are identified by the request that started them', async () => {
     const { check } = await runSeed(SEED, { profile: 'staleReads', bug: 'round-named-after-request' })
     expect(check).toBe('stale-read')
   }, 120_000)

@@ -125,7 +125,9 @@ async function live(story: typeof stories extends fc.Arbitrary<infer Story> ? St
   return followers.reduce((sum, { resets }) => sum + resets, 0)
 }
 
-it('tells each change once, in order, to whoever goes on behind what was seen last', { timeout: 360_000 }, async () => {
+it('a map watcher that resumes from its last seen version receives each change once and in order', {
+  timeout: 360_000,
+}, async () => {
   let resets = 0
   await fc.assert(
     fc.asyncProperty(stories, fc.nat(), async (story, seed) => {

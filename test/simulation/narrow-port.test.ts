@@ -30,9 +30,9 @@ async function writeThrough(writer: string, narrow: string): Promise<{ firstMs: 
   return { firstMs, changes: cluster.invariants.leaderChanges - leaderChanges }
 }
 
-describe('a port that loses large packets', () => {
+describe('a port that drops large packets', () => {
   it.each(['leader', 'n2'])(
-    'at the leader costs one election and some seconds, for writes through %s',
+    "writes through %s resume after one election and a few seconds if the leader's port drops large packets",
     async (writer) => {
       const { firstMs, changes } = await writeThrough(writer, 'n1')
       expect(changes).toBe(1)
@@ -40,7 +40,10 @@ describe('a port that loses large packets', () => {
     },
   )
 
-  it.each(['leader', 'n3'])('at a follower costs no election, for writes through %s', async (writer) => {
-    expect((await writeThrough(writer, 'n3')).changes).toBe(0)
-  })
+  it.each(['leader', 'n3'])(
+    "writes through %s cause no election if a follower's port drops large packets",
+    async (writer) => {
+      expect((await writeThrough(writer, 'n3')).changes).toBe(0)
+    },
+  )
 })

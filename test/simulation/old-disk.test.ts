@@ -4,28 +4,31 @@ import { SimulatedCluster } from '../../src/testing/index.js'
 import { Counter } from '../support/counter.js'
 import { Stage } from './stage.js'
 
-describe('a disk that is put back', () => {
-  it.each(['entries', 'level', 'wal'] as const)('holds what it held then, as %s, and is repaired', async (storedAs) => {
-    const stage = new Stage(3, 1n, null, storedAs)
-    const { cluster } = stage
-    cluster.startAll()
-    const leader = await stage.leader()
-    const [old, other] = cluster.processes.filter((process) => process !== leader)
-    await stage.run(500)
-    const { lastIndex } = old!.disk
-    cluster.inject({ type: 'copyDisk', node: old!.id })
-    await stage.commit(leader)
-    await stage.run(500)
-    cluster.inject({ type: 'putBack', node: old!.id })
-    expect([old!.disk.lastIndex, leader.disk.lastIndex]).toEqual([lastIndex, lastIndex + 1])
-    cluster.inject({ type: 'crash', node: other!.id })
-    cluster.inject({ type: 'restart', node: old!.id })
-    await stage.commit(leader)
-    expect(cluster.invariants.leaderChanges).toBe(1)
-    await stage.agree()
-  })
+describe('a rolled-back disk', () => {
+  it.each(['entries', 'level', 'wal'] as const)(
+    'putBack rolls a disk stored as %s back to its copy, and the leader repairs it',
+    async (storedAs) => {
+      const stage = new Stage(3, 1n, null, storedAs)
+      const { cluster } = stage
+      cluster.startAll()
+      const leader = await stage.leader()
+      const [old, other] = cluster.processes.filter((process) => process !== leader)
+      await stage.run(500)
+      const { lastIndex } = old!.disk
+      cluster.inject({ type: 'copyDisk', node: old!.id })
+      await stage.commit(leader)
+      await stage.run(500)
+      cluster.inject({ type: 'putBack', node: old!.id })
+      expect([old!.disk.lastIndex, leader.disk.lastIndex]).toEqual([lastIndex, lastIndex + 1])
+      cluster.inject({ type: 'crash', node: other!.id })
+      cluster.inject({ type: 'restart', node: old!.id })
+      await stage.commit(leader)
+      expect(cluster.invariants.leaderChanges).toBe(1)
+      await stage.agree()
+    },
+  )
 
-  it('gets its own results for what it forwards, although it has forgotten a start and a snapshot', async () => {
+  it('a node whose disk rollback erased a restart and a snapshot gets the right results for forwarded proposals', async () => {
     const cluster = { voters: 3, options: { snapshot: { everyEntries: 2, trailingEntries: 0 } } }
     await using simulated = new SimulatedCluster<number, number>({
       stateMachine: () => new Counter(),
@@ -48,7 +51,7 @@ describe('a disk that is put back', () => {
   })
 })
 
-describe('the simulator spares a disk', () => {
+describe('disk rollbacks that the simulator skips', () => {
   /** Copies all disks, commits a command, and puts these back. Returns how many of them lack the command then. */
   async function putBack(voters: number, nodes: readonly string[], { isFounding = false } = {}): Promise<number> {
     const stage = new Stage(voters, 1n)
@@ -62,15 +65,15 @@ describe('the simulator spares a disk', () => {
     return cluster.processes.filter(({ disk }) => disk.lastIndex < cluster.invariants.committed.lastIndex).length
   }
 
-  it('while another old one has not caught up', async () => {
+  it('the simulator skips a disk rollback while another rolled-back node has not caught up', async () => {
     expect(await putBack(5, ['n2', 'n3'])).toBe(1)
   })
 
-  it('where the others are not enough', async () => {
+  it('the simulator skips a disk rollback if the other voters are not a quorum', async () => {
     expect(await putBack(2, ['n2'])).toBe(0)
   })
 
-  it('whose copy makes its node the only voter', async () => {
+  it('the simulator skips a disk rollback that would make its node the only voter', async () => {
     expect(await putBack(3, ['n1'], { isFounding: true })).toBe(0)
     expect(await putBack(3, ['n2'], { isFounding: true })).toBe(1)
   })

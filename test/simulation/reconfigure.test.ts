@@ -24,8 +24,8 @@ async function changeAll(stage: Stage, steps: readonly Changes[]): Promise<void>
   }
 }
 
-describe('timings that change', () => {
-  it('from those of one data centre to those of several and back cost no election, in the order that is told', async () => {
+describe('changing timings at runtime', () => {
+  it('switching from LAN to WAN timings and back in the documented order causes no election', async () => {
     for (let seed = 1n; seed <= sized({ quick: 1n, long: 4n }); seed++) {
       const stage = new Stage(3, seed)
       stage.cluster.startAll()
@@ -43,7 +43,7 @@ describe('timings that change', () => {
     }
   }, 180_000)
 
-  it('in any order, on some nodes only, while leaders crash and links break, lose nothing', async () => {
+  it('changing timings in any order on arbitrary nodes loses no write, despite crashes and partitions', async () => {
     const seedCount = sized({ quick: 2, long: 12 })
     let elections = 0
     for (let seed = 1n; seed <= seedCount; seed++) {
@@ -71,7 +71,7 @@ describe('timings that change', () => {
     expect(elections).toBeGreaterThan(2 * seedCount)
   }, 360_000)
 
-  it('stand in the trace, and a replay follows them', async () => {
+  it('timing changes are recorded in the trace, and replay applies them', async () => {
     const lines: string[] = []
     const header = traceHeader({ source: 'sim', seed: '7', bug: null, cluster: null, epochMs: 0 })
     const stage = new Stage(3, 7n, new TraceWriter((line) => lines.push(line), header))

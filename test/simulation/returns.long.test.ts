@@ -2,16 +2,19 @@
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
-describe('a node that comes back', () => {
+describe('a restarting node', () => {
   it.each([
     ['lease', 62n, 'promise-forgotten-at-restart', 'lease-exclusivity', 'point.boundByEarlierLife'],
     ['snapshots', 46n, 'log-time-not-taken-from-snapshot', 'log-time', 'point.leadsBehindInstalled'],
     ['snapshots', 4n, 'log-kept-before-snapshot', 'written-as-logged', 'point.logResetAtStart'],
     ['membership', 4n, 'founding-forgotten-at-restart', 'liveness', 'restore.whileFounding'],
-  ] as const)('in the profile %s, seed %i: %s', async (profile, seed, bug, check, bucket) => {
-    expect(await runSeed(seed, { profile, bug })).toMatchObject({ check })
-    const { violation, coverage } = await runSeed(seed, { profile })
-    expect(violation).toBeNull()
-    expect(coverage[bucket]).toBeGreaterThan(0)
-  })
+  ] as const)(
+    'the %s profile with seed %i finds the seeded bug %s, and passes without it',
+    async (profile, seed, bug, check, bucket) => {
+      expect(await runSeed(seed, { profile, bug })).toMatchObject({ check })
+      const { violation, coverage } = await runSeed(seed, { profile })
+      expect(violation).toBeNull()
+      expect(coverage[bucket]).toBeGreaterThan(0)
+    },
+  )
 })

@@ -81,7 +81,7 @@ async function play(scheduler: fc.Scheduler) {
 }
 
 describe('nodes whose store and transport are scheduled by fast-check', () => {
-  it('serve whatever the order of writes and messages', async () => {
+  it('proposals and reads stay consistent under any order of writes and messages', async () => {
     const property = fc.asyncProperty(fc.scheduler(), async (scheduler) => {
       const { results, reads } = await play(scheduler)
       const acknowledged = results.filter((result) => result > 0)
@@ -92,7 +92,7 @@ describe('nodes whose store and transport are scheduled by fast-check', () => {
     await fc.assert(property, { seed: 3, numRuns: 15 })
   }, 180_000)
 
-  it('do the same for the same schedule', async () => {
+  it('the same fast-check schedule produces the same results', async () => {
     const [scheduler] = fc.sample(fc.scheduler(), { seed: 5, numRuns: 1 })
     const [same] = fc.sample(fc.scheduler(), { seed: 5, numRuns: 1 })
     if (scheduler === undefined || same === undefined) throw new Error('no scheduler')

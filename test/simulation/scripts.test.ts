@@ -8,8 +8,8 @@ import { parseScript } from '../tools/src/plan/script.js'
 const folder = new URL('scripts/', import.meta.url)
 const names = readdirSync(folder).filter((name) => name.endsWith('.txt'))
 
-describe('scripts of the simulator', () => {
-  it.each(names)('%s: nothing is violated', async (name) => {
+describe('simulator scripts', () => {
+  it.each(names)('the script %s runs without a violation', async (name) => {
     const text = readFileSync(new URL(name, folder), 'utf8')
     expect(text.startsWith('# '), 'it begins with what it is about').toBe(true)
     const { violation, events } = await runPlan(parseScript(text), undefined)
@@ -17,7 +17,7 @@ describe('scripts of the simulator', () => {
     expect(events).toBeGreaterThan(0)
   })
 
-  it('are there', () => {
+  it('the scripts folder contains at least one script', () => {
     expect(names.length).toBeGreaterThan(0)
   })
 })

@@ -75,15 +75,18 @@ describe('a snapshot', () => {
   it.each([
     { kbitPerSecond: 1_000, sizeBytes: ONE_MB },
     { kbitPerSecond: 128, sizeBytes: ONE_MB / 4 },
-  ])('arrives over a line of $kbitPerSecond kbit/s, and is sent once', async ({ kbitPerSecond, sizeBytes }) => {
-    const stage = await leftBehind([sizeBytes, sizeBytes], { isCompacted: true })
-    stage.comeBack(kbitPerSecond)
-    await stage.run((1.25 * 2 * 8 * sizeBytes) / kbitPerSecond, stage.isLevel)
-    expect([stage.cluster.invariants.violation, stage.isLevel()]).toEqual([null, true])
-    expect(stage.chunkSizes().reduce((sum, size) => sum + size)).toBeLessThan(2 * sizeBytes + 1_000)
-  })
+  ])(
+    'a snapshot arrives over a $kbitPerSecond kbit/s link without retransmission',
+    async ({ kbitPerSecond, sizeBytes }) => {
+      const stage = await leftBehind([sizeBytes, sizeBytes], { isCompacted: true })
+      stage.comeBack(kbitPerSecond)
+      await stage.run((1.25 * 2 * 8 * sizeBytes) / kbitPerSecond, stage.isLevel)
+      expect([stage.cluster.invariants.violation, stage.isLevel()]).toEqual([null, true])
+      expect(stage.chunkSizes().reduce((sum, size) => sum + size)).toBeLessThan(2 * sizeBytes + 1_000)
+    },
+  )
 
-  it('loses only a moment of the line each time that the connection breaks', async () => {
+  it('a snapshot transfer resumes after each connection reset with little retransmission', async () => {
     const stage = await leftBehind([ONE_MB, ONE_MB], { isCompacted: true })
     stage.comeBack(1_000)
     for (let breaks = 0; breaks < 12 && !stage.isLevel(); breaks++) {
@@ -94,7 +97,7 @@ describe('a snapshot', () => {
     expect(stage.sentRatio()).toBeLessThan(1.3)
   })
 
-  it('soon goes in the largest chunks over a fast line, however long that is', async () => {
+  it('snapshot chunks quickly grow beyond 1 MB on a fast link, even with high latency', async () => {
     const stage = await leftBehind(Array(8).fill(ONE_MB), { isCompacted: true })
     stage.cluster.setLinks({ ...CALM_LINKS, latencyMs: [150, 155] })
     stage.comeBack(1_000_000)
@@ -108,7 +111,7 @@ describe('large entries', () => {
   it.each([
     { way: 'TCP', usesTcp: true },
     { way: 'any transport', usesTcp: false },
-  ])('arrive over a line of 1 Mbit/s by $way, and are sent once (H93)', async ({ usesTcp }) => {
+  ])('large entries arrive over a 1 Mbit/s link through $way without retransmission (H93)', async ({ usesTcp }) => {
     const stage = await leftBehind([ONE_MB, ONE_MB], { usesTcp })
     stage.comeBack(1_000)
     await stage.run(15_000)
@@ -118,7 +121,7 @@ describe('large entries', () => {
     expect(stage.sentRatio()).toBeLessThan(1.05)
   })
 
-  it('are sent again when the connection broke', async () => {
+  it('large entries are resent after a connection reset', async () => {
     const stage = await leftBehind([ONE_MB])
     stage.comeBack(1_000)
     await stage.run(4_000)
@@ -127,7 +130,7 @@ describe('large entries', () => {
     expect(stage.isLevel()).toBe(true)
   })
 
-  it('keep no connection alive whose other end has fallen silent (H95)', async () => {
+  it('large entries in flight do not keep a connection to an unresponsive peer open (H95)', async () => {
     const { cluster, leader, far, run, comeBack } = await leftBehind([ONE_MB, ONE_MB])
     comeBack(1_000)
     await run(8_000)

@@ -12,8 +12,8 @@ const FIRST_SEEDS: Readonly<Record<string, bigint>> = {
   'damaged-snapshot-restored': 32n,
 }
 
-describe('nodes that take snapshots', () => {
-  it('compact, crash, fail and restart, and break nothing', async () => {
+describe('the snapshots profile', () => {
+  it('the snapshots profile covers snapshots, compaction and crashes without a violation', async () => {
     const counts: Record<string, number> = {}
     for (let seed = 1n; seed <= 12n; seed++) {
       const { violation, coverage } = await runSeed(seed, { profile: 'snapshots' })
@@ -25,7 +25,7 @@ describe('nodes that take snapshots', () => {
     }
   }, 360_000)
 
-  it('do the same again from the plan of a run', async () => {
+  it('replaying the recorded plan of a snapshots run gives the same trace hash', async () => {
     const recorder = new PlanRecorder()
     const { traceHash } = await runSeed(3n, { profile: 'snapshots', recorder })
     const plan = parseScript(printScript(recorder.plan as SimulationPlan))
@@ -33,7 +33,7 @@ describe('nodes that take snapshots', () => {
   }, 180_000)
 
   it.each(Object.keys(SNAPSHOT_BUGS))(
-    'that get it wrong are noticed: %s',
+    'the simulator finds the seeded snapshot bug %s',
     async (bug) => {
       const first = FIRST_SEEDS[bug] ?? 1n
       let found: string | null = null

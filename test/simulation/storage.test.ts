@@ -9,12 +9,12 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 /** Between them they meet every fault of a disk, and are short. */
 const SEEDS = [4n, 9n, 16n, 17n, 21n, 29n, 31n, 40n] as const
 
-describe('nodes whose disks are what goes wrong', () => {
-  it('never find a write whole that one crash tore and the next would have completed', async () => {
+describe('the storage profile', () => {
+  it('a write torn by one crash is not mistaken for a complete write after a second crash (seed 2390)', async () => {
     expect(await runSeed(2390n, { profile: 'storage' })).toMatchObject({ violation: null })
   })
 
-  it('lose nothing that was acknowledged, and serve again', async () => {
+  it('under every kind of disk fault, nodes lose no acknowledged write and recover', async () => {
     const counts: Record<string, number> = {}
     for (const seed of SEEDS) {
       const { violation, coverage } = await runSeed(seed, { profile: 'storage' })
@@ -35,11 +35,11 @@ describe('nodes whose disks are what goes wrong', () => {
   }, 360_000)
 
   // 2107: a snapshot whose commit failed kept the place in the store, and no other was ever received.
-  it('hold in seed 2107, which found something once', async () => {
+  it('the storage profile finds no violation with regression seed 2107', async () => {
     expect(await runSeed(2107n, { profile: 'storage' })).toMatchObject({ violation: null })
   })
 
-  it('do the same again from the plan of a run, on the same store', async () => {
+  it('replaying the recorded plan of a storage run uses the same store and gives the same trace hash', async () => {
     const recorder = new PlanRecorder()
     const { traceHash } = await runSeed(9n, { profile: 'storage', recorder })
     const plan = recorder.plan as SimulationPlan

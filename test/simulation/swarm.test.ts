@@ -11,19 +11,19 @@ async function firstViolation(bug: string, firstSeed: bigint, seedCount: number)
   return null
 }
 
-describe('a run of the simulator', () => {
+describe('a simulator run', () => {
   let first: SeedResult
   beforeAll(async () => {
     first = await runSeed(5n)
   })
 
-  it('does the same again for the same seed, and something else for another', async () => {
+  it('runSeed gives the same result for the same seed, and a different trace for another seed', async () => {
     const [again, other] = [await runSeed(5n), await runSeed(6n)]
     expect(again).toEqual(first)
     expect(other.traceHash).not.toBe(first.traceHash)
   })
 
-  it('writes the trace of a run without changing it', async () => {
+  it('recording a trace does not change the result of a run', async () => {
     const lines: string[] = []
     const traced = await runSeed(5n, { onTrace: (line) => lines.push(line) })
     expect(traced).toEqual(first)
@@ -38,7 +38,7 @@ describe('seeded bugs', () => {
     ['answers-do-not-wait', 1n, 10],
     ['truncate-always', 1n, 10],
   ])(
-    '%s is found from seed %d on within %d',
+    'the simulator finds the seeded bug %s, starting at seed %d, within %d seeds',
     async (bug, firstSeed, seedCount) => {
       expect(bugNames()).toContain(bug)
       const found = await firstViolation(bug, firstSeed, seedCount)

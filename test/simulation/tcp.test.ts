@@ -2,19 +2,19 @@
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
-describe('the profile of the TCP transport', () => {
-  it('goes on with the connections that there are when no dial succeeds', async () => {
+describe('the tcp profile', () => {
+  it('the cluster stays live on its existing TCP connections when no dial succeeds', async () => {
     const run = await runSeed(1n, { profile: 'tcp' })
     expect(run).toMatchObject({ violation: null })
     expect(run.coverage['point.liveWithoutDials']).toBe(1)
     expect(run.coverage['fault.message.hungDial']).toBeGreaterThan(0)
   })
 
-  it('does not go on where entries wait for a dial of their own', async () => {
+  it('the tcp profile finds a liveness violation if entries wait for their own connection to be dialed', async () => {
     expect(await runSeed(1n, { profile: 'tcp', bug: 'bulk-waits-for-its-dial' })).toMatchObject({ check: 'liveness' })
   })
 
-  it('is the same run again with the same seed', async () => {
+  it('the tcp profile gives the same trace hash for the same seed', async () => {
     const [one, other] = [await runSeed(2n, { profile: 'tcp' }), await runSeed(2n, { profile: 'tcp' })]
     expect(other.traceHash).toBe(one.traceHash)
   })

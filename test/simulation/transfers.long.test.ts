@@ -14,8 +14,8 @@ class Sum {
   }
 }
 
-describe('leaders', () => {
-  it('hand over under load, and break nothing', async () => {
+describe('leadership transfers in the simulator', () => {
+  it('leadership transfers under load cause no violation', async () => {
     const counts: Record<string, number> = {}
     for (let seed = 1n; seed <= 6n; seed++) {
       const { violation, coverage } = await runSeed(seed, { profile: 'liveness' })
@@ -33,7 +33,7 @@ describe('leaders', () => {
     }
   }, 360_000)
 
-  it('that passed calls on and lead now append none of their own before those, whoever answers late', async () => {
+  it('a follower that becomes leader appends no new proposal before those it had forwarded, despite late responses', async () => {
     const sends = Array.from({ length: 1_200 }, (_, at) => ({ at, on: `n${(at % 3) + 1}` }))
     const workload = sends.map(({ at, on }) => {
       const action = { type: 'propose', command: { add: at } } as const
@@ -51,7 +51,7 @@ describe('leaders', () => {
     'transfer-never-given-up',
     'every-candidate-disturbs',
   ])(
-    'that get it wrong are noticed: %s',
+    'the liveness profile finds the seeded transfer bug %s',
     async (bug) => {
       let found: string | null = null
       for (let seed = 1n; seed <= 12n && found === null; seed++) {

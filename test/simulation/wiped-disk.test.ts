@@ -10,7 +10,7 @@ const clusterOf = (voters: number): SimulatedCluster<number, number> =>
 
 describe('a member whose disk was wiped', () => {
   it.each(['n1', 'n2'])(
-    '%s is refused, and helps to elect nobody, until it was removed and added again',
+    'a wiped member (%s) is refused and casts no votes until it is removed and re-added',
     async (wiped) => {
       await using simulated = clusterOf(3)
       await simulated.advance(10_000)
@@ -38,7 +38,7 @@ describe('a member whose disk was wiped', () => {
     },
   )
 
-  it('is none where the others are not enough', async () => {
+  it('the simulator skips a disk wipe if the other voters are not a quorum', async () => {
     await using simulated = clusterOf(2)
     await simulated.advance(10_000)
     await simulated.inject({ type: 'wipe', node: 'n2' })
@@ -47,7 +47,7 @@ describe('a member whose disk was wiped', () => {
   })
 
   // A founder that was added again led alone, by the first configuration of its log.
-  it('leads nobody by the configurations that it was a voter of before', async () => {
+  it('a wiped and re-added member does not become leader based on configurations from before the wipe', async () => {
     expect(await runSeed(32n, { profile: 'storage' })).toMatchObject({ violation: null })
   })
 })

@@ -55,7 +55,7 @@ const arbAnswer: fc.Arbitrary<AppendEntriesResponse> = fc.record({
 })
 
 describe('append codec', () => {
-  it('writes entries as the table of the layouts does, and reads them back', () => {
+  it('encodeAppend produces the same bytes as the layout table, and decodeAppend round-trips them', () => {
     fc.assert(
       fc.property(arbAppend, (message) => {
         const bytes = encodeAppend(message, 0, zeros)!
@@ -67,7 +67,7 @@ describe('append codec', () => {
     )
   })
 
-  it('writes answers as the table of the layouts does, and reads them back', () => {
+  it('encodeAnswer produces the same bytes as the layout table, and decodeAnswer round-trips them', () => {
     fc.assert(
       fc.property(arbAnswer, (message) => {
         const bytes = encodeAnswer(message, 0, zeros)!
@@ -77,14 +77,14 @@ describe('append codec', () => {
     )
   })
 
-  it('writes every byte behind the room in front, whatever the memory held', () => {
+  it('encodeMessageAfter overwrites every byte after the reserved prefix, even in a dirty buffer', () => {
     const used = (size: number): Uint8Array<ArrayBuffer> => new Uint8Array(size).fill(0xee)
     for (const message of [...Object.values(samples), commandsOnly] as Message[]) {
       expect(hex(encodeMessageAfter(message, 12, used))).toBe(`${'ee'.repeat(12)}${hex(encodeMessage(message))}`)
     }
   })
 
-  it('leaves to the table what holds a configuration, or is not in order', () => {
+  it('the fast-path encoders return null for configuration entries and for invalid messages', () => {
     const [first, second] = commandsOnly.entries as [AppendEntries['entries'][0], AppendEntries['entries'][0]]
     const others: readonly AppendEntries[] = [
       { ...commandsOnly, entries: [first, { ...second, type: 'configuration' }] },
@@ -104,7 +104,7 @@ describe('append codec', () => {
     expect(encodeAnswer({ ...samples.appendEntriesResponse, hintTerm: -1 }, 0, zeros)).toBeNull()
   })
 
-  it('reads every bit flip and every cut as corruption, or as another message with just these bytes', () => {
+  it('a bit-flipped or truncated append message is rejected as corrupt, or decodes to a message with exactly those bytes', () => {
     for (const message of [commandsOnly, samples.appendEntriesResponse]) {
       const encoded = encodeMessage(message)
       const changed = Array.from({ length: encoded.length * 8 }, (_, bit) => {
@@ -121,7 +121,7 @@ describe('append codec', () => {
     }
   })
 
-  it('reads a received message in place, unless that would keep more than twice its size alive', () => {
+  it('decodeReceived avoids copying, unless that would retain a buffer more than twice the message size', () => {
     const encoded = encodeMessage(commandsOnly)
     const isInPlace = (bufferBytes: number): boolean => {
       const chunk = new Uint8Array(bufferBytes)
@@ -133,7 +133,7 @@ describe('append codec', () => {
     expect([2 * encoded.length, 2 * encoded.length + 1].map(isInPlace)).toEqual([true, false])
   })
 
-  it('copies payloads, and keeps no more memory alive than the message had bytes (H96)', () => {
+  it('decodeMessage copies entry payloads, and retains no more memory than the message size (H96)', () => {
     const slab = new Uint8Array(100_000)
     const encoded = encodeMessage(commandsOnly)
     slab.set(encoded, 500)

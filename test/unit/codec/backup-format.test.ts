@@ -12,8 +12,8 @@ const meta: SnapshotMeta = {
 }
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
 
-describe('the format of a backup', () => {
-  it('is written as releases before wrote it', () => {
+describe('the backup format', () => {
+  it('BackupEncoder writes the same bytes as earlier releases', () => {
     const encoder = new BackupEncoder()
     const parts = [encoder.begin({ clusterId: 'blue', meta }), encoder.chunk(Uint8Array.of(1, 2, 3)), encoder.end()]
     expect(parts.map(hex)).toMatchInlineSnapshot(`
@@ -25,14 +25,14 @@ describe('the format of a backup', () => {
     `)
   })
 
-  it('takes chunks up to its limit, and refuses one byte more', () => {
+  it('BackupEncoder accepts chunks up to MAX_RECORD_BYTES, and rejects one byte more', () => {
     const encoder = new BackupEncoder()
     encoder.begin({ clusterId: '', meta })
     for (const size of [MAX_RECORD_BYTES - 1, MAX_RECORD_BYTES]) encoder.chunk(new Uint8Array(size))
     expect(() => encoder.chunk(new Uint8Array(MAX_RECORD_BYTES + 1))).toThrow(/1048577 bytes: at most 1048576/)
   })
 
-  it('a record that claims more than the limit is refused before anything is waited for', () => {
+  it('BackupDecoder rejects a record header that claims more than MAX_RECORD_BYTES, before reading the payload', () => {
     const record = new BackupEncoder().begin({ clusterId: '', meta }).subarray(5)
     const claim = (bytes: number) => {
       const head = record.slice(0, 13)
@@ -43,13 +43,13 @@ describe('the format of a backup', () => {
     expect(claim(MAX_RECORD_BYTES + 1)).toThrow(/claims 1048577 bytes/)
   })
 
-  it('tells the format of a newer release from damage', () => {
+  it('BackupDecoder reports a newer format version as RAFT_VERSION, not as corruption', () => {
     const bytes = new BackupEncoder().begin({ clusterId: '', meta }).slice(0, 5)
     bytes[4] = 2
     expect(() => new BackupDecoder().preamble(bytes)).toThrow(expect.objectContaining({ code: 'RAFT_VERSION' }))
   })
 
-  it('refuses a position that no state can have', () => {
+  it('BackupDecoder rejects a header with an impossible index, term or configuration index', () => {
     for (const wrong of [{ lastIncludedIndex: 0 }, { lastIncludedTerm: 0 }, { configurationIndex: 8 }]) {
       const bytes = new BackupEncoder().begin({ clusterId: '', meta: { ...meta, ...wrong } })
       expect(() => new BackupDecoder().header(bytes.subarray(18))).toThrow(/its position is index/)

@@ -25,7 +25,7 @@ cycle.self = cycle
 class Point {}
 
 describe('msgpackCodec', () => {
-  test('carries every plain value, and decodes what it encoded to the same bytes', () => {
+  test('msgpackCodec round-trips every plain value, and re-encodes it to the same bytes', () => {
     const key = fc.string({ unit: 'grapheme' }).filter((text) => text !== '__proto__')
     const plain = fc.letrec((tie) => ({
       value: fc.oneof(
@@ -51,13 +51,13 @@ describe('msgpackCodec', () => {
     )
   })
 
-  test('keeps integers exact to 2^53 - 1 (H102)', () => {
+  test('msgpackCodec keeps integers exact up to 2^53 - 1 (H102)', () => {
     for (const value of [0, -1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 32 + 1, 2 ** 52, 2 ** 53 - 1, -(2 ** 53 - 1)]) {
       expect(roundTrip(msgpackCodec, value)).toBe(value)
     }
   })
 
-  test('copies bytes out of its input (H96)', () => {
+  test('msgpackCodec.decode copies byte arrays out of its input (H96)', () => {
     const data = new Uint8Array(msgpackCodec.encode({ data: Uint8Array.of(1, 2, 3) }))
     const decoded = msgpackCodec.decode(data) as { data: Uint8Array }
     data.fill(0)
@@ -70,7 +70,7 @@ describe('msgpackCodec', () => {
     ).toBe(Uint8Array.prototype)
   })
 
-  test('takes constructor and toString as keys like any other (H103)', () => {
+  test('msgpackCodec treats constructor and toString as ordinary keys (H103)', () => {
     const value = { constructor: 1, toString: 2, hasOwnProperty: 3 }
     expect(roundTrip(msgpackCodec, value)).toEqual(value)
   })
@@ -91,12 +91,12 @@ describe('msgpackCodec', () => {
     ['a cycle', cycle, 'a cycle'],
     ['half of a surrogate pair', { name: 'a\ud83d' }, "'name' is a string with half of a surrogate pair"],
     ['half of a surrogate pair as a key', { ['\ud83d']: 1 }, 'a key with half of a surrogate pair'],
-  ])('refuses %s when it is proposed, and says where', (_what, value, message) => {
+  ])('msgpackCodec.encode rejects %s, and reports its path', (_what, value, message) => {
     expect(refusal(() => msgpackCodec.encode(value))).toContain(message)
   })
 
   test.each([msgpackCodec, jsonCodec])(
-    'leaves out undefined fields, so that the bytes are those without them',
+    'encode omits undefined fields, giving the same bytes as an object without them',
     (codec) => {
       const value = { a: 1, b: undefined, c: [{ d: undefined, e: 'x' }] }
       expect(codec.encode(value)).toEqual(codec.encode({ a: 1, c: [{ e: 'x' }] }))
@@ -105,7 +105,7 @@ describe('msgpackCodec', () => {
     },
   )
 
-  test('takes values of another realm, and refuses its class instances as those of this one', () => {
+  test('msgpackCodec accepts plain values from another realm, but rejects its Date and Map instances', () => {
     const theirs = runInNewContext(`({
       command: { by: 1, to: ['b', { bytes: new Uint8Array([1, 2]) }] },
       date: new Date(0),
@@ -117,14 +117,14 @@ describe('msgpackCodec', () => {
     expect(refusal(() => msgpackCodec.encode(theirs['map']))).toContain('the value is a Map')
   })
 
-  test('throws on bytes that are no MessagePack', () => {
+  test('msgpackCodec.decode throws on invalid MessagePack', () => {
     expect(() => msgpackCodec.decode(Uint8Array.of(1, 2))).toThrow()
     expect(() => msgpackCodec.decode(Uint8Array.of(0xdd, 0xff, 0xff, 0xff, 0xff))).toThrow()
   })
 })
 
 describe('jsonCodec', () => {
-  test('carries JSON', () => {
+  test('jsonCodec round-trips JSON values', () => {
     const value = { a: [1, 2.5, 'x', null, true], b: { c: '\u2028' } }
     expect(roundTrip(jsonCodec, value)).toEqual(value)
   })
@@ -134,25 +134,25 @@ describe('jsonCodec', () => {
     ['bytes', { b: new Uint8Array(1) }, "'b' is bytes"],
     ['undefined in an array', [undefined], "'[0]' is undefined"],
     ['half of a surrogate pair', ['\udc00'], "'[0]' is a string with half of a surrogate pair"],
-  ])('refuses %s, which JSON would change in silence', (_what, value, message) => {
+  ])('jsonCodec.encode rejects %s, which JSON would silently alter', (_what, value, message) => {
     expect(refusal(() => jsonCodec.encode(value))).toContain(message)
   })
 
-  test('throws on bytes that are not UTF-8 or not JSON', () => {
+  test('jsonCodec.decode throws on invalid UTF-8 or invalid JSON', () => {
     expect(() => jsonCodec.decode(Uint8Array.of(0xff))).toThrow()
     expect(() => jsonCodec.decode(Uint8Array.of(0x7b))).toThrow()
   })
 })
 
 describe('bytesCodec', () => {
-  test('decodes to a copy (H96)', () => {
+  test('bytesCodec.decode returns a copy of its input (H96)', () => {
     const data = Uint8Array.of(1, 2)
     const decoded = bytesCodec.decode(data)
     decoded[0] = 9
     expect(data).toEqual(Uint8Array.of(1, 2))
   })
 
-  test('refuses anything but bytes', () => {
+  test('bytesCodec.encode rejects a value that is not a byte array', () => {
     expect(refusal(() => bytesCodec.encode('text' as never))).toContain('not a string')
   })
 })

@@ -20,7 +20,7 @@ const arbEntry: fc.Arbitrary<LogEntry> = fc.record({
 })
 
 describe('entry codec', () => {
-  test('every field and byte comes back (H83, H102)', () => {
+  test('every entry round-trips through encodeEntry and decodeEntry (H83, H102)', () => {
     fc.assert(
       fc.property(arbEntry, (entry) => {
         expect(decodeEntry(encodeEntry(entry), entry.index, damage)).toEqual(entry)
@@ -28,7 +28,7 @@ describe('entry codec', () => {
     )
   })
 
-  test('the bytes are those of the format', () => {
+  test('encodeEntry produces the golden bytes of the record format', () => {
     const entry: LogEntry = {
       index: 2 ** 32 + 2,
       term: 3,
@@ -43,7 +43,7 @@ describe('entry codec', () => {
     expect(Buffer.from(encodeEntry(entry)).toString('hex')).toBe(`${header}${crc}aabb`)
   })
 
-  test('a record with any bit turned is refused (H82)', () => {
+  test('decodeEntry rejects a record with any bit flipped (H82)', () => {
     const entry: LogEntry = { index: 9, term: 2, type: 'noop', timestamp: 12, data: Uint8Array.of(1, 2, 3) }
     const record = encodeEntry(entry)
     for (let bit = 0; bit < record.byteLength * 8; bit++) {
@@ -53,7 +53,7 @@ describe('entry codec', () => {
     }
   })
 
-  test('a record that was cut or has something behind it is refused', () => {
+  test('decodeEntry rejects a record that is truncated or has trailing bytes', () => {
     const record = encodeEntry({ index: 9, term: 2, type: 'noop', timestamp: 12, data: Uint8Array.of(1, 2, 3) })
     for (let length = 0; length < record.byteLength; length++) {
       expect(() => decodeEntry(record.subarray(0, length), 9, damage), `${length} bytes`).toThrow('entry 9: ')
@@ -62,12 +62,12 @@ describe('entry codec', () => {
     expect(() => decodeEntry(Uint8Array.of(...record, 0), 9, damage)).toThrow('its CRC is')
   })
 
-  test('an intact record of another index is refused (H82)', () => {
+  test('decodeEntry rejects an intact record with an unexpected index (H82)', () => {
     const record = encodeEntry({ index: 9, term: 2, type: 'noop', timestamp: 12, data: new Uint8Array() })
     expect(() => decodeEntry(record, 10, damage)).toThrow('entry 10: it is the record of index 9')
   })
 
-  test('a decoded payload has memory of its own (H96)', () => {
+  test('decodeEntry copies the payload into its own buffer (H96)', () => {
     const record = encodeEntry({ index: 1, term: 1, type: 'command', timestamp: 0, data: Uint8Array.of(1, 2, 3) })
     const { data } = decodeEntry(record, 1, damage)
     record.fill(0)
@@ -75,7 +75,7 @@ describe('entry codec', () => {
     expect(data.buffer.byteLength).toBe(3)
   })
 
-  test('a type that the format does not know is refused before anything is written', () => {
+  test('encodeEntry rejects an unknown entry type', () => {
     const entry = { index: 1, term: 1, type: 'other' as LogEntry['type'], timestamp: 0, data: new Uint8Array() }
     expect(() => encodeEntry(entry)).toThrow("Entry 1 has the type 'other'")
   })

@@ -33,12 +33,12 @@ const arbHello: fc.Arbitrary<Required<Hello>> = fc
   .map(({ versions, ...rest }) => ({ minVersion: Math.min(...versions), maxVersion: Math.max(...versions), ...rest }))
 
 describe('hello', () => {
-  it('is written as the golden bytes, with an empty place for proofs', () => {
+  it('encodeHello produces the golden bytes, with an empty auth field', () => {
     expect(Buffer.from(encodeHello(sample)).toString('hex')).toBe(GOLDEN)
     expect(decodeHello(Buffer.from(GOLDEN, 'hex'))).toEqual({ ...sample, auth: new Uint8Array(0) })
   })
 
-  it('comes back as it was', () => {
+  it('every hello round-trips through encodeHello and decodeHello', () => {
     fc.assert(
       fc.property(arbHello, (hello) => {
         expect(decodeHello(encodeHello(hello))).toEqual(hello)
@@ -46,7 +46,7 @@ describe('hello', () => {
     )
   })
 
-  it('fits its limit with every field at its longest', () => {
+  it('a hello with every field at its maximum length fits in MAX_HELLO_BYTES', () => {
     const longest: Hello = {
       ...sample,
       clusterId: 'c'.repeat(128),
@@ -78,13 +78,13 @@ describe('hello', () => {
     ['bootCount', 2 ** 53],
     ['maxMessageBytes', 0],
     ['auth', new Uint8Array(97)],
-  ])('refuses to say a %s out of bounds', (name: string, value: unknown) => {
+  ])('encodeHello rejects an invalid %s', (name: string, value: unknown) => {
     expect(() => encodeHello({ ...sample, [name]: value })).toThrow(
       expect.objectContaining({ code: 'RAFT_INVALID_OPTION' }),
     )
   })
 
-  it('refuses every truncation, everything that follows, and more than its limit', () => {
+  it('decodeHello rejects truncated input, trailing bytes, and input over MAX_HELLO_BYTES', () => {
     const encoded = encodeHello(sample)
     for (let length = 0; length < encoded.byteLength; length += 1) {
       expect(() => decodeHello(encoded.subarray(0, length))).toThrow(
@@ -98,7 +98,7 @@ describe('hello', () => {
     }
   })
 
-  it('refuses a proof longer than its place, although it would fit the hello', () => {
+  it('decodeHello rejects an auth field over 96 bytes, even if the hello is within its size limit', () => {
     const longest = encodeHello({ ...sample, auth: new Uint8Array(96) })
     const longer = new Uint8Array(longest.byteLength + 1)
     longer.set(longest)
@@ -106,7 +106,7 @@ describe('hello', () => {
     expect(() => decodeHello(longer)).toThrow(/auth has 97 bytes, more than 96/)
   })
 
-  it('reads every bit flip as corruption, another version, or another valid hello', () => {
+  it('a hello with any bit flipped is rejected as corrupt or as another version, or decodes to another valid hello', () => {
     const encoded = encodeHello({ ...sample, auth: Uint8Array.from([1, 2, 3]) })
     for (let bit = 0; bit < encoded.byteLength * 8; bit += 1) {
       const flipped = encoded.slice()
@@ -119,13 +119,13 @@ describe('hello', () => {
     }
   })
 
-  it('says RAFT_VERSION of a format that came later, whatever follows', () => {
+  it('decodeHello throws RAFT_VERSION for a newer format, without reading further', () => {
     const later = encodeHello(sample).subarray(0, 5)
     later[4] = 2
     expect(() => decodeHello(later)).toThrow(expect.objectContaining({ code: 'RAFT_VERSION' }))
   })
 
-  it('keeps no view of its input (H96)', () => {
+  it('decodeHello keeps no reference to its input buffer (H96)', () => {
     const encoded = encodeHello({ ...sample, auth: Uint8Array.from([1, 2, 3]) })
     const decoded = decodeHello(encoded)
     encoded.fill(0)

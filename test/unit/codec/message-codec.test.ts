@@ -72,12 +72,12 @@ function decodeOrCorrupt(bytes: Uint8Array): Message | null {
 }
 
 describe('message codec', () => {
-  it.each(all)('writes a $type as the golden bytes and reads them back', (message) => {
+  it.each(all)('a $type message encodes to its golden bytes and decodes back', (message) => {
     expect(hex(encodeMessage(message))).toBe(GOLDEN[message.type])
     expect(decodeMessage(Buffer.from(GOLDEN[message.type], 'hex'))).toEqual(message)
   })
 
-  it('gives back every message as it was, at exactly the size that it announced', () => {
+  it('every message round-trips, and its length equals encodedSize', () => {
     fc.assert(
       fc.property(arbMessage, (message) => {
         const encoded = encodeMessage(message)
@@ -88,25 +88,28 @@ describe('message codec', () => {
     )
   })
 
-  it('leaves room in front for the header of a transport', () => {
+  it('encodeMessageAfter reserves a prefix for the transport header', () => {
     for (const message of all) {
       const framed = encodeMessageAfter(message, 12)
       expect(hex(framed)).toBe(`${'00'.repeat(12)}${GOLDEN[message.type]}`)
     }
   })
 
-  it.each([2 ** 32 - 1, 2 ** 32, 2 ** 32 + 1, 2 ** 53 - 1])('carries indexes and terms of %d (H102)', (value) => {
-    const message: Heartbeat = {
-      ...samples.heartbeat,
-      term: value,
-      prevLogIndex: value,
-      prevLogTerm: value,
-      round: value,
-    }
-    expect(decodeMessage(encodeMessage(message))).toEqual(message)
-  })
+  it.each([2 ** 32 - 1, 2 ** 32, 2 ** 32 + 1, 2 ** 53 - 1])(
+    'indexes and terms of %d round-trip exactly (H102)',
+    (value) => {
+      const message: Heartbeat = {
+        ...samples.heartbeat,
+        term: value,
+        prevLogIndex: value,
+        prevLogTerm: value,
+        round: value,
+      }
+      expect(decodeMessage(encodeMessage(message))).toEqual(message)
+    },
+  )
 
-  it('carries an entry at 2^53 - 1 and refuses one beyond (H102)', () => {
+  it('an entry at index 2^53 - 1 round-trips, and encodeMessage rejects a higher index (H102)', () => {
     const last = 2 ** 53 - 1
     const entry = { index: last, term: 6, type: 'noop', timestamp: 0, data: new Uint8Array(0) } as const
     const message: AppendEntries = { ...samples.appendEntries, prevLogIndex: last - 1, entries: [entry] }
@@ -116,13 +119,13 @@ describe('message codec', () => {
     )
   })
 
-  it('refuses a number above 2^53 - 1 from the wire (H102)', () => {
+  it('decodeMessage rejects a number above 2^53 - 1 (H102)', () => {
     const encoded = encodeMessage(samples.requestVote)
     encoded.set([0, 0x20, 0, 0, 0, 0, 0, 0], 8)
     expect(() => decodeMessage(encoded)).toThrow(/term is 9007199254740992, not below 2\^53/)
   })
 
-  it('refuses every truncation', () => {
+  it('decodeMessage rejects every truncated message', () => {
     for (const message of all) {
       const encoded = encodeMessage(message)
       for (let length = 0; length < encoded.byteLength; length += 1) {
@@ -131,7 +134,7 @@ describe('message codec', () => {
     }
   })
 
-  it('refuses what follows the last field', () => {
+  it('decodeMessage rejects trailing bytes after the last field', () => {
     for (const message of all) {
       const encoded = encodeMessage(message)
       const longer = new Uint8Array(encoded.byteLength + 1)
@@ -140,7 +143,7 @@ describe('message codec', () => {
     }
   })
 
-  it('reads every bit flip as corruption or as another valid message', () => {
+  it('a message with any bit flipped is rejected as corrupt or decodes to another valid message', () => {
     for (const message of all) {
       const encoded = encodeMessage(message)
       for (let bit = 0; bit < encoded.byteLength * 8; bit += 1) {
@@ -152,7 +155,7 @@ describe('message codec', () => {
     }
   })
 
-  it('reads arbitrary bytes as corruption or as a valid message', () => {
+  it('arbitrary bytes are rejected as corrupt or decode to a valid message', () => {
     const header = fc.integer({ min: 1, max: 17 }).map((type) => [1, type, 0, 0, 0, 0, 0, 0])
     fc.assert(
       fc.property(header, fc.uint8Array({ maxLength: 200 }), (head, tail) => {
@@ -164,7 +167,7 @@ describe('message codec', () => {
     )
   })
 
-  it('copies payloads: scribbling over the input afterwards changes nothing (H96)', () => {
+  it('decodeMessage copies payloads, so overwriting the input afterwards has no effect (H96)', () => {
     fc.assert(
       fc.property(arbMessage, (message) => {
         const encoded = encodeMessage(message)
@@ -175,7 +178,7 @@ describe('message codec', () => {
     )
   })
 
-  it('copies payloads into what it encodes: scribbling over the message afterwards changes nothing (H96)', () => {
+  it('encodeMessage copies payloads, so overwriting the message afterwards has no effect (H96)', () => {
     const command = Uint8Array.from([1, 2, 3])
     const message: ProposeRequest = { ...samples.proposeRequest, commands: [command] }
     const encoded = encodeMessage(message)
@@ -183,7 +186,7 @@ describe('message codec', () => {
     expect(decodeMessage(encoded)).toEqual({ ...message, commands: [Uint8Array.from([1, 2, 3])] })
   })
 
-  it('keeps no more memory alive by a payload than the message had bytes (H96)', () => {
+  it('a decoded payload retains no more memory than the size of its message (H96)', () => {
     const slab = new Uint8Array(1_000_000)
     const encoded = encodeMessage(samples.appendEntries)
     slab.set(encoded, 500)
@@ -194,7 +197,7 @@ describe('message codec', () => {
     }
   })
 
-  it('reads from a view into a larger buffer', () => {
+  it('decodeMessage reads from a view into a larger buffer', () => {
     const encoded = encodeMessage(samples.appendEntries)
     const slab = new Uint8Array(encoded.byteLength + 20).fill(0xaa)
     slab.set(encoded, 13)
@@ -212,22 +215,22 @@ describe('message codec, hostile input', () => {
     return () => decodeMessage(bytes)
   }
 
-  it('refuses a count of entries that the bytes do not cover, before it allocates (H91)', () => {
+  it('decodeMessage rejects an entry count that exceeds the input, before allocating (H91)', () => {
     expect(tampered((_, view) => view.setUint32(countOffset, 60_000))).toThrow(/entries needs 1920000 bytes/)
     expect(tampered((_, view) => view.setUint32(countOffset, 0xffff_ffff))).toThrow(/entries has 4294967295 items/)
   })
 
-  it('refuses a payload longer than what is left, before it allocates (H91)', () => {
+  it('decodeMessage rejects a payload length that exceeds the remaining input, before allocating (H91)', () => {
     expect(tampered((_, view) => view.setUint32(entryOffset + 28, 0xffff_fff0))).toThrow(
       /the payload of an entry needs 4294967280 bytes/,
     )
   })
 
-  it('refuses entries that do not follow prevLogIndex', () => {
+  it('decodeMessage rejects entries whose indexes do not follow prevLogIndex', () => {
     expect(tampered((_, view) => view.setUint32(entryOffset + 4, 11))).toThrow(/at place 10 says that its index is 11/)
   })
 
-  it('refuses terms that fall or lie ahead of the message', () => {
+  it("decodeMessage rejects entry terms that decrease or exceed the message's term", () => {
     expect(tampered((_, view) => view.setUint32(entryOffset + 12, 4))).toThrow(/term 4 after an entry of term 5/)
     expect(tampered((_, view) => view.setUint32(entryOffset + 12, 8))).toThrow(/has term 8 in a message of term 7/)
   })
@@ -239,11 +242,11 @@ describe('message codec, hostile input', () => {
     ['flags', 2, 1, /its flags are 1/],
     ['reserved byte', 3, 1, /reserved byte is not zero/],
     ['group', 7, 1, /its group id is 1/],
-  ])('refuses a header with another %s', (_, offset, value, reason) => {
+  ])('decodeMessage rejects a header with an invalid %s', (_, offset, value, reason) => {
     expect(tampered((bytes) => void (bytes[offset] = value))).toThrow(reason)
   })
 
-  it.each([Number.NaN, Number.POSITIVE_INFINITY, -1, -0])('refuses a timestamp of %d', (value) => {
+  it.each([Number.NaN, Number.POSITIVE_INFINITY, -1, -0])('decodeMessage rejects an entry timestamp of %d', (value) => {
     expect(tampered((_, view) => view.setFloat64(entryOffset + 16, value))).toThrow(/timestamp of an entry is/)
   })
 
@@ -255,7 +258,7 @@ describe('message codec, hostile input', () => {
     ['an infinite age', { ...samples.heartbeat, quorumAgeMs: Number.POSITIVE_INFINITY }],
     ['an unknown outcome', { ...samples.appendEntriesResponse, outcome: 'maybe' }],
     ['entries that do not follow', { ...samples.appendEntries, prevLogIndex: 3 }],
-  ])('refuses to send %s', (_, message) => {
+  ])('encodeMessage rejects %s', (_, message) => {
     expect(() => encodeMessage(message as unknown as Message)).toThrow(
       expect.objectContaining({ code: 'RAFT_INVARIANT' }),
     )
@@ -275,11 +278,11 @@ describe('message codec, snapshots', () => {
     ['a configuration behind it', { meta: { ...meta, configurationIndex: 13 } }, /index 13, after its last entry 12/],
     ['a digest of another length', { digest: new Uint8Array(31) }, /31 bytes, not 32 bytes/],
     ['a CRC that is none', { chunkCrc: -1 }, /chunkCrc is -1/],
-  ] as const)('refuses to send one with %s', (_, change, reason) => {
+  ] as const)('encodeMessage rejects an InstallSnapshot with %s', (_, change, reason) => {
     expect(() => encodeMessage({ ...installSnapshot, ...change } as InstallSnapshot)).toThrow(reason)
   })
 
-  it('refuses from the wire what it would not send', () => {
+  it('decodeMessage rejects an InstallSnapshot whose configuration index is after its last entry', () => {
     const encoded = encodeMessage(installSnapshot)
     const view = new DataView(encoded.buffer)
     view.setUint32(8 + 3 * 8 + 4, 2)
@@ -288,7 +291,7 @@ describe('message codec, snapshots', () => {
     expect(decodeMessage(encoded)).toEqual(installSnapshot)
   })
 
-  it('takes the most members that a cluster may have, and reads no longer list (H91)', () => {
+  it('an InstallSnapshot with MAX_MEMBERS members round-trips, and a longer member list is rejected (H91)', () => {
     const members = Array.from({ length: MAX_MEMBERS }, (_, at) => ({ ...voter!, id: `n${at}` }))
     const most = { ...installSnapshot, meta: { ...meta, configuration: { members, votersOutgoing: members } } }
     const encoded = encodeMessage(most)
@@ -301,7 +304,7 @@ describe('message codec, snapshots', () => {
 describe('message codec, limits', () => {
   const none = new Uint8Array(0)
 
-  it('carries the most commands that a message may have, and not one more', () => {
+  it('a ProposeRequest can hold MAX_COMMANDS_PER_MESSAGE commands, but not one more', () => {
     const most: ProposeRequest = {
       ...samples.proposeRequest,
       commands: new Array<Uint8Array>(MAX_COMMANDS_PER_MESSAGE).fill(none),
@@ -315,7 +318,7 @@ describe('message codec, limits', () => {
     expect(() => decodeMessage(longer)).toThrow(/commands has 65537 items/)
   })
 
-  it('carries the most entries that a message may have, and not one more', () => {
+  it('an AppendEntries can hold MAX_ENTRIES_PER_MESSAGE entries, but not one more', () => {
     const entries = Array.from({ length: MAX_ENTRIES_PER_MESSAGE + 1 }, (_, place) => {
       return { index: place + 1, term: 1, type: 'noop', timestamp: 0, data: none } as const
     })
@@ -325,7 +328,7 @@ describe('message codec, limits', () => {
     expect(() => encodeMessage({ ...base, entries })).toThrow(/not at most 65536/)
   })
 
-  it('costs no more beside payloads than the constants say', () => {
+  it('encoding overhead stays within messageOverheadBytes and entryOverheadBytes', () => {
     for (const message of all) {
       // What a configuration costs is no constant: whoever sends a snapshot asks encodedSize.
       if (message.type === 'installSnapshot') continue
@@ -346,7 +349,7 @@ describe('message codec, limits', () => {
   })
 })
 
-describe('a batch of a channel', () => {
+describe('channelBatch', () => {
   const batch = samples.channelBatch
   /** Its bytes with another `first`, which the encoder would refuse. */
   function withFirst(first: number): Uint8Array {
@@ -356,21 +359,24 @@ describe('a batch of a channel', () => {
     return bytes
   }
 
-  it.each([batch.confirmed + 1, Number.MAX_SAFE_INTEGER - 1])('may begin at %d', (first) => {
-    expect(decodeMessage(withFirst(first))).toEqual({ ...batch, first })
-  })
+  it.each([batch.confirmed + 1, Number.MAX_SAFE_INTEGER - 1])(
+    'decodeMessage accepts a channelBatch that starts at %d',
+    (first) => {
+      expect(decodeMessage(withFirst(first))).toEqual({ ...batch, first })
+    },
+  )
 
   it.each([
     [0, /not after the confirmed one/],
     [batch.confirmed, /not after the confirmed one/],
     [Number.MAX_SAFE_INTEGER, /beyond 2\^53/],
-  ])('is refused if it begins at %d (H102)', (first, why) => {
+  ])('decodeMessage rejects a channelBatch that starts at %d (H102)', (first, why) => {
     expect(() => decodeMessage(withFirst(first))).toThrow(why)
   })
 })
 
 describe('messageLane', () => {
-  it('keeps what carries entries or commands apart from what elections and reads wait for (H94)', () => {
+  it('messageLane puts only messages with payloads on the bulk lane, away from elections and reads (H94)', () => {
     const bulk = all.filter((message) => messageLane(message) === 'bulk').map(({ type }) => type)
     expect(bulk).toEqual(['appendEntries', 'proposeRequest', 'channelBatch', 'installSnapshot'])
   })

@@ -7,11 +7,11 @@ describe.each([
   ['of the platform', portableCrc32],
   ['in plain JavaScript', plainCrc32],
 ])('portableCrc32 %s', (_, crc32Of) => {
-  it('gives the check value of the standard', () => {
+  it("CRC-32 of '123456789' is the standard check value", () => {
     expect(crc32Of(new TextEncoder().encode('123456789'))).toBe(0xcbf4_3926)
   })
 
-  it('is the CRC of zlib, whatever the length', () => {
+  it('CRC-32 matches zlib for inputs of any length', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 70 }), (bytes) => crc32Of(bytes) === crc32(bytes)))
   })
 })

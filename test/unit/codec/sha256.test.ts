@@ -21,19 +21,19 @@ describe.each([
   ['of the platform', Sha256],
   ['in plain JavaScript', PlainSha256],
 ])('SHA-256 %s', (_, Hash) => {
-  it.each(VECTORS)('gives the digest of the standard for %j', (text, digest) => {
+  it.each(VECTORS)('SHA-256 matches the FIPS 180 test vector for %j', (text, digest) => {
     const hash = new Hash()
     hash.update(bytesOf(text))
     expect(hex(hash.digest())).toBe(digest)
   })
 
-  it('gives 32 bytes of its own, in no Buffer', () => {
+  it('digest() returns a plain Uint8Array with its own 32-byte buffer', () => {
     const digest = new Hash().digest()
     expect(Object.getPrototypeOf(digest)).toBe(Uint8Array.prototype)
     expect(digest.buffer.byteLength).toBe(32)
   })
 
-  it('equals that of Node at every length around the size of a block', () => {
+  it('SHA-256 matches node:crypto for every input length from 0 to 260 bytes', () => {
     for (let length = 0; length <= 260; length++) {
       const bytes = Uint8Array.from({ length }, (_, at) => (at * 7 + length) & 0xff)
       const hash = new Hash()
@@ -49,7 +49,7 @@ describe('sha256', () => {
     vi.resetModules()
   })
 
-  it('is the same on both ways, wherever the content is cut', () => {
+  it('both SHA-256 implementations give the same digest, however the input is split', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 8 }), (pieces) => {
         const [platform, plain] = [new Sha256(), new PlainSha256()]
@@ -72,7 +72,7 @@ describe('sha256', () => {
         throw new Error('Node.js is not compiled with OpenSSL crypto support')
       },
     ],
-  ])('works on a runtime that %s', async (_, getBuiltinModule) => {
+  ])('sha256 works on a runtime that %s', async (_, getBuiltinModule) => {
     const asked = vi.spyOn(process, 'getBuiltinModule').mockImplementation(getBuiltinModule as never)
     vi.resetModules()
     const fresh = await import('../../../src/codec/sha256.js')

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { CHUNK_BYTES, SharedChunks } from '../../../src/codec/shared-chunks.js'
 
 describe('SharedChunks', () => {
-  test('gives each command bytes that no other one and no caller can change', () => {
+  test("SharedChunks.copy returns bytes that neither other copies nor the caller's buffer can change", () => {
     const chunks = new SharedChunks()
     // Around both limits of what shares a chunk, and more of them than one chunk holds.
     const sizes = [0, 1, 64, 65, 66, 1_000, CHUNK_BYTES / 16, CHUNK_BYTES / 16 + 1]
@@ -14,7 +14,7 @@ describe('SharedChunks', () => {
     }
   })
 
-  test('lets small commands share memory', () => {
+  test('SharedChunks.copy packs small commands into one buffer', () => {
     const chunks = new SharedChunks()
     const [one, other] = [chunks.copy(new Uint8Array(100)), chunks.copy(new Uint8Array(100))]
     expect(other.buffer).toBe(one.buffer)

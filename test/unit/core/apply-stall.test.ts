@@ -33,8 +33,8 @@ function pass(leader: SoloCore, ms: number, peers: readonly string[] = ['b', 'c'
 
 const told = (leader: SoloCore): string[] => leader.take('timeoutNow').map(({ to }) => to)
 
-describe('a leader whose state machine hangs', () => {
-  it('asks a voter to take over, once, an election timeout after it noticed', () => {
+describe('a leader with a stalled state machine', () => {
+  it('a leader with a stalled state machine sends one TimeoutNow an election timeout after detecting the stall', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -46,7 +46,7 @@ describe('a leader whose state machine hangs', () => {
     expect(told(leader)).toEqual([])
   })
 
-  it('asks a voter also while reads come in without a pause', () => {
+  it('a leader with a stalled state machine sends TimeoutNow even under continuous reads', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -59,7 +59,7 @@ describe('a leader whose state machine hangs', () => {
     expect(told(leader)).not.toEqual([])
   })
 
-  it('asks the next voter when one declined, and takes proposals again after the last', () => {
+  it('a stalled leader asks the next voter when one declines, and accepts proposals again after the last', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -70,7 +70,7 @@ describe('a leader whose state machine hangs', () => {
     expect(leader.state.log.lastIndex).toBe(lastIndex + 1)
   })
 
-  it('asks all of them again after twice as long each time', () => {
+  it('a stalled leader retries the transfer to all voters with exponential backoff', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -85,7 +85,7 @@ describe('a leader whose state machine hangs', () => {
     expect(third - second).toBeGreaterThanOrEqual(4 * LIMIT_MS - TIMEOUT_MS)
   })
 
-  it('asks nobody whom it does not hear, and nobody once the entry is applied', () => {
+  it('a stalled leader skips unresponsive voters, and stops asking once the entry is applied', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS, ['c'])
     stall(leader)
@@ -96,7 +96,7 @@ describe('a leader whose state machine hangs', () => {
     expect(told(leader)).toEqual([])
   })
 
-  it('asks nobody where the rule is broken, so the tests above notice', () => {
+  it('control: with the isStuck rule disabled, a stalled leader sends no TimeoutNow', () => {
     const leader = stuckLeader({ rules: { ...RULES, isStuck: () => false } })
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -104,7 +104,7 @@ describe('a leader whose state machine hangs', () => {
     expect(told(leader)).toEqual([])
   })
 
-  it('forgets the stall when nothing took too long for ten times the limit', () => {
+  it('applyStall resets after ten times the limit without another stall', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -118,8 +118,8 @@ describe('a leader whose state machine hangs', () => {
   })
 })
 
-describe('the memory of a stall', () => {
-  it('lasts as long as another one may follow', () => {
+describe('applyStall', () => {
+  it('applyStall remembers a stall for less than ten times the limit, in case another follows', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -133,8 +133,8 @@ describe('the memory of a stall', () => {
   })
 })
 
-describe('a leader whose disk hangs too', () => {
-  it('asks nobody whose disk may be as slow', () => {
+describe('a leader whose disk is also stalled', () => {
+  it('a leader whose disk is also stalled does not transfer to voters whose disks may be just as slow', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     leader.step({ type: 'storageStalled', now: leader.clock, tookMs: LIMIT_MS, limitMs: LIMIT_MS })
@@ -144,7 +144,7 @@ describe('a leader whose disk hangs too', () => {
   })
 })
 
-describe('a follower whose state machine hangs', () => {
+describe('a follower with a stalled state machine', () => {
   function stuckFollower(): SoloCore {
     const node = new SoloCore()
     node.receive('b', heartbeat({ term: 1 }))
@@ -153,7 +153,7 @@ describe('a follower whose state machine hangs', () => {
   }
   const tell = (node: SoloCore): unknown => node.receive('b', { type: 'timeoutNow', term: 1 })
 
-  it('declines to take over when it is asked, and obeys when its leader insists', () => {
+  it('a follower with a stalled state machine declines the first TimeoutNow, but obeys a prompt repeat', () => {
     const node = stuckFollower()
     tell(node)
     expect(node.state.role).toBe('follower')
@@ -163,7 +163,7 @@ describe('a follower whose state machine hangs', () => {
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 2 })
   })
 
-  it('has nothing to hand over', () => {
+  it('a follower with a stalled state machine starts no leadership transfer', () => {
     const node = stuckFollower()
     for (let passed = 0; passed < 2 * LIMIT_MS; passed += 50) {
       node.tick(50)
@@ -173,7 +173,7 @@ describe('a follower whose state machine hangs', () => {
     expect(node.transfers).toEqual([])
   })
 
-  it('declines again when it is asked again later', () => {
+  it('a follower with a stalled state machine keeps declining TimeoutNow messages that are far apart', () => {
     const node = stuckFollower()
     for (let round = 0; round < 3; round++) {
       tell(node)
@@ -185,7 +185,7 @@ describe('a follower whose state machine hangs', () => {
     expect(node.state).toMatchObject({ role: 'follower', currentTerm: 1 })
   })
 
-  it('campaigns later than others would, but does', () => {
+  it('a follower with a stalled state machine still campaigns, but after a longer timeout', () => {
     const node = stuckFollower()
     const since = node.clock
     while (node.clock < since + 3 * TIMEOUT_MS - 10) node.tick(10)
@@ -211,7 +211,7 @@ describe('a cluster', () => {
     }
   }
 
-  it('has another leader soon after the state machine of its leader hangs, and the entry is applied elsewhere', () => {
+  it("leadership moves soon after the leader's state machine stalls, and the new leader applies the entry", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.node('a').applies = 'later'
@@ -224,7 +224,7 @@ describe('a cluster', () => {
     expect(leader?.state.lastApplied).toBe(4)
   })
 
-  it('passes over a voter whose state machine hangs too', () => {
+  it('a transfer from a stalled leader skips voters whose state machines are also stalled', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     cluster.elect('a')
     for (const id of ['a', 'b', 'c', 'd']) cluster.node(id).applies = 'later'
@@ -233,7 +233,7 @@ describe('a cluster', () => {
     expect(cluster.leader?.id).toBe('e')
   })
 
-  it('keeps its leader where an entry hangs on every node', () => {
+  it('the cluster keeps its leader if an entry stalls the state machine on every node', () => {
     const cluster = new CoreCluster()
     const everybody = ['a', 'b', 'c']
     cluster.elect('a')
@@ -244,7 +244,7 @@ describe('a cluster', () => {
     expect(cluster.leader?.state.currentTerm).toBe(1)
   })
 
-  it('elects a leader although an entry hangs on every node that is left', () => {
+  it('the cluster elects a leader even if the state machines of all remaining nodes are stalled', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     for (const id of ['b', 'c']) cluster.node(id).applies = 'later'

@@ -30,7 +30,7 @@ const storesOf = (node: SimulatedNode) =>
     .join(' ')
 
 describe('a cluster without a configuration', () => {
-  it('never elects anybody, however long it waits', () => {
+  it('nodes without a configuration never campaign or grant votes', () => {
     const cluster = empty()
     cluster.run(10_000)
     for (const node of cluster.up)
@@ -46,8 +46,8 @@ describe('a cluster without a configuration', () => {
   })
 })
 
-describe('the founder', () => {
-  it('begins with a log in which it votes alone, and leads by it at once', () => {
+describe('the bootstrap node', () => {
+  it('the bootstrap node starts as the only voter, and becomes leader immediately', () => {
     const cluster = empty()
     const founder = cluster.node('a')
     const output = founder.found(ALL)
@@ -60,7 +60,7 @@ describe('the founder', () => {
     expect(storesOf(founder)).toBe('a:store-a b:store-b c:store-c')
   })
 
-  it('brings all others in by one change, and has founded when that is in force', () => {
+  it('the bootstrap node promotes all other members in one change, and reports isFounded when it takes effect', () => {
     const cluster = empty()
     let foundedBy = ''
     cluster.onOutput = (node, output) => {
@@ -79,7 +79,7 @@ describe('the founder', () => {
     expect(cluster.leader).not.toBeNull()
   })
 
-  it('of a list that names nobody else to vote is ready with its first entry', () => {
+  it('bootstrap completes with the first entry if the list has no other voters', () => {
     for (const [list, expected] of [
       [listed('a'), '1 a+/'],
       [listed('a', 'b?'), '1 a+b/'],
@@ -94,14 +94,14 @@ describe('the founder', () => {
     }
   })
 
-  it('brings in learners of the list as such, and changes one voter in one step', () => {
+  it('bootstrap keeps listed learners as learners, and promotes a single voter without joint consensus', () => {
     const cluster = empty()
     cluster.node('a').found(listed('a', 'b', 'c?'))
     cluster.run(500)
     expect(history(cluster.node('c'))).toEqual(['1 a+bc/', '3 ab+c/'])
   })
 
-  it('stops where its store is not empty, or where it would not vote', () => {
+  it('bootstrap fails an assertion if the store is not empty or the node is not listed as a voter', () => {
     expect(() => empty().node('b').found(listed('a', 'b?'))).toThrow(/the founder of a cluster votes in it/)
     const used = empty()
     used.node('a').found(ALL)
@@ -113,7 +113,7 @@ describe('the founder', () => {
   })
 })
 
-describe('before the cluster is founded', () => {
+describe('during bootstrap', () => {
   const begun = () => {
     const cluster = empty()
     cluster.node('a').found(ALL)
@@ -124,7 +124,7 @@ describe('before the cluster is founded', () => {
     return cluster
   }
 
-  it('the founder takes no proposal, its own or passed on', () => {
+  it('the leader rejects local and forwarded proposals until bootstrap completes', () => {
     const cluster = begun()
     cluster.drop()
     const [founder, other] = [cluster.node('a'), cluster.node('b')]
@@ -140,7 +140,7 @@ describe('before the cluster is founded', () => {
     expect(founder.results.at(-1)?.type).toBe('appended')
   })
 
-  it('a change that somebody asks for is to be asked for again, and then it is made', () => {
+  it('a membership change requested during bootstrap gets a retry result, and succeeds afterwards', () => {
     const cluster = begun()
     const founder = cluster.node('a')
     const first = founder.change('remove', ['c'])
@@ -157,7 +157,7 @@ describe('before the cluster is founded', () => {
     expect(history(founder).slice(0, 3)).toEqual(['1 a+bc/', '3 abc+/a', '4 abc+/'])
   })
 
-  it('a restart of the founder goes on, whatever it had done', () => {
+  it('bootstrap completes if the bootstrap node crashes and restarts at any step', () => {
     for (let delivered = 0; delivered < 40; delivered++) {
       const cluster = empty()
       cluster.node('a').persistence = 'later'
@@ -188,7 +188,7 @@ describe('before the cluster is founded', () => {
   })
 })
 
-describe('the store of a member', () => {
+describe("a member's store id", () => {
   const grown = () => {
     const cluster = empty('a', 'd')
     cluster.node('a').found(listed('a'))
@@ -196,7 +196,7 @@ describe('the store of a member', () => {
     return cluster
   }
 
-  it('is in the configuration as soon as the leader has heard it', () => {
+  it("the leader records a new member's store id when it connects, and ignores a different one later", () => {
     const cluster = grown()
     const leader = cluster.node('a')
     leader.change('add', ['d'])
@@ -211,7 +211,7 @@ describe('the store of a member', () => {
     expect(leader.state.log.lastIndex).toBe(lastIndex)
   })
 
-  it('is bound later where the member votes before it was heard', () => {
+  it('the leader records the store id of a member that became a voter before its id was known', () => {
     const cluster = grown()
     const leader = cluster.node('a')
     leader.change('add', ['d'])
@@ -224,7 +224,7 @@ describe('the store of a member', () => {
     expect(storesOf(cluster.node('d'))).toBe('a:store-a d:store-d')
   })
 
-  it('is bound by a later leader that heard it as a follower', () => {
+  it('a new leader records a store id that it learned while it was a follower', () => {
     const cluster = empty('a', 'b', 'd')
     cluster.node('a').found(listed('a', 'b'))
     cluster.run(300)
@@ -241,7 +241,7 @@ describe('the store of a member', () => {
     expect(storesOf(cluster.node('b'))).toBe('a:store-a b:store-b d:store-d')
   })
 
-  it('that was heard before the member was added is bound by the change (H19)', () => {
+  it('adding a member records the store id that the leader learned beforehand (H19)', () => {
     const cluster = grown()
     const leader = cluster.node('a')
     leader.peerStatus('d', 'up', 'store-d')
@@ -250,7 +250,7 @@ describe('the store of a member', () => {
     expect(storesOf(leader)).toBe('a:store-a d:store-d')
   })
 
-  it('that went away before is not: the member may come back with another one', () => {
+  it('the store id of a disconnected peer is not reused, because the peer may return with a new store', () => {
     for (const status of ['closed', 'reset'] as const) {
       const cluster = grown()
       const leader = cluster.node('a')
@@ -268,7 +268,7 @@ describe('the store of a member', () => {
     }
   })
 
-  it('H19: is remembered of members and of the last 1024 peers, however many came before', () => {
+  it('H19: the core remembers the store ids of all members and of the last 1024 peers', () => {
     const cluster = grown()
     const leader = cluster.node('a')
     leader.change('add', ['d'])
@@ -286,7 +286,7 @@ describe('the store of a member', () => {
     expect(storesOf(leader)).toBe('a:store-a d:store-d')
   })
 
-  it('is that of the newest connection', () => {
+  it('adding a member records the store id from its latest connection', () => {
     const cluster = grown()
     const leader = cluster.node('a')
     leader.peerStatus('d', 'up', 'old')

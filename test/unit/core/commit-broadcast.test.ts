@@ -20,8 +20,8 @@ function write(cluster: CoreCluster, count = 1): void {
 
 const ENTRIES = ofType('appendEntries', 'appendEntriesResponse')
 
-describe('the news of a commit', () => {
-  it('reaches every follower of an idle cluster one message later', () => {
+describe('the commit broadcast', () => {
+  it('in an idle cluster, every follower learns of a commit with one extra heartbeat', () => {
     const { cluster, heartbeats, commits } = idleCluster()
     cluster.node('a').propose('x')
     cluster.settle(ENTRIES)
@@ -32,7 +32,7 @@ describe('the news of a commit', () => {
     expect(heartbeats()).toBe(3)
   })
 
-  it('reaches a slower follower as soon as it has acknowledged the entry', () => {
+  it('a slower follower learns of a commit as soon as it has acknowledged the entry', () => {
     const { cluster, commits } = idleCluster()
     cluster.node('a').propose('x')
     cluster.settle(to('a', 'b', 'd'))
@@ -41,7 +41,7 @@ describe('the news of a commit', () => {
     expect(commits()).toEqual([2, 2, 2])
   })
 
-  it('comes with the next heartbeat if it was lost', () => {
+  it('followers learn of a commit from the next heartbeat if the commit broadcast was lost', () => {
     const { cluster, commits } = idleCluster()
     cluster.node('a').propose('x')
     cluster.settle(ENTRIES)
@@ -54,18 +54,21 @@ describe('the news of a commit', () => {
     [3, 4],
     [4, 5],
     [5, 1],
-  ])('of %i entries at once leaves the followers at %i, and at the end of the log a millisecond later', (count, at) => {
-    const { cluster, commits } = idleCluster()
-    write(cluster, count)
-    expect(commits()).toEqual([at, at, at])
-    cluster.run(1)
-    expect(commits()).toEqual([count + 1, count + 1, count + 1])
-  })
+  ])(
+    'after a batch of %i entries, followers have commitIndex %i, and have committed all of them 1 ms later',
+    (count, at) => {
+      const { cluster, commits } = idleCluster()
+      write(cluster, count)
+      expect(commits()).toEqual([at, at, at])
+      cluster.run(1)
+      expect(commits()).toEqual([count + 1, count + 1, count + 1])
+    },
+  )
 
   it.each([
     ['a caller that writes in a loop', 1, 4 * 3],
     ['64 callers', 64, 0],
-  ])('costs %s no message after the first few writes', (_, count, expected) => {
+  ])('the commit broadcast sends no extra messages for %s after the first few writes', (_, count, expected) => {
     const { cluster, heartbeats, commits } = idleCluster()
     for (let round = 0; round < 50; round++) {
       write(cluster, count)
@@ -76,7 +79,7 @@ describe('the news of a commit', () => {
     expect(commits()).toEqual([0, 0, 0].fill(50 * count + 1))
   })
 
-  it('leaves at once again after a pause', () => {
+  it('the commit broadcast is immediate again after a pause in writes', () => {
     const { cluster, commits } = idleCluster()
     write(cluster, 64)
     cluster.run(0.5)
@@ -84,7 +87,7 @@ describe('the news of a commit', () => {
     expect(commits()).toEqual([66, 66, 66])
   })
 
-  it('never waits for a peer whose forward is committed', () => {
+  it('the commit broadcast is never delayed for a follower whose forwarded proposal has committed', () => {
     const { cluster, commits } = idleCluster()
     write(cluster, 64)
     cluster.node('b').propose('x')

@@ -17,7 +17,7 @@ function compactedLeader(): SoloCore {
 }
 
 describe('compaction', () => {
-  it('goes as far as the policy lets it, and remembers how far when it has to wait', () => {
+  it('the log is compacted up to compactableIndex, keeping the trailing entries', () => {
     const node = new SoloCore({ voters: ['a'] })
     node.tick(1)
     node.propose('x', 'y', 'z')
@@ -26,7 +26,7 @@ describe('compaction', () => {
     expect(node.state.log.baseIndex).toBe(2)
   })
 
-  it('is told to the driver once, when there is something to forget', () => {
+  it('Output.compactTo is set only once for each compaction', () => {
     const node = new SoloCore({ voters: ['a'] })
     node.tick(1)
     node.propose('x')
@@ -36,7 +36,7 @@ describe('compaction', () => {
     expect(node.step({ type: 'tick', now: node.clock }).compactTo).toBeUndefined()
   })
 
-  it('ignores a snapshot that is behind the newest (H119)', () => {
+  it('the core ignores a snapshot that is older than its latest one (H119)', () => {
     const node = new SoloCore({ voters: ['a'] })
     node.tick(1)
     node.propose('x', 'y')
@@ -45,7 +45,7 @@ describe('compaction', () => {
     expect(node.state).toMatchObject({ snapshotIndex: 3, compactableIndex: 3 })
   })
 
-  it('refuses a snapshot of what is not committed, and to forget what no snapshot holds (H53)', () => {
+  it('snapshotting uncommitted entries or compacting beyond the snapshot fails an assertion (H53)', () => {
     const taken = { type: 'snapshotTaken', now: 1_000 } as const
     const node = new SoloCore({ terms: [1, 1, 1] })
     expect(() => node.step({ ...taken, lastIncludedIndex: 2, compactableIndex: 0 })).toThrow(/committed and durable/)
@@ -55,7 +55,7 @@ describe('compaction', () => {
     expect(() => single.step({ ...taken, lastIncludedIndex: 1, compactableIndex: 2 })).toThrow(/only what the snapshot/)
   })
 
-  it('waits for a peer that was heard within an election timeout, and not for one that was not', () => {
+  it('compaction waits for a lagging peer only if it has responded within an election timeout', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.cut('a', 'c')
@@ -69,7 +69,7 @@ describe('compaction', () => {
     expect(cluster.node('a').state.log.baseIndex).toBe(2)
   })
 
-  it('waits for peers that a new leader knows nothing of yet', () => {
+  it('a new leader delays compaction for peers whose progress it does not know yet', () => {
     const node = new SoloCore({ terms: [1, 1, 1], currentTerm: 1 })
     node.becomeLeader()
     node.acknowledge('b', 4)
@@ -103,18 +103,21 @@ function leaderOfMany(lastIndex: number): RaftCore {
   return core
 }
 
-describe('the entries that are kept for peers', () => {
-  it.each([-1, 0, 1])('are bounded: a peer that lies %i beyond the bound', (beyond) => {
-    const lastIndex = MAX_ENTRIES_KEPT_FOR_PEERS + 10
-    const core = leaderOfMany(lastIndex)
-    const { now } = core.state
-    const compactableIndex = MAX_ENTRIES_KEPT_FOR_PEERS + beyond
-    const output = core.step({ type: 'snapshotTaken', now, lastIncludedIndex: lastIndex, compactableIndex })
-    expect(core.state.log.baseIndex).toBe(Math.max(0, beyond))
-    expect(output.compactTo).toBe(beyond > 0 ? beyond : undefined)
-  })
+describe('entries retained for lagging peers', () => {
+  it.each([-1, 0, 1])(
+    'the leader retains at most MAX_ENTRIES_KEPT_FOR_PEERS entries for a peer that lags by the limit plus %i',
+    (beyond) => {
+      const lastIndex = MAX_ENTRIES_KEPT_FOR_PEERS + 10
+      const core = leaderOfMany(lastIndex)
+      const { now } = core.state
+      const compactableIndex = MAX_ENTRIES_KEPT_FOR_PEERS + beyond
+      const output = core.step({ type: 'snapshotTaken', now, lastIncludedIndex: lastIndex, compactableIndex })
+      expect(core.state.log.baseIndex).toBe(Math.max(0, beyond))
+      expect(output.compactTo).toBe(beyond > 0 ? beyond : undefined)
+    },
+  )
 
-  it('are given up as far as they would be too many bytes, and never beyond what the policy keeps', () => {
+  it('entries retained for peers are compacted up to expendableIndex, but never beyond compactableIndex', () => {
     const core = leaderOfMany(20)
     const taken = { type: 'snapshotTaken', now: core.state.now, lastIncludedIndex: 20, compactableIndex: 8 } as const
     expect(core.step(taken).compactTo).toBe(undefined)
@@ -124,8 +127,8 @@ describe('the entries that are kept for peers', () => {
   })
 })
 
-describe('a peer that needs what was compacted', () => {
-  it('is found by its hint, and gets no entries: they would begin where nobody can judge them', () => {
+describe('a peer that needs compacted entries', () => {
+  it('a peer whose rejection hints at compacted entries enters the snapshot state and is sent no entries', () => {
     const leader = compactedLeader()
     leader.receive('b', appendResponse({ term: 4, outcome: 'mismatch', index: 5, hintIndex: 2, hintTerm: 2 }))
     expect(leader.state.progress.get('b')).toMatchObject({ state: 'snapshot', nextIndex: 3 })
@@ -134,7 +137,7 @@ describe('a peer that needs what was compacted', () => {
     expect(entries).toEqual([])
   })
 
-  it('is asked for the base with a heartbeat, and not in a circle', () => {
+  it('a peer in the snapshot state is probed at baseIndex after a heartbeat response, not after every rejection', () => {
     const leader = compactedLeader()
     const mismatch = appendResponse({ term: 4, outcome: 'mismatch', index: 5, hintIndex: 2, hintTerm: 2 })
     leader.receive('b', mismatch)
@@ -156,7 +159,7 @@ describe('a peer that needs what was compacted', () => {
     expect(asked?.message).toMatchObject({ prevLogIndex: 5, prevLogTerm: 3, entries: [] })
   })
 
-  it('stays one when an older answer comes late', () => {
+  it('a peer stays in the snapshot state when a stale rejection arrives', () => {
     const leader = compactedLeader()
     leader.acknowledge('c', 6)
     const earlier = appendResponse({ term: 4, outcome: 'mismatch', index: 6, hintIndex: 6, hintTerm: 3 })
@@ -165,7 +168,7 @@ describe('a peer that needs what was compacted', () => {
     expect(leader.state.progress.get('b')).toMatchObject({ state: 'snapshot', nextIndex: 3 })
   })
 
-  it('is served again when its answer shows that it holds the base (H57)', () => {
+  it("a peer leaves the snapshot state when it acknowledges the leader's baseIndex (H57)", () => {
     const leader = compactedLeader()
     leader.receive('b', appendResponse({ term: 4, outcome: 'mismatch', index: 5, hintIndex: 2, hintTerm: 2 }))
     leader.acknowledge('b', 3)
@@ -176,7 +179,7 @@ describe('a peer that needs what was compacted', () => {
     expect(leader.last('appendEntries')).toMatchObject({ prevLogIndex: 5, entries: [{ index: 6 }] })
   })
 
-  it('gets heartbeats that commit nothing and ask about nothing that is gone', () => {
+  it('heartbeats to a peer that needs compacted entries use prevLogIndex 0, and so commit nothing', () => {
     const leader = compactedLeader()
     leader.acknowledge('b', 3)
     leader.tick(30)
@@ -184,7 +187,7 @@ describe('a peer that needs what was compacted', () => {
     expect(heartbeats.at(-1)?.message).toMatchObject({ prevLogIndex: 0, prevLogTerm: 0 })
   })
 
-  it('is not one whose log only ends before it: the base itself is enough', () => {
+  it('a peer whose log ends exactly at baseIndex needs no snapshot, but one with a shorter log does', () => {
     const disks = {
       a: { ...diskOf([]), hardState: { currentTerm: 2, votedFor: null }, baseIndex: 2, baseTerm: 2 },
       b: diskOf([1, 2], 2),
@@ -198,7 +201,7 @@ describe('a peer that needs what was compacted', () => {
     expect(cluster.node('c').state.log.lastIndex).toBe(1)
   })
 
-  it('does not keep the leader from compacting further while nothing is sent to it', () => {
+  it('a peer that needs a snapshot does not block further compaction while no snapshot is being sent', () => {
     const leader = compactedLeader()
     leader.receive('b', appendResponse({ term: 4, outcome: 'mismatch', index: 5, hintIndex: 2, hintTerm: 2 }))
     leader.step({ type: 'snapshotUnsent', now: leader.clock, peer: 'b', transfer: 1 })
@@ -207,7 +210,7 @@ describe('a peer that needs what was compacted', () => {
     expect(leader.state.log.baseIndex).toBe(6)
   })
 
-  it('is told from one that just reconnects: after a reset the leader goes back to what is known to match', () => {
+  it('a reconnecting peer is reset to its matchIndex, and gets a snapshot if the next entry is compacted', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.cut('a', 'c')

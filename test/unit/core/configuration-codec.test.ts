@@ -18,8 +18,8 @@ const member = (id: string, more: Partial<Member> = {}): Member => ({
   ...more,
 })
 
-describe('the encoding of a configuration', () => {
-  it('gives back every one, and nothing else decodes', () => {
+describe('the configuration codec', () => {
+  it('every configuration round-trips, and truncated or padded encodings decode to null', () => {
     fc.assert(
       fc.property(arbConfiguration, (configuration) => {
         const bytes = encodeConfiguration(configuration)
@@ -32,7 +32,7 @@ describe('the encoding of a configuration', () => {
     )
   })
 
-  it('is of bytes that never change their meaning', () => {
+  it('encodeConfiguration produces the golden bytes', () => {
     const configuration = {
       members: [member('a'), member('b', { suffrage: 'learner', addedAt: 5 })],
       votersOutgoing: [member('c')],
@@ -43,7 +43,7 @@ describe('the encoding of a configuration', () => {
     )
   })
 
-  it('holds the largest cluster that passes the checks, and refuses more bytes than that before it reads them (H91)', () => {
+  it('the largest valid configuration round-trips, and a larger encoding is rejected before parsing (H91)', () => {
     const facts = Array.from({ length: 1_024 }, (_, at) => [String.fromCharCode(at), ''])
     const largest = Array.from({ length: 64 }, (_, at) => ({
       ...{ id: `${at}`.padStart(64, 'n'), address: 'a'.repeat(255), suffrage: 'voter' as const },
@@ -62,13 +62,13 @@ describe('the encoding of a configuration', () => {
     expect(decodeConfiguration(bloated)).toBeNull()
   })
 
-  it('is the same for the same metadata, in whatever order it was given', () => {
+  it('encodeConfiguration gives the same bytes regardless of the order of metadata keys', () => {
     const of = (metadata: Record<string, string>) =>
       encodeConfiguration({ members: [member('a', { metadata })], votersOutgoing: [] })
     expect(of({ zone: 'x', rack: '1', host: 'h' })).toEqual(of({ host: 'h', zone: 'x', rack: '1' }))
   })
 
-  it('says what is wrong with what it holds', () => {
+  it('readConfiguration describes the problem with malformed bytes or an invalid configuration', () => {
     const configuration = { members: [member('a')], votersOutgoing: [] }
     expect(readConfiguration(encodeConfiguration(configuration))).toEqual({ configuration })
     expect(readConfiguration(Uint8Array.of(7))).toEqual({ problem: "it doesn't encode members" })
@@ -76,7 +76,7 @@ describe('the encoding of a configuration', () => {
     expect(readConfiguration(encodeConfiguration(nobody))).toEqual({ problem: 'there is no voter' })
   })
 
-  it('of a version that earlier releases know is in their form, and no other bytes say the same', () => {
+  it('stateVersion 1 is encoded in the original format, and the versioned format rejects versions below 2', () => {
     const configuration = { members: [member('a')], votersOutgoing: [] }
     const [plain, versioned] = [1, 2].map((stateVersion) => encodeConfiguration({ ...configuration, stateVersion }))
     expect(plain?.[0]).toBe(1)
