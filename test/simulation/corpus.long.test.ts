@@ -1,4 +1,5 @@
-// The runs that were the first to do something: together they do all that a long run must do, in a short time.
+// The seed corpus: each seed was the first to hit some coverage bucket, so together they quickly reach all required
+// coverage.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parseCorpus } from '../tools/src/sim/corpus.js'

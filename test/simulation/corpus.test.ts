@@ -1,4 +1,4 @@
-// The first runs of the corpus. All of them, and what they must come by, are in `corpus.long.test.ts`.
+// Runs the first seeds of the corpus. `corpus.long.test.ts` runs all of them and checks their coverage.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { CORPUS_HEADER, formatCorpus, parseCorpus } from '../tools/src/sim/corpus.js'

@@ -1,5 +1,5 @@
-// A process that dies in place of its n-th message or write, for every n there is: what it had promised by then holds, and
-// what it had not is nowhere. Random crashes rarely hit the one moment that matters (H1, H26, H80).
+// Crashes a process at its n-th effect (a message or a write), for every n. Whatever it had acknowledged must survive,
+// and nothing else may take effect. Random crashes rarely hit the one moment that matters (H1, H26, H80).
 import type { StateMachine } from 'helios-raft'
 import { simulate, SimulatedCluster, type WorkloadStep } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
@@ -22,7 +22,9 @@ const workload = Array.from({ length: 5 }, (_, at): WorkloadStep<number> => {
 
 const options = { electionTimeoutMs: 150, heartbeatIntervalMs: 50 }
 
-/** Dies in place of the effect that follows the first `afterEffects`; whether it came so far. */
+/**
+ * Crashes n1 just before the effect that follows the first `afterEffects`. Returns whether the run reached that point.
+ */
 async function runTo(afterEffects: number, voters: number): Promise<boolean> {
   const faults = [
     { atMs: 0, type: 'crash', node: 'n1', afterEffects },
@@ -43,7 +45,7 @@ describe('a process that crashes between two effects', () => {
     async (voters, least) => {
       let effects = 0
       while (await runTo(effects, voters)) effects += 1
-      // Else the deaths were over before anything had happened.
+      // Guards against a loop that ends before anything has happened.
       expect(effects).toBeGreaterThan(least)
     },
     360_000,
@@ -90,7 +92,7 @@ describe('a process that crashes between two effects', () => {
         })
         await simulated.inject({ type: 'crash', node: 'n1', afterEffects: effects })
         await simulated.advance(700)
-        // It came through all that founding asks of it, and has the rest of its effects before it.
+        // n1 finished the bootstrap without reaching the crash point, so every bootstrap effect has been tried.
         if (simulated.nodes.has('n1')) break
         await simulated.inject({ type: 'restart', node: 'n1' })
         await simulated.advance(3_000)

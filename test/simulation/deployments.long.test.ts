@@ -1,4 +1,4 @@
-// Many runs of processes that come and go.
+// Many simulator runs with processes that join and leave.
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 

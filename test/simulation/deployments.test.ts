@@ -1,4 +1,4 @@
-// The simulator's profile of processes that come and go.
+// The simulator profile for processes that join and leave.
 import { describe, expect, it } from 'vitest'
 import { SimulationRandom } from '../../src/testing/base/prng.js'
 import { Fleet } from '../tools/src/deployments/fleet.js'

@@ -1,4 +1,4 @@
-// The shipped WalLogStore in a process that can't always open a file.
+// The production WalLogStore in a process where opening a file sometimes fails.
 import { describe, expect, it } from 'vitest'
 import { PlanRecorder } from '../tools/src/plan/plan-recorder.js'
 import { parseScript, printScript } from '../tools/src/plan/script.js'

@@ -1,5 +1,5 @@
-// The five invariants of Raft as `helios-raft/testing` exports them, over clusters in which the library is broken on purpose. A bug of its
-// own breaks each of them; the library as it is breaks none.
+// The five Raft invariants that `helios-raft/testing` exports, checked on clusters with seeded bugs. Each invariant
+// catches a different bug, and the unmodified library violates none.
 import {
   type ClusterMoment,
   electionSafety,
@@ -20,7 +20,7 @@ import { Counter } from '../unit/testing/property/machines.js'
 import { sized } from '../support/sized.js'
 
 const INVARIANTS = { electionSafety, leaderAppendOnly, logMatching, leaderCompleteness, stateMachineSafety }
-/** In how many clusters a bug may hide. */
+/** Maximum number of seeds to try before a bug must be found. */
 const MOST_SEEDS = 30
 
 type Adder = Cluster<{ add: number }, number, Counter>
@@ -55,7 +55,10 @@ describe('the five invariants', () => {
   })
 })
 
-/** Nodes that are parted and crash again and again while every leader is given commands. The judge of the simulator is not asked. */
+/**
+ * Repeatedly partitions and crashes nodes while proposing to every leader. Ignores the simulator's own invariant
+ * checker.
+ */
 async function play(
   seed: number,
   { internals, voters }: { readonly internals?: Internals | undefined; readonly voters: number },
@@ -93,7 +96,7 @@ function drawFaults(ids: readonly string[], chance: SimulationRandom, round: num
   return round % 3 === 2 ? [...harm, ...restarts] : harm
 }
 
-/** Runs until then, and adds a moment whenever a node has changed. */
+/** Runs until `untilMs`, and records a `ClusterMoment` whenever a node's state changes. */
 function watch(cluster: Adder, untilMs: number, moments: ClusterMoment[]): Promise<void> {
   let last = ''
   return runTurns(() => {

@@ -1,4 +1,4 @@
-// H65: the stale read of etcd's issue 20418. Runs of the profile `staleReads` end with its steps.
+// H65: the stale read of etcd issue 20418. Runs of the `staleReads` profile end by reproducing its steps.
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 

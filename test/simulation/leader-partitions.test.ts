@@ -1,5 +1,5 @@
-// Leaders that are cut off again and again, with and without company (§5.2, §5.4; figure 3): whatever they took meanwhile,
-// at the end there is one log, one order and one sender of appends a term.
+// Leaders that are repeatedly partitioned, alone or with a follower (§5.2, §5.4; figure 3). Whatever they accepted
+// meanwhile, the run ends with one log, one command order, and one sender of AppendEntries per term.
 import { describe, expect, it } from 'vitest'
 import { sized } from '../support/sized.js'
 import { ELECTION_TIMEOUT_MS, Stage } from './stage.js'
@@ -20,7 +20,7 @@ describe('a cluster of five whose leader is repeatedly partitioned', () => {
         for (let count = 0; count < 5; count++) stage.propose(old)
         await stage.run(random.integer(0, 20))
         cluster.inject({ type: 'partition', groups: [[old.id, ...company], others] })
-        // The old leader takes what it can't commit; the new one goes on.
+        // The old leader accepts commands that it can't commit, while the majority continues with a new leader.
         for (let count = 0; count < 5; count++) stage.propose(old)
         await stage.run(random.integer(1, ELECTION_TIMEOUT_MS))
         await stage.commit(await stage.leader(others))

@@ -1,10 +1,12 @@
-// The simulator's profile of leases: clients read by lease while leaders stand still, sleep, hand over and are replaced.
+// The simulator profile for leases: clients make lease reads while leaders stall, are suspended, transfer leadership or
+// are replaced.
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the lease profile', () => {
-  // 105 and 333: a node that was suspended called its state fresh by a clock that had not counted it. 293: a judge went by
-  // another election timeout than the leader's own. 1987: a probe waited for room behind entries that were lost, for ever.
+  // Regression seeds. 105 and 333: a suspended node considered its state fresh, because its clock had not counted the
+  // suspension. 293: a checker used a different election timeout than the leader's. 1987: a probe waited forever for
+  // window capacity held by lost entries.
   it.each([105n, 293n, 333n, 1987n])('the lease profile finds no violation with regression seed %i', async (seed) => {
     expect(await runSeed(seed, { profile: 'lease' })).toMatchObject({ violation: null })
   })

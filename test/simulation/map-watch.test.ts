@@ -1,5 +1,6 @@
-// Watchers of a replicated map while processes crash and links fail. Each notes what it was told; whoever starts again goes on behind the
-// last version that it has seen. In the end everybody must have been told the same, once and in order.
+// Watchers of a replicated map while processes crash and links fail. Each records the changes that it receives, and
+// resumes after its last seen version when it restarts. In the end, all must have received the same changes, once and
+// in order.
 import fc from 'fast-check'
 import { type FaultKind, SimulatedCluster } from 'helios-raft/testing'
 import { expect, it } from 'vitest'
@@ -13,11 +14,11 @@ type Node = RaftNode<ClusterCommand, ClusterAnswer>
 const MAP = 'settings'
 const IDS = ['n1', 'n2', 'n3']
 
-/** A process that copies the map, and keeps its copy over its restarts. */
+/** A watcher that mirrors the map, and keeps its copy across restarts of its node. */
 class Follower {
   readonly id: string
   readonly copy = new Map<string, unknown>()
-  /** What is wrong with what it was told. */
+  /** Errors found in the received changes. */
   readonly faults: string[] = []
   version = 0
   resets = 0
@@ -28,13 +29,13 @@ class Follower {
     this.id = id
   }
 
-  /** Begins again when the node is another one than before. */
+  /** Restarts the watch if the node has been restarted. */
   look(node: Node | undefined, state: ClusterState | undefined): void {
     if (node === undefined || state === undefined || node === this.#node) return
     this.#life.abort()
     this.#life = new AbortController()
     this.#node = node
-    // Nothing is written by these, and no pause is needed.
+    // Stubs are enough, because watchers never write and need no delays.
     const clock = { now: () => 0, wallTime: () => 0, schedule: (_: number, fire: () => void) => queueMicrotask(fire) }
     const life = { over: new AbortController().signal }
     const maps = new ClusterMaps({ node, state, clock, life } as unknown as Engine)
@@ -106,7 +107,7 @@ async function live(story: typeof stories extends fc.Arbitrary<infer Story> ? St
     }
     await run(300)
     if (fault?.type !== 'crash') continue
-    // Its follower goes on before the node has caught up.
+    // Resume the watcher before the restarted node has caught up.
     await cluster.inject({ type: 'restart', node: fault.node })
     await run(10)
   }
@@ -135,6 +136,6 @@ it('a map watcher that resumes from its last seen version receives each change o
     }),
     { numRuns: 6 },
   )
-  // Else no story went further than the history.
+  // At least one watcher must have fallen behind the retained history and received a reset.
   expect(resets).toBeGreaterThan(0)
 })

@@ -1,4 +1,4 @@
-// Clusters whose members change, on virtual time: what the simulator found, and that it finds what is broken.
+// Membership changes on virtual time: regressions that the simulator found, and a check that it detects a seeded bug.
 import { describe, expect, it } from 'vitest'
 import { SimulatedCluster } from '../../src/testing/index.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
@@ -24,9 +24,10 @@ describe('a joining node', () => {
 })
 
 describe('the membership profile', () => {
-  // 2: a joiner stopped itself at its first snapshot. 90: reads waited for a member that was gone. 21: one snapshot was
-  // sent again and again, while the log had been compacted beyond it. 868: who can hold one range waited two heartbeats for
-  // each. 1263: a leader that was left out told its target to campaign and appended once more in the same step.
+  // Regression seeds. 2: a joining node stopped at its first snapshot. 90: reads waited for a removed member. 21: the
+  // same snapshot was resent repeatedly although the log had been compacted beyond it. 868: a follower with capacity
+  // for one range waited two heartbeats for each. 1263: a removed leader sent TimeoutNow and appended another entry in
+  // the same step.
   it.each([2n, 21n, 27n, 90n, 868n, 1263n, 1608n, 2852n])(
     'the membership profile finds no violation with regression seed %i',
     async (seed) => {

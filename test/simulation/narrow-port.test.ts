@@ -1,11 +1,13 @@
-// H132 with the shipped TCP transport: a large packet that is lost wedges its connection until the silence ends that.
+// H132 with the production TCP transport: a lost large packet blocks its connection until the idle timeout closes it.
 import { describe, expect, it } from 'vitest'
 import { bytesCodec } from '../../src/codec/bytes.js'
 import { SimulationRandom } from '../../src/testing/base/prng.js'
 import { Cluster } from '../../src/testing/cluster/cluster.js'
 import { ChainMachine } from '../tools/src/swarm/chain-machine.js'
 
-/** Writes 5 kB again and again for half a minute, while the port of `narrow` passes 700 bytes. n1 leads at first. */
+/**
+ * Writes 5 kB every second for 30 s, while the port of `narrow` drops packets over 700 bytes. n1 is the initial leader.
+ */
 async function writeThrough(writer: string, narrow: string): Promise<{ firstMs: number; changes: number }> {
   const cluster = new Cluster({
     shape: { voters: 3, options: { electionTimeoutMs: 1_000, heartbeatIntervalMs: 200 } },

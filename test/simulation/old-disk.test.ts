@@ -1,4 +1,5 @@
-// H131: the faults `copyDisk` and `putBack` on virtual time, with each kind of store, and the disks that the simulator spares.
+// H131: the `copyDisk` and `putBack` (disk rollback) faults on virtual time, with each kind of store, and the cases in
+// which the simulator skips a rollback.
 import { describe, expect, it } from 'vitest'
 import { SimulatedCluster } from '../../src/testing/index.js'
 import { Counter } from '../support/counter.js'
@@ -52,7 +53,9 @@ describe('a rolled-back disk', () => {
 })
 
 describe('disk rollbacks that the simulator skips', () => {
-  /** Copies all disks, commits a command, and puts these back. Returns how many of them lack the command then. */
+  /**
+   * Copies all disks, commits a command, and rolls back the given nodes. Returns how many disks then lack the command.
+   */
   async function putBack(voters: number, nodes: readonly string[], { isFounding = false } = {}): Promise<number> {
     const stage = new Stage(voters, 1n)
     const { cluster } = stage

@@ -1,5 +1,5 @@
-// Timings that change while a cluster runs, before the simulator's judge: with the order that the documentation asks for
-// nobody loses a leader that lives; in any order, and beside crashes and partitions, nothing is lost.
+// Timings that change while a cluster runs, under the simulator's invariant checker. The documented order keeps a
+// healthy leader in place. No order loses data, even with crashes and partitions.
 import { expect, describe, it } from 'vitest'
 import { presets } from 'helios-raft'
 import { replay } from '../../src/testing/flight/replay.js'
@@ -13,7 +13,7 @@ type Changes = Parameters<NonNullable<Process['current']>['node']['reconfigure']
 const TO_WAN: readonly Changes[] = [{ electionTimeoutMs: presets.wan.electionTimeoutMs }, presets.wan]
 const TO_LAN: readonly Changes[] = [{ heartbeatIntervalMs: presets.lan.heartbeatIntervalMs }, presets.lan]
 
-/** Each node is given each step in turn, under writes. */
+/** Applies each step to one node at a time, while proposing commands. */
 async function changeAll(stage: Stage, steps: readonly Changes[]): Promise<void> {
   for (const changes of steps) {
     for (const process of stage.cluster.processes) {
@@ -83,7 +83,7 @@ describe('changing timings at runtime', () => {
     const changed = lines.findIndex((line) => line.includes('"step":"reconfigure"'))
     expect(changed).toBeGreaterThan(0)
     expect((await replay(lines.join('\n'))).divergedAt).toBeNull()
-    // One that took no notice would be another core from there on.
+    // With the change undone in the trace, the replay must diverge from there on.
     const kept = lines.with(
       changed,
       lines[changed]?.replace('"electionTimeoutMs":1000', '"electionTimeoutMs":150') ?? '',

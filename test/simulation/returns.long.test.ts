@@ -1,4 +1,5 @@
-// Nodes that come back when others rely on what they should know: the seeds that find what was forgotten, and hold when nothing is.
+// Nodes that restart while others rely on their persisted state. Each seed finds a seeded bug that loses that state,
+// and passes without the bug.
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 

@@ -1,5 +1,5 @@
-// A user's own store and transport under `fc.scheduler`: it decides in what order writes end and messages arrive, and a
-// clock driven by hand does the rest. Real nodes, no simulator.
+// A user's own store and transport under `fc.scheduler`, which decides the order in which writes complete and messages
+// arrive. Uses real nodes on a manual clock, without the simulator.
 import fc from 'fast-check'
 import {
   type LogStore,
@@ -15,7 +15,7 @@ import { ManualClock } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
 import { type Add, Counter } from '../unit/testing/property/machines.js'
 
-/** A store whose writes end when the scheduler says so. */
+/** Creates a store whose writes complete when the scheduler releases them. */
 function scheduledStore(id: string, scheduler: fc.Scheduler): LogStore {
   const inner = new MemoryLogStore()
   return {
@@ -30,7 +30,7 @@ function scheduledStore(id: string, scheduler: fc.Scheduler): LogStore {
   }
 }
 
-/** A transport whose messages leave when the scheduler says so, in any order. */
+/** Creates a transport whose messages are sent when the scheduler releases them, in any order. */
 function scheduledTransport(id: string, inner: Transport, scheduler: fc.Scheduler): Transport {
   let isStopped = false
   return {
@@ -48,7 +48,7 @@ function scheduledTransport(id: string, inner: Transport, scheduler: fc.Schedule
   }
 }
 
-/** Three nodes, five proposals; what each of them answered, and what the nodes hold at the end. */
+/** Runs six proposals on three nodes. Returns the result of each proposal and the final state of each node. */
 async function play(scheduler: fc.Scheduler) {
   const clock = new ManualClock()
   const network = new MemoryNetwork()

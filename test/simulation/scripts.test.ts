@@ -1,5 +1,5 @@
-// Runs every script of `scripts/`: runs of the simulator that failed once, with a bug or before a repair, made small by
-// `npm run sim -- --shrink`. The library as it is must pass them all.
+// Runs every script in `scripts/`. Each is a simulator run that once failed, with a seeded bug or before a fix,
+// minimized by `npm run sim -- --shrink`. The unmodified library must pass them all.
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { runPlan } from '../tools/src/sim/script-commands.js'

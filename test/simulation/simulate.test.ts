@@ -73,7 +73,7 @@ describe('simulate', () => {
       { atMs: 0, type: 'link', lossRatio: 0.1, duplicateRatio: 0.2, latencyMs: [1, 40] },
       { atMs: 2_500, type: 'crash', node: 'n1' },
       { atMs: 3_000, type: 'restart', node: 'n1' },
-      // At the end the leader is killed, with what it has not answered yet.
+      // At the end of the run the leader is killed, along with any requests that it has not answered.
       { atMs: 10_000, type: 'heal' },
     ] as const
     for (const seed of sized({ quick: [1], long: [1, 2, 3] })) {
@@ -208,7 +208,7 @@ describe('simulate', () => {
     const faults = { faults: [{ atMs: 2_300, type: 'crash', node: 'leader' }] } as const
     const options = { stateMachine: () => new Counter(), workload: [...adds(20), ...reads], model, faults, seed: 12 }
     expect((await simulate({ ...options, query })).history).toHaveLength(30)
-    // An answer of yesterday, now and then.
+    // A query that sometimes returns a stale value.
     const stale = (counter: Counter): number => (counter.sum > 12 ? counter.sum - 4 : counter.sum)
     await expect(simulate({ ...options, query: stale })).rejects.toThrow(
       /the history is not linearizable: no order of .*client 5/s,
@@ -216,7 +216,7 @@ describe('simulate', () => {
   })
 
   it('simulate restarts crashed nodes for its liveness check, unless liveness is false', async () => {
-    // One of two voters never comes up again while nothing is healed: no quorum.
+    // Unless faults are healed, one of the two voters stays down, so there is no quorum.
     const faults = { faults: [{ atMs: 1_200, type: 'crash', node: 'n2' }] } as const
     const cluster = { voters: 2, options: {} }
     const report = await simulate({
@@ -248,7 +248,8 @@ describe('simulate', () => {
   })
 
   it('simulate does not report a node that can never catch up as divergent', async () => {
-    // n3 lost its disk, and its vote is needed once the leader is removed. So nobody leads when the learner comes back.
+    // n3 lost its disk, and its vote is needed once the leader is removed, so there is no leader when the learner
+    // restarts.
     const faults = [
       { atMs: 1_000, type: 'crash', node: 'n5' },
       { atMs: 1_594, type: 'wipe', node: 'n3' },

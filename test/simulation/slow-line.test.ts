@@ -1,4 +1,5 @@
-// Snapshots and large entries over a slow line, through the shipped TCP transport: they arrive, and little is sent twice.
+// Snapshots and large entries over a slow link with the production TCP transport: they must arrive, with little
+// retransmission.
 import type { Message, StateMachine, Transport } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { bytesCodec } from '../../src/codec/bytes.js'
@@ -7,7 +8,7 @@ import { SimulationRandom } from '../../src/testing/base/prng.js'
 import { Cluster } from '../../src/testing/cluster/cluster.js'
 import { CALM_LINKS } from '../../src/testing/world/link-faults.js'
 
-/** Its snapshot is as large as all its commands. */
+/** A state machine whose snapshot is as large as all its commands together. */
 class Heap implements StateMachine<Uint8Array, number> {
   sizeBytes = 0
   readonly apply = (command: Uint8Array): number => (this.sizeBytes += command.length)
@@ -21,7 +22,7 @@ class Heap implements StateMachine<Uint8Array, number> {
   }
 }
 
-/** Three voters, of which `far` is down while the others write. */
+/** Creates three voters, and keeps `far` down while the others write. */
 async function leftBehind(commandSizes: readonly number[], { usesTcp = true, isCompacted = false } = {}) {
   const sent: { readonly to: string; readonly message: Message }[] = []
   const watched = (transport: Transport): Transport => ({
@@ -61,7 +62,7 @@ async function leftBehind(commandSizes: readonly number[], { usesTcp = true, isC
     far.start()
   }
   const toFar = () => sent.flatMap(({ to, message }) => (to === far.id ? [message] : []))
-  /** Bytes of messages for each byte that was missing. */
+  /** Returns the bytes sent to `far` per byte that it was missing. */
   const sentRatio = () => toFar().reduce((sum, message) => sum + encodedSize(message), 0) / totalBytes
   const chunkSizes = () =>
     toFar().flatMap((message) => (message.type === 'installSnapshot' ? message.chunk.length || [] : []))

@@ -1,4 +1,4 @@
-// Runs of the profile `snapshots`: logs are compacted every few entries, and nodes restart from what their disks hold.
+// Runs of the `snapshots` profile: logs are compacted every few entries, and nodes restart from their disks.
 import { describe, expect, it } from 'vitest'
 import { SNAPSHOT_BUGS } from '../../src/testing/bugs/snapshots.js'
 import { PlanRecorder } from '../tools/src/plan/plan-recorder.js'
@@ -7,7 +7,10 @@ import { runPlan } from '../tools/src/sim/script-commands.js'
 import { parseScript, printScript } from '../tools/src/plan/script.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
-/** Of rare ones the first seed that finds it, so that the test is short; `npm run bugs` hunts all of them from seed 1 on. */
+/**
+ * For rare bugs, the first seed that finds them, to keep the test short. `npm run bugs` searches for all bugs from seed
+ * 1.
+ */
 const FIRST_SEEDS: Readonly<Record<string, bigint>> = {
   'damaged-snapshot-restored': 32n,
 }

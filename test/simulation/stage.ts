@@ -1,5 +1,5 @@
-// A simulated cluster on which a test does things by hand: who leads, a proposal, a while that passes, everybody equal. The
-// simulator's own judge watches every event; here is only what its fault plans and workloads don't tell.
+// A simulated cluster that a test drives step by step: wait for a leader, propose, advance time, wait for convergence.
+// The simulator's invariant checker sees every event. This file adds only what fault plans and workloads can't express.
 import { expect } from 'vitest'
 import type { ApplyContext, StateMachine, Transport } from 'helios-raft'
 import { bytesCodec } from '../../src/codec/bytes.js'
@@ -12,7 +12,7 @@ import type { SimulatedProcess } from '../../src/testing/cluster/simulated-proce
 
 export const ELECTION_TIMEOUT_MS = 150
 
-/** Remembers every command and where it stood. */
+/** A state machine that records every command with its log index. */
 class Recorder implements StateMachine<Uint8Array, number> {
   readonly applied: string[] = []
   readonly apply = (command: Uint8Array, { index }: ApplyContext): number => {
@@ -27,7 +27,7 @@ export type Process = SimulatedProcess<Uint8Array, number, Recorder>
 export class Stage {
   readonly cluster: Cluster<Uint8Array, number, Recorder>
   readonly random: SimulationRandom
-  /** By term: who sent AppendEntries or heartbeats of it. */
+  /** The nodes that sent AppendEntries or heartbeats, by term. */
   readonly senders = new Map<number, Set<string>>()
   /** Commands whose proposal resolved. */
   readonly acknowledged: string[] = []
@@ -52,7 +52,7 @@ export class Stage {
     return this.cluster.ids
   }
 
-  /** The most nodes that are no majority. */
+  /** The largest number of nodes that can fail while the rest still form a majority. */
   get minority(): number {
     return Math.ceil(this.ids.length / 2) - 1
   }
@@ -62,12 +62,12 @@ export class Stage {
     this.check()
   }
 
-  /** Fails the test when the judge saw a rule broken; names the seed. */
+  /** Fails the test, naming the seed, if the invariant checker has found a violation. */
   check(): void {
     expect(this.cluster.invariants.violation, `seed ${this.#seed}`).toBeNull()
   }
 
-  /** Runs until one of `among` leads the latest term. */
+  /** Runs until one of `among` is leader of the latest term. */
   async leader(among: readonly string[] = this.ids): Promise<Process> {
     const { cluster } = this
     if (cluster.invariants.configurations.newest === null) await cluster.untilFounded()
@@ -78,7 +78,7 @@ export class Stage {
     return cluster.leader
   }
 
-  /** Proposes one command more on a process; whether it is acknowledged is seen later. */
+  /** Proposes a new command on a process without waiting. On success, the command is added to `acknowledged`. */
   propose(on: Process): string {
     const command = `command ${++this.#proposals}`
     const proposal = on.current?.node.propose(new TextEncoder().encode(command), { timeoutMs: 60_000 })
@@ -89,7 +89,7 @@ export class Stage {
     return command
   }
 
-  /** Runs until the command was acknowledged. */
+  /** Proposes a new command and runs until it is acknowledged. */
   async commit(on: Process): Promise<string> {
     const command = this.propose(on)
     await this.cluster.run(this.cluster.nowMs + 20 * ELECTION_TIMEOUT_MS, () => this.acknowledged.includes(command))
@@ -102,12 +102,14 @@ export class Stage {
     return this.cluster.process(id)?.current?.stateMachine.applied ?? []
   }
 
-  /** Commands that a node applied, without their places. */
+  /** Returns the commands that a node has applied, without their indexes. */
   commands(id: string): readonly string[] {
     return this.applied(id).map((line) => line.slice(line.indexOf(': ') + 2))
   }
 
-  /** Everything is healed and up; runs until all applied the same and hold the same log. */
+  /**
+   * Heals all faults, runs until all nodes have caught up, and asserts that their logs and applied commands are equal.
+   */
   async agree(): Promise<void> {
     healAll(this.cluster)
     await this.commit(await this.leader())

@@ -1,4 +1,5 @@
-// Runs of the profile `storage`: disks fail, fill, hang, slow down and rot, and lives end at any moment, those of a start too.
+// Runs of the `storage` profile: disks fail, fill up, hang, slow down and corrupt data, and processes crash at any
+// moment, including startup.
 import { describe, expect, it } from 'vitest'
 import { PlanRecorder } from '../tools/src/plan/plan-recorder.js'
 import type { SimulationPlan } from '../tools/src/plan/plan.js'
@@ -6,7 +7,7 @@ import { runPlan } from '../tools/src/sim/script-commands.js'
 import { parseScript, printScript } from '../tools/src/plan/script.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
-/** Between them they meet every fault of a disk, and are short. */
+/** Short runs that together hit every kind of disk fault. */
 const SEEDS = [4n, 9n, 16n, 17n, 21n, 29n, 31n, 40n] as const
 
 describe('the storage profile', () => {
@@ -34,7 +35,7 @@ describe('the storage profile', () => {
     }
   }, 360_000)
 
-  // 2107: a snapshot whose commit failed kept the place in the store, and no other was ever received.
+  // 2107: a snapshot whose commit failed kept its slot in the store, so no other snapshot could be received.
   it('the storage profile finds no violation with regression seed 2107', async () => {
     expect(await runSeed(2107n, { profile: 'storage' })).toMatchObject({ violation: null })
   })

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { bugNames } from '../../src/testing/bugs/index.js'
 import { runSeed, type SeedResult } from '../tools/src/sim/run-seed.js'
 
-/** Runs seeds one after the other until one ends with a violation. */
+/** Runs consecutive seeds until one ends with a violation. */
 async function firstViolation(bug: string, firstSeed: bigint, seedCount: number): Promise<SeedResult | null> {
   for (let seed = firstSeed; seed < firstSeed + BigInt(seedCount); seed++) {
     const result = await runSeed(seed, { bug })
@@ -33,7 +33,7 @@ describe('a simulator run', () => {
 
 describe('seeded bugs', () => {
   it.each([
-    // A rare one, which begins with a seed that finds it.
+    // A rare bug, so start at a seed that is known to find it.
     ['commit-old-term', 15n, 100],
     ['answers-do-not-wait', 1n, 10],
     ['truncate-always', 1n, 10],

@@ -1,4 +1,4 @@
-// The simulator's profile of the shipped TCP transport: its sockets, names and timers are simulated, nothing else.
+// The simulator profile for the production TCP transport. Only its sockets, DNS lookups and timers are simulated.
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 

@@ -1,4 +1,4 @@
-// Runs of the profile `liveness`: leaders are asked to hand over again and again, under load and beside other faults.
+// Runs of the `liveness` profile: repeated leadership transfers under load and alongside other faults.
 import { describe, expect, it } from 'vitest'
 import { simulate } from 'helios-raft/testing'
 import { runSeed } from '../tools/src/sim/run-seed.js'
@@ -22,7 +22,7 @@ describe('leadership transfers in the simulator', () => {
       expect(violation, `seed ${seed}`).toBeNull()
       for (const [name, count] of Object.entries(coverage)) counts[name] = (counts[name] ?? 0) + count
     }
-    // Some came to their end, some were given up, and proposals waited for both.
+    // Some transfers completed, some timed out, and proposals were held during both.
     for (const name of [
       'transfer.resolved',
       'transfer.RAFT_TIMEOUT',

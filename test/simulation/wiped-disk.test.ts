@@ -1,5 +1,5 @@
-// H19, H112: a member whose disk was wiped, on virtual time. Nobody who knows the member lets it in, whatever bootstrap list it
-// has; it elects nobody; and it serves again when it was removed and added again.
+// H19, H112: a member whose disk was wiped, on virtual time. Nodes that know the member refuse it, whatever its
+// bootstrap list says. It casts no votes, and serves again only after it is removed and re-added.
 import { describe, expect, it } from 'vitest'
 import { SimulatedCluster } from '../../src/testing/index.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
@@ -20,7 +20,7 @@ describe('a member whose disk was wiped', () => {
       await simulated.advance(10_000)
       const status = simulated.nodes.get(wiped)!.status()
       expect(status).toMatchObject({ role: 'follower', currentTerm: 0, lastApplied: 0, configuration: { members: [] } })
-      // The two that are left are a majority; one of them and the wiped node are none.
+      // The two intact nodes are a majority, but one of them plus the wiped node is not.
       const leader = simulated.leader!
       expect(await simulated.settle(leader.propose(1))).toMatchObject({ result: 2 })
       await simulated.inject({ type: 'crash', node: 'leader' })
@@ -46,7 +46,7 @@ describe('a member whose disk was wiped', () => {
     expect(await simulated.settle(simulated.leader!.propose(1))).toMatchObject({ result: 1 })
   })
 
-  // A founder that was added again led alone, by the first configuration of its log.
+  // Regression: a re-added bootstrap node became sole leader, based on the first configuration in its log.
   it('a wiped and re-added member does not become leader based on configurations from before the wipe', async () => {
     expect(await runSeed(32n, { profile: 'storage' })).toMatchObject({ violation: null })
   })

@@ -17,7 +17,7 @@ import { commandsOnly, samples } from '../../fuzz/src/library/message-samples.js
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const zeros = (size: number): Uint8Array<ArrayBuffer> => new Uint8Array(size)
 
-/** What the table of the layouts makes of a message: the bytes that every release understands. */
+/** Encodes a message with the generic layout table, which defines the bytes that every release understands. */
 function byTable(message: Message): string {
   const layout = layoutsByType.get(message.type)!
   const writer = new ByteWriter(new Uint8Array(encodedSize(message)), 0)

@@ -1,4 +1,4 @@
-// The bytes of a backup: what they are, for good, and that nothing else passes for one (H60, H89).
+// The backup format: its bytes never change, and anything else is rejected (H60, H89).
 import type { SnapshotMeta } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { BackupDecoder, BackupEncoder, MAX_RECORD_BYTES } from '../../../src/codec/backup-format.js'

@@ -13,7 +13,7 @@ const refusal = (code: () => unknown) => {
   }
   return 'accepted'
 }
-/** -0 becomes 0: what counts is that the stored form means the same on every node (H104). */
+/** Replaces -0 with 0. What matters is that the stored form decodes identically on every node (H104). */
 const withoutNegativeZero = (value: unknown): unknown => {
   if (Object.is(value, -0)) return 0
   if (Array.isArray(value)) return value.map(withoutNegativeZero)

@@ -1,4 +1,4 @@
-// The record of an entry on disk: round trip, golden bytes, and that no damage passes.
+// The on-disk record of a log entry: round trip, golden bytes, and detection of corruption.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { crc32 } from '../../../src/codec/crc32.js'

@@ -19,7 +19,7 @@ import { arbMessage } from './message-samples.js'
 const all = Object.values(samples) as Message[]
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
-/** The bytes that the first version of the format puts on the wire; a change here is a change of the protocol. */
+/** The wire bytes of version 1 of the format. Changing them changes the protocol. */
 const GOLDEN: { readonly [T in Message['type']]: string } = {
   preVote: '010100000000000000000000000000070000000000000003000000000000000c0000000000000006',
   preVoteResponse: '01020000000000000000000000000007000000000000000301',
@@ -61,7 +61,7 @@ const GOLDEN: { readonly [T in Message['type']]: string } = {
     '01110000000000000000000000000007000000000000000300000000000000110100000000000000000000000900000000000000000000002d01000101030001006400030064003a0031000100730000000100000005000101000001006100030061003a0031',
 }
 
-/** Decodes, and fails on any error that is not RAFT_CORRUPTION. */
+/** Decodes a message. Returns null on RAFT_CORRUPTION, and rethrows any other error. */
 function decodeOrCorrupt(bytes: Uint8Array): Message | null {
   try {
     return decodeMessage(bytes)
@@ -330,7 +330,7 @@ describe('message codec, limits', () => {
 
   it('encoding overhead stays within messageOverheadBytes and entryOverheadBytes', () => {
     for (const message of all) {
-      // What a configuration costs is no constant: whoever sends a snapshot asks encodedSize.
+      // A configuration has no fixed size, so the sender of a snapshot calls encodedSize.
       if (message.type === 'installSnapshot') continue
       const bare = {
         ...message,
@@ -351,7 +351,7 @@ describe('message codec, limits', () => {
 
 describe('channelBatch', () => {
   const batch = samples.channelBatch
-  /** Its bytes with another `first`, which the encoder would refuse. */
+  /** Encodes the batch with a different `first`, bypassing the encoder's validation. */
   function withFirst(first: number): Uint8Array {
     const bytes = encodeMessage(batch)
     const offset = encodedSize({ ...batch, items: [] }) - 4 - 8

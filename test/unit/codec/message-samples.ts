@@ -1,4 +1,4 @@
-// An arbitrary of all messages that are valid, for the tests of the wire format.
+// A fast-check arbitrary of all valid messages, for the tests of the wire format.
 import fc from 'fast-check'
 import type {
   AppendEntries,
@@ -16,7 +16,7 @@ const milliseconds = fc.double({ min: 0, noNaN: true, noDefaultInfinity: true })
 const millisecondsOrNone = fc.oneof(milliseconds, fc.constant(-1))
 const data = fc.uint8Array({ maxLength: 40 })
 
-/** Entries that follow prevLogIndex, with terms that rise up to the message's. */
+/** An AppendEntries whose entries follow prevLogIndex, with non-decreasing terms up to the message's term. */
 const appendEntries: fc.Arbitrary<AppendEntries> = fc
   .record({
     prevLogIndex: fc.oneof(fc.nat(), fc.constantFrom(2 ** 32 - 2, 2 ** 53 - 20)),
@@ -55,7 +55,7 @@ const member = (id: string): fc.Arbitrary<Member> =>
     })
     .map(({ metadata, ...rest }) => ({ id, ...rest, ...(metadata === undefined ? {} : { metadata }) }))
 
-/** With one voter at least, and a chunk that lies in the content. */
+/** An InstallSnapshot with at least one voter and a chunk within the snapshot's size. */
 const installSnapshot: fc.Arbitrary<InstallSnapshot> = fc
   .record({
     others: fc.tuple(member('b'), member('c')),
@@ -104,7 +104,7 @@ const anyMember: fc.Arbitrary<Member> = fc
   })
   .map((fields) => Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as never)
 const members = fc.uniqueArray(anyMember, { minLength: 1, maxLength: 4, selector: ({ id }) => id })
-/** Every configuration that may be in force: it has a voter. */
+/** Any valid configuration, which has at least one voter. */
 export const arbConfiguration: fc.Arbitrary<Configuration> = fc.record({
   members: members.map(([first, ...rest]) => [{ ...first!, suffrage: 'voter' as const }, ...rest]),
   votersOutgoing: fc.oneof(fc.constant([]), members),
@@ -112,7 +112,7 @@ export const arbConfiguration: fc.Arbitrary<Configuration> = fc.record({
 const changeOutcomes = ['progress', 'done', 'notLeader', 'pending', 'transferring', 'invalid', 'unreachable'] as const
 const moreOutcomes = ['tooSlow', 'noQuorum', 'cancelled', 'steppedDown'] as const
 
-/** Every message that a node may send. */
+/** Any message that a node may send. */
 export const arbMessage: fc.Arbitrary<Message> = fc.oneof(
   fc.record({
     type: fc.constant('preVote'),

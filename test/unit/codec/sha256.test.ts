@@ -1,4 +1,4 @@
-// The digest of stored content: the standard's, by Node and in plain JavaScript.
+// SHA-256, the digest of stored content, in both implementations: Node's and plain JavaScript.
 import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
@@ -7,7 +7,7 @@ import { PlainSha256, Sha256, sha256 } from '../../../src/codec/sha256.js'
 const bytesOf = (text: string) => new TextEncoder().encode(text)
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
 
-/** Examples of FIPS 180. */
+/** Test vectors from FIPS 180. */
 const VECTORS = [
   ['', 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'],
   ['abc', 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad'],

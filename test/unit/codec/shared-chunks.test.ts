@@ -4,7 +4,7 @@ import { CHUNK_BYTES, SharedChunks } from '../../../src/codec/shared-chunks.js'
 describe('SharedChunks', () => {
   test("SharedChunks.copy returns bytes that neither other copies nor the caller's buffer can change", () => {
     const chunks = new SharedChunks()
-    // Around both limits of what shares a chunk, and more of them than one chunk holds.
+    // Sizes around both limits for sharing a chunk, and more copies than fit in one chunk.
     const sizes = [0, 1, 64, 65, 66, 1_000, CHUNK_BYTES / 16, CHUNK_BYTES / 16 + 1]
     const given = Array.from({ length: 200 }, (_, at) => new Uint8Array(sizes[at % sizes.length] ?? 0).fill(at))
     const copies = given.map((bytes) => chunks.copy(bytes))

@@ -1,4 +1,5 @@
-// A state machine that hangs under a node (thesis §3.10): whom its leader asks to take over, who declines, and where nobody should.
+// A stalled state machine (thesis §3.10): which voters the leader asks to take over, which of them decline, and when
+// leadership should stay put.
 import { RULES } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../../support/core-cluster.js'
@@ -8,12 +9,12 @@ import { heartbeat, heartbeatResponse, SoloCore, type SoloOptions } from '../../
 const LIMIT_MS = 1_000
 const TIMEOUT_MS = 100
 
-/** An entry has taken that long to apply, as a driver tells its core. */
+/** Reports to the core, as the driver would, that applying an entry has taken `tookMs`. */
 function stall(node: SimulatedNode, tookMs = LIMIT_MS): void {
   node.step({ type: 'applyStalled', now: node.clock, tookMs, limitMs: LIMIT_MS })
 }
 
-/** Leads term 1; its state machine hangs at entry 2, which is committed. */
+/** Creates the leader of term 1, whose state machine is stalled at the committed entry 2. */
 function stuckLeader(options: SoloOptions = {}): SoloCore {
   const leader = new SoloCore(options)
   leader.becomeLeader()
@@ -23,7 +24,7 @@ function stuckLeader(options: SoloOptions = {}): SoloCore {
   return leader
 }
 
-/** Time passes while `peers` answer each heartbeat. */
+/** Advances time while `peers` answer every heartbeat. */
 function pass(leader: SoloCore, ms: number, peers: readonly string[] = ['b', 'c']): void {
   for (let passed = 0; passed < ms; passed += 10) {
     leader.tick(10)
@@ -196,7 +197,7 @@ describe('a follower with a stalled state machine', () => {
 })
 
 describe('a cluster', () => {
-  /** Lets time pass. An entry that hangs is noticed on each node `LIMIT_MS` after it was committed there. */
+  /** Advances time. Each `stuck` node detects its stall `LIMIT_MS` after it has committed the entry. */
   function run(cluster: CoreCluster, ms: number, stuck: readonly string[]): void {
     const since = new Map<string, number>()
     for (const id of stuck) cluster.node(id).applies = 'later'

@@ -1,4 +1,4 @@
-// One member founds the cluster, everybody else only ever joins; the stores of the members are in the configuration.
+// One member bootstraps the cluster, and all others only join it. The configuration records each member's store id.
 import type { Member } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { CoreCluster, ofType } from '../../support/core-cluster.js'
@@ -11,9 +11,9 @@ const member = (name: string): Member => {
 const listed = (...names: string[]): readonly Member[] => names.map(member)
 const ALL = listed('a', 'b', 'c')
 
-/** Nodes with empty stores, and nobody else. */
+/** Creates a cluster in which all nodes have empty stores. */
 const empty = (...ids: string[]) => new CoreCluster({ voters: [], joiners: ids.length > 0 ? ids : ['a', 'b', 'c'] })
-/** What each configuration of a log says, `index voters+learners/outgoing`. */
+/** Formats each configuration in a node's log as `index voters+learners/outgoing`. */
 const history = (node: SimulatedNode) =>
   node.state.log.configurations.map(({ index, configuration: { members, votersOutgoing } }) => {
     const of = (suffrage: string) =>
@@ -118,7 +118,7 @@ describe('during bootstrap', () => {
     const cluster = empty()
     cluster.node('a').found(ALL)
     cluster.advance(0)
-    // Everybody follows it, and nobody has caught up.
+    // All nodes follow a, but none has caught up.
     cluster.deliver(ofType('heartbeat'))
     expect(cluster.node('b').state.leaderId).toBe('a')
     return cluster
@@ -164,7 +164,7 @@ describe('during bootstrap', () => {
       cluster.node('a').found(ALL)
       let isFounded = false
       cluster.onOutput = (node, output) => void (isFounded ||= node.id === 'a' && output.isFounded)
-      // One thing after the other: a write, or a message.
+      // Each step completes one write or delivers one message.
       for (let step = 0; step < delivered; step++) {
         if (cluster.node('a').persist(1) === 0 && cluster.network[0] !== undefined)
           cluster.deliverPacket(cluster.network[0])
@@ -175,9 +175,9 @@ describe('during bootstrap', () => {
       const { log } = cluster.node('a').durable
       const held = log.filter(({ type }) => type === 'configuration').length
       cluster.node('a').persistence = 'now'
-      // A driver tells by the log whether the list is in force.
+      // Like the driver, use the log to decide whether bootstrap is still in progress.
       cluster.node('a').start(0, held === 1 ? ALL : undefined)
-      // Nothing was durable: all are empty still, and the driver founds anew.
+      // Nothing was durable, so all stores are still empty and the driver bootstraps again.
       if (held === 0) cluster.node('a').found(ALL)
       cluster.run(1_500)
       expect(history(cluster.node('b')).at(-1), `after ${delivered} steps`).toMatch(/ abc\+\/$/)

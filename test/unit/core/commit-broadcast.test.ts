@@ -1,8 +1,8 @@
-// When followers learn of a commit (H30): at once in an idle cluster, and without messages of its own in a busy one.
+// When followers learn of a commit (H30): immediately in an idle cluster, and without extra messages in a busy one.
 import { describe, expect, it } from 'vitest'
 import { CoreCluster, ofType, to } from '../../support/core-cluster.js'
 
-/** Led by a, idle, and far from its next heartbeat. Entry 1 is committed everywhere. */
+/** Creates an idle cluster led by a, well before its next heartbeat. Entry 1 is committed on all nodes. */
 function idleCluster(): { cluster: CoreCluster; heartbeats: () => number; commits: () => number[] } {
   const cluster = new CoreCluster({ learners: ['d'] })
   cluster.elect('a')

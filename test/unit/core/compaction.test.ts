@@ -1,5 +1,5 @@
-// A log whose prefix is gone, from the leader's side: whom it waits for, and what becomes of a peer that needs what is not
-// there any more (H57).
+// Log compaction from the leader's side: which peers it waits for, and what happens to a peer that needs compacted
+// entries (H57).
 import { MAX_ENTRIES_KEPT_FOR_PEERS, type Message, RaftCore } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { both, configurationOf, CoreCluster, diskOf, ofType, to } from '../../support/core-cluster.js'
@@ -8,7 +8,7 @@ import { appendResponse, SoloCore } from '../../support/solo-core.js'
 
 const BASE = { hardState: { currentTerm: 3, votedFor: null }, baseIndex: 5, baseTerm: 3, log: [] } as const
 
-/** Leads term 4 with a log that begins behind 5; its no-op is 6. */
+/** Creates the leader of term 4, whose log is compacted through index 5. Its no-op is at index 6. */
 function compactedLeader(): SoloCore {
   const node = new SoloCore({ disk: BASE })
   node.becomeLeader()
@@ -81,7 +81,9 @@ describe('compaction', () => {
   })
 })
 
-/** Leads term 2 with `lastIndex` entries of term 1, which c holds and b does not, and hears both. */
+/**
+ * Creates the leader of term 2 with `lastIndex` entries of term 1. c has them and b does not, and both are responsive.
+ */
 function leaderOfMany(lastIndex: number): RaftCore {
   const options = { id: 'a', ...DEFAULT_NODE, boot: 1 }
   const hardState = { currentTerm: 1, votedFor: null }

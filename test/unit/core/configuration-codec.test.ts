@@ -1,4 +1,4 @@
-// The payload of a configuration entry. It is stored for ever, so what its bytes mean never changes.
+// The payload of a configuration entry. It is stored permanently, so the meaning of its bytes must never change.
 import fc from 'fast-check'
 import {
   type Configuration,
