@@ -55,21 +55,21 @@ class Bench {
   }
 }
 
-describe('a seeded bug of a log store', () => {
-  it('failed-write-repeated writes again, which the disk complains of', async () => {
+describe('seeded log store bugs', () => {
+  it('failed-write-repeated retries a failed write, which the disk reports as misuse', async () => {
     const bench = new Bench('failed-write-repeated')
     bench.disk.failNextWrite()
     await bench.write(bench.store(), { entries: [entry(1)] })
     expect(bench.misuses).toEqual([expect.stringMatching(/after a write had failed/)])
   })
 
-  it('failed-write-ignored resolves although the disk failed', async () => {
+  it('failed-write-ignored resolves a write even though the disk failed', async () => {
     const bench = new Bench('failed-write-ignored')
     bench.disk.failNextWrite()
     await expect(bench.settle(bench.store().write({ entries: [entry(1)] }))).resolves.toBeUndefined()
   })
 
-  it('write-not-synced resolves before anything is durable, and one write never begins in another', async () => {
+  it('write-not-synced resolves before the data is durable, without overlapping disk writes', async () => {
     const bench = new Bench('write-not-synced')
     const store = bench.store()
     await store.write({ entries: [entry(1)] })
@@ -80,7 +80,7 @@ describe('a seeded bug of a log store', () => {
     expect(bench.misuses).toEqual([])
   })
 
-  it('batch-cut-short leaves the last entry of several out', async () => {
+  it('batch-cut-short drops the last entry of a multi-entry batch', async () => {
     const bench = new Bench('batch-cut-short')
     const store = bench.store()
     await bench.write(store, { entries: [entry(1)] })
@@ -89,7 +89,7 @@ describe('a seeded bug of a log store', () => {
     expect(bench.disk.lastIndex).toBe(2)
   })
 
-  it('entries-before-hard-state makes two writes of one', async () => {
+  it('entries-before-hard-state splits one write in two, entries first', async () => {
     const bench = new Bench('entries-before-hard-state')
     const writing = bench.store().write({ entries: [entry(1, 7)], hardState: { currentTerm: 7, votedFor: null } })
     const seen: number[][] = []
@@ -102,7 +102,7 @@ describe('a seeded bug of a log store', () => {
     expect(seen.at(-1)).toEqual([1, 7])
   })
 
-  it('truncated-suffix-stays keeps what was replaced by less', async () => {
+  it('truncated-suffix-stays keeps the old suffix when a shorter one replaces it', async () => {
     const bench = new Bench('truncated-suffix-stays')
     const store = bench.store()
     await bench.write(store, { entries: [entry(1), entry(2), entry(3)] })
@@ -114,7 +114,7 @@ describe('a seeded bug of a log store', () => {
     ])
   })
 
-  it('read-error-is-empty-log finds nothing behind some restarts, and all at the first start', async () => {
+  it('read-error-is-empty-log returns an empty log after some restarts', async () => {
     const bench = new Bench('read-error-is-empty-log')
     await bench.write(bench.store(), { entries: [entry(1)] })
     const lasts = new Set<number>()
@@ -122,7 +122,7 @@ describe('a seeded bug of a log store', () => {
     expect(lasts).toEqual(new Set([0, 1]))
   })
 
-  it('last-batch-lost comes back without the last batch', async () => {
+  it('last-batch-lost reopens without the last batch', async () => {
     const bench = new Bench('last-batch-lost')
     const store = bench.store()
     await bench.write(store, { entries: [entry(1), entry(2)] })
@@ -130,7 +130,7 @@ describe('a seeded bug of a log store', () => {
     expect(await bench.settle(bench.store().open())).toMatchObject({ lastIndex: 2, termRuns: [{ first: 1, term: 1 }] })
   })
 
-  it('boot-count-not-stored writes everything but who the node is', async () => {
+  it("boot-count-not-stored persists everything except the node's identity", async () => {
     const bench = new Bench('boot-count-not-stored')
     const identity = { clusterId: 'c', nonce: '', storeId: 's', bootCount: 1, leasePromiseMs: 0 }
     const store = bench.store()
@@ -140,7 +140,7 @@ describe('a seeded bug of a log store', () => {
     expect(bench.disk.lastIndex).toBe(1)
   })
 
-  it('large-entry-not-read gives nothing where the first entry alone is too much', async () => {
+  it('large-entry-not-read returns nothing if the first entry alone exceeds maxBytes', async () => {
     const bench = new Bench('large-entry-not-read')
     const store = bench.store()
     await bench.write(store, { entries: [entry(1, 1, 50), entry(2, 1, 50)] })

@@ -26,12 +26,12 @@ function accusation(contactAt: number, quorumCheckSince = 0): string | null {
 }
 
 describe('CompactionWatch', () => {
-  it('accuses a leader that forgets entries which a peer needs that it heard within an election timeout', () => {
+  it('CompactionWatch flags a leader that compacts entries needed by a peer active within an election timeout', () => {
     expect(accusation(901)).toMatch(/forgot up to 5, and hears b, which holds 3/)
     expect(accusation(900)).toBe(null)
   })
 
-  it('judges by the silence before the step: a configuration that the same step appends lets it count anew', () => {
+  it("CompactionWatch uses the peer's silence before the step, even if the step appends a configuration", () => {
     expect(accusation(700, 1_000)).toBe(null)
   })
 })

@@ -15,8 +15,8 @@ function judged(...texts: (string | null)[]): Invariants {
   return invariants
 }
 
-describe('a configuration that is appended', () => {
-  it('is fine when it is founded by one, and changed by joint consensus and by single steps', () => {
+describe('appending a configuration', () => {
+  it('ConfigurationChecker accepts a single-node bootstrap, joint consensus and single-server changes', () => {
     const log = ['a', 'a b c / a', 'a b c', 'a b c d?', 'a b c d', 'b c d']
     const { invariants } = new Lab('a')
     invariants.configurations.appended('a', heldAt(1, log[0]!), FIRST)
@@ -38,21 +38,21 @@ describe('a configuration that is appended', () => {
     ['a b c', 'd e / a b', /does not begin at the voters there are/],
     ['a b c / a', 'a b', /does not leave the joint one/],
     ['a b c / a', 'a b c d / a', /does not leave the joint one/],
-  ])('may not go from %s to %s', (before, next, problem) => {
+  ])('ConfigurationChecker rejects a change from [%s] to [%s]', (before, next, problem) => {
     const invariants = judged(before)
     invariants.configurations.appended('n', heldAt(2, next), { before: heldAt(1, before), term: 1 })
     expect(invariants.violatedCheck).toBe('legal-configuration')
     expect(invariants.violation).toMatch(problem)
   })
 
-  it('may not be appended before the one in front of it is committed (H40, H42)', () => {
+  it('ConfigurationChecker rejects a configuration appended before the previous one is committed (H40, H42)', () => {
     const invariants = judged('a b c')
     invariants.configurations.appended('n', heldAt(3, 'a b c'), { before: heldAt(2, 'a b c d'), term: 1 })
     expect(invariants.violatedCheck).toBe('legal-configuration')
     expect(invariants.violation).toMatch(/at 3 was appended before the one at 2 was committed/)
   })
 
-  it('may not be appended before an entry of its term is committed (H39)', () => {
+  it('ConfigurationChecker rejects a configuration appended before an entry of its term is committed (H39)', () => {
     const invariants = judged('a b c')
     invariants.configurations.appended('n', heldAt(2, 'a b'), { before: heldAt(1, 'a b c'), term: 2 })
     expect(invariants.violatedCheck).toBe('legal-configuration')
@@ -61,7 +61,7 @@ describe('a configuration that is appended', () => {
 })
 
 describe('the first configuration of a log', () => {
-  it('may be made again by who founded, as long as nothing is committed', () => {
+  it('the bootstrapping node may append the first configuration again while nothing is committed', () => {
     const { invariants } = new Lab('a', 'b')
     for (const term of [1, 2]) invariants.configurations.appended('a', heldAt(1, 'a'), { before: null, term })
     expect(invariants.violation).toBeNull()
@@ -71,7 +71,7 @@ describe('the first configuration of a log', () => {
     ['with two voters', 1, 'a b', /with the voters a,b, founded by a/],
     ['by another node', 1, 'b', /with the voters b, founded by a/],
     ['behind other entries', 2, 'a', /begins at 2/],
-  ])('may not be founded %s', (_, index, text, problem) => {
+  ])('ConfigurationChecker rejects a second bootstrap %s', (_, index, text, problem) => {
     const { invariants } = new Lab('a', 'b')
     invariants.configurations.appended('a', heldAt(1, 'a'), FIRST)
     invariants.configurations.appended('b', heldAt(index, text), FIRST)
@@ -79,7 +79,7 @@ describe('the first configuration of a log', () => {
     expect(invariants.violation).toMatch(problem)
   })
 
-  it('may not be made again in another term once it is committed', () => {
+  it('ConfigurationChecker rejects a bootstrap in another term once the first is committed', () => {
     const invariants = judged('a')
     invariants.configurations.appended('a', heldAt(1, 'a'), { before: null, term: 2 })
     expect(invariants.violatedCheck).toBe('legal-configuration')
@@ -87,7 +87,7 @@ describe('the first configuration of a log', () => {
   })
 })
 
-describe('what a node counts by', () => {
+describe('the configuration in force', () => {
   const stateOf = (held: number | null, incoming: string, outgoing = '') => {
     const words = (text: string) => text.split(' ').filter((word) => word !== '')
     const configurations = held === null ? [] : [heldAt(held, incoming)]
@@ -95,21 +95,21 @@ describe('what a node counts by', () => {
     return { log: { configurations }, quorum } as unknown as CoreState
   }
 
-  it('is fine when it is the newest in its log, in any order, and nothing without one', () => {
+  it('ConfigurationChecker accepts a node that uses the newest configuration in its log, or none if it has none', () => {
     const { invariants } = new Lab('a')
     invariants.configurations.inForce('a', stateOf(4, 'c b', 'a b'), heldAt(4, 'b c / a b'))
     invariants.configurations.inForce('a', stateOf(null, ''), null)
     expect(invariants.violation).toBeNull()
   })
 
-  it('is not the one before (H43)', () => {
+  it('ConfigurationChecker flags a node that still uses an older configuration (H43)', () => {
     const { invariants } = new Lab('a')
     invariants.configurations.inForce('a', stateOf(1, 'a b c'), heldAt(4, 'a b'))
     expect(invariants.violatedCheck).toBe('configuration-in-force')
     expect(invariants.violation).toMatch(/holds the configuration of 1 in force, the newest is that of 4/)
   })
 
-  it('is not one half of a joint one (H41)', () => {
+  it('ConfigurationChecker flags a node that uses only one half of a joint configuration (H41)', () => {
     const { invariants } = new Lab('a')
     invariants.configurations.inForce('a', stateOf(4, 'b c'), heldAt(4, 'b c / a b'))
     expect(invariants.violatedCheck).toBe('configuration-in-force')
@@ -117,8 +117,8 @@ describe('what a node counts by', () => {
   })
 })
 
-describe('the judge', () => {
-  it('knows what was in force at each place, and that something changed', () => {
+describe('ConfigurationChecker queries', () => {
+  it('committedAt returns the configuration in force at an index, and changed() increments the version', () => {
     const { configurations } = judged('a', null, 'a b')
     expect([1, 2, 3].map((index) => configurations.committedAt(index)?.index)).toEqual([1, 1, 3])
     expect(configurations.newest?.index).toBe(3)
@@ -136,11 +136,11 @@ describe('the judge', () => {
     ['a b c / d e f', 'a b d e', true],
     ['a b c / d e f', 'a b c d', false],
     ['a b c / d e f', 'd e f a', false],
-  ])('of %s takes %s for a quorum: %s', (text, nodes, expected) => {
+  ])('isQuorumOf for configuration [%s] and nodes [%s] is %s', (text, nodes, expected) => {
     expect(isQuorumOf(configuration(text), (id) => nodes.split(' ').includes(id))).toBe(expected)
   })
 
-  it('names the voters, both halves', () => {
+  it('textOf lists the voters, including both halves of a joint configuration', () => {
     expect(textOf(configuration('a b c?'))).toBe('a,b')
     expect(textOf(configuration('b c / a b'))).toBe('b,c and a,b')
   })

@@ -5,7 +5,7 @@ import { CommittedLog, type JudgedEntry } from '../../../../src/testing/checkers
 import { entry, Lab, logOf } from '../lab.js'
 
 describe('CommittedLog', () => {
-  it('refuses another entry at an index that is committed', () => {
+  it('CommittedLog rejects a different entry at a committed index', () => {
     const log = new CommittedLog()
     const at = { currentTerm: 2, nowMs: 0 }
     const [first, second] = logOf(entry(1, 1), entry(2, 1)) as [JudgedEntry, JudgedEntry]
@@ -16,7 +16,7 @@ describe('CommittedLog', () => {
     expect(log.committed(other, at)).toMatchObject({ problem: expect.stringMatching(/committed twice/) })
   })
 
-  it('sees two logs that differ below an entry that both hold (log matching)', () => {
+  it('CommittedLog detects two logs that differ before a shared entry (log matching)', () => {
     const log = new CommittedLog()
     const [, one] = logOf(entry(1, 1, 7), entry(2, 2)) as [JudgedEntry, JudgedEntry]
     const [, other] = logOf(entry(1, 1, 8), entry(2, 2)) as [JudgedEntry, JudgedEntry]
@@ -25,7 +25,7 @@ describe('CommittedLog', () => {
     expect(log.appended(other)).toMatch(/entry 2 of term 2/)
   })
 
-  it('knows what was committed before a term, and by a time', () => {
+  it('CommittedLog returns the last index committed before a term, and by a given time', () => {
     const log = new CommittedLog()
     logOf(entry(1, 1), entry(2, 3), entry(3, 3)).forEach((judged, at) => {
       log.committed(judged, { currentTerm: judged.entry.term, nowMs: at * 10 })
@@ -36,14 +36,14 @@ describe('CommittedLog', () => {
 })
 
 describe('Invariants', () => {
-  it('lets nobody lead a term twice (H118)', () => {
+  it('Invariants flags a node that becomes leader twice in the same term (H118)', () => {
     const { invariants } = new Lab('a', 'b', 'c')
     invariants.leads('a', 1)
     invariants.leads('a', 1)
     expect(invariants.violation).toMatch(/a leads term 1 for the second time/)
   })
 
-  it('allows one leader a term, also after a later term has had one', () => {
+  it('Invariants allows only one leader per term, in whatever order terms are reported', () => {
     const { invariants } = new Lab('a', 'b', 'c')
     invariants.leads('b', 2)
     invariants.leads('a', 1)
@@ -53,7 +53,7 @@ describe('Invariants', () => {
     expect(invariants.violation).toMatch(/b and c both lead term 2/)
   })
 
-  it('wants the votes of a leader durable on a quorum, by themselves or below a later term (H4)', async () => {
+  it("Invariants requires a leader's votes to be durable on a quorum, directly or through a later term (H4)", async () => {
     const lab = new Lab('a', 'b', 'c')
     const members = ['a', 'b', 'c'].map((id) => ({ id, address: id, suffrage: 'voter' as const }))
     const configuration: Configuration = { members, votersOutgoing: [] }
@@ -76,7 +76,7 @@ describe('Invariants', () => {
     expect(third.invariants.violation).toBeNull()
   })
 
-  it('wants a committed entry durable on a quorum at first sight (H27)', async () => {
+  it('Invariants requires an entry to be durable on a quorum when it is first seen as committed (H27)', async () => {
     const lab = new Lab('a', 'b', 'c')
     await lab.write('a', entry(1, 1))
     await lab.write('b', entry(1, 1))
@@ -86,7 +86,7 @@ describe('Invariants', () => {
     expect(lab.invariants.violation).toMatch(/entry 2 of term 1 is committed, but durable on 0 of 3/)
   })
 
-  it('wants an entry durable on a node before that node applies it', async () => {
+  it('Invariants requires an entry to be durable on a node before that node applies it', async () => {
     const lab = new Lab('a', 'b', 'c')
     await lab.write('a', entry(1, 1))
     await lab.write('b', entry(1, 1))
@@ -97,7 +97,7 @@ describe('Invariants', () => {
     expect(lab.invariants.violation).toMatch(/c: applied entry 1 of term 1 before it was durable there/)
   })
 
-  it('wants each committed command applied once, in order, none left out, with one result', async () => {
+  it('Invariants requires committed commands to be applied exactly once, in order, with equal results', async () => {
     const apply = async (steps: readonly [last: number, index: number, term: number][]): Promise<string | null> => {
       const lab = new Lab('a')
       await lab.write('a', entry(1, 1), entry(2, 1), entry(3, 1))
@@ -129,7 +129,7 @@ describe('Invariants', () => {
     expect(invariants.violation).toMatch(/at 1 gave another result on c than on a/)
   })
 
-  it('keeps the first violation', () => {
+  it('Invariants keeps only the first violation', () => {
     const { invariants } = new Lab('a')
     invariants.fail('liveness', 'one')
     invariants.fail('stop', 'two')
@@ -151,7 +151,7 @@ describe('History', () => {
     return { index, term, result }
   }
 
-  it('accepts calls that told the truth', async () => {
+  it('History accepts calls whose outcomes match the log', async () => {
     const lab = await committed()
     lab.history.proposed(lab.call(one), [placed(1)], 1)
     lab.history.failed(lab.call(two), new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }), 2)
@@ -160,7 +160,7 @@ describe('History', () => {
     expect(lab.invariants.violation).toBeNull()
   })
 
-  it('refuses a rejected command that is in the log (H36)', async () => {
+  it('History flags a rejected command that is in the log (H36)', async () => {
     const lab = await committed()
     lab.history.proposed(lab.call(one), [placed(1)], 1)
     lab.history.failed(lab.call(two), new RaftError('RAFT_NO_LEADER', 'none'), 2)
@@ -168,7 +168,7 @@ describe('History', () => {
     expect(lab.invariants.violation).toMatch(/1 times in the committed log, where its calls allow 0 to 0/)
   })
 
-  it('refuses a command that stands twice in the log (H37)', async () => {
+  it('History flags a command that appears twice in the log (H37)', async () => {
     const lab = new Lab('a')
     await lab.write('a', entry(1, 1, 5), entry(2, 1, 5))
     lab.commit(...logOf(entry(1, 1, 5), entry(2, 1, 5)))
@@ -177,14 +177,14 @@ describe('History', () => {
     expect(lab.invariants.violation).toMatch(/2 times in the committed log, where its calls allow 0 to 1/)
   })
 
-  it('refuses a command that nobody proposed', async () => {
+  it('History flags a committed command that was never proposed', async () => {
     const lab = await committed()
     lab.history.proposed(lab.call(one), [placed(1)], 1)
     lab.history.checkOutcomes()
     expect(lab.invariants.violation).toMatch(/nobody proposed it/)
   })
 
-  it('refuses an answer for another entry than the one in the log (H35)', async () => {
+  it('History flags a proposal that resolved with the index of a different entry (H35)', async () => {
     const lab = await committed()
     lab.history.proposed(lab.call(one), [placed(2)], 1)
     lab.history.failed(lab.call(two), new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }), 2)
@@ -192,20 +192,20 @@ describe('History', () => {
     expect(lab.invariants.violation).toMatch(/resolved at 2 of term 1, where the log holds something else/)
   })
 
-  it('refuses a result that the state machines did not give', async () => {
+  it('History flags a result that the state machines did not produce', async () => {
     const lab = await committed()
     lab.history.proposed(lab.call(one), [placed(1, 99)], 1)
     expect(lab.invariants.violation).toMatch(/its result at 1/)
   })
 
-  it('refuses a proposal that takes effect before what was known when it began', async () => {
+  it('History flags a proposal ordered before an entry that was already acknowledged when it began', async () => {
     const lab = await committed()
     lab.history.proposed(lab.call(two), [placed(2)], 1)
     lab.history.proposed(lab.call(one), [placed(1)], 2)
     expect(lab.invariants.violation).toMatch(/stands at 1, but 2 was known before it began/)
   })
 
-  it('refuses a linearizable read of less than was known when it began, but not a local one', async () => {
+  it('History flags a stale linearizable read, but not a stale local read', async () => {
     const lab = await committed()
     lab.history.proposed(lab.call(two), [placed(2)], 1)
     lab.history.read(lab.call(), { index: 1, value: 0, isLinearizable: false }, 2)
@@ -215,7 +215,7 @@ describe('History', () => {
     expect(lab.invariants.violation).toMatch(/stale: it read 1, but 2 was known/)
   })
 
-  it('refuses calls on one node that take effect out of order, unless one failed between them', async () => {
+  it('History flags calls on one node that take effect out of order, unless a call failed between them', async () => {
     const inOrder = async (failsBetween: boolean): Promise<string | null> => {
       const lab = await committed()
       const first = lab.call(two)
@@ -230,7 +230,7 @@ describe('History', () => {
     expect(await inOrder(false)).toMatch(/stands at 1, before an earlier call of its node at 2/)
   })
 
-  it('refuses a call that never settles, an error that is no RaftError, and one that may not happen', async () => {
+  it('History flags a call that never settles, an error that is not a RaftError, and RAFT_INVARIANT', async () => {
     const open = await committed()
     open.call()
     open.history.checkOutcomes()
@@ -243,7 +243,7 @@ describe('History', () => {
     expect(damning.invariants.violation).toMatch(/RAFT_INVARIANT: broken/)
   })
 
-  it('calls what a dead process left open unknown, for ever', async () => {
+  it('History permanently marks the pending calls of a crashed process as unknown', async () => {
     const lab = await committed()
     const record = lab.call(one)
     lab.history.abandon('a', 1, 5)

@@ -21,11 +21,11 @@ function applyOne(isDead: boolean): string | null {
 }
 
 describe('JudgedMachine', () => {
-  it('judges what a process applies', () => {
+  it('JudgedMachine reports each applied entry to the invariant checker', () => {
     expect(applyOne(false)).toMatch(/applied entry 1 of term 1, which is not committed/)
   })
 
-  it('leaves alone what a process still applies in the turn in which it died', () => {
+  it('JudgedMachine ignores entries applied in the event loop turn in which the process died', () => {
     expect(applyOne(true)).toBeNull()
   })
 })

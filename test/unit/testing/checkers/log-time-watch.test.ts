@@ -18,16 +18,16 @@ function verdictOn(...entries: readonly (readonly [now: number, timestamp: numbe
 }
 
 describe('LogTimeWatch', () => {
-  it('keeps silent while log time passes with the clock, a tenth faster or slower', () => {
+  it('LogTimeWatch accepts log time that advances within 10 % of the clock', () => {
     expect(verdictOn([10, HOUR], [1_010, HOUR + 1_000], [2_010, HOUR + 2_100], [12_010, HOUR + 11_000])).toBeNull()
   })
 
-  it('speaks up when log time jumps, and when it stands still', () => {
+  it('LogTimeWatch flags log time that jumps or stalls', () => {
     expect(verdictOn([10, 0], [20, HOUR])).toMatch(/in 10 ms of its clock log time went on by 3600000 ms/)
     expect(verdictOn([10, HOUR], [1_010, HOUR])).toMatch(/in 1000 ms of its clock log time went on by 0 ms/)
   })
 
-  it('lets a leader jump to its wall clock that has led for five minutes', () => {
+  it('LogTimeWatch lets a leader jump to its wall clock after five minutes in office', () => {
     expect(verdictOn([10, 0], [299_999, HOUR])).not.toBeNull()
     expect(verdictOn([10, 0], [300_000, HOUR])).toBeNull()
   })

@@ -10,13 +10,13 @@ function verdictOn(matchIndex: number, deadline: number, ...sent: readonly objec
   return new CommitBroadcastChecker().observe(state, { deadline, messages } as unknown as Output)
 }
 
-describe('NewsWatch', () => {
-  it('accuses a leader that leaves a peer with its whole log to the next heartbeat', () => {
+describe('CommitBroadcastChecker', () => {
+  it('CommitBroadcastChecker flags a leader that makes a caught-up peer wait a heartbeat for the commit index', () => {
     expect(verdictOn(5, 130)).toMatch('b holds its whole log, and is not told that 5 is committed')
     expect(verdictOn(5, 130, { type: 'heartbeat', prevLogIndex: 4, leaderCommit: 5 })).not.toBe(null)
   })
 
-  it('is silent if the peer is told, will be in a millisecond, or lacks entries', () => {
+  it('CommitBroadcastChecker passes if the commit index is sent, is due within 1 ms, or the peer is behind', () => {
     expect(verdictOn(5, 130, { type: 'heartbeat', prevLogIndex: 5, leaderCommit: 5 })).toBe(null)
     expect(verdictOn(5, 130, { type: 'appendRange', last: 5, leaderCommit: 5 })).toBe(null)
     expect(verdictOn(5, 101)).toBe(null)

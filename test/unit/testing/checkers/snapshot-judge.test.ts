@@ -41,8 +41,8 @@ const store = (invariants: Invariants, meta: Partial<SnapshotMeta> = {}, content
 const ask = (invariants: Invariants, lastApplied: number, index: number, term = 1) =>
   invariants.snapshots.asks('a', lastApplied, { index, term, signal: new AbortController().signal })
 
-describe('a snapshot that is asked for', () => {
-  it('is fine at what is applied, and behind entries that are no commands', () => {
+describe('snapshot requests', () => {
+  it('SnapshotChecker accepts a snapshot request at lastApplied, or past entries that are not commands', () => {
     const commands = ofCommands()
     ask(commands, 2, 2)
     const others = judged()
@@ -55,7 +55,7 @@ describe('a snapshot that is asked for', () => {
     ['of a command that is not applied', 1, 2, 1, /a snapshot of 2 was asked before 2 was applied/],
     ['of another term', 2, 2, 2, /a snapshot of 2 in term 2 was asked, which is not committed/],
     ['of what is not committed', 3, 4, 1, /a snapshot of 4 in term 1 was asked, which is not committed/],
-  ])('%s is in the wrong place', (_, lastApplied, index, term, problem) => {
+  ])('SnapshotChecker flags a snapshot request %s', (_, lastApplied, index, term, problem) => {
     const invariants = ofCommands()
     ask(invariants, lastApplied, index, term)
     expect(invariants.violatedCheck).toBe('snapshot-place')
@@ -63,8 +63,8 @@ describe('a snapshot that is asked for', () => {
   })
 })
 
-describe('a snapshot that is durable', () => {
-  it('is fine when it says what the log says, on each node with the same content', () => {
+describe('durable snapshots', () => {
+  it('SnapshotChecker accepts snapshots that match the log and have the same content on every node', () => {
     const invariants = judged()
     for (const id of ['a', 'b']) store(invariants, {}, 1, id)
     for (const id of ['a', 'c']) invariants.snapshots.isState(id, 2, new Uint8Array(32).fill(1))
@@ -83,14 +83,14 @@ describe('a snapshot that is durable', () => {
     ['says another log time', { lastIncludedTimestamp: 21 }, /says log time 21, the log 20/],
     ['has a later configuration', { configurationIndex: 3 }, /has the configuration of 3, in force was that of 1/],
     ['has other members', { configuration: configuration('a b') }, /another configuration than the entry at 1/],
-  ])('is in the wrong place when it %s', (_, meta, problem) => {
+  ])('SnapshotChecker flags a stored snapshot that %s', (_, meta, problem) => {
     const invariants = judged()
     store(invariants, meta)
     expect(invariants.violatedCheck).toBe('snapshot-place')
     expect(invariants.violation).toMatch(problem)
   })
 
-  it('has one content on all nodes, as stored, and as state machines gave and were given it', () => {
+  it('SnapshotChecker flags different content for one index, whether stored, produced or restored', () => {
     const twice = judged()
     store(twice)
     store(twice, {}, 2, 'b')
@@ -104,20 +104,20 @@ describe('a snapshot that is durable', () => {
   })
 })
 
-describe('a log that forgets', () => {
+describe('log compaction', () => {
   const forget = (index: number, snapshotIndex: number, trailingEntries: number) => {
     const { invariants } = new Lab('a')
     invariants.snapshots.forgets('a', index, { snapshotIndex, trailingEntries })
     return { check: invariants.violatedCheck, problem: invariants.violation }
   }
 
-  it('may forget what a durable snapshot holds, but for the trailing entries', () => {
+  it('a log may compact what a durable snapshot covers, except for the trailing entries', () => {
     expect(forget(7, 10, 3).check).toBeNull()
     expect(forget(10, 10, 0).check).toBeNull()
     expect(forget(0, 2, 5).check).toBeNull()
   })
 
-  it('keeps the trailing entries for others', () => {
+  it('SnapshotChecker flags compaction of the trailing entries', () => {
     expect(forget(8, 10, 3)).toMatchObject({ check: 'kept-for-others', problem: expect.stringMatching(/3 entries/) })
   })
 
@@ -125,21 +125,24 @@ describe('a log that forgets', () => {
     ['follower', 1, null],
     ['follower', 0, 'log-is-bounded'],
     ['leader', 0, null],
-  ])('of a %s may begin after %d where two entries fit its limit of bytes: %s (H86)', (role, baseIndex, check) => {
-    const invariants = ofCommands()
-    const state = { role, installing: null, snapshotIndex: 3, compactableIndex: 1, log: { baseIndex } }
-    invariants.snapshots.keeps('a', state as CoreState, 2 * entry(1, 1).data.length)
-    expect(invariants.violatedCheck).toBe(check)
-  })
+  ])(
+    'with a two-entry byte limit, a %s whose log begins after %d gets the violation %s (H86)',
+    (role, baseIndex, check) => {
+      const invariants = ofCommands()
+      const state = { role, installing: null, snapshotIndex: 3, compactableIndex: 1, log: { baseIndex } }
+      invariants.snapshots.keeps('a', state as CoreState, 2 * entry(1, 1).data.length)
+      expect(invariants.violatedCheck).toBe(check)
+    },
+  )
 
-  it('keeps what no durable snapshot holds (H53)', () => {
+  it('SnapshotChecker flags compaction beyond the durable snapshot (H53)', () => {
     const problem = expect.stringMatching(/forgets up to 11, and the durable snapshot ends at 10/)
     expect(forget(11, 10, 0)).toMatchObject({ check: 'snapshot-is-durable', problem })
     expect(forget(1, 0, 0)).toMatchObject({ problem: expect.stringMatching(/no snapshot is durable/) })
   })
 })
 
-describe('the places in the state of a core', () => {
+describe('index order in the core state', () => {
   const observe = (places: readonly number[], durable: number) => {
     const [baseIndex, snapshotIndex, lastApplied, commitIndex, lastIndex] = places
     const state = { log: { baseIndex, lastIndex }, snapshotIndex, lastApplied, commitIndex } as unknown as CoreState
@@ -148,16 +151,19 @@ describe('the places in the state of a core', () => {
     return invariants.violatedCheck
   }
 
-  it('are in order: base, snapshot, applied, commit, last', () => {
+  it('SnapshotChecker accepts baseIndex <= snapshotIndex <= lastApplied <= commitIndex <= lastIndex', () => {
     expect(observe([1, 2, 3, 4, 5], 2)).toBeNull()
     expect(observe([3, 3, 3, 3, 3], 4)).toBeNull()
   })
 
-  it.each([[[3, 2, 3, 4, 5]], [[1, 4, 3, 4, 5]], [[1, 2, 5, 4, 5]], [[1, 2, 3, 6, 5]]])('are not %j', (places) => {
-    expect(observe(places, 9)).toBe('snapshot-place')
-  })
+  it.each([[[3, 2, 3, 4, 5]], [[1, 4, 3, 4, 5]], [[1, 2, 5, 4, 5]], [[1, 2, 3, 6, 5]]])(
+    'SnapshotChecker flags the out-of-order base, snapshot, applied, commit and last indexes %j',
+    (places) => {
+      expect(observe(places, 9)).toBe('snapshot-place')
+    },
+  )
 
-  it('hold no snapshot that is not durable (H53)', () => {
+  it('SnapshotChecker flags a snapshotIndex beyond the durable snapshot (H53)', () => {
     expect(observe([1, 2, 3, 4, 5], 1)).toBe('snapshot-is-durable')
   })
 })

@@ -21,7 +21,7 @@ describe('ForwardWatch', () => {
   }
   const refused: ProposeResponse = { ...accepted, refusal: 'notLeader' }
 
-  it('complains of a refusal only if that very forward was accepted', () => {
+  it('ForwardWatch flags a rejection only if the same forwarded proposal was accepted before', () => {
     const watch = new ForwardWatch()
     expect([watch.onSend('b', accepted), watch.onSend('b', accepted), watch.onSend('c', refused)]).toEqual([
       null,
@@ -41,24 +41,27 @@ describe('SessionWatch', () => {
     { term: 3, addedAt: 7, problem: null },
     { term: 2, addedAt: 7, problem: 'an appendEntriesResponse of term 2 counted in term 3' },
     { term: 3, addedAt: 0, problem: 'an appendEntriesResponse of session 0, and b is in session 7 counted' },
-  ])('lets an answer of term $term and session $addedAt count: $problem', ({ problem, ...answer }) => {
-    const watch = new SessionWatch()
-    watch.observe(leader(0), null)
-    expect(watch.observe(leader(5), from('b', appendResponse({ index: 5, ...answer })))).toBe(problem)
-  })
+  ])(
+    'SessionWatch reports $problem when a response of term $term and session $addedAt is counted',
+    ({ problem, ...answer }) => {
+      const watch = new SessionWatch()
+      watch.observe(leader(0), null)
+      expect(watch.observe(leader(5), from('b', appendResponse({ index: 5, ...answer })))).toBe(problem)
+    },
+  )
 })
 
-describe('ToldWatch', () => {
+describe('LeaderClaims', () => {
   const follower = (currentTerm: number, votedFor: string | null) => ({ currentTerm, votedFor }) as CoreView
 
-  it('complains of a vote in a term whose leader was heard, and of none in the next', () => {
+  it('LeaderClaims flags a vote in a term whose leader is already known, but not one in the next term', () => {
     const watch = new LeaderClaims()
     watch.observe(follower(2, null), from('b', heartbeat({ term: 2 })))
     expect(watch.observe(follower(2, 'c'), from('c', requestVote({ term: 2 })))).toMatch(/voted for c in term 2/)
     expect(watch.observe(follower(3, 'd'), from('d', requestVote({ term: 3 })))).toBeNull()
   })
 
-  it('knows which logs lack what the leader of the present term called committed', () => {
+  it('LeaderClaims.isAheadOf detects logs that lack what the current leader reported as committed', () => {
     const watch = new LeaderClaims()
     watch.observe(follower(2, 'b'), from('b', heartbeat({ term: 2, leaderCommit: 5, echoMs: 0 })))
     watch.observe(follower(2, 'b'), from('c', heartbeat({ term: 1, leaderCommit: 9 })))

@@ -7,7 +7,7 @@ import type { VirtualDisk } from '../../../../src/testing/disk/virtual-disk.js'
 import { NodeObserver } from '../../../../src/testing/checkers/node-observer.js'
 import { coreState, entry, Lab } from '../lab.js'
 
-describe('Witness', () => {
+describe('NodeObserver', () => {
   const sent = async (message: Parameters<NodeObserver['onSend']>[1], to = 'b'): Promise<string | null> => {
     const lab = new Lab('a', 'b', 'c')
     await lab.write('a', entry(1, 1))
@@ -16,13 +16,13 @@ describe('Witness', () => {
   }
   const answer = { type: 'appendEntriesResponse', addedAt: 0, outcome: 'success', hintIndex: 0, hintTerm: 0 } as const
 
-  it('lets no message of a term leave before the term is durable (H1)', async () => {
+  it('NodeObserver flags a message sent before its term is durable (H1)', async () => {
     expect(await sent({ type: 'requestVoteResponse', term: 1, voteGranted: false })).toBeNull()
     expect(await sent({ type: 'requestVoteResponse', term: 2, voteGranted: false })).toMatch(/of term 2 while term 1/)
     expect(await sent({ type: 'preVote', term: 2, round: 1, lastLogIndex: 1, lastLogTerm: 1 })).toBeNull()
   })
 
-  it('lets no vote leave that is not the durable one (H1, H111)', async () => {
+  it('NodeObserver flags a granted vote that differs from the durable vote (H1, H111)', async () => {
     expect(await sent({ type: 'requestVoteResponse', term: 1, voteGranted: true }, 'a')).toBeNull()
     expect(await sent({ type: 'requestVoteResponse', term: 1, voteGranted: true }, 'b')).toMatch(/for b, but .* is a/)
     expect(
@@ -30,12 +30,12 @@ describe('Witness', () => {
     ).toBeNull()
   })
 
-  it('lets no acknowledgement leave for what is not durable (H26)', async () => {
+  it('NodeObserver flags an acknowledgement of an entry that is not durable (H26)', async () => {
     expect(await sent({ ...answer, term: 1, index: 1 })).toBeNull()
     expect(await sent({ ...answer, term: 1, index: 2 })).toMatch(/acknowledged entry 2, but only 1 is durable/)
   })
 
-  it('takes the entry of an earlier leader for no proof that the one acknowledged is durable (H26)', async () => {
+  it('NodeObserver flags an acknowledgement if the durable entry at that index is from an earlier term (H26)', async () => {
     const lab = new Lab('a', 'b', 'c')
     const disk = lab.disks.get('a') as VirtualDisk
     await lab.write('a', entry(1, 1), entry(2, 1), entry(3, 1))
@@ -53,7 +53,7 @@ describe('Witness', () => {
     expect(lab.invariants.violation).toBe('a: it acknowledged entry 2 of term 2, where one of term 1 is durable (H26)')
   })
 
-  it('lets no leader replace an entry of its own log', async () => {
+  it('NodeObserver flags a leader that overwrites an entry of its own log', async () => {
     const replaced = async (role: string, currentTerm = 2): Promise<string | null> => {
       const lab = new Lab('a')
       await lab.vote('a', { currentTerm: 2, votedFor: 'a' }, [entry(1, 1), entry(2, 2)])
@@ -69,7 +69,7 @@ describe('Witness', () => {
     expect(await replaced('leader', 3)).not.toMatch(/own entry/)
   })
 
-  it('lets no core take for durable what its disk does not hold, or holds of another term (H26)', async () => {
+  it('NodeObserver flags a persistedIndex whose entry is missing on disk or has another term (H26)', async () => {
     const taken = async (persistedIndex: number, byCore: LogEntry): Promise<string | null> => {
       const lab = new Lab('a')
       await lab.write('a', entry(1, 1))
@@ -91,7 +91,7 @@ describe('Witness', () => {
     expect(await taken(1, entry(1, 2))).toMatch(/takes for durable entry 1 of term 2, where one of term 1 is/)
   })
 
-  it('lets no leader count what is not durable there, unless its peer knows a later term (H24)', async () => {
+  it('Invariants flags a matchIndex that is not durable on the peer, unless the peer has a later term (H24)', async () => {
     const counted = async (peerTerm: number, matchIndex: number): Promise<string | null> => {
       const lab = new Lab('a', 'b')
       await lab.write('a', entry(1, 1), entry(2, 1))
@@ -106,7 +106,7 @@ describe('Witness', () => {
     expect(await counted(2, 2)).toBeNull()
   })
 
-  it('lets nobody hold committed what is not in its log', async () => {
+  it("NodeObserver flags a commitIndex beyond the end of the node's log", async () => {
     const lab = new Lab('a')
     await lab.write('a', entry(1, 1))
     const witness = new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
@@ -116,7 +116,7 @@ describe('Witness', () => {
     expect(lab.invariants.violation).toBe('a: it holds 2 committed, but its log ends at 1')
   })
 
-  it('lets no candidate claim what is not durable, unless a leader of its term has replaced the log (H1)', async () => {
+  it('NodeObserver flags a RequestVote that claims non-durable entries, unless a leader replaced the log (H1)', async () => {
     const asked = async (lastTerm: number): Promise<string | null> => {
       const lab = new Lab('a', 'b', 'c')
       const disk = lab.disks.get('a') as VirtualDisk
@@ -137,7 +137,7 @@ describe('Witness', () => {
     expect(await asked(2)).toBeNull()
   })
 
-  it('lets one vote a term leave, whatever crashes lie between (H2)', () => {
+  it('Invariants allows each node only one vote per term, even across crashes (H2)', () => {
     const { invariants } = new Lab('a')
     invariants.votes('a', 3, 'b')
     invariants.votes('a', 3, 'b')
@@ -147,7 +147,7 @@ describe('Witness', () => {
     expect(invariants.violation).toMatch(/a voted for b and for c in term 3/)
   })
 
-  it('lets nothing leave after the event in which the disk failed', () => {
+  it('NodeObserver flags any message sent after the event in which the disk failed', () => {
     const lab = new Lab('a')
     const witness = new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
     lab.invariants.eventNumber = 7

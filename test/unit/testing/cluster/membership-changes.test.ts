@@ -74,7 +74,7 @@ class Stage {
   }
 }
 
-describe('a change that resolves', () => {
+describe('a membership change that resolves', () => {
   it.each<[ChangeFault, string]>([
     [{ type: 'add', node: 'd' }, 'a b d'],
     [{ type: 'add', node: 'd', suffrage: 'learner' }, 'a b d?'],
@@ -82,7 +82,7 @@ describe('a change that resolves', () => {
     [{ type: 'demote', node: 'b' }, 'a b?'],
     [{ type: 'remove', node: 'b' }, 'a'],
     [{ type: 'members', voters: ['a', 'd'], learners: ['b'] }, 'a b? d'],
-  ])('is fine when it is committed and is what was asked for: %j', async (fault, result) => {
+  ])('MembershipChanges accepts a result that is committed and matches the request %j', async (fault, result) => {
     const stage = new Stage('a b', result)
     expect(stage.changes.wereAsked).toBe(false)
     stage.ask(fault)
@@ -101,7 +101,7 @@ describe('a change that resolves', () => {
     ['has a learner promoted', { type: 'promote', node: 'b' }, 'a b?', /is not what was asked for/],
     ['has a voter demoted', { type: 'demote', node: 'b' }, 'a b', /is not what was asked for/],
     ['has somebody else too', { type: 'members', voters: ['a'] }, 'a b', /is not what was asked for/],
-  ])('may not resolve with one that %s', async (_, fault, result, problem) => {
+  ])('MembershipChanges flags a resulting configuration that %s', async (_, fault, result, problem) => {
     const stage = new Stage('a b', 'a b d / a b', 'a b?')
     stage.ask(fault)
     await stage.answer(configuration(result))
@@ -110,8 +110,8 @@ describe('a change that resolves', () => {
   })
 })
 
-describe('a change that rejects', () => {
-  it('is fine where the wish could not be granted', async () => {
+describe('a membership change that rejects', () => {
+  it('MembershipChanges accepts a rejection with RAFT_INVALID_CONFIGURATION', async () => {
     const stage = new Stage('a b')
     stage.ask({ type: 'remove', node: 'b' })
     await stage.answer(new RaftError('RAFT_INVALID_CONFIGURATION', 'no'))
@@ -120,7 +120,7 @@ describe('a change that rejects', () => {
   })
 
   it.each([new RaftError('RAFT_INVARIANT', 'broken'), new TypeError('undefined is not a function')])(
-    'may not say that the node is broken: %s',
+    'MembershipChanges flags a rejection that indicates an internal error: %s',
     async (error) => {
       const stage = new Stage('a b')
       stage.ask({ type: 'remove', node: 'b' })
@@ -130,8 +130,8 @@ describe('a change that rejects', () => {
   )
 })
 
-describe('a change that takes long', () => {
-  it('settles within its deadline, or 20 election timeouts', async () => {
+describe('a slow membership change', () => {
+  it('a membership change must settle within its timeoutMs, or 20 election timeouts by default', async () => {
     for (const { deadline, passes } of [
       { deadline: {}, passes: 2_000 },
       { deadline: { timeoutMs: 300 }, passes: 300 },
@@ -145,7 +145,7 @@ describe('a change that takes long', () => {
     }
   })
 
-  it('may be late where nobody hears of it: its process failed, was paused or lives again', async () => {
+  it('a membership change may settle late if its process failed, was paused or restarted', async () => {
     const harms: ((stage: Stage) => void)[] = [
       ({ process }) => (process.state = 'failed'),
       ({ process }) => (process.current = null),
@@ -162,7 +162,7 @@ describe('a change that takes long', () => {
     }
   })
 
-  it('is called off at the end, and must settle then', async () => {
+  it('a pending membership change is aborted at the end of the run, and must then settle', async () => {
     const stage = new Stage('a b')
     stage.ask({ type: 'demote', node: 'b' })
     const { signal } = stage.asked[0]!
@@ -174,7 +174,7 @@ describe('a change that takes long', () => {
   })
 })
 
-it('asks nobody who is down or paused', () => {
+it('MembershipChanges sends no request to a process that is down or paused', () => {
   const stage = new Stage('a b')
   const { process } = stage
   Object.assign(process, { isPaused: true })

@@ -56,7 +56,7 @@ class Stage {
 }
 
 describe('currentMembers', () => {
-  it('is what the leader counts by, then the newest that is committed, then nobody', () => {
+  it("currentMembers returns the leader's configuration, else the newest committed one, else no members", () => {
     const stage = new Stage(heldAt(2, 'a b c'), 'a', 'b', 'c').holds('a', heldAt(5, 'a b'))
     const ids = () => currentMembers(stage.cluster).members.map(({ id }) => id)
     expect(ids()).toEqual(['a', 'b', 'c'])
@@ -69,18 +69,18 @@ describe('currentMembers', () => {
 })
 
 describe('isMember', () => {
-  it('is who stands in what is committed and in what the leader counts by', () => {
+  it("isMember requires a node to be in both the committed configuration and the leader's", () => {
     const stage = new Stage(heldAt(2, 'a b c'), 'a', 'b', 'c', 'd').holds('a', heldAt(5, 'a b d'))
     stage.leaderId = 'a'
     expect(['a', 'b', 'c', 'd', 'x'].filter((id) => isMember(stage.cluster, id))).toEqual(['a', 'b'])
   })
 
-  it('is who is listed as long as nothing is committed', () => {
+  it('isMember uses the bootstrap list while nothing is committed', () => {
     const stage = new Stage(null, 'a', 'b', 'c', 'd')
     expect(['a', 'd'].filter((id) => isMember(stage.cluster, id))).toEqual(['a'])
   })
 
-  it('is nobody whose disk was wiped, with the store that the members know', () => {
+  it('isMember is false for a node that lost the store recorded in the configuration', () => {
     const stage = new Stage(heldAt(2, 'a b'), 'a', 'b')
     const [, b] = stage.newest!.configuration.members
     Object.assign(b!, { storeId: 'lost' })
@@ -91,19 +91,19 @@ describe('isMember', () => {
 })
 
 describe('canGoOn', () => {
-  it('needs everybody who is listed until the cluster is founded', () => {
+  it('canGoOn requires every initial member until the cluster is bootstrapped', () => {
     for (const newest of [null, heldAt(1, 'a')]) {
       const { cluster } = new Stage(newest, 'a', 'b', 'c')
       expect([canGoOn(cluster, ['a', 'b', 'c']), canGoOn(cluster, ['a', 'b'])]).toEqual([true, false])
     }
   })
 
-  it('needs a quorum of what is committed', () => {
+  it('canGoOn requires a quorum of the committed configuration', () => {
     const { cluster } = new Stage(heldAt(3, 'a b c'), 'a', 'b', 'c')
     expect([canGoOn(cluster, ['a', 'b']), canGoOn(cluster, ['a'])]).toEqual([true, false])
   })
 
-  it('needs one of each later configuration too that one of the nodes holds, and of no other', () => {
+  it('canGoOn also requires a quorum of any later configuration that one of the given nodes holds', () => {
     const stage = new Stage(heldAt(3, 'a b c'), 'a', 'b', 'c', 'd', 'e')
     stage.holds('c', heldAt(7, 'c d e'))
     // Whoever of them leads counts by a, b and c.
@@ -112,7 +112,7 @@ describe('canGoOn', () => {
     expect(canGoOn(stage.cluster, ['b', 'c', 'd'])).toBe(true)
   })
 
-  it('looks for it on the disk of a node that is down, and takes the last one there', () => {
+  it('canGoOn uses the last configuration on the disk of a node that is down', () => {
     const stage = new Stage(heldAt(3, 'a b c'), 'a', 'b', 'c', 'd', 'e')
     const on = ({ index, configuration }: HeldConfiguration): LogEntry => {
       return { index, term: 1, type: 'configuration', timestamp: 0, data: encodeConfiguration(configuration) }
@@ -123,7 +123,7 @@ describe('canGoOn', () => {
   })
 })
 
-it('whileUnchanged asks again when a configuration or the leader is another one, and not before', () => {
+it('whileUnchanged recomputes only when the configuration or the leader changes', () => {
   const stage = new Stage(heldAt(2, 'a b'), 'a', 'b')
   const { cluster } = stage
   let asked = 0

@@ -34,7 +34,7 @@ async function wiped(): Promise<VirtualDisk> {
 }
 
 describe('hasLostStore', () => {
-  it('is true of a wiped disk for who names the store that is gone, and for nobody else', async () => {
+  it('hasLostStore is true for a wiped disk only if the configuration names the lost store', async () => {
     const disk = await wiped()
     expect([disk.wasWiped, disk.identity?.storeId]).toEqual([true, 'new'])
     expect(hasLostStore(knowing('old'), 'b', disk)).toBe(true)
@@ -44,7 +44,7 @@ describe('hasLostStore', () => {
     expect(hasLostStore(undefined, 'b', disk)).toBe(false)
   })
 
-  it('is false of a disk that was never wiped', async () => {
+  it('hasLostStore is false for a disk that was never wiped', async () => {
     expect(hasLostStore(knowing('other'), 'b', await use(new Lab('b'), 'old'))).toBe(false)
   })
 })
@@ -77,21 +77,21 @@ describe('judgeHello', () => {
   }
   const refusal = new RaftError('RAFT_IDENTITY', 'another store')
 
-  it('is content when a wiped node is refused by who knows its old store, and counts that', async () => {
+  it('judgeHello accepts, and counts, the refusal of a wiped node by a peer that knows its old store', async () => {
     expect(await judge(knowing('old'), { error: refusal })).toBeNull()
     expect(coverage.toRecord()).toEqual({ 'point.wipedRefused': 1 })
   })
 
-  it('is content when it is heard by who knows the new one, or when a leader has added it again', async () => {
+  it('judgeHello lets a wiped node connect if the peer knows its new store or a leader re-added it', async () => {
     expect(await judge(knowing('new'), {})).toBeNull()
     expect(await judge(knowing('old'), { nonce: 'n' })).toBeNull()
   })
 
-  it('complains when a wiped node is let in (H112)', async () => {
+  it('judgeHello flags a peer that admits a wiped node (H112)', async () => {
     expect(await judge(knowing('old'), {})).toMatch(/a let b in, whose disk was wiped/)
   })
 
-  it('complains of a refusal without a reason, and of one for another reason', async () => {
+  it('judgeHello flags an unjustified refusal, and a refusal with the wrong error', async () => {
     expect(await judge(knowing('new'), { error: refusal })).toMatch(/a refused the hello of b/)
     expect(await judge(knowing('old'), { error: new Error('odd') })).toMatch(/a refused the hello of b: Error: odd/)
   })

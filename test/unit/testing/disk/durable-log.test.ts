@@ -15,7 +15,7 @@ function logOf(...terms: readonly number[]): DurableLog {
 }
 
 describe('DurableLog', () => {
-  it('forgets up to an index whose term stays known, and at most up to the last one', () => {
+  it('DurableLog.compact keeps the term of the last compacted entry, and stops at the last index', () => {
     const log = logOf(1, 1, 2, 2)
     log.compact(3)
     const runs = [{ first: 4, term: 2 }]
@@ -27,7 +27,7 @@ describe('DurableLog', () => {
     expect(log.restored()).toMatchObject({ firstIndex: 5, lastIndex: 4, previousTerm: 2, termRuns: [] })
   })
 
-  it('is replaced by the position of a reset, behind which entries follow in the same batch', () => {
+  it('resetTo replaces the DurableLog, and entries can follow in the same batch', () => {
     const log = logOf(1, 1)
     const batch = { resetTo: { index: 7, term: 3 }, entries: [entry(8, 3)] }
     expect(log.problemOf(batch, NOTHING)).toBeNull()
@@ -36,7 +36,7 @@ describe('DurableLog', () => {
     expect(log.restored()).toMatchObject({ firstIndex: 8, lastIndex: 8, previousTerm: 3, termRuns: runs })
   })
 
-  it('drops the suffix that is replaced, behind its base', () => {
+  it('DurableLog drops the replaced suffix of a compacted log', () => {
     const log = logOf(1, 1, 1, 1)
     log.compact(2)
     log.apply({ entries: [entry(4, 2)] })
@@ -46,7 +46,7 @@ describe('DurableLog', () => {
     ])
   })
 
-  it('knows what no batch may do: leave a gap, or write in front of where it begins', () => {
+  it('DurableLog.problemOf rejects a batch that leaves a gap or writes before the first index', () => {
     const log = logOf(1, 1, 1)
     log.compact(2)
     expect(log.problemOf({ entries: [entry(5, 1)] }, NOTHING)).toMatch(/leaves a gap behind 3/)

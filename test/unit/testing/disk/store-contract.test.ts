@@ -22,8 +22,8 @@ function contracted(): {
   return { store: new ContractedStore(inner, contract), inner, problems, world }
 }
 
-describe('a store under contract', () => {
-  it('says nothing of a node that keeps to it, and answers what the store answers', async () => {
+describe('ContractedStore', () => {
+  it("ContractedStore reports nothing for correct use, and returns the inner store's results", async () => {
     const { store, problems } = contracted()
     await store.open()
     await store.write({ hardState })
@@ -33,7 +33,7 @@ describe('a store under contract', () => {
     expect(problems).toEqual([])
   })
 
-  it('tells of a write after one that failed (H78), and hands its error on', async () => {
+  it('ContractedStore reports a write after a failed write (H78), and rethrows the error', async () => {
     const { store, inner, problems } = contracted()
     await store.open()
     inner.write = () => Promise.reject(new Error('EIO'))
@@ -43,7 +43,7 @@ describe('a store under contract', () => {
     expect(problems).toEqual(['write was called after a write had failed (H78)'])
   })
 
-  it('tells of calls after close, and of a close during a write', async () => {
+  it('ContractedStore reports calls after close, and a close during a write', async () => {
     const { store, problems, world } = contracted()
     await store.open()
     world.isWriting = true

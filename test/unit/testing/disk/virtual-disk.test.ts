@@ -47,7 +47,7 @@ class Lab {
 }
 
 describe('VirtualDisk', () => {
-  it('restores what was written: hard state, entries and the runs of their terms', async () => {
+  it('VirtualDisk restores the hard state, entries and term runs after a crash', async () => {
     const lab = new Lab()
     await lab.settle(
       lab.store.write({ hardState: { currentTerm: 2, votedFor: 'a' }, entries: [entry(1, 1), entry(2, 2)] }),
@@ -68,7 +68,7 @@ describe('VirtualDisk', () => {
     })
   })
 
-  it('drops the stored suffix in the write that replaces it', async () => {
+  it('VirtualDisk truncates the stored suffix in the write that replaces it', async () => {
     const lab = new Lab()
     await lab.settle(lab.store.write({ entries: [entry(1, 1), entry(2, 1), entry(3, 1)] }))
     await lab.settle(lab.store.write({ entries: [entry(2, 2)] }))
@@ -76,7 +76,7 @@ describe('VirtualDisk', () => {
     expect(await lab.settle(lab.store.read(1, 9, 100))).toEqual([entry(1, 1), entry(2, 2)])
   })
 
-  it('shows nothing of a write before it completes, and all of it afterwards', async () => {
+  it('a VirtualDisk write becomes visible only when it completes', async () => {
     const lab = new Lab()
     const seen: string[] = []
     void lab.store.write({ entries: [entry(1, 1)] }).then(() => seen.push('written'))
@@ -86,7 +86,7 @@ describe('VirtualDisk', () => {
     expect(lab.disk.lastIndex).toBe(1)
   })
 
-  it('loses the write under way at a crash, or keeps it whole, and tells nobody either way', async () => {
+  it('a crash loses an in-flight write or keeps it whole, and its promise never settles', async () => {
     const outcomes = new Set<number>()
     for (let seed = 1n; seed <= 20n; seed++) {
       const lab = new Lab(seed)
@@ -103,7 +103,7 @@ describe('VirtualDisk', () => {
     expect([...outcomes].sort()).toEqual([0, 2])
   })
 
-  it('does not complete a write of a dead process after its restart', async () => {
+  it("VirtualDisk does not complete a crashed process's write after the restart", async () => {
     const lab = new Lab(2n)
     void lab.store.write({ entries: [entry(1, 1)] })
     lab.crash()
@@ -113,7 +113,7 @@ describe('VirtualDisk', () => {
     expect(lab.misuses).toEqual([])
   })
 
-  it('rejects the write whose fsync fails, with RAFT_STORAGE, and calls a second write misuse (H78)', async () => {
+  it('a failed fsync rejects with RAFT_STORAGE, and a further write is reported as misuse (H78)', async () => {
     const lab = new Lab()
     lab.disk.failNextWrite()
     await expect(lab.settle(lab.store.write({ entries: [entry(1, 1)] }))).rejects.toMatchObject({
@@ -123,7 +123,7 @@ describe('VirtualDisk', () => {
     expect(lab.misuses).toEqual(['write was called after a write had failed (H78)'])
   })
 
-  it('completes nothing while it hangs, and works again after a crash (H87)', async () => {
+  it('a hung VirtualDisk completes no write, and works again after a crash (H87)', async () => {
     const lab = new Lab()
     const seen: string[] = []
     lab.disk.hang()
@@ -135,7 +135,7 @@ describe('VirtualDisk', () => {
     expect(lab.disk.hardState.currentTerm).toBe(1)
   })
 
-  it('keeps its own copy of what it was given (H96)', async () => {
+  it('VirtualDisk copies entry data on write and on read (H96)', async () => {
     const lab = new Lab()
     const given = entry(1, 1)
     const written = lab.store.write({ entries: [given] })
@@ -147,7 +147,7 @@ describe('VirtualDisk', () => {
     expect(lab.disk.entryAt(1)?.data).toEqual(Uint8Array.of(1))
   })
 
-  it('reads at least one entry, stops at maxBytes, and gives nothing beyond the end', async () => {
+  it('VirtualDisk reads at least one entry, stops at maxBytes, and returns nothing past the end', async () => {
     const lab = new Lab()
     await lab.settle(lab.store.write({ entries: [entry(1, 1), entry(2, 1), entry(3, 1)] }))
     expect(await lab.settle(lab.store.read(1, 3, 0))).toHaveLength(1)
@@ -165,7 +165,7 @@ describe('VirtualDisk', () => {
     ['a term that falls', { hardState: { currentTerm: 2, votedFor: null } }, /currentTerm fell from 3 to 2/],
     ['a gap', { entries: [entry(3, 3)] }, /entry 3 leaves a gap behind 1/],
     ['entries that are not contiguous', { entries: [entry(2, 3), entry(4, 3)] }, /not contiguous/],
-  ])('names %s as misuse', async (_name, batch, problem) => {
+  ])('VirtualDisk reports %s as misuse', async (_name, batch, problem) => {
     const lab = new Lab()
     await lab.settle(lab.store.write({ hardState: { currentTerm: 3, votedFor: 'a' }, entries: [entry(1, 3)] }))
     await lab.settle(lab.store.write(batch))
@@ -173,7 +173,7 @@ describe('VirtualDisk', () => {
     expect(lab.misuses[0]).toMatch(problem)
   })
 
-  it('names two writes at once, and a call after close, as misuse', async () => {
+  it('VirtualDisk reports concurrent writes and calls after close as misuse', async () => {
     const lab = new Lab()
     void lab.store.write({ entries: [entry(1, 1)] })
     void lab.store.write({ hardState: { currentTerm: 1, votedFor: null } })
@@ -186,7 +186,7 @@ describe('VirtualDisk', () => {
     ])
   })
 
-  it('remembers each vote that was ever durable', async () => {
+  it('VirtualDisk remembers every vote that was ever durable', async () => {
     const lab = new Lab()
     await lab.settle(lab.store.write({ hardState: { currentTerm: 1, votedFor: 'a' } }))
     await lab.settle(lab.store.write({ hardState: { currentTerm: 2, votedFor: null } }))

@@ -8,7 +8,7 @@ const put = (index: number, byte = index % 256) => ({ key: key(index), value: Ui
 const all = (level: VirtualLevel) => level.range({ ...BYTES }).map(([, value]) => value[0])
 
 describe('VirtualLevel', () => {
-  it('orders its records by the bytes of their keys, also where a byte overflows (H83)', () => {
+  it('VirtualLevel orders records by key bytes, including across a byte overflow (H83)', () => {
     const level = new VirtualLevel()
     for (const index of [256, 1, 255, 2 ** 32, 300, 2]) level.apply([put(index)], true)
     expect(all(level)).toEqual([1, 2, 255, 0, 300 % 256, 0])
@@ -17,7 +17,7 @@ describe('VirtualLevel', () => {
     expect(level.range({ ...range, limit: 1 })).toHaveLength(1)
   })
 
-  it('keeps what was synced through a crash, and all that was written before it', () => {
+  it('VirtualLevel keeps a synced batch, and all earlier ones, across a crash', () => {
     const level = new VirtualLevel()
     level.apply([put(1)], false)
     level.apply([put(2)], true)
@@ -25,7 +25,7 @@ describe('VirtualLevel', () => {
     expect(all(level)).toEqual([1, 2])
   })
 
-  it('loses a suffix of what was not synced, each batch whole: what it replaced is there again', () => {
+  it('a VirtualLevel crash rolls back a suffix of the unsynced batches, each atomically', () => {
     const level = new VirtualLevel()
     level.apply([put(1), put(2)], true)
     level.apply([put(1, 9), put(3)], false)
@@ -37,7 +37,7 @@ describe('VirtualLevel', () => {
     expect(all(level)).toEqual([9, 2, 3])
   })
 
-  it('rots one bit of one record', () => {
+  it('VirtualLevel.rot flips one bit of one record', () => {
     const level = new VirtualLevel()
     level.apply([put(1), put(2)], true)
     level.rot(key(2))

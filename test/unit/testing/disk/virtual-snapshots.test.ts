@@ -74,7 +74,7 @@ describe('the snapshot store of a simulated disk', () => {
 })
 
 describe('VirtualSnapshots', () => {
-  it('has a commit under way happen or not when the machine stops, and whole either way (H53)', async () => {
+  it('a crash during a snapshot commit leaves the old or the new snapshot, intact (H53)', async () => {
     const found = new Set<number>()
     for (let seed = 1n; seed <= 20n; seed++) {
       const lab = new Lab(seed)
@@ -93,7 +93,7 @@ describe('VirtualSnapshots', () => {
     expect([...found].sort()).toEqual([5, 9])
   })
 
-  it('fails a commit that the disk fails, and keeps it or not', async () => {
+  it('a snapshot commit that hits a disk failure rejects, and may or may not be durable', async () => {
     const found = new Set<number>()
     for (let seed = 1n; seed <= 20n; seed++) {
       const lab = new Lab(seed)
@@ -109,7 +109,7 @@ describe('VirtualSnapshots', () => {
     expect([...found].sort()).toEqual([5, 9])
   })
 
-  it('takes nothing while the disk is full, and ends nothing while it hangs', async () => {
+  it('snapshot writes fail while the disk is full, and never complete while it hangs', async () => {
     const lab = new Lab()
     const store = lab.attach()
     const sink = await store.create(metaAt(5))
@@ -131,7 +131,7 @@ describe('VirtualSnapshots', () => {
     lab.end()
   })
 
-  it('says that a rotten snapshot is damaged, at its head or behind, until there is a newer one', async () => {
+  it('a snapshot with bit rot in its header or body fails to read, until a newer one replaces it', async () => {
     const places = new Set<string>()
     for (let seed = 1n; seed <= 20n; seed++) {
       const lab = new Lab(seed)
@@ -157,7 +157,7 @@ describe('VirtualSnapshots', () => {
     expect([...places].sort()).toEqual(['behind', 'head'])
   })
 
-  it('names a second local sink as a misuse (H56)', async () => {
+  it('VirtualSnapshots reports a second concurrent local sink as misuse (H56)', async () => {
     const lab = new Lab()
     const store = lab.attach()
     await store.create(metaAt(5))
