@@ -1,9 +1,10 @@
-// Configurations in short words, and what a judge is shown of them: the start of the tests of whoever judges memberships.
+// A compact notation for configurations, and helpers that feed them to the invariant checker. Shared by the tests of
+// the membership checkers.
 import { type Configuration, encodeConfiguration, type LogEntry, type Member } from '../../../src/core/index.js'
 import { chainOf, EMPTY_CHAIN, type HeldConfiguration } from '../../../src/testing/checkers/committed-log.js'
 import type { Invariants } from '../../../src/testing/checkers/invariants.js'
 
-/** `a b c?` or, joint, `a b / b c`: incoming members, learners with a `?`, and the outgoing voters behind a slash. */
+/** Parses `a b c?` or the joint form `a b / b c`. A `?` marks a learner, and the outgoing voters follow the slash. */
 export function configuration(text: string): Configuration {
   const [incoming = '', outgoing = ''] = text.split('/')
   return { members: membersOf(incoming), votersOutgoing: membersOf(outgoing) }
@@ -13,7 +14,10 @@ export function heldAt(index: number, text: string): HeldConfiguration {
   return { index, configuration: configuration(text) }
 }
 
-/** What is committed of a log: a word of `configuration`, or null for a no-op; all of term 1 unless given. */
+/**
+ * Commits a log in which each item is a `configuration` string, or null for a no-op. All entries have term 1 unless
+ * `term` is given.
+ */
 export function commitAll(invariants: Invariants, texts: readonly (string | null)[], term = 1): void {
   let chain = EMPTY_CHAIN
   texts.forEach((text, at) => {

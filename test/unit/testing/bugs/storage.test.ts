@@ -12,7 +12,7 @@ const entry = (index: number, term = 1, sizeBytes = 1): LogEntry => {
   return { index, term, type: 'command', timestamp: 0, data: new Uint8Array(sizeBytes).fill(index) }
 }
 
-/** A disk under the wrong stores of one node, life after life. */
+/** One node's virtual disk, with a new buggy log store on top for each incarnation. */
 class Bench {
   readonly timeline = new Timeline()
   readonly misuses: string[] = []

@@ -1,5 +1,5 @@
-// Watches a seeded bug at work: says when a replacement first decided otherwise than the library would have, or when a
-// tampered core first differed from the one inside.
+// Instruments a seeded bug to detect when it first has an effect: an overridden rule decides differently from the
+// library's, or a wrapped core differs from the inner one.
 import { isDeepStrictEqual } from 'node:util'
 import { deserialize, serialize } from 'node:v8'
 import type { CoreEvent } from '../../../../src/core/event.js'
@@ -9,7 +9,10 @@ import type { CoreOptions, CoreView } from '../../../../src/core/state.js'
 import type { Internals, SteppedCore, WriterPosition } from '../../../../src/node/rules/internals.js'
 import { runSeed } from '../../../tools/src/sim/run-seed.js'
 
-/** Whether the bug made a difference. The first one ends the run: its node fails, and nothing else is asked of the run. */
+/**
+ * Counts the times that the bug had an effect. The first one fails the node, which ends the run; nothing else about the
+ * run is checked.
+ */
 export class Reached {
   count = 0
 
@@ -19,10 +22,10 @@ export class Reached {
   }
 }
 
-/** Of the first sixteen, those whose runs are short and in which much happens. */
+/** The seeds among the first sixteen whose runs are short and eventful. */
 const SHORT_SEEDS = [5, 4, 2, 11, 13]
 
-/** Whether a bug makes a difference in one of the first `seedCount` seeds. `likely` ones are tried first. */
+/** Returns whether a bug has an effect within the first `seedCount` seeds. The `likely` seeds are tried first. */
 export async function isReached(
   internals: Internals,
   seedCount: number,
@@ -91,7 +94,7 @@ function watchedCores(
           if (!inner.isUntouched(result)) reached.end()
           return result
         } catch (error) {
-          // The core stopped itself: that was the bug if it was told something else.
+          // The core threw. The bug caused that if it altered the core's input.
           if (inner.wasToldOtherwise) reached.end()
           throw error
         }
@@ -100,7 +103,7 @@ function watchedCores(
   }
 }
 
-/** The real core, and what it was told and said. */
+/** The real core, with a record of its inputs and outputs. */
 class InnerCore implements SteppedCore {
   readonly state: CoreView
   readonly #core: SteppedCore
@@ -140,17 +143,17 @@ class InnerCore implements SteppedCore {
   }
 }
 
-/** As bytes, which are made and compared faster than objects. */
+/** Serializes the value, because bytes are faster to create and compare than objects. */
 function copyOf(value: unknown): Buffer {
   return serialize(value)
 }
 
-/** The same value may have other bytes: where one object stands in two places, for example. */
+/** Equal values can serialize differently, for example if one object is referenced twice. */
 function isSame(one: Buffer, other: Buffer): boolean {
   return one.equals(other) || isDeepStrictEqual(deserialize(one), deserialize(other))
 }
 
-/** A tampered core ends every batch, which changes nothing by itself. */
+/** Ignores `endsBatch`: a wrapped core always sets it, which has no effect by itself. */
 function contentOf(output: Output): Buffer {
   return copyOf({ ...output, endsBatch: false })
 }

@@ -4,7 +4,10 @@ import { initialState } from '../../../../src/core/initial-state.js'
 import { CompactionWatch } from '../../../../src/testing/checkers/compaction-watch.js'
 import { CORE_OPTIONS } from '../../../support/test-cluster.js'
 
-/** A leader since 0 that hears `b`, which holds 3 entries, at `heardAt`, and forgets 5 at 1,000. */
+/**
+ * Returns the violation, if any, for a leader since 0 ms that compacts up to index 5 at 1,000 ms. Its peer `b` holds 3
+ * entries and last responded at `contactAt`.
+ */
 function accusation(contactAt: number, quorumCheckSince = 0): string | null {
   const log = {
     hardState: { currentTerm: 1, votedFor: null },

@@ -1,4 +1,4 @@
-// The judge of configurations: which may follow which, when, and by which one a node counts (§6).
+// ConfigurationChecker: which configuration may follow which, when, and which one a node uses for quorums (§6).
 import { describe, expect, it } from 'vitest'
 import type { CoreState } from '../../../../src/core/index.js'
 import { describe as textOf, isQuorumOf } from '../../../../src/testing/checkers/configuration-checker.js'
@@ -8,7 +8,7 @@ import { Lab } from '../lab.js'
 
 const FIRST = { before: null, term: 1 }
 
-/** A judge who saw these committed, in term 1. */
+/** Returns an invariant checker that has seen these configurations committed in term 1. */
 function judged(...texts: (string | null)[]): Invariants {
   const { invariants } = new Lab('a', 'b', 'c')
   commitAll(invariants, texts)

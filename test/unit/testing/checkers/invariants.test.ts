@@ -62,7 +62,7 @@ describe('Invariants', () => {
     lab.invariants.isElected('a', 1, configuration)
     expect(lab.invariants.violation).toMatch(/leads term 1 with the votes of a, no quorum/)
 
-    // One write held what followed from a vote in term 1 and a later one in term 2.
+    // A single write covered both the vote in term 1 and a later vote in term 2.
     const other = new Lab('a', 'b', 'c')
     await other.write('a')
     await other.vote('b', { currentTerm: 2, votedFor: 'c' })

@@ -4,7 +4,7 @@ import { LogTimeWatch } from '../../../../src/testing/checkers/log-time-watch.js
 
 const HOUR = 3_600_000
 
-/** Each entry as [the leader's clock, timestamp], all of one term behind its no-op. Returns the last complaint. */
+/** Feeds entries given as [leader's clock, timestamp], all in one term after its no-op. Returns the last violation. */
 function verdictOn(...entries: readonly (readonly [now: number, timestamp: number])[]): string | null {
   const watch = new LogTimeWatch()
   const state = { role: 'leader', currentTerm: 3 } as CoreView

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { CoreView, Output } from '../../../../src/core/index.js'
 import { CommitBroadcastChecker } from '../../../../src/testing/checkers/commit-broadcast-checker.js'
 
-/** Of a leader at 100 ms whose five entries are committed. */
+/** Returns the violation, if any, for a leader at 100 ms that has committed all five of its entries. */
 function verdictOn(matchIndex: number, deadline: number, ...sent: readonly object[]): string | null {
   const progress = new Map([['b', { matchIndex }]])
   const state = { role: 'leader', now: 100, commitIndex: 5, log: { lastIndex: 5 }, progress } as unknown as CoreView

@@ -1,18 +1,18 @@
-// The judge of snapshots: their place, what they say of themselves, one content for an index, and what a log may forget.
+// SnapshotChecker: a snapshot's index, its metadata, identical content for the same index, and what a log may compact.
 import { describe, expect, it } from 'vitest'
 import type { CoreState, SnapshotMeta } from '../../../../src/core/index.js'
 import type { Invariants } from '../../../../src/testing/checkers/invariants.js'
 import { commitAll, configuration } from '../configurations.js'
 import { entry, Lab, logOf } from '../lab.js'
 
-/** A configuration, a no-op, and a change of the configuration, committed. */
+/** Returns a checker that has seen a configuration, a no-op and a configuration change committed. */
 function judged(): Invariants {
   const { invariants } = new Lab('a')
   commitAll(invariants, ['a', null, 'a b'])
   return invariants
 }
 
-/** Three commands, committed in term 1. */
+/** Returns a checker that has seen three commands committed in term 1. */
 function ofCommands(): Invariants {
   const { invariants } = new Lab('a')
   const at = { currentTerm: 1, nowMs: 0 }

@@ -1,4 +1,4 @@
-// The small watches of a witness, each with what it must complain of and what it must let pass.
+// The small checkers that NodeObserver uses, each with cases that it must flag and cases that it must accept.
 import { describe, expect, it } from 'vitest'
 import type { CoreView, Message, ProposeResponse } from 'helios-raft/core'
 import { ForwardWatch } from '../../../../src/testing/checkers/forward-watch.js'

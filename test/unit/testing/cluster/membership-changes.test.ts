@@ -1,5 +1,5 @@
-// Who asks for changes of the membership in a simulation: a call that resolves is committed and is what was asked for, and
-// each one settles in time.
+// The simulator's membership client: a call that resolves must be committed and match the request, and every call must
+// settle in time.
 import { describe, expect, it } from 'vitest'
 import type { Configuration } from '../../../../src/core/index.js'
 import { RaftError } from '../../../../src/errors.js'
@@ -19,7 +19,7 @@ interface Asked {
   readonly signal: AbortSignal
 }
 
-/** A process whose node answers when a test says so. */
+/** A fake process whose membership calls settle when the test says so. */
 class Stage {
   readonly lab = new Lab('a')
   readonly coverage = new Coverage()
@@ -49,7 +49,7 @@ class Stage {
     await this.asked.at(-1)!.settle(with_)
   }
 
-  /** Time passes, and nothing else. */
+  /** Advances virtual time without any other event. */
   async pass(ms: number): Promise<void> {
     this.lab.timeline.after(ms, () => undefined)
     await runTurns(() => this.lab.timeline.step(Number.POSITIVE_INFINITY))

@@ -1,4 +1,5 @@
-// Which nodes a simulated cluster needs: by the configurations that its nodes hold, committed or not.
+// Which nodes a simulated cluster needs to make progress, given the configurations that its nodes hold, committed or
+// not.
 import { describe, expect, it } from 'vitest'
 import { encodeConfiguration, type LogEntry } from '../../../../src/core/index.js'
 import type { ClusterView } from '../../../../src/testing/cluster/cluster-view.js'
@@ -17,7 +18,7 @@ interface Process {
   }
 }
 
-/** A cluster as far as it is looked at: who holds what, what is committed, who leads. */
+/** A minimal fake cluster: each node's configuration, the committed configuration, and the leader. */
 class Stage {
   newest: HeldConfiguration | null
   version = 0
@@ -106,7 +107,7 @@ describe('canGoOn', () => {
   it('canGoOn also requires a quorum of any later configuration that one of the given nodes holds', () => {
     const stage = new Stage(heldAt(3, 'a b c'), 'a', 'b', 'c', 'd', 'e')
     stage.holds('c', heldAt(7, 'c d e'))
-    // Whoever of them leads counts by a, b and c.
+    // Either of them would use the configuration a, b, c as leader.
     expect(canGoOn(stage.cluster, ['a', 'b'])).toBe(true)
     expect(canGoOn(stage.cluster, ['b', 'c'])).toBe(false)
     expect(canGoOn(stage.cluster, ['b', 'c', 'd'])).toBe(true)

@@ -1,4 +1,4 @@
-// A disk that was wiped, as the judge of a simulation sees it: whose store is lost, and which hellos are to be refused (H19).
+// How the simulator's checker treats a wiped disk: which store is lost, and which hellos must be refused (H19).
 import { describe, expect, it } from 'vitest'
 import { encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import type { Configuration } from '../../../../src/core/index.js'
@@ -11,7 +11,7 @@ import { hasLostStore, judgeHello } from '../../../../src/testing/cluster/wiped-
 import { configuration } from '../configurations.js'
 import { Lab } from '../lab.js'
 
-/** `b` with the store that the entry of its configuration names. */
+/** Returns a configuration that records `storeId` as the store of `b`. */
 function knowing(storeId: string): Configuration {
   const { members, votersOutgoing } = configuration('a b')
   return { members: members.map((member) => (member.id === 'b' ? { ...member, storeId } : member)), votersOutgoing }
@@ -25,7 +25,7 @@ async function use(lab: Lab, storeId: string): Promise<VirtualDisk> {
   return disk
 }
 
-/** First used as `old`, wiped, and used as `new`. */
+/** Returns a disk that held the store `old`, was wiped, and now holds the store `new`. */
 async function wiped(): Promise<VirtualDisk> {
   const lab = new Lab('b')
   const disk = await use(lab, 'old')

@@ -1,4 +1,4 @@
-// A store under contract: what a node must never do with it, and that everything else goes through unchanged.
+// ContractedStore reports calls that violate the log store contract, and passes everything else through unchanged.
 import { MemoryLogStore } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { ContractedStore } from '../../../../src/testing/disk/store-contract.js'

@@ -8,7 +8,7 @@ import { Timeline } from '../../../../src/testing/world/timeline.js'
 import type { DiskHit } from '../../../../src/testing/disk/disk-watch.js'
 import { VirtualDisk } from '../../../../src/testing/disk/virtual-disk.js'
 
-/** A disk whose time goes on by itself: what a store promises comes from its timeline. */
+/** A virtual disk whose timeline runs automatically, so that the store's promises settle without manual stepping. */
 class Lab {
   readonly timeline = new Timeline()
   readonly misuses: string[] = []
