@@ -70,7 +70,7 @@ describe('the first configuration of a log', () => {
   it.each([
     ['with two voters', 1, 'a b', /with the voters a,b, founded by a/],
     ['by another node', 1, 'b', /with the voters b, founded by a/],
-    ['behind other entries', 2, 'a', /begins at 2/],
+    ['after other entries', 2, 'a', /begins at 2/],
   ])('ConfigurationChecker rejects a second bootstrap %s', (_, index, text, problem) => {
     const { invariants } = new Lab('a', 'b')
     invariants.configurations.appended('a', heldAt(1, 'a'), FIRST)

@@ -51,10 +51,10 @@ describe('snapshot requests', () => {
   })
 
   it.each([
-    ['of less than the state holds', 3, 2, 1, /a snapshot of 2 was asked of a state that holds 3/],
-    ['of a command that is not applied', 1, 2, 1, /a snapshot of 2 was asked before 2 was applied/],
-    ['of another term', 2, 2, 2, /a snapshot of 2 in term 2 was asked, which is not committed/],
-    ['of what is not committed', 3, 4, 1, /a snapshot of 4 in term 1 was asked, which is not committed/],
+    ['below lastApplied', 3, 2, 1, /a snapshot of 2 was asked of a state that holds 3/],
+    ['that covers an unapplied command', 1, 2, 1, /a snapshot of 2 was asked before 2 was applied/],
+    ['with the wrong term', 2, 2, 2, /a snapshot of 2 in term 2 was asked, which is not committed/],
+    ['for an uncommitted index', 3, 4, 1, /a snapshot of 4 in term 1 was asked, which is not committed/],
   ])('SnapshotChecker flags a snapshot request %s', (_, lastApplied, index, term, problem) => {
     const invariants = ofCommands()
     ask(invariants, lastApplied, index, term)
@@ -78,11 +78,11 @@ describe('durable snapshots', () => {
   })
 
   it.each<[string, Partial<SnapshotMeta>, RegExp]>([
-    ['is of what is not committed', { lastIncludedIndex: 4 }, /its snapshot of 4 is not committed/],
-    ['says another term', { lastIncludedTerm: 2 }, /says term 2, the log 1/],
-    ['says another log time', { lastIncludedTimestamp: 21 }, /says log time 21, the log 20/],
+    ['covers an uncommitted index', { lastIncludedIndex: 4 }, /its snapshot of 4 is not committed/],
+    ['has the wrong term', { lastIncludedTerm: 2 }, /says term 2, the log 1/],
+    ['has the wrong log time', { lastIncludedTimestamp: 21 }, /says log time 21, the log 20/],
     ['has a later configuration', { configurationIndex: 3 }, /has the configuration of 3, in force was that of 1/],
-    ['has other members', { configuration: configuration('a b') }, /another configuration than the entry at 1/],
+    ['has the wrong members', { configuration: configuration('a b') }, /another configuration than the entry at 1/],
   ])('SnapshotChecker flags a stored snapshot that %s', (_, meta, problem) => {
     const invariants = judged()
     store(invariants, meta)

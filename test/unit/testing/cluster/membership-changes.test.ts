@@ -96,11 +96,11 @@ describe('a membership change that resolves', () => {
   it.each<[string, ChangeFault, string, RegExp]>([
     ['is not committed', { type: 'add', node: 'd' }, 'a b c d', /is not committed/],
     ['is joint', { type: 'add', node: 'd' }, 'a b d / a b', /is joint/],
-    ['lacks who was added', { type: 'add', node: 'd' }, 'a b', /is not what was asked for/],
-    ['has who was removed', { type: 'remove', node: 'b' }, 'a b', /is not what was asked for/],
-    ['has a learner promoted', { type: 'promote', node: 'b' }, 'a b?', /is not what was asked for/],
-    ['has a voter demoted', { type: 'demote', node: 'b' }, 'a b', /is not what was asked for/],
-    ['has somebody else too', { type: 'members', voters: ['a'] }, 'a b', /is not what was asked for/],
+    ['lacks the added node', { type: 'add', node: 'd' }, 'a b', /is not what was asked for/],
+    ['still has the removed node', { type: 'remove', node: 'b' }, 'a b', /is not what was asked for/],
+    ['still has the promoted node as a learner', { type: 'promote', node: 'b' }, 'a b?', /is not what was asked for/],
+    ['still has the demoted node as a voter', { type: 'demote', node: 'b' }, 'a b', /is not what was asked for/],
+    ['has an extra member', { type: 'members', voters: ['a'] }, 'a b', /is not what was asked for/],
   ])('MembershipChanges flags a resulting configuration that %s', async (_, fault, result, problem) => {
     const stage = new Stage('a b', 'a b d / a b', 'a b?')
     stage.ask(fault)

@@ -162,7 +162,7 @@ describe('VirtualDisk', () => {
       { hardState: { currentTerm: 3, votedFor: 'b' } },
       /vote of term 3 changed from a to b/,
     ],
-    ['a term that falls', { hardState: { currentTerm: 2, votedFor: null } }, /currentTerm fell from 3 to 2/],
+    ['a decreasing term', { hardState: { currentTerm: 2, votedFor: null } }, /currentTerm fell from 3 to 2/],
     ['a gap', { entries: [entry(3, 3)] }, /entry 3 leaves a gap behind 1/],
     ['entries that are not contiguous', { entries: [entry(2, 3), entry(4, 3)] }, /not contiguous/],
   ])('VirtualDisk reports %s as misuse', async (_name, batch, problem) => {
